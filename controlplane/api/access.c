@@ -1,40 +1,263 @@
 /* Who may do what: each route declares what it needs, and one function is asked (policy/access.h).
  */
+#include "access/rules.h"
 #include "api/internal.h"
 
-static const enum access_resource resources[] = {[DOCUMENT_TOPIC] = ACCESS_TOPIC,
-                                                 [DOCUMENT_TEAM] = ACCESS_TEAM,
-                                                 [DOCUMENT_PRODUCER] = ACCESS_PRODUCER,
-                                                 [DOCUMENT_POLICY] = ACCESS_POLICY};
+#include <stdio.h>
+
+/* Everybody may what stands open, whoever it is; only the registry's subjects follow rules there.
+ */
+static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
+{
+    return x->route && x->route->access == API_OPEN &&
+           (need.resource == ACCESS_CLUSTER || !x->view->access);
+}
+
+static bool is_allowed(const struct api_ctx *x, struct access_need need, struct slice name)
+{
+    struct access_question q = {.principal = x->principal,
+                                .need = need,
+                                .name = name,
+                                .host = access_host(slice_str(x->caller.address)),
+                                .root = caller_is_root(&x->caller),
+                                .view = x->view};
+    if (!is_for_anybody(x, need)) {
+        q.bounds = x->token ? &x->token->bounds : NULL;
+        q.rules = x->view->access;
+    }
+    return x->api->config.allows(&q);
+}
+
+static const char *lacks(struct api_ctx *x, struct access_need need, struct slice name)
+{
+    return arena_printf(x->arena, "%.*s lacks the right \"%s\" on %s%s%.*s%s%s",
+                        SLICE_FMT(x->principal), access_operation_name(need.operation),
+                        access_resource_name(need.resource), name.n ? " " : "",
+                        (int)(name.n > 250 ? 250 : name.n), name.n ? (const char *)name.p : "",
+                        x->token ? "; this token's role is " : "",
+                        x->token ? access_role_name(x->token->bounds.role) : "");
+}
 
 static bool may(struct api_ctx *x, struct access_need need, struct slice name)
 {
-    struct access_question q = {.principal = x->principal, .need = need, .name = name};
-    if (x->api->config.allows(&q))
+    if (is_allowed(x, need, name))
         return true;
-    api_problem(x, 403, "access.denied", "%.*s may not do this%s%.*s", SLICE_FMT(x->principal),
-                name.n ? " to " : "", (int)(name.n > 250 ? 250 : name.n),
-                name.n ? (const char *)name.p : "");
+    api_problem(x, 403, "access.denied", "%s", lacks(x, need, name));
     return false;
 }
 
-bool api_may_call(struct api_ctx *x)
+/* While access is off, nobody has rights by name: what needs a token is for the cluster's own, and
+ * for named ones, which have a role. */
+static bool has_rights(struct api_ctx *x)
 {
+    if (x->route->access == API_OPEN || x->view->access || x->token || caller_is_root(&x->caller) ||
+        !x->api->config.token_required)
+        return true;
+    api_problem(x, 403, "access.off",
+                "%.*s has logged in, but names have rights only when access is on (writ access "
+                "on): use a token",
+                SLICE_FMT(x->principal));
+    return false;
+}
+
+static bool are_within(const struct access_bounds *b, const struct name_list *topics)
+{
+    for (size_t i = 0; i < topics->n; i++) {
+        bool fits = false;
+        for (size_t k = 0; k < b->topics_n && !fits; k++)
+            fits = access_pattern_fits(b->topics[k], topics->item[i]);
+        if (!fits)
+            return false;
+    }
+    return true;
+}
+
+/* While access is off the catalogue does not ask whose a document is, since names have no rights:
+ * then a token is held by its role and prefixes alone, and so is what it says of other topics. d:
+ * as it would be; NULL: it is about the one that is there. NULL: it is held, else why not. */
+static const char *beyond_token(struct api_ctx *x, struct access_need need, struct slice name,
+                                const struct document *d)
+{
+    const struct access_bounds *b = x->token ? &x->token->bounds : NULL;
+    if (!b || x->view->access || need.operation == ACCESS_DESCRIBE || api_is_administrator(x))
+        return NULL;
+    const struct view_document *old = need.resource == ACCESS_PRODUCER && name.p
+                                          ? view_document_by_name(x->view, DOCUMENT_PRODUCER, name)
+                                          : NULL;
+    bool holds = need.resource != ACCESS_GRANT;
+    if (b->topics_n && need.resource == ACCESS_PRODUCER)
+        holds = (!old || are_within(b, &old->document->producer.topics)) &&
+                (!d || are_within(b, &d->producer.topics));
+    if (b->topics_n && need.resource == ACCESS_TEAM)
+        holds = false;
+    return holds ? NULL
+                 : arena_printf(x->arena,
+                                "while access is off, this token may not change %.*s: it is about "
+                                "more than the token's own topics",
+                                SLICE_FMT(name));
+}
+
+bool api_may_call(struct api_ctx *x, struct slice subject)
+{
+    if (!has_rights(x))
+        return false;
     struct access_need need = x->route->need;
     struct slice name = SLICE_NULL; /* of a list: all of them */
     if (need.resource == ACCESS_GROUP && x->param[0].p)
         name = api_group_name(x);
+    else if (need.resource == ACCESS_SUBJECT)
+        name = subject;
     else if (need.resource != ACCESS_CLUSTER)
         name = x->param[0];
-    return may(x, need, name);
+    const char *why =
+        is_allowed(x, need, name) ? beyond_token(x, need, name, NULL) : lacks(x, need, name);
+    if (why)
+        api_problem(x, 403, "access.denied", "%s", why);
+    return !why;
+}
+
+/* Is it what is in force, as far as the caller may know that? */
+static bool is_as_it_was(struct api_ctx *x, const struct document *d)
+{
+    const struct access_need see = {ACCESS_DESCRIBE, access_resource_of(d->kind)};
+    const struct document *old = NULL;
+    struct bytes a = {0}, b = {0};
+    if (!is_allowed(x, see, d->name))
+        return false;
+    if (d->kind == DOCUMENT_TOPIC && x->view->topics_n) {
+        const struct view_topic *t = view_topic_by_name(x->view, d->name);
+        old = t && !t->deleted && t->contract ? view_topic_document(t, x->arena) : NULL;
+    } else if (d->kind != DOCUMENT_TOPIC && x->view->documents_n) {
+        const struct view_document *v = view_document_by_name(x->view, d->kind, d->name);
+        old = v ? v->document : NULL;
+    }
+    if (!old)
+        return false;
+    document_write(old, &a);
+    document_write(d, &b);
+    bool same = slice_eq(bytes_slice(&a), bytes_slice(&b));
+    bytes_free(&a);
+    bytes_free(&b);
+    return same;
+}
+
+static const char *why_not_write(struct api_ctx *x, const struct document *d)
+{
+    struct access_need need = {ACCESS_ALTER, access_resource_of(d->kind)};
+    return is_allowed(x, need, d->name) ? beyond_token(x, need, d->name, d)
+                                        : lacks(x, need, d->name);
 }
 
 bool api_may_write(struct api_ctx *x, const struct document *d)
 {
-    return may(x, (struct access_need){ACCESS_ALTER, resources[d->kind]}, d->name);
+    const char *why = why_not_write(x, d);
+    if (why)
+        api_problem(x, 403, "access.denied", "%s", why);
+    return !why;
 }
 
-bool api_may_prune(struct api_ctx *x)
+/* Folders have documents of others in them, too: the catalogue refuses these if they are no longer
+ * as they were. */
+bool api_may_write_all(struct api_ctx *x, struct request *r)
 {
-    return may(x, (struct access_need){ACCESS_DELETE, ACCESS_CLUSTER}, SLICE_NULL);
+    struct document_errors errors = {0};
+    for (size_t i = 0; i < r->documents_n; i++) {
+        struct request_document *d = &r->documents[i];
+        const char *why = why_not_write(x, d->document);
+        char pointer[32];
+        if (!why)
+            continue;
+        snprintf(pointer, sizeof pointer, "/documents/%zu", i);
+        d->denied = arena_printf(&r->arena, "%s", why);
+        if (!r->dry_run && !is_as_it_was(x, d->document))
+            document_errors_add(&errors, "access.denied", pointer, "%s", why);
+    }
+    bool may_all = errors.n == 0;
+    if (!may_all)
+        api_problem_list(x, 403, "access.denied", "nothing is changed: rights are missing",
+                         &errors);
+    document_errors_free(&errors);
+    return may_all;
+}
+
+bool api_may_read(struct api_ctx *x, const struct document *d)
+{
+    return may(x, (struct access_need){ACCESS_DESCRIBE, access_resource_of(d->kind)}, d->name);
+}
+
+bool api_is_trusted(const struct api_ctx *x, struct slice subject)
+{
+    struct access_question q = {.principal = x->principal,
+                                .need = {ACCESS_ALTER, ACCESS_SUBJECT},
+                                .name = subject,
+                                .host = access_host(slice_str(x->caller.address)),
+                                .bounds = x->token ? &x->token->bounds : NULL,
+                                .rules = x->view->access,
+                                .view = x->view};
+    return caller_is_root(&x->caller) ||
+           ((x->token || (x->view->access && caller_has_entered(&x->caller))) &&
+            x->api->config.allows(&q));
+}
+
+bool api_sees_all_topics(const struct api_ctx *x)
+{
+    return caller_is_root(&x->caller) ||
+           (!x->view->access && !(x->token && x->token->bounds.topics_n));
+}
+
+/* The first that it may not see; NULL: there is none. */
+static const struct view_topic *unseen(const struct api_ctx *x)
+{
+    bool all = api_sees_all_topics(x);
+    for (size_t i = 0; !all && i < x->view->topics_n; i++)
+        if (!api_sees_topic(x, view_topic_at(x->view, i)->name))
+            return view_topic_at(x->view, i);
+    return NULL;
+}
+
+bool api_may_see_all(struct api_ctx *x)
+{
+    const struct view_topic *t = unseen(x);
+    return !t || may(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, t->name);
+}
+
+bool api_sees_every_topic(const struct api_ctx *x)
+{
+    return !unseen(x);
+}
+
+bool api_sees(const struct api_ctx *x, struct access_need need, struct slice name)
+{
+    return is_allowed(x, need, name);
+}
+
+bool api_sees_topic(const struct api_ctx *x, struct slice name)
+{
+    return is_allowed(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, name);
+}
+
+struct slice api_topics_seen(struct api_ctx *x, struct arena *a)
+{
+    struct bytes out = {0};
+    if (api_sees_all_topics(x))
+        return SLICE_NULL;
+    bytes_add_u8(&out, '\n');
+    for (size_t i = 0; i < x->view->topics_all_n; i++) { /* deleted ones that are kept, too */
+        struct slice name = view_topic_name(view_topic_at(x->view, i));
+        if (!api_sees_topic(x, name))
+            continue;
+        bytes_add_slice(&out, name);
+        bytes_add_u8(&out, '\n');
+    }
+    struct slice list = arena_copy(a, bytes_slice(&out));
+    bytes_free(&out);
+    return list;
+}
+
+bool api_may_back_up(struct api_ctx *x)
+{
+    if (!x->token || !x->token->bounds.topics_n)
+        return may(x, (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER}, SLICE_NULL);
+    api_problem(x, 403, "access.denied", "a backup has all topics, and this token is for some");
+    return false;
 }

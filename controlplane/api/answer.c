@@ -65,6 +65,8 @@ static const char *title_of(int status)
         return "Too large";
     case 422:
         return "Refused by the rules";
+    case 429:
+        return "Too many attempts";
     case 501:
         return "Not built yet";
     case 503:
@@ -77,7 +79,7 @@ static const char *title_of(int status)
 static void begin_problem(struct api_ctx *x, int status, const char *code, struct slice detail,
                           struct json_writer *w)
 {
-    if (status == 503)
+    if (status == 503 || status == 429)
         api_field(x, "Retry-After", "%d", API_RETRY_AFTER_S);
     api_json(x, status, w);
     x->resp->content_type = "application/problem+json";

@@ -1,13 +1,13 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
+#include "access/rules.h"
 #include "api/internal.h"
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/judge.h"
+#include "registry/registry.h"
 
-#include <openssl/crypto.h>
-#include <openssl/sha.h>
 #include <stdio.h>
 
 struct api *api_new(const struct api_config *config)
@@ -35,22 +35,12 @@ void api_set_ca_digest(struct api *a, const char *digest)
     snprintf(a->ca_digest, sizeof a->ca_digest, "%s", digest);
 }
 
-/* ---- dispatch ---- */
-
-/* The scheme's case does not matter, and it may be followed by several blanks (RFC 9110, 11.4). */
-bool api_knows_token(const struct api *a, const struct api_call *call)
+void api_set_authorities(struct api *a, const struct api_authorities *authorities)
 {
-    static const struct slice scheme = SLICE_LIT("bearer ");
-    struct slice h = api_header(call, "authorization");
-    if (h.n < scheme.n || !slice_eq_nocase(slice_of(h.p, scheme.n), scheme))
-        return false;
-    size_t from = scheme.n;
-    while (from < h.n && h.p[from] == ' ')
-        from++;
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    SHA256(h.p + from, h.n - from, digest);
-    return CRYPTO_memcmp(digest, a->config.token_sha256, sizeof digest) == 0;
+    a->authorities = *authorities;
 }
+
+/* ---- dispatch ---- */
 
 /* Matches "/v1/topics/{name}" against a path; parameters are single segments. */
 static bool match_path(const char *pattern, struct slice path, struct slice *param)
@@ -85,9 +75,11 @@ static const struct api_route *find_route(struct api_ctx *x, struct slice method
     allow[0] = 0;
     for (size_t i = 0; i < n; i++) {
         struct slice param[API_PARAMS_MAX] = {SLICE_NULL};
-        if (!match_path(routes[i].path, x->call->path, param))
+        bool reached = !x->registry_context.p || routes[i].handle == api_registry;
+        if (!reached || !match_path(routes[i].path, x->path, param))
             continue;
         if (slice_eq_str(method, routes[i].method)) {
+            x->registry_row = i + REGISTRY_OPERATIONS - n; /* they are the last */
             memcpy(x->param, param, sizeof param);
             return &routes[i];
         }
@@ -97,24 +89,73 @@ static const struct api_route *find_route(struct api_ctx *x, struct slice method
     return NULL;
 }
 
-static void authenticate(struct api_ctx *x, bool *known)
-{
-    static const struct slice names[] = {SLICE_LIT("admin"), SLICE_LIT("anonymous")};
-    if (x->call->passed_on)
-        *known = slice_eq(x->call->principal, names[0]);
-    else
-        *known = api_knows_token(x->api, x->call);
-    x->principal = names[!*known];
-}
-
 static void refuse_unknown(struct api_ctx *x)
 {
     bool given = api_header(x->call, "authorization").n > 0;
+    char when[TIME_TEXT_SIZE];
     api_field(x, "WWW-Authenticate", "Bearer");
+    if (x->over) {
+        bool revoked = view_token_is_revoked(x->over);
+        time_text(x->over->expires_ms, when);
+        api_problem(x, 401, revoked ? "token.revoked" : "token.ended",
+                    revoked ? "the token %.*s was revoked on %s"
+                            : "the token %.*s has ended on %s: writ token add makes a new one",
+                    SLICE_FMT(x->over->name), when);
+        return;
+    }
     api_problem(x, 401, given ? "token.wrong" : "token.required",
                 given ? "the token that was sent is not this cluster's"
                       : "send \"Authorization: Bearer TOKEN\"; the token is in the file \"token\" "
                         "of the node's data folder");
+}
+
+static const char *resource_name(enum access_resource r)
+{
+    switch (r) {
+    case ACCESS_TOPIC:
+        return "Topic";
+    case ACCESS_GROUP:
+        return "Group";
+    case ACCESS_TEAM:
+        return "Team";
+    case ACCESS_PRODUCER:
+        return "Producer";
+    case ACCESS_POLICY:
+        return "Policy";
+    case ACCESS_SUBJECT:
+        return "Subject";
+    case ACCESS_GRANT:
+        return "Grant";
+    case ACCESS_QUOTA:
+        return "Quota";
+    case ACCESS_SECRET:
+        return "Token";
+    default:
+        return "Node";
+    }
+}
+
+static bool may_call(struct api_ctx *x)
+{
+    bool registry = x->route->need.resource == ACCESS_SUBJECT;
+    return api_may_call(x, registry ? api_registry_subject(x) : SLICE_NULL);
+}
+
+/* What the call wants to change, for the audit log. */
+static void describe_attempt(const struct api_ctx *x, struct api_attempt *out)
+{
+    const struct api_route *r = x->route;
+    struct slice name = x->param[0];
+    bool changes = r->need.operation != ACCESS_DESCRIBE || r->handle == api_apply ||
+                   r->handle == api_accept_proposal || r->handle == api_refuse_proposal;
+    if (!changes || r->handle == api_take_kafka)
+        return;
+    out->action = r->operation;
+    bool user = r->handle == api_put_user || r->handle == api_delete_user;
+    if (name.n)
+        snprintf(out->target, sizeof out->target, "%s/%.*s",
+                 user ? "User" : resource_name(r->need.resource),
+                 (int)(name.n < 150 ? name.n : 150), (const char *)name.p);
 }
 
 static void route_call(struct api_ctx *x)
@@ -123,13 +164,17 @@ static void route_call(struct api_ctx *x)
     if (slice_eq_str(method, "HEAD"))
         method = SLICE_LIT("GET");
     char allow[96];
+    api_registry_path(x);
     x->route = find_route(x, method, allow, sizeof allow);
-    bool open = x->route && x->route->access == API_OPEN;
-    bool known;
-    authenticate(x, &known);
-    if (!open && x->api->config.token_required && !known) {
+    /* A client of the registry is told that a path is wrong, not that it needs a token. */
+    bool open = x->route ? x->route->access == API_OPEN : registry_has_path(x->call->path);
+    api_authenticate(x);
+    x->outcome->caller = x->caller;
+    if (x->route)
+        describe_attempt(x, &x->outcome->attempt);
+    if (!open && x->api->config.token_required && !caller_has_entered(&x->caller)) {
         refuse_unknown(x);
-    } else if (x->route && !api_may_call(x)) {
+    } else if (x->route && !may_call(x)) {
         return; /* answered */
     } else if (x->route && x->route->where == API_CONTROLLER && !api_is_controller(x)) {
         api_pass_on(x);
@@ -164,6 +209,13 @@ void api_call(struct api *a, const struct view *view, const struct api_call *cal
                         .outcome = out,
                         .arena = &arena};
     route_call(&x);
+    if (x.again) { /* a change that waited: its answer is this call's */
+        x.first = x.call;
+        x.first_caller = x.caller;
+        x.call = x.again;
+        route_call(&x);
+        out->caller = x.first_caller; /* in whose name it is passed on, if it must be */
+    }
     if (out->next == API_ANSWERED)
         finish(&x, call->correlation_id);
     arena_free(&arena);
@@ -177,24 +229,38 @@ static struct api_ctx pending_ctx(struct api *a, const struct view *view, struct
     return (struct api_ctx){.api = a,
                             .view = view,
                             .route = p->route,
-                            .principal = p->principal,
+                            .caller = p->caller,
+                            .principal = caller_principal(&p->caller),
                             .resp = out,
                             .arena = &p->arena};
 }
 
-void api_result(struct api *a, const struct view *view, struct api_pending *p,
-                const struct result *result, struct api_response *out)
+struct request *api_result(struct api *a, const struct view *view, struct api_pending *p,
+                           const struct result *result, struct api_response *out)
 {
     struct api_ctx x = pending_ctx(a, view, p, out);
-    p->on_result(&x, p, result);
+    if (!result->code && result->first_producer_id > 0)
+        api_problem(&x, 409, "change.waits", "%s", result->message);
+    else
+        p->on_result(&x, p, result);
+    if (p->next) {
+        struct request *next = p->next;
+        p->next = NULL;
+        return next;
+    }
     finish(&x, p->correlation_id);
     api_pending_free(p);
+    return NULL;
 }
 
 void api_reply(struct api *a, const struct view *view, struct api_pending *p,
-               const struct api_reply *reply, struct api_response *out)
+               struct api_reply *reply, struct api_response *out)
 {
     struct api_ctx x = pending_ctx(a, view, p, out);
+    if (!reply->code && p->takes_body) {
+        out->body = reply->body;
+        reply->body = (struct bytes){0};
+    }
     if (reply->code)
         api_problem(&x, api_status_of(reply->code, ""), err_code_name(reply->code), "%s",
                     reply->message);
@@ -215,6 +281,23 @@ void api_gathered(struct api *a, const struct view *view, struct api_pending *p,
     *again = p->again;
     p->again = (struct bytes){0};
     api_pending_free(p);
+}
+
+bool api_problem_read(const struct api_response *r, struct arena *a, struct slice *code,
+                      struct slice *detail)
+{
+    struct json_doc doc = {0};
+    bool problem = r->content_type && strcmp(r->content_type, "application/problem+json") == 0 &&
+                   json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0 &&
+                   json_type(&doc, 0) == JSON_OBJECT;
+    uint32_t at[2] = {problem ? json_get(&doc, 0, "code") : JSON_NONE,
+                      problem ? json_get(&doc, 0, "detail") : JSON_NONE};
+    struct slice *out[2] = {code, detail};
+    for (int i = 0; i < 2; i++)
+        *out[i] =
+            json_type(&doc, at[i]) == JSON_STRING ? json_string(&doc, at[i], a) : SLICE_LIT("");
+    json_free(&doc);
+    return problem;
 }
 
 void api_refuse(int status, const char *code, const char *detail, struct api_response *out)

@@ -10,8 +10,10 @@
 #ifndef API_API_H
 #define API_API_H
 
+#include "base/arena.h"
 #include "catalogue/catalogue.h"
 #include "policy/access.h"
+#include "policy/caller.h"
 
 struct api_field {
     struct slice name; /* lower case */
@@ -26,9 +28,11 @@ struct api_call {
     int64_t now_ms;
     uint8_t random[64];
     int32_t controller; /* the node that this one takes for the controller; -1: none */
-    /* Passed on by another node, which authenticated the principal: no token is asked for. */
-    bool passed_on;
-    struct slice principal; /* with passed_on */
+    /* What is known of who calls: the address, and who has logged in already (with a certificate,
+     * or at the node that passed the call on). The call's own token counts before that. */
+    struct caller caller;
+    bool passed_on; /* by another node, which has looked at the token */
+    bool own;       /* or by this one to itself, for a client that waits here */
 };
 
 struct api_response {
@@ -40,6 +44,7 @@ struct api_response {
         char value[160];
     } field[6];
     size_t fields_n;
+    bool first_release; /* of another node: its program is of 0.1.0 */
 };
 void api_response_free(struct api_response *r);
 
@@ -48,14 +53,22 @@ void api_response_free(struct api_response *r);
 struct api_question {
     const char *operation;                                                /* static: of a route */
     struct slice name, item;                                              /* what it is about */
+    struct slice team;                                                    /* NULL: any */
     struct slice code, principal, key_id, correlation_id, action, target; /* filters; NULL: any */
-    int64_t since_ms, until_ms;                                           /* 0: open */
+    struct slice topics;        /* that the caller may see, each between line ends; NULL: all */
+    int64_t since_ms, until_ms; /* 0: open */
     int64_t after; /* cursor: entries with a larger sequence number (newest first: smaller) */
     bool ascending;
+    bool by_people; /* not what the cluster does by itself */
     int32_t limit;
-    int32_t node;      /* of promoteNode */
-    struct slice body; /* of joinCluster */
+    int32_t node;            /* of promoteNode */
+    struct slice body;       /* of joinCluster */
+    const struct view *view; /* of AsyncAPI documents: what they are made of */
 };
+
+/* takeKafka: question.item says with which rights the connection goes on; "": with the caller's. */
+#define API_KAFKA_ADMINISTRATOR "administrator"
+#define API_KAFKA_BACKUP        "backup"
 
 /* JSON items, one object each, without the surrounding array for lists with pages, offsets and
  * history; for the others one whole JSON value (NODES, JOBS: an array) or text. */
@@ -80,6 +93,12 @@ enum api_next { API_ANSWERED, API_CATALOGUE, API_QUESTION, API_FORWARD, API_GATH
 
 struct api_pending; /* opaque: what a call waits for */
 
+/* What the audit log tells of a call that is refused; the shell keeps it until the answer. */
+struct api_attempt {
+    const char *action; /* static: the operation of a change; NULL: it only reads */
+    char target[160];   /* "Topic/shop.orders", or "" */
+};
+
 struct api_outcome {
     enum api_next next;
     struct api_response response; /* API_ANSWERED */
@@ -89,7 +108,8 @@ struct api_outcome {
     struct api_question question; /* API_QUESTION: borrows from pending */
     struct api_part *part;        /* API_GATHER: of pending. This node's own may be among them */
     size_t parts_n;
-    struct slice principal;      /* who asks; static. Not with API_ANSWERED and API_QUESTION */
+    struct caller caller; /* who asks */
+    struct api_attempt attempt;
     struct api_pending *pending; /* to be given to api_result, api_reply or api_gathered; NULL with
                                   * API_ANSWERED and API_FORWARD */
 };
@@ -108,17 +128,27 @@ void api_free(struct api *a);
  * (link/identity.h). Before the first call. */
 void api_set_ca_digest(struct api *a, const char *digest);
 
-/* Does the call show the operators' token? */
-bool api_knows_token(const struct api *a, const struct api_call *call);
+/* The authorities of nodes' certificates that this node trusts since its start, as tokens to join
+ * name them, and which of them has signed its own. Before the first call. */
+struct api_authorities {
+    char trusted[2][25];
+    size_t n;
+    int own; /* -1: none */
+};
+void api_set_authorities(struct api *a, const struct api_authorities *authorities);
+
+/* Does the call show who it is from? */
+bool api_knows_caller(const struct api *a, const struct view *view, const struct api_call *call);
 void api_call(struct api *a, const struct view *view, const struct api_call *call,
               struct api_outcome *out);
 /* For a call that nobody will continue. */
 void api_pending_free(struct api_pending *p);
-/* Continue and free the pending call; *out is its answer. */
-void api_result(struct api *a, const struct view *view, struct api_pending *p,
-                const struct result *result, struct api_response *out);
+/* Continue and free the pending call; *out is its answer. The reply's body may be taken. A request:
+ * there is no answer yet, the call waits on, for what the catalogue says to this one. */
+struct request *api_result(struct api *a, const struct view *view, struct api_pending *p,
+                           const struct result *result, struct api_response *out);
 void api_reply(struct api *a, const struct view *view, struct api_pending *p,
-               const struct api_reply *reply, struct api_response *out);
+               struct api_reply *reply, struct api_response *out);
 /* The parts are those that API_GATHER gave. Where *again is not empty there is no answer yet: it is
  * the call, as api_call_encode writes it, to be begun anew with what has been learned. */
 void api_gathered(struct api *a, const struct view *view, struct api_pending *p,
@@ -128,6 +158,14 @@ void api_gathered(struct api *a, const struct view *view, struct api_pending *p,
  * a Retry-After field. */
 void api_refuse(int status, const char *code, const char *detail, struct api_response *out);
 
+/* Registry clients read {"error_code":..,"message":..}: a problem that answers a path of theirs
+ * gets this form. Of every answer that leaves the node, wherever it was made. */
+void api_shape(struct slice path, struct api_response *r);
+
+/* The code and the sentence of an answer that is a problem; false: it is none. `a` owns them. */
+bool api_problem_read(const struct api_response *r, struct arena *a, struct slice *code,
+                      struct slice *detail);
+
 /* ---- Calls and answers between nodes (pass.c); the form is versioned ---- */
 
 enum {
@@ -136,7 +174,7 @@ enum {
 };
 /* With an Idempotency-Key of its own when the client gave none and the call changes something
  * (`once`, may be SLICE_NULL), so that the call can be passed on again when the answer was lost. */
-void api_call_encode(const struct api_call *call, struct slice principal, struct slice once,
+void api_call_encode(const struct api_call *call, const struct caller *caller, struct slice once,
                      struct bytes *out);
 /* Slices borrow from `in`; fields are put into field. time, random and controller are left zero.
  * False: not a call. */
@@ -144,5 +182,7 @@ bool api_call_decode(struct slice in, struct api_call *out,
                      struct api_field *field /* [API_PASSED_FIELDS] */);
 void api_response_encode(const struct api_response *r, struct bytes *out);
 bool api_response_decode(struct slice in, struct api_response *out); /* body owned by *out */
+/* Of the controller, for a client: what it refuses because its release does not know it says so. */
+void api_explain_older(struct api_response *r, int32_t node);
 
 #endif

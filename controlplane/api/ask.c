@@ -10,12 +10,16 @@ struct api_pending *api_pending_new(struct api_ctx *x)
     arena_init(&p->arena, 0);
     p->route = x->route;
     p->correlation_id = arena_copy(&p->arena, x->call->correlation_id);
-    p->principal = arena_copy(&p->arena, x->principal);
+    p->caller = x->caller;
     return p;
 }
 
 void api_pending_free(struct api_pending *p)
 {
+    if (p->question.view)
+        view_unref(p->question.view);
+    if (p->otherwise)
+        request_free(p->otherwise);
     bytes_free(&p->again);
     arena_free(&p->arena);
     mem_free(p);
@@ -29,18 +33,20 @@ void api_ask(struct api_ctx *x, struct api_pending *p)
     x->outcome->next = API_QUESTION;
     x->outcome->question = p->question;
     x->outcome->pending = p;
+    x->outcome->caller = x->caller;
 }
 
-/* The controller is another node: the shell passes the call on, once. */
+/* The controller is another node: the shell passes the call on. Only the node that the client has
+ * asked does so again, when the controller has moved. */
 void api_pass_on(struct api_ctx *x)
 {
-    if (x->call->passed_on) {
+    if (x->call->passed_on && !x->call->own) {
         api_problem(x, 503, "controller.moved",
                     "the call came to a node that is not the controller any more: try again");
         return;
     }
     x->outcome->next = API_FORWARD;
-    x->outcome->principal = x->principal;
+    x->outcome->caller = x->caller;
 }
 
 bool api_is_controller(const struct api_ctx *x)

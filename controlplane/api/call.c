@@ -11,25 +11,6 @@ struct slice api_header(const struct api_call *call, const char *lower_name)
     return SLICE_NULL;
 }
 
-static struct slice percent_decode(struct arena *a, struct slice in)
-{
-    uint8_t *out = arena_alloc(a, in.n + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < in.n; i++) {
-        uint8_t c = in.p[i];
-        if (c == '+') {
-            c = ' ';
-        } else if (c == '%' && i + 2 < in.n && hex_digit(in.p[i + 1]) >= 0 &&
-                   hex_digit(in.p[i + 2]) >= 0) {
-            c = (uint8_t)(hex_digit(in.p[i + 1]) * 16 + hex_digit(in.p[i + 2]));
-            i += 2;
-        }
-        out[n++] = c;
-    }
-    out[n] = 0;
-    return slice_of(out, n);
-}
-
 struct slice api_query(struct api_ctx *x, const char *name)
 {
     struct slice q = x->call->query;
@@ -41,31 +22,16 @@ struct slice api_query(struct api_ctx *x, const char *name)
         struct slice pair = slice_of(q.p + from, to - from);
         from = to + 1;
         if (pair.n > want && memcmp(pair.p, name, want) == 0 && pair.p[want] == '=')
-            return percent_decode(x->arena, slice_of(pair.p + want + 1, pair.n - want - 1));
+            return percent_decode(slice_of(pair.p + want + 1, pair.n - want - 1), true, x->arena);
     }
     return SLICE_NULL;
 }
 
 /* A group's name is free text: what http left encoded (http_path_clean) is decoded. */
-static struct slice decode_name(struct arena *a, struct slice segment)
-{
-    uint8_t *out = arena_alloc(a, segment.n);
-    size_t n = 0;
-    for (size_t i = 0; i < segment.n; i++) {
-        out[n] = segment.p[i];
-        if (out[n] == '%' && i + 2 < segment.n) {
-            out[n] = (uint8_t)(hex_digit(segment.p[i + 1]) * 16 + hex_digit(segment.p[i + 2]));
-            i += 2;
-        }
-        n++;
-    }
-    return slice_of(out, n);
-}
-
 struct slice api_group_name(struct api_ctx *x)
 {
     struct slice name = api_query(x, "group"); /* one that no path can hold: "", "..", a NUL byte */
-    return name.p ? name : decode_name(x->arena, x->param[0]);
+    return name.p ? name : percent_decode(x->param[0], false, x->arena);
 }
 
 bool api_page(struct api_ctx *x, int32_t *limit, struct slice *cursor)

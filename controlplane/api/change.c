@@ -2,17 +2,56 @@
 #include "api/internal.h"
 
 #include "base/check.h"
+#include "catalogue/limits.h"
+
+/* Who may change policies may everything. While access is off nobody is refused by name. A named
+ * token does not do more than its role. */
+bool api_is_administrator(const struct api_ctx *x)
+{
+    const struct access_question q = {.principal = x->principal,
+                                      .need = {ACCESS_ALTER, ACCESS_POLICY},
+                                      .root = caller_is_root(&x->caller),
+                                      .bounds = x->token ? &x->token->bounds : NULL,
+                                      .rules = x->view->access,
+                                      .view = x->view};
+    return !(x->token && x->token->bounds.topics_n) && x->api->config.allows(&q);
+}
+
+/* What the catalogue must know of who asks, and the call itself, in case that it has to wait. */
+static void take_call(struct api_ctx *x, struct request *r)
+{
+    /* Nodes have no owner: who may change the cluster may change them. While names have no rights a
+     * token is held by its prefixes, not by whom it stands for. */
+    bool nodes =
+        x->route->need.resource == ACCESS_CLUSTER && x->route->need.operation != ACCESS_DESCRIBE;
+    r->owner_checked = !nodes && !api_is_administrator(x) && !(x->token && !x->view->access);
+    r->consent = x->consent;
+    r->consent.principal = arena_copy(&r->arena, x->consent.principal);
+    if (x->consent.change || x->call->body.n > CATALOGUE_CHANGE_MAX_BYTES ||
+        slice_eq_str(x->call->method, "GET"))
+        return;
+    struct bytes text = {0};
+    api_call_encode(x->call, &x->caller, SLICE_NULL, &text);
+    if (text.n <= CATALOGUE_CHANGE_MAX_BYTES)
+        r->call = arena_copy(&r->arena, bytes_slice(&text));
+    bytes_free(&text);
+}
 
 struct request *api_request_new(struct api_ctx *x, enum request_kind kind)
 {
     struct request *r = request_new(kind);
     r->principal = arena_copy(&r->arena, x->principal);
+    r->caller = x->caller;
+    r->reason = arena_copy(&r->arena, api_header(x->call, "x-writ-reason"));
+    if (r->reason.n > API_REASON_MAX)
+        r->reason.n = API_REASON_MAX;
     r->correlation_id = arena_copy(&r->arena, x->call->correlation_id);
     r->now_ms = x->call->now_ms;
     memcpy(r->random, x->call->random, sizeof r->random);
     struct slice key = api_header(x->call, "idempotency-key");
     if (key.p)
         r->idempotency_key = arena_copy(&r->arena, key);
+    take_call(x, r);
     return r;
 }
 
@@ -25,7 +64,7 @@ void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending 
     }
     request_prepare(r); /* here, on the worker, rather than on the control thread */
     x->outcome->next = API_CATALOGUE;
-    x->outcome->principal = x->principal;
+    x->outcome->caller = x->caller;
     x->outcome->request = r;
     x->outcome->pending = p;
 }

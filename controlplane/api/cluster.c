@@ -41,7 +41,7 @@ static void answer_job(struct api_ctx *x, const char *kind, int32_t node)
     api_field(x, "Location", "/v1/jobs/%s-%d", kind, node);
 }
 
-/* The reply is an array. */
+/* The reply is an array, of jobs or tokens. */
 static void on_jobs_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     struct json_writer w;
@@ -170,7 +170,7 @@ void api_promote_node(struct api_ctx *x)
     struct api_pending *p = api_pending_new(x);
     p->node = n->id;
     p->question.node = n->id;
-    p->question.principal = p->principal;
+    p->question.principal = caller_principal(&p->caller);
     p->question.correlation_id = p->correlation_id;
     p->on_reply = on_member_reply;
     api_ask(x, p);
@@ -320,6 +320,24 @@ static void ask_token(struct api_ctx *x, int32_t node)
 void api_create_join_token(struct api_ctx *x)
 {
     ask_token(x, 0);
+}
+
+static void on_token_revoked(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+void api_revoke_join_token(struct api_ctx *x)
+{
+    struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
+    struct api_pending *p = api_pending_new(x);
+    r->name = arena_copy(&r->arena, x->param[0]);
+    p->on_result = on_token_revoked;
+    api_ask_catalogue(x, r, p);
 }
 
 void api_replace_node(struct api_ctx *x)

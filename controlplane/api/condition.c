@@ -69,3 +69,10 @@ bool api_condition(struct api_ctx *x, struct request *r)
     }
     return true;
 }
+
+bool api_client_has(const struct api_ctx *x, const char *tag)
+{
+    struct slice known = api_header(x->call, "if-none-match");
+    return slice_eq_str(known, "*") ||
+           (known.n && memmem(known.p, known.n, tag, strlen(tag)) != NULL);
+}

@@ -24,44 +24,6 @@ static void add_prefix(struct document_errors *errors, size_t from, const char *
     }
 }
 
-static bool check_examples(struct api_ctx *x, const struct contract *c, struct schema *schema,
-                           struct document_errors *errors)
-{
-    bool ok = true;
-    for (size_t i = 0; i < c->value.examples.n; i++) {
-        struct schema_problem problem;
-        enum schema_verdict v = schema_judge_example(schema, c->value.examples.item[i],
-                                                     x->api->schema_scratch, &problem);
-        if (v == SCHEMA_VALID)
-            continue;
-        ok = false;
-        char pointer[64];
-        snprintf(pointer, sizeof pointer, "/value/examples/%zu", i);
-        if (v == SCHEMA_MALFORMED)
-            document_errors_add(errors, "example.invalid", pointer, "the example is not JSON: %s",
-                                problem.message);
-        else
-            document_errors_add(errors, "example.invalid", pointer,
-                                "the example is not valid under the schema: %s%s%s", problem.path,
-                                problem.path[0] ? " " : "", problem.message);
-    }
-    return ok;
-}
-
-static bool compile_topic(struct api_ctx *x, const struct contract *c, struct schema **out,
-                          struct document_errors *errors)
-{
-    struct schema_options options = {.check_formats = c->value.check_formats};
-    struct schema_problem problem = {.path = ""};
-    struct err err = {0};
-    if (schema_compile(c->value.format, c->value.schema_text, NULL, 0, &options, out, &problem,
-                       &err)) {
-        document_errors_add(errors, "schema.refused", "/value/schema", "%s", err.msg);
-        return false;
-    }
-    return check_examples(x, c, *out, errors);
-}
-
 bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
                           const char *prefix, struct request_document *out,
                           struct document_errors *errors)
@@ -70,8 +32,15 @@ bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_
     *out = (struct request_document){0};
     out->document = document_parse(doc, node, errors);
     bool ok = out->document != NULL;
-    if (ok && out->document->kind == DOCUMENT_TOPIC)
-        ok = compile_topic(x, &out->document->topic, &out->schema, errors);
+    if (ok && out->document->kind == DOCUMENT_TOPIC &&
+        out->document->topic.value.reference_names.n > 0)
+        ok = api_put_references(x, out->document, errors);
+    if (ok) {
+        struct schema *key = NULL;
+        ok = document_compile(out->document, &out->schema, errors) == 0;
+        ok &= document_compile_key(out->document, &key, errors) == 0;
+        schema_unref(key);
+    }
     add_prefix(errors, from, prefix);
     return ok;
 }
@@ -206,6 +175,9 @@ void api_put_document(struct api_ctx *x, enum document_kind kind)
                          &errors);
         document_free(prepared.document);
         schema_unref(prepared.schema);
+    } else if (!api_may_write(x, prepared.document)) {
+        document_free(prepared.document);
+        schema_unref(prepared.schema);
     } else {
         put_prepared(x, kind, &prepared);
     }
@@ -283,3 +255,5 @@ void api_delete_document(struct api_ctx *x, enum document_kind kind)
 DOCUMENT_HANDLERS(team, teams, DOCUMENT_TEAM)
 DOCUMENT_HANDLERS(producer, producers, DOCUMENT_PRODUCER)
 DOCUMENT_HANDLERS(policy, policies, DOCUMENT_POLICY)
+DOCUMENT_HANDLERS(grant, grants, DOCUMENT_GRANT)
+DOCUMENT_HANDLERS(quota, quotas, DOCUMENT_QUOTA)

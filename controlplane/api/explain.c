@@ -3,20 +3,19 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
-#include "policy/judge.h"
 
 #include <stdio.h>
 
 enum { EXPLAIN_HEADERS_MAX = 64 };
 
-static bool find_key(void *arg, struct slice kid, struct judge_key *out)
-{
-    const struct view_key *k = view_key_by_id(arg, kid);
-    if (!k)
-        return false;
-    *out = (struct judge_key){k->producer, k->key};
-    return true;
-}
+/* One record on its way through the judge. */
+struct explaining {
+    struct view_judging judging;
+    struct judge_record rec;
+    struct sign_header *header; /* rec's, with room for those that name schemas */
+    struct bytes value, key;
+    struct bytes name[2]; /* of the schemas, where headers have them */
+};
 
 /* "name" holds JSON or text, "name_base64" bytes. Sets *out; null and absent give a null slice. */
 static bool take_bytes(struct api_ctx *x, const struct json_doc *doc, const char *name, bool raw,
@@ -41,19 +40,20 @@ static bool take_bytes(struct api_ctx *x, const struct json_doc *doc, const char
             if (json_type(doc, plain) == JSON_STRING)
                 text = slice_of(text.p - 1, text.n + 2);
             *out = text;
-        } else if (json_type(doc, plain) == JSON_STRING) {
-            *out = json_string(doc, plain, x->arena);
         } else {
-            api_problem(x, 422, "value.invalid", "\"%s\" must be a string or null", name);
-            return false;
+            *out = json_type(doc, plain) == JSON_STRING ? json_string(doc, plain, x->arena)
+                                                        : json_raw(doc, plain);
         }
     }
     return true;
 }
 
-static bool take_headers(struct api_ctx *x, const struct json_doc *doc, struct judge_record *rec)
+static bool take_headers(struct api_ctx *x, const struct json_doc *doc, struct explaining *e)
 {
+    struct judge_record *rec = &e->rec;
     uint32_t headers = json_get(doc, 0, "headers");
+    struct sign_header *h = arena_zalloc(x->arena, EXPLAIN_HEADERS_MAX + 2, sizeof *h);
+    rec->headers = e->header = h;
     if (headers == JSON_NONE)
         return true;
     if (json_type(doc, headers) != JSON_OBJECT || doc->node[headers].count > EXPLAIN_HEADERS_MAX) {
@@ -61,7 +61,6 @@ static bool take_headers(struct api_ctx *x, const struct json_doc *doc, struct j
                     EXPLAIN_HEADERS_MAX);
         return false;
     }
-    struct sign_header *h = arena_zalloc(x->arena, EXPLAIN_HEADERS_MAX, sizeof *h);
     for (uint32_t i = json_first(doc, headers); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, headers, i);
         if (json_type(doc, value) != JSON_STRING && json_type(doc, value) != JSON_NULL) {
@@ -75,7 +74,6 @@ static bool take_headers(struct api_ctx *x, const struct json_doc *doc, struct j
         rec->headers_n++;
         i = json_sibling(doc, headers, value);
     }
-    rec->headers = h;
     return true;
 }
 
@@ -99,12 +97,13 @@ static void put_verdict(struct json_writer *w, const struct verdict *v, const st
 }
 
 /* The judge stops at the value's first fault; who asks why wants to know them all. */
-static void put_problems(struct api_ctx *x, const struct view_topic *t,
-                         const struct judge_step *step, struct slice value, struct json_writer *w)
+static void put_problems(struct api_ctx *x, struct explaining *e, const struct judge_step *step,
+                         struct json_writer *w)
 {
-    struct schema *schema = NULL;
+    struct schema *schema;
+    struct slice value;
     if (step->outcome != JUDGE_FAIL || step->verdict.code != VERDICT_PAYLOAD_INVALID ||
-        !view_topic_schema(t, &schema) || !schema)
+        !view_judging_payload(&e->judging, false, &e->rec, &value, &schema))
         return;
     struct schema_problem *problem = arena_zalloc(x->arena, API_PROBLEMS_MAX, sizeof *problem);
     size_t found = 0;
@@ -122,22 +121,27 @@ static void put_problems(struct api_ctx *x, const struct view_topic *t,
 }
 
 /* The value as people read it, where it is not JSON itself. */
-static void put_value(struct api_ctx *x, const struct view_topic *t, struct slice value,
-                      struct json_writer *w)
+static void put_value(struct api_ctx *x, struct explaining *e, struct json_writer *w)
 {
-    struct schema *schema = NULL;
+    struct schema *schema;
+    struct slice value;
     struct bytes text = {0};
-    if (value.p && view_topic_schema(t, &schema) && schema &&
-        schema_print(schema, value, x->api->schema_scratch, &text)) {
+    if (!view_judging_payload(&e->judging, false, &e->rec, &value, &schema))
+        return;
+    if (value.n < e->rec.value.n && schema_format_of(schema) == SCHEMA_JSON &&
+        schema_validate(schema, value, x->api->schema_scratch, NULL) != SCHEMA_MALFORMED)
+        bytes_add_slice(&text, value);
+    if (text.n || schema_print(schema, value, x->api->schema_scratch, &text)) {
         json_name(w, "value");
         json_put_raw(w, bytes_slice(&text));
     }
     bytes_free(&text);
 }
 
-static void answer_steps(struct api_ctx *x, const struct view_topic *t, struct slice value,
-                         const struct judge_step *steps, size_t n)
+static void answer_steps(struct api_ctx *x, struct explaining *e, const struct judge_step *steps,
+                         size_t n)
 {
+    const struct view_topic *t = e->judging.topic;
     static const char *const outcomes[] = {"pass", "fail", "skip"};
     const struct judge_step *first = NULL;
     for (size_t i = 0; i < n && !first; i++)
@@ -150,7 +154,7 @@ static void answer_steps(struct api_ctx *x, const struct view_topic *t, struct s
     json_put_string(&w, t->name);
     json_name(&w, "contract_version");
     json_put_int(&w, (int64_t)t->version);
-    put_value(x, t, value, &w);
+    put_value(x, e, &w);
     json_name(&w, "accepted");
     json_put_bool(&w, !first);
     json_name(&w, "verdict");
@@ -173,76 +177,105 @@ static void answer_steps(struct api_ctx *x, const struct view_topic *t, struct s
             put_verdict(&w, &steps[i].verdict, t);
         else
             json_put_null(&w);
-        put_problems(x, t, &steps[i], value, &w);
+        put_problems(x, e, &steps[i], &w);
         json_end_object(&w);
     }
     json_end_array(&w);
     json_end_object(&w);
 }
 
-/* A value that is given as JSON stands for the payload that the format makes of it. */
-static bool encode_value(struct api_ctx *x, const struct json_doc *doc, const struct schema *schema,
-                         struct bytes *value, struct slice *payload)
+/* What a serializer would say of the schema: in front of the payload, or in a header. */
+static bool add_name(struct api_ctx *x, struct explaining *e, bool is_key, struct bytes *payload)
 {
-    struct schema_problem problem = {0};
-    if (json_get(doc, 0, "value_base64") != JSON_NONE || !payload->p || !schema)
+    const struct contract *c = e->judging.topic->contract;
+    enum framing framing = is_key ? c->key.framing : c->value.framing;
+    struct frame_name name = {0};
+    if (framing == FRAMING_NONE)
         return true;
-    if (schema_encode(schema, *payload, value, &problem) != SCHEMA_VALID) {
-        api_problem(x, 422, "value.invalid", "\"value\" is no value of the schema: %s%s%s",
+    if (!view_judging_name(&e->judging, is_key, &name)) {
+        api_problem(x, 503, "registry.starting",
+                    "the contract's schema has no number yet: try again in a moment");
+        return false;
+    }
+    struct bytes *to = framing == FRAMING_HEADER ? &e->name[is_key] : payload;
+    frame_write(framing, &name, to);
+    schema_put_index(is_key ? e->judging.ctx.key_schema : e->judging.ctx.schema, to);
+    if (framing == FRAMING_HEADER) {
+        const char *header = is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER;
+        e->header[e->rec.headers_n++] = (struct sign_header){slice_str(header), bytes_slice(to)};
+        e->rec.size_bytes += strlen(header) + to->n;
+    }
+    return true;
+}
+
+/* A value or key: its bytes, or JSON that stands for what a producer makes of it. A key without a
+ * schema is its text. */
+static bool take_payload(struct api_ctx *x, const struct json_doc *doc, struct explaining *e,
+                         bool is_key)
+{
+    const char *what = is_key ? "key" : "value";
+    const struct schema *schema = is_key ? e->judging.ctx.key_schema : e->judging.ctx.schema;
+    struct slice *payload = is_key ? &e->rec.key : &e->rec.value;
+    struct bytes *buf = is_key ? &e->key : &e->value;
+    struct schema_problem problem = {0};
+    if (!take_bytes(x, doc, what, schema || !is_key, buf, payload))
+        return false;
+    if (!payload->p || payload->p == buf->p || !schema)
+        return true;
+    if (!add_name(x, e, is_key, buf))
+        return false;
+    if (schema_encode(schema, *payload, buf, &problem) != SCHEMA_VALID) {
+        api_problem(x, 422, "value.invalid", "\"%s\" is no %s of the schema: %s%s%s", what, what,
                     problem.path, problem.path[0] ? " " : "", problem.message);
         return false;
     }
-    bytes_reserve(value, 1); /* an empty value is not a null one */
-    *payload = bytes_slice(value);
+    bytes_reserve(buf, 1); /* an empty value is not a null one */
+    *payload = bytes_slice(buf);
+    return true;
+}
+
+static bool take_record(struct api_ctx *x, const struct view_topic *t, const struct json_doc *doc,
+                        struct explaining *e)
+{
+    uint32_t who = json_get(doc, 0, "principal"), when = json_get(doc, 0, "timestamp_ms");
+    if (json_type(doc, who) != JSON_STRING && json_type(doc, who) != JSON_NULL) {
+        api_problem(x, 422, "value.invalid", "\"principal\" must be a string");
+        return false;
+    }
+    if (!view_judging_begin(&e->judging, x->view, t,
+                            json_type(doc, who) == JSON_STRING ? json_string(doc, who, x->arena)
+                                                               : SLICE_LIT("anonymous"),
+                            x->call->now_ms)) {
+        api_problem(x, 500, "schema.broken",
+                    "the contract's schema does not compile here, and no record is accepted: apply "
+                    "it with a schema that writ plan accepts");
+        return false;
+    }
+    e->rec.timestamp_ms = x->call->now_ms;
+    if (!take_headers(x, doc, e) || !take_payload(x, doc, e, false) ||
+        !take_payload(x, doc, e, true))
+        return false;
+    if (when != JSON_NONE && !json_int64(doc, when, &e->rec.timestamp_ms)) {
+        api_problem(x, 422, "value.invalid", "\"timestamp_ms\" must be an integer");
+        return false;
+    }
+    e->rec.size_bytes += e->rec.key.n + e->rec.value.n;
     return true;
 }
 
 static void explain_record(struct api_ctx *x, const struct view_topic *t,
                            const struct json_doc *doc)
 {
-    struct bytes value = {0}, key = {0};
-    struct schema *schema = NULL;
-    struct judge_record rec = {.timestamp_ms = x->call->now_ms};
-    uint32_t who = json_get(doc, 0, "principal"), when = json_get(doc, 0, "timestamp_ms");
-    if (!take_bytes(x, doc, "value", true, &value, &rec.value) ||
-        !take_bytes(x, doc, "key", false, &key, &rec.key) || !take_headers(x, doc, &rec))
-        goto out;
-    if (when != JSON_NONE && !json_int64(doc, when, &rec.timestamp_ms)) {
-        api_problem(x, 422, "value.invalid", "\"timestamp_ms\" must be an integer");
-        goto out;
+    struct explaining e = {0};
+    if (take_record(x, t, doc, &e)) {
+        struct judge_step steps[JUDGE_STEPS_MAX];
+        size_t n = judge_explain(&e.judging.ctx, &e.rec, x->api->judge_scratch, steps);
+        answer_steps(x, &e, steps, n);
     }
-    if (json_type(doc, who) != JSON_STRING && json_type(doc, who) != JSON_NULL) {
-        api_problem(x, 422, "value.invalid", "\"principal\" must be a string");
-        goto out;
-    }
-    if (!view_topic_schema(t, &schema)) {
-        api_problem(x, 500, "schema.broken",
-                    "the contract's schema does not compile here, and no record is accepted: apply "
-                    "it with a schema that writ plan accepts");
-        goto out;
-    }
-    if (!encode_value(x, doc, schema, &value, &rec.value))
-        goto out;
-    rec.size_bytes += rec.key.n + rec.value.n;
-    struct slice principal = json_type(doc, who) == JSON_STRING ? json_string(doc, who, x->arena)
-                                                                : SLICE_LIT("anonymous");
-    struct judge_context ctx = {
-        .topic = t->name,
-        .contract = t->contract,
-        .contract_version = t->version,
-        .schema = schema,
-        .now_ms = x->call->now_ms,
-        .principal = principal,
-        .principal_granted = view_principal_may_write(x->view, principal, t->name),
-        .find_key = find_key,
-        .find_key_arg = (void *)(uintptr_t)x->view,
-    };
-    struct judge_step steps[JUDGE_STEPS_MAX];
-    size_t n = judge_explain(&ctx, &rec, x->api->judge_scratch, steps);
-    answer_steps(x, t, rec.value, steps, n);
-out:
-    bytes_free(&value);
-    bytes_free(&key);
+    bytes_free(&e.value);
+    bytes_free(&e.key);
+    bytes_free(&e.name[0]);
+    bytes_free(&e.name[1]);
 }
 
 void api_explain(struct api_ctx *x)

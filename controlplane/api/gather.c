@@ -44,7 +44,7 @@ static void gather(struct api_ctx *x, struct api_pending *p)
     x->outcome->part = p->part;
     x->outcome->parts_n = p->parts_n;
     x->outcome->pending = p;
-    x->outcome->principal = x->principal;
+    x->outcome->caller = x->caller;
 }
 
 static void make_parts(struct api_ctx *x, struct api_pending *p)

@@ -78,7 +78,8 @@ static void take_items(struct api_ctx *x, const struct json_doc *doc, uint32_t l
         if (json_type(doc, at) != JSON_STRING)
             continue;
         struct slice name = json_string(doc, at, x->arena);
-        if (slice_starts(name, prefix) && (!cursor.p || slice_cmp(name, cursor) > 0) &&
+        if (api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, name) &&
+            slice_starts(name, prefix) && (!cursor.p || slice_cmp(name, cursor) > 0) &&
             is_text(x, doc, i, "state", state) && is_text(x, doc, i, "protocol_type", type))
             put_item(x, l, name, json_raw(doc, i));
     }
@@ -269,7 +270,7 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
 void api_delete_group(struct api_ctx *x)
 {
     struct api_pending *p = group_pending(x);
-    p->question.principal = x->principal;
+    p->question.principal = caller_principal(&p->caller);
     p->on_reply = on_own_deleted;
     p->on_gathered = on_deleted;
     if (api_scope_node(x)) {

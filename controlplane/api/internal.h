@@ -6,31 +6,39 @@
 #include "api/api.h"
 
 #include "base/json.h"
+#include "catalogue/tokens.h"
 
 enum {
     API_PARAMS_MAX = 2,
     API_PAGE_DEFAULT = 100,
     API_PAGE_MAX = 1000,
     API_DOCUMENTS_MAX = 30000,
-    API_KNOWN_MS = 5000,   /* what nodes know is asked anew after this */
+    API_KNOWN_MS = 60000,  /* what nodes know is asked anew after this; a call with thousands of
+                            * documents is prepared twice in less */
     API_PROBLEMS_MAX = 64, /* of one validated payload */
     API_PARTS_MAX = 128,   /* nodes that one call asks */
     API_PART_TIMEOUT_MS = 3000,
     API_PART_FENCED_TIMEOUT_MS = 700, /* a node that the controller does not hear either */
     API_RETRY_AFTER_S = 1,
-    API_TOKEN_LIFETIME_MS = 3600 * 1000,
+    API_BASIC_MAX = 1024,                /* bytes of basic authentication */
+    API_REASON_MAX = 400,                /* of a caller's reason, for the audit log */
+    API_TOKEN_LIFETIME_MS = 3600 * 1000, /* of tokens to join with */
     API_TOKEN_LIFETIME_MAX_MS = 7 * 24 * 3600 * 1000,
 };
+#define API_NAMED_TOKEN_LIFETIME_MAX_MS (3650 * INT64_C(86400000))
 
 struct api {
     struct api_config config;
     char ca_digest[48];    /* the last part of join tokens; "" before it is known */
     int64_t nodes_know_ms; /* when every node was last found to know all (knowing.c) */
+    struct api_authorities authorities;
+    int64_t nodes_ready_ms; /* when all were found ready for the next step (rotate.c) */
     struct schema_scratch *schema_scratch;
     struct judge_scratch *judge_scratch;
 };
 
 struct api_ctx;
+struct api_registry_wait;
 typedef void (*api_handler)(struct api_ctx *x);
 
 enum api_access { API_OPEN, API_TOKEN };
@@ -59,9 +67,19 @@ struct api_ctx {
     struct api *api;
     const struct view *view;
     const struct api_call *call;
+    struct slice path;             /* of the call, without /contexts/{context} */
+    struct slice registry_context; /* decoded; NULL: none */
+    size_t registry_row;           /* of registry/routes.def, for its routes */
     const struct api_route *route;
     struct slice param[API_PARAMS_MAX];
-    struct slice principal;
+    struct caller caller;
+    const struct view_token *token; /* by which it came in; NULL: by another way */
+    const struct view_token *over;  /* what it has shown instead: a token that is good no more */
+    struct slice principal;         /* the caller's */
+    const struct api_call *again;   /* to be made in the place of this one */
+    struct consent consent;         /* who agrees to the call; change 0: it waits for nobody */
+    const struct api_call *first;   /* by whose call this one is made again; NULL: it came itself */
+    struct caller first_caller;
     struct api_response *resp;   /* the answer being made */
     struct api_outcome *outcome; /* NULL while a pending call is continued */
     struct arena *arena;
@@ -75,19 +93,25 @@ typedef void (*api_gathered_fn)(struct api_ctx *x, struct api_pending *p,
 struct api_pending {
     struct arena arena; /* owns what the question and the continuation need */
     const struct api_route *route;
-    struct slice correlation_id, principal, name, item;
+    struct caller caller;
+    struct slice correlation_id, name, item;
     enum document_kind kind;
     bool created_expected;
     api_result_fn on_result;
     api_reply_fn on_reply;
+    bool takes_body; /* the reply's body is the answer's as it is: long ones are not copied */
     api_gathered_fn on_gathered;
     struct api_question question;
     struct api_part *part;
     size_t parts_n;
-    int32_t node;             /* of a call about a node; the partition of an election */
-    int64_t expires_ms;       /* of a join token */
-    struct bytes again;       /* the call to be begun anew when the nodes have answered */
-    struct api_cursor *after; /* gather.c: where each node's list stands */
+    int32_t node;                       /* of a call about a node; the partition of an election */
+    int64_t expires_ms;                 /* of a join token */
+    bool dry_run;                       /* of a proposal that would be accepted */
+    struct api_registry_wait *registry; /* of a change that registry.c asks for */
+    struct request *next; /* what the catalogue is asked then, where on_result leaves one here */
+    struct request *otherwise; /* kept for that */
+    struct bytes again;        /* the call to be begun anew when the nodes have answered */
+    struct api_cursor *after;  /* gather.c: where each node's list stands */
     size_t after_n;
 };
 
@@ -129,18 +153,42 @@ bool api_known_members(struct api_ctx *x, const struct json_doc *doc, uint32_t o
                        const char *const *names, size_t n);
 
 /* ---- condition.c ---- */
+/* If-None-Match: does the client have the answer with this ETag already? */
+bool api_client_has(const struct api_ctx *x, const char *tag);
 bool api_conditions_ok(struct api_ctx *x); /* false: answered 400, they have no sense */
 /* If-Match / If-None-Match -> request->if_resource_version; false: answered 412. */
 bool api_condition(struct api_ctx *x, struct request *r);
 
+/* ---- caller.c ---- */
+/* Sets x->caller and x->principal: by the call's token, else by what the connection is known for.
+ */
+void api_authenticate(struct api_ctx *x);
+
 /* ---- access.c ---- */
 /* May the caller do what the route declares, to the resource that the path names? false: answered
- * 403. */
-bool api_may_call(struct api_ctx *x);
+ * 403. subject: that of the schema registry which it is about. */
+bool api_may_call(struct api_ctx *x, struct slice subject);
 /* May it write this document, which came among others? */
 bool api_may_write(struct api_ctx *x, const struct document *d);
-/* May it delete documents of all kinds, whose names are not known yet? */
-bool api_may_prune(struct api_ctx *x);
+/* The same for a set; a plan is answered all the same, and tells it. */
+bool api_may_write_all(struct api_ctx *x, struct request *r);
+/* May it know what is in force of what the document is about? For plans. */
+bool api_may_read(struct api_ctx *x, const struct document *d);
+/* May it change the subject of the schema registry, and not only propose? */
+bool api_is_trusted(const struct api_ctx *x, struct slice subject);
+bool api_is_administrator(const struct api_ctx *x);
+/* For lists, which have in them what the caller may see. */
+bool api_sees_all_topics(const struct api_ctx *x);
+/* Of a document with all there is; false: answered 403. */
+bool api_may_see_all(struct api_ctx *x);
+bool api_sees_every_topic(const struct api_ctx *x);
+bool api_sees_topic(const struct api_ctx *x, struct slice name);
+bool api_sees(const struct api_ctx *x, struct access_need need, struct slice name);
+/* Their names, each between line ends; SLICE_NULL: all, also of topics that are gone. */
+struct slice api_topics_seen(struct api_ctx *x, struct arena *a);
+/* A backup has all records and what is kept of secrets: who runs the cluster may make one. Answers
+ * 403 otherwise. */
+bool api_may_back_up(struct api_ctx *x);
 
 /* ---- ask.c ---- */
 struct api_pending *api_pending_new(struct api_ctx *x);
@@ -159,6 +207,7 @@ void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending 
  * none in the cluster? Then the nodes are asked, the request is freed, and the call begins again.
  */
 bool api_must_ask_nodes(struct api_ctx *x, struct request *r);
+/* ---- change.c ---- */
 /* What this program can read that the first release could not, for /healthz. */
 void api_put_knowledge(struct json_writer *w);
 
@@ -181,6 +230,7 @@ bool api_part_parse(const struct api_part *part, struct json_doc *doc);
 
 /* ---- resource.c ---- */
 void api_write_topic(struct json_writer *w, const struct view_topic *t);
+void api_put_topic_id(struct json_writer *w, const struct topic_id *id);
 const char *api_topic_mode(const struct view_topic *t);
 void api_write_document(struct json_writer *w, const struct view_document *d);
 /* The resource as it now stands in the view, with its ETag; 404 when it does not. */
@@ -193,6 +243,11 @@ bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_
                           const char *prefix, struct request_document *out,
                           struct document_errors *errors);
 
+/* ---- references.c ---- */
+/* Puts the schemas that a contract's value.references name into its own, and takes the list away.
+ */
+bool api_put_references(struct api_ctx *x, struct document *d, struct document_errors *errors);
+
 /* ---- nodes.c ---- */
 const struct view_node *api_node_or_404(struct api_ctx *x); /* of the path */
 void api_answer_node(struct api_ctx *x, int32_t id);        /* 200 as the view has it, or 404 */
@@ -202,6 +257,32 @@ const struct view_topic *api_topic_or_404(struct api_ctx *x);
 /* Asks the running node about the topic of the path; the answer is a list. */
 void api_ask_topic(struct api_ctx *x);
 void api_on_list_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r);
+
+/* ---- plan.c ---- */
+/* What a change does or did. Violations are a good answer to "what would happen" (planning); to an
+ * apply they are none. */
+void api_put_plan(struct api_ctx *x, const struct result *r, bool planning);
+/* A list of guards that are overridden, into r->accept; JSON_NONE: none. Answers and returns false
+ * when it is no such list. */
+bool api_take_guards(struct api_ctx *x, const struct json_doc *doc, uint32_t list,
+                     struct request *r);
+
+/* ---- proposals.c ---- */
+/* With what it refers to in the text itself, as a contract has it; as it is where that cannot be.
+ */
+struct slice api_whole_schema(struct api_ctx *x, enum schema_format format, struct slice text,
+                              const struct view_reference *refs, size_t refs_n);
+/* Makes the request apply the contract with another schema. False: with *errors, that cannot be. */
+bool api_put_schema(struct api_ctx *x, struct request *r, const struct document *d, bool is_key,
+                    struct slice schema, struct document_errors *errors);
+
+/* ---- registry.c ---- */
+/* Sets x->path and x->registry_context. */
+void api_registry_path(struct api_ctx *x);
+/* The subject that the path is about, as clients write it; NULL: none. */
+struct slice api_registry_subject(struct api_ctx *x);
+/* Of every route in registry/routes.def. */
+void api_registry(struct api_ctx *x);
 
 /* ---- handlers, one file per resource ---- */
 
@@ -233,13 +314,36 @@ void api_list_policies(struct api_ctx *x);
 void api_get_policy(struct api_ctx *x);
 void api_put_policy(struct api_ctx *x);
 void api_delete_policy(struct api_ctx *x);
+void api_list_grants(struct api_ctx *x);
+void api_get_grant(struct api_ctx *x);
+void api_put_grant(struct api_ctx *x);
+void api_delete_grant(struct api_ctx *x);
+void api_list_quotas(struct api_ctx *x);
+void api_get_quota(struct api_ctx *x);
+void api_put_quota(struct api_ctx *x);
+void api_delete_quota(struct api_ctx *x);
+void api_get_access(struct api_ctx *x);
+void api_put_access(struct api_ctx *x);
+void api_explain_access(struct api_ctx *x);
+void api_preview_access(struct api_ctx *x);
+void api_list_users(struct api_ctx *x);
+void api_get_user(struct api_ctx *x);
+void api_put_user(struct api_ctx *x);
+void api_delete_user(struct api_ctx *x);
+void api_export_users(struct api_ctx *x);
+void api_restore_users(struct api_ctx *x);
 void api_list_keys(struct api_ctx *x);
+void api_get_jwks(struct api_ctx *x);
 void api_get_key(struct api_ctx *x);
 void api_add_key(struct api_ctx *x);
 void api_revoke_key(struct api_ctx *x);
 void api_plan(struct api_ctx *x);
 void api_apply(struct api_ctx *x);
 void api_validate_schema(struct api_ctx *x);
+void api_list_proposals(struct api_ctx *x);
+void api_get_proposal(struct api_ctx *x);
+void api_accept_proposal(struct api_ctx *x);
+void api_refuse_proposal(struct api_ctx *x);
 void api_list_nodes(struct api_ctx *x);
 void api_get_node(struct api_ctx *x);
 void api_drain_node(struct api_ctx *x);
@@ -250,16 +354,39 @@ void api_turn_node(struct api_ctx *x);
 void api_remove_node(struct api_ctx *x);
 void api_replace_node(struct api_ctx *x);
 void api_create_join_token(struct api_ctx *x);
+void api_revoke_join_token(struct api_ctx *x);
 void api_join(struct api_ctx *x);
 void api_list_jobs(struct api_ctx *x);
 void api_get_job(struct api_ctx *x);
 void api_get_cluster(struct api_ctx *x);
+void api_get_asyncapi_json(struct api_ctx *x);
+void api_get_asyncapi_yaml(struct api_ctx *x);
 void api_list_rejections(struct api_ctx *x);
+void api_get_catalogue(struct api_ctx *x);
+void api_rotate_token(struct api_ctx *x);
+void api_end_old_token(struct api_ctx *x);
+void api_rotate_authority(struct api_ctx *x);
+void api_put_authorities(struct api_ctx *x, struct json_writer *w); /* of this node */
+void api_list_tokens(struct api_ctx *x);
+void api_add_token(struct api_ctx *x);
+void api_revoke_token(struct api_ctx *x);
+void api_restore_token(struct api_ctx *x);
+void api_export_tokens(const struct api_ctx *x, struct json_writer *w); /* a member */
 void api_list_audit(struct api_ctx *x);
+void api_list_refusals(struct api_ctx *x);
 void api_verify_audit(struct api_ctx *x);
 void api_take_kafka(struct api_ctx *x);
 void api_begin_restore(struct api_ctx *x);
+void api_restore_registry(struct api_ctx *x);
 void api_end_restore(struct api_ctx *x);
+void api_begin_redrive(struct api_ctx *x);
+void api_get_topic_rights(struct api_ctx *x);
+void api_list_changes(struct api_ctx *x);
+void api_get_change(struct api_ctx *x);
+void api_accept_change(struct api_ctx *x);
+void api_refuse_change(struct api_ctx *x);
+void api_undelete_topic(struct api_ctx *x);
+void api_list_deleted_topics(struct api_ctx *x);
 void api_get_status(struct api_ctx *x);
 void api_get_metrics(struct api_ctx *x);
 void api_healthz(struct api_ctx *x);

@@ -11,6 +11,16 @@ static const struct {
     {"governance.optional", "\"governance: optional\""},
     {"schema.metaschema", "a schema that refers to a metaschema of JSON Schema"},
     {"format.avro", "\"format: avro\""},
+    {"format.msgpack", "\"format: msgpack\""},
+    {"format.protobuf", "\"format: protobuf\""},
+    {"mode.shadow", "\"mode: shadow\""},
+    {"mode.quarantine", "\"mode: quarantine\""},
+    {"key.schema", "\"key.schema\""},
+    {"compatibility", "\"compatibility\" above NONE"},
+    {"value.framing", "a framing or \"value.accept\""},
+    {"value.unknown_fields", "\"value.unknown_fields\""},
+    {"policy.proposals", "\"proposals\" in a policy"},
+    {"policy.deletion", "\"deletion\" in a policy"},
 };
 enum { WORDS_N = sizeof words / sizeof *words };
 
@@ -76,12 +86,48 @@ static const char *schema_word(const struct view *v, const struct request_docume
     return old_word && strcmp(word, old_word) == 0 ? NULL : word;
 }
 
-static bool allows_avro(const struct document *d)
+static bool asks_more(struct slice was, struct slice now)
 {
-    for (size_t i = 0; i < d->policy.allowed_formats.n; i++)
-        if (slice_eq_str(d->policy.allowed_formats.item[i], schema_format_name(SCHEMA_AVRO)))
+    return now.n > 0 && !slice_eq_str(now, "NONE") && (was.n == 0 || slice_eq_str(was, "NONE"));
+}
+
+static bool names_schemas(const struct contract *c)
+{
+    return c->value.framing != FRAMING_NONE || c->key.framing != FRAMING_NONE ||
+           c->value.accept != ACCEPT_LATEST;
+}
+
+/* Fields that came after the first release, when none of their kind is there yet. */
+static const char *field_word(const struct view *v, const struct document *d)
+{
+    const struct view_topic *old = view_topic_by_name(v, d->name);
+    const struct contract *was = old ? old->contract : NULL, *now = &d->topic;
+    if (now->key.schema_text.n && !(was && was->key.schema_text.n))
+        return "key.schema";
+    if (now->mode == MODE_SHADOW && !(was && was->mode == MODE_SHADOW))
+        return "mode.shadow";
+    if (now->mode == MODE_QUARANTINE && !(was && was->mode == MODE_QUARANTINE))
+        return "mode.quarantine";
+    if (asks_more(was ? was->value.compatibility : SLICE_NULL, now->value.compatibility))
+        return "compatibility";
+    if (now->value.unknown_fields && !(was && was->value.unknown_fields))
+        return "value.unknown_fields";
+    return names_schemas(now) && !(was && names_schemas(was)) ? "value.framing" : NULL;
+}
+
+static bool name_list_has(const struct name_list *list, const char *name)
+{
+    for (size_t i = 0; i < list->n; i++)
+        if (slice_eq_str(list->item[i], name))
             return true;
     return false;
+}
+
+/* Does the policy come to allow this? */
+static bool begins_to_allow(const struct name_list *was, const struct name_list *now,
+                            const char *what)
+{
+    return name_list_has(now, what) && !(was && name_list_has(was, what));
 }
 
 static const char *policy_word(const struct view *v, const struct document *d)
@@ -90,7 +136,25 @@ static const char *policy_word(const struct view *v, const struct document *d)
     bool optional = d->policy.governance == GOVERNANCE_OPTIONAL;
     if (optional && !(old && old->document->policy.governance == GOVERNANCE_OPTIONAL))
         return "governance.optional";
-    return allows_avro(d) && !(old && allows_avro(old->document)) ? "format.avro" : NULL;
+    const struct policy *was = old ? &old->document->policy : NULL;
+    if (d->policy.compatibility.n > 0 && !(was && was->compatibility.n > 0))
+        return "compatibility";
+    if (begins_to_allow(was ? &was->allowed_formats : NULL, &d->policy.allowed_formats, "avro"))
+        return "format.avro";
+    if (begins_to_allow(was ? &was->allowed_formats : NULL, &d->policy.allowed_formats, "msgpack"))
+        return "format.msgpack";
+    if (begins_to_allow(was ? &was->allowed_formats : NULL, &d->policy.allowed_formats, "protobuf"))
+        return "format.protobuf";
+    if (begins_to_allow(was ? &was->modes_allowed : NULL, &d->policy.modes_allowed, "shadow"))
+        return "mode.shadow";
+    if (begins_to_allow(was ? &was->modes_allowed : NULL, &d->policy.modes_allowed, "quarantine"))
+        return "mode.quarantine";
+    if (d->policy.proposals && !(was && was->proposals))
+        return "policy.proposals";
+    if ((d->policy.deletion_grace_ms > 0 && !(was && was->deletion_grace_ms > 0)) ||
+        (d->policy.deletion_approval == 1 && !(was && was->deletion_approval == 1)))
+        return "policy.deletion";
+    return NULL;
 }
 
 /* What the document brings that older programs cannot read, and that is not there yet; or NULL. */
@@ -99,6 +163,8 @@ static const char *news(const struct view *v, const struct request_document *d)
     const char *word = d->document && d->document->kind == DOCUMENT_POLICY
                            ? policy_word(v, d->document)
                            : schema_word(v, d);
+    if (!word && d->document && d->document->kind == DOCUMENT_TOPIC)
+        word = field_word(v, d->document);
     for (size_t i = 0; i < WORDS_N && word; i++)
         if (strcmp(words[i].word, word) == 0)
             return words[i].about;
@@ -117,7 +183,8 @@ bool api_must_ask_nodes(struct api_ctx *x, struct request *r)
     p->expires_ms = x->call->now_ms;
     p->name = slice_str(brings);
     p->on_gathered = on_told;
-    api_call_encode(x->call, x->principal, SLICE_NULL, &p->again);
+    api_call_encode(x->first ? x->first : x->call, x->first ? &x->first_caller : &x->caller,
+                    SLICE_NULL, &p->again);
     api_gather_all(x, p, SLICE_LIT("/healthz"), SLICE_NULL);
     request_free(r);
     return true;

@@ -63,7 +63,7 @@ static void put_quoted(struct json_writer *w, struct slice raw)
 static void put_load(struct json_writer *w, const struct view *v, int32_t node)
 {
     int64_t replicas = 0, leaders = 0, arriving = 0, leaving = 0;
-    for (size_t i = 0; i < v->topics_n; i++)
+    for (size_t i = 0; i < v->topics_all_n; i++)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++) {
             const struct view_partition *p = &view_topic_at(v, i)->partition[k];
             if (!view_ids_have(p->replicas, p->replicas_n, node))

@@ -6,7 +6,10 @@
 #include "base/check.h"
 
 static const uint8_t components[] = {
-#include "components.inc"
+#include "api_components.inc"
+};
+static const uint8_t registry_components[] = {
+#include "registry_components.inc"
 };
 
 static void put_reference(struct api_ctx *x, struct json_writer *w, const char *kind,
@@ -41,10 +44,12 @@ static void put_content(struct api_ctx *x, struct json_writer *w, const char *ty
 /* What a segment of a path can be; groups may have any name. */
 static const char *segment_form(const char *path, struct slice name)
 {
-    bool number = strncmp(path, "/v1/nodes", 9) == 0 || strstr(path, "/partitions/{id}") != NULL;
+    bool number = strncmp(path, "/v1/nodes", 9) == 0 || strncmp(path, "/v1/proposals", 13) == 0 ||
+                  strncmp(path, "/v1/changes", 11) == 0 || strstr(path, "/partitions/{id}") != NULL;
     if (slice_eq_str(name, "id") && number)
         return "^[0-9]{1,9}$";
-    return strncmp(path, "/v1/groups", 10) == 0 ? NULL : "^(?!\\.{1,2}$)[A-Za-z0-9._-]+$";
+    bool free_text = strncmp(path, "/v1/", 4) != 0 || strncmp(path, "/v1/groups", 10) == 0;
+    return free_text ? NULL : "^(?!\\.{1,2}$)[A-Za-z0-9._-]+$";
 }
 
 static void put_path_parameters(struct json_writer *w, const char *path)
@@ -93,7 +98,7 @@ static void put_responses(struct api_ctx *x, struct json_writer *w, const struct
     if (r->status != 204 && r->status != 101)
         put_content(x, w, r->response ? "application/json" : "text/plain", r->response);
     json_end_object(w);
-    if (strcmp(r->method, "PUT") == 0) {
+    if (strcmp(r->method, "PUT") == 0 && r->handle != api_registry) {
         json_name(w, "201");
         json_begin_object(w);
         json_name(w, "description");
@@ -109,10 +114,11 @@ static void put_responses(struct api_ctx *x, struct json_writer *w, const struct
         put_content(x, w, "application/json", r->response);
         json_end_object(w);
     }
+    const char *problem = r->handle == api_registry ? "RegistryProblem" : "Problem";
     json_name(w, "4XX");
-    put_reference(x, w, "responses", "Problem");
+    put_reference(x, w, "responses", problem);
     json_name(w, "5XX");
-    put_reference(x, w, "responses", "Problem");
+    put_reference(x, w, "responses", problem);
     json_end_object(w);
 }
 
@@ -142,13 +148,14 @@ static void put_operation(struct api_ctx *x, struct json_writer *w, const struct
     put_path_parameters(w, r->path);
     put_named_parameters(x, w, r->query);
     if (r->conditional)
-        put_named_parameters(x, w, "if-match if-none-match idempotency-key");
+        put_named_parameters(x, w, "if-match if-none-match idempotency-key x-writ-reason");
     json_end_array(w);
     if (r->request) {
         json_name(w, "requestBody");
         json_begin_object(w);
-        bool options =
-            !strcmp(r->request, "JoinTokenRequest") || !strcmp(r->request, "ReplaceRequest");
+        bool options = !strcmp(r->request, "JoinTokenRequest") ||
+                       !strcmp(r->request, "ReplaceRequest") ||
+                       !strcmp(r->request, "ProposalDecision");
         json_member_bool(w, "required", !options); /* all of these may be left out */
         put_content(x, w, "application/json", r->request);
         json_end_object(w);
@@ -178,23 +185,19 @@ static void put_paths(struct api_ctx *x, struct json_writer *w, const struct api
     json_end_object(w);
 }
 
-static const enum document_kind kinds[] = {DOCUMENT_TOPIC, DOCUMENT_TEAM, DOCUMENT_PRODUCER,
-                                           DOCUMENT_POLICY};
-
 /* TopicDocument and its like, as PUT takes them; AnyDocument, as a set of documents does. */
 static void put_documents(struct api_ctx *x, struct json_writer *w)
 {
-    enum { KINDS = sizeof kinds / sizeof kinds[0] };
-    for (size_t i = 0; i < KINDS; i++) {
-        json_name(w, arena_printf(x->arena, "%sDocument", document_kind_name(kinds[i])));
-        document_describe(kinds[i], true, w);
+    for (enum document_kind kind = 0; kind < DOCUMENT_KINDS; kind++) {
+        json_name(w, arena_printf(x->arena, "%sDocument", document_kind_name(kind)));
+        document_describe(kind, true, w);
     }
     json_name(w, "AnyDocument");
     json_begin_object(w);
     json_name(w, "oneOf");
     json_begin_array(w);
-    for (size_t i = 0; i < KINDS; i++)
-        document_describe(kinds[i], false, w);
+    for (enum document_kind kind = 0; kind < DOCUMENT_KINDS; kind++)
+        document_describe(kind, false, w);
     json_end_array(w);
     json_end_object(w);
 }
@@ -226,11 +229,31 @@ static void put_parameter(struct json_writer *w, const struct json_doc *doc, uin
     json_end_object(w);
 }
 
+/* The members of one part ("schemas") as a document has them. */
+static void put_part(struct api_ctx *x, struct json_writer *w, const struct json_doc *doc,
+                     uint32_t part)
+{
+    for (uint32_t k = part == JSON_NONE ? JSON_NONE : json_first(doc, part); k != JSON_NONE;) {
+        uint32_t value = json_sibling(doc, part, k);
+        json_name_slice(w, json_raw(doc, k));
+        size_t n;
+        const char *const *words = api_words(json_cstr(doc, k, x->arena), &n);
+        uint32_t schema = json_get(doc, value, "schema");
+        if (n && schema != JSON_NONE && json_get(doc, schema, "type") == JSON_NONE)
+            put_parameter(w, doc, value, words, n);
+        else
+            json_put_raw(w, json_raw(doc, value));
+        k = json_sibling(doc, part, value);
+    }
+}
+
 static void put_components(struct api_ctx *x, struct json_writer *w)
 {
-    struct json_doc doc = {0};
+    struct json_doc doc = {0}, registry = {0};
     int rc = json_parse(&doc, slice_of(components, sizeof components), NULL, NULL);
-    ASSERT(rc == 0);
+    int registry_rc = json_parse(
+        &registry, slice_of(registry_components, sizeof registry_components), NULL, NULL);
+    ASSERT(rc == 0 && registry_rc == 0);
     json_name(w, "components");
     json_begin_object(w);
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE;) {
@@ -239,22 +262,13 @@ static void put_components(struct api_ctx *x, struct json_writer *w)
         json_begin_object(w);
         if (json_string_is(&doc, i, SLICE_LIT("schemas")))
             put_documents(x, w);
-        for (uint32_t k = json_first(&doc, part); k != JSON_NONE;) {
-            uint32_t value = json_sibling(&doc, part, k);
-            json_name_slice(w, json_raw(&doc, k));
-            size_t n;
-            const char *const *words = api_words(json_cstr(&doc, k, x->arena), &n);
-            uint32_t schema = json_get(&doc, value, "schema");
-            if (n && schema != JSON_NONE && json_get(&doc, schema, "type") == JSON_NONE)
-                put_parameter(w, &doc, value, words, n);
-            else
-                json_put_raw(w, json_raw(&doc, value));
-            k = json_sibling(&doc, part, value);
-        }
+        put_part(x, w, &doc, part);
+        put_part(x, w, &registry, json_get_slice(&registry, 0, json_raw(&doc, i)));
         json_end_object(w);
         i = json_sibling(&doc, 0, part);
     }
     json_end_object(w);
+    json_free(&registry);
     json_free(&doc);
 }
 
@@ -281,9 +295,15 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
                       "{\"name\":\"groups\",\"description\":\"Consumer groups and their lag\"},"
                       "{\"name\":\"teams\",\"description\":\"Who answers for what\"},"
                       "{\"name\":\"producers\",\"description\":\"Who may write, with which keys\"},"
+                      "{\"name\":\"users\",\"description\":\"Who logs in with a password\"},"
                       "{\"name\":\"policies\",\"description\":\"Rules over contracts\"},"
+                      "{\"name\":\"access\",\"description\":\"Who may do what, and how much\"},"
                       "{\"name\":\"changes\",\"description\":\"Several documents as one change\"},"
                       "{\"name\":\"schemas\",\"description\":\"Payloads against schemas\"},"
+                      "{\"name\":\"proposals\",\"description\":\"Schemas that somebody wants for a "
+                      "contract\"},"
+                      "{\"name\":\"registry\",\"description\":\"The schema registry; below "
+                      "/contexts/{context} the same for another context\"},"
                       "{\"name\":\"nodes\",\"description\":\"The cluster's nodes\"},"
                       "{\"name\":\"backup\",\"description\":\"What writ backup and restore use\"},"
                       "{\"name\":\"audit\",\"description\":\"What was changed, what was refused\"},"

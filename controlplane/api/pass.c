@@ -4,18 +4,29 @@
  *   answer  1  status(2) content_type  n (name value)*  body
  *
  * where every text is a 32-bit length and bytes (big-endian), n is one byte. Answers name their
- * content type and fields by what this room itself writes; anything else is left out. */
+ * content type and fields by what this room itself writes; anything else is left out. The field
+ * LATER says that the program that answers came after 0.1.0, which leaves it out as well.
+ *
+ * A node of 0.1.0 takes the principal "admin" for who has the cluster's own token, and knows nobody
+ * else. So only root goes by that name; who asks in truth stands in the field CALLER. */
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "registry/registry.h"
+
+#define LATER  "Writ-Later"
+#define CALLER "writ-caller"
 
 enum { PASS_FORM = 1, ANSWER_FIELDS_MAX = 6 };
 
-static const char *const passed_names[] = {"if-match", "if-none-match", "idempotency-key"};
+static const char *const passed_names[] = {"if-match",    "if-none-match", "idempotency-key",
+                                           "accept",      "user-agent",    "x-writ-reason",
+                                           "content-type"};
 static const char *const answer_names[] = {"ETag",        "Location",         "Catalogue-Version",
                                            "Retry-After", "WWW-Authenticate", "Allow"};
 static const char *const content_types[] = {"application/json", "application/problem+json",
-                                            "text/plain; version=0.0.4; charset=utf-8"};
+                                            "text/plain; version=0.0.4; charset=utf-8",
+                                            REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE};
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
@@ -69,7 +80,15 @@ static bool reads_only(struct slice method)
     return slice_eq_str(method, "GET") || slice_eq_str(method, "HEAD");
 }
 
-void api_call_encode(const struct api_call *call, struct slice principal, struct slice once,
+static void put_caller(struct bytes *out, const struct caller *caller)
+{
+    char text[CALLER_TEXT_BYTES];
+    caller_write(caller, text);
+    put_text(out, SLICE_LIT(CALLER));
+    put_text(out, slice_str(text));
+}
+
+void api_call_encode(const struct api_call *call, const struct caller *caller, struct slice once,
                      struct bytes *out)
 {
     bool keyed = !once.p || reads_only(call->method) || api_header(call, "idempotency-key").p;
@@ -78,9 +97,10 @@ void api_call_encode(const struct api_call *call, struct slice principal, struct
     put_text(out, call->path);
     put_text(out, call->query);
     put_text(out, call->correlation_id);
-    put_text(out, principal);
+    put_text(out, caller_is_root(caller) ? SLICE_LIT("admin") : SLICE_LIT("anonymous"));
     size_t count_at = out->n;
-    bytes_add_u8(out, 0);
+    bytes_add_u8(out, 1);
+    put_caller(out, caller);
     for (size_t i = 0; i < COUNT(passed_names); i++) {
         struct slice value = api_header(call, passed_names[i]);
         if (!value.p)
@@ -97,6 +117,25 @@ void api_call_encode(const struct api_call *call, struct slice principal, struct
     put_text(out, call->body);
 }
 
+/* The field CALLER is taken out of the others. */
+static bool take_caller(struct api_call *c, struct api_field *field, struct slice principal)
+{
+    size_t n = 0;
+    bool ok = true, told = false;
+    for (size_t i = 0; i < c->fields_n; i++) {
+        if (slice_eq_str(field[i].name, CALLER)) {
+            ok = ok && !told && caller_read(field[i].value, &c->caller);
+            told = true;
+        } else {
+            field[n++] = field[i];
+        }
+    }
+    c->fields_n = n;
+    if (!told && slice_eq_str(principal, "admin"))
+        caller_enter(&c->caller, CALLER_TOKEN, principal);
+    return ok;
+}
+
 bool api_call_decode(struct slice in, struct api_call *out, struct api_field *field)
 {
     struct reader r = {.in = in, .ok = true};
@@ -108,7 +147,7 @@ bool api_call_decode(struct slice in, struct api_call *out, struct api_field *fi
     out->path = get_text(&r);
     out->query = get_text(&r);
     out->correlation_id = get_text(&r);
-    out->principal = get_text(&r);
+    struct slice principal = get_text(&r);
     out->fields_n = (size_t)get_number(&r, 1);
     out->field = field;
     r.ok = r.ok && out->fields_n <= API_PASSED_FIELDS;
@@ -117,7 +156,7 @@ bool api_call_decode(struct slice in, struct api_call *out, struct api_field *fi
         field[i].value = get_text(&r);
     }
     out->body = get_text(&r);
-    return r.ok && r.at == in.n;
+    return r.ok && r.at == in.n && take_caller(out, field, principal);
 }
 
 /* ---- answers ---- */
@@ -136,6 +175,9 @@ void api_response_encode(const struct api_response *r, struct bytes *out)
         put_text(out, slice_str(r->field[i].value));
         out->p[count_at]++;
     }
+    put_text(out, SLICE_LIT(LATER));
+    put_text(out, SLICE_NULL);
+    out->p[count_at]++;
     put_text(out, bytes_slice(&r->body));
 }
 
@@ -160,10 +202,13 @@ bool api_response_decode(struct slice in, struct api_response *out)
     struct slice type = get_text(&r);
     out->content_type = known_name(content_types, COUNT(content_types), type);
     size_t n = (size_t)get_number(&r, 1);
+    out->first_release = true;
     for (size_t i = 0; r.ok && i < n; i++) {
         struct slice name = get_text(&r), value = get_text(&r);
         if (r.ok)
             take_field(out, name, value);
+        if (slice_eq_str(name, LATER))
+            out->first_release = false;
     }
     struct slice body = get_text(&r);
     bool good = r.ok && r.at == in.n && out->status >= 200 && out->status <= 599 &&

@@ -1,9 +1,12 @@
 /* POST /v1/plan and /v1/apply: a set of documents, judged as one change. */
 #include "api/internal.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 
 #include <stdio.h>
+
+static const char refused[] = "nothing was changed: the documents break the rules listed";
 
 static void free_documents(struct request_document *d, size_t n)
 {
@@ -40,8 +43,8 @@ static bool take_documents(struct api_ctx *x, const struct json_doc *doc, struct
     return ok;
 }
 
-static bool take_names(struct api_ctx *x, const struct json_doc *doc, uint32_t list,
-                       struct request *r)
+bool api_take_guards(struct api_ctx *x, const struct json_doc *doc, uint32_t list,
+                     struct request *r)
 {
     if (list == JSON_NONE)
         return true;
@@ -94,14 +97,11 @@ static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct r
             "that it may touch");
         return false;
     }
-    return take_names(x, doc, json_get(doc, 0, "accept"), r);
+    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
 }
 
-static void on_plan_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
+void api_put_plan(struct api_ctx *x, const struct result *r, bool planning)
 {
-    (void)p;
-    /* A plan with violations is a good answer to "what would happen"; an apply with them is not. */
-    bool planning = x->route->handle == api_plan;
     if (r->code && !(planning && r->body.n && r->code == ERR_INVALID)) {
         api_problem_result(x, r);
         return;
@@ -112,13 +112,77 @@ static void on_plan_result(struct api_ctx *x, struct api_pending *p, const struc
     api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
 }
 
-/* Each document as if it came alone. */
-static bool may_change(struct api_ctx *x, const struct request *r)
+static void on_plan_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
-    bool may = !r->prune || api_may_prune(x);
-    for (size_t i = 0; may && i < r->documents_n; i++)
-        may = api_may_write(x, r->documents[i].document);
-    return may;
+    (void)p;
+    api_put_plan(x, r, x->route->handle == api_plan);
+}
+
+/* Where only examples are wrong the rest can be judged, so that people hear of all at once: an
+ * example that lacks a new field would hide that the field breaks the schema. */
+static bool judge_without_examples(struct request *r, const struct document_errors *errors)
+{
+    for (size_t i = 0; i < errors->n; i++)
+        if (strcmp(errors->item[i].code, "example.invalid") != 0)
+            return false;
+    for (size_t i = 0; i < r->documents_n; i++) {
+        struct request_document *d = &r->documents[i];
+        struct document_errors none = {0};
+        if (d->document->kind != DOCUMENT_TOPIC || d->schema)
+            continue;
+        struct document copy = *d->document;
+        copy.topic.value.examples.n = 0;
+        bool ok = document_compile(&copy, &d->schema, &none) == 0;
+        document_errors_free(&none);
+        if (!ok)
+            return false;
+    }
+    return errors->n > 0;
+}
+
+static void keep_errors(struct api_pending *p, const struct document_errors *errors)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    document_errors_write(errors, &w);
+    p->item = arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+static void on_wrong_examples(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    static const char *const member[] = {"code", "pointer", "detail"};
+    struct document_errors all = {0};
+    struct json_doc doc = {0};
+    int rc = json_parse(&doc, p->item, NULL, NULL);
+    ASSERT(rc == 0);
+    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
+        const char *text[3];
+        for (int k = 0; k < 3; k++)
+            text[k] = json_cstr(&doc, json_get(&doc, i, member[k]), x->arena);
+        document_errors_add(&all, text[0], text[1], "%s", text[2]);
+    }
+    for (size_t i = 0; i < r->violations.n; i++)
+        document_errors_add(&all, r->violations.item[i].code, r->violations.item[i].pointer, "%s",
+                            r->violations.item[i].detail);
+    api_problem_list(x, 422, "document.refused", refused, &all);
+    document_errors_free(&all);
+    json_free(&doc);
+}
+
+static bool only_looks(const struct api_ctx *x)
+{
+    return x->token && view_token_only_looks(x->token);
+}
+
+/* Each document as if it came alone. What a prune deletes the catalogue finds, and looks at. */
+static bool may_change(struct api_ctx *x, struct request *r)
+{
+    for (size_t i = 0; r->dry_run && i < r->documents_n; i++)
+        if (!api_may_read(x, r->documents[i].document))
+            return false;
+    return (r->dry_run && only_looks(x)) || api_may_write_all(x, r);
 }
 
 static void change(struct api_ctx *x, bool dry_run)
@@ -129,12 +193,14 @@ static void change(struct api_ctx *x, bool dry_run)
         goto out;
     struct request *r = api_request_new(x, REQUEST_APPLY);
     r->dry_run = dry_run;
-    bool ok = take_options(x, &doc, r) && take_documents(x, &doc, r, &errors) && may_change(x, r) &&
-              api_condition(x, r);
+    r->owner_checked = r->owner_checked && !(dry_run && only_looks(x));
+    bool options = take_options(x, &doc, r);
+    bool good = options && take_documents(x, &doc, r, &errors);
+    bool examples = options && !good && judge_without_examples(r, &errors);
+    bool ok = (good || examples) && may_change(x, r) && api_condition(x, r);
     if (!ok) {
         if (errors.n)
-            api_problem_list(x, 422, "document.refused",
-                             "nothing was changed: the documents break the rules listed", &errors);
+            api_problem_list(x, 422, "document.refused", refused, &errors);
         free_documents(r->documents, r->documents_n);
         r->documents = NULL;
         r->documents_n = 0;
@@ -142,7 +208,11 @@ static void change(struct api_ctx *x, bool dry_run)
         goto out;
     }
     struct api_pending *p = api_pending_new(x);
-    p->on_result = on_plan_result;
+    p->on_result = examples ? on_wrong_examples : on_plan_result;
+    if (examples) {
+        r->dry_run = true;
+        keep_errors(p, &errors);
+    }
     api_ask_catalogue(x, r, p);
 out:
     document_errors_free(&errors);

@@ -27,7 +27,8 @@ static void put_time(struct json_writer *w, const char *name, int64_t ms)
     json_put_cstr(w, text);
 }
 
-static void put_key(struct json_writer *w, const struct producer *producer,
+/* Keys are for everybody; why one was revoked is for who has logged in. */
+static void put_key(const struct api_ctx *x, struct json_writer *w, const struct producer *producer,
                     const struct producer_key *k)
 {
     struct bytes text = {0};
@@ -50,7 +51,7 @@ static void put_key(struct json_writer *w, const struct producer *producer,
     put_time(w, "not_after", k->not_after_ms);
     put_time(w, "revoked_at", k->revoked_at_ms);
     json_name(w, "reason");
-    if (k->reason.n)
+    if (k->reason.n && (caller_has_entered(&x->caller) || !x->api->config.token_required))
         json_put_string(w, k->reason);
     else
         json_put_null(w);
@@ -65,7 +66,7 @@ void api_list_keys(struct api_ctx *x)
     struct json_writer w;
     api_begin_list(x, &w);
     for (size_t i = 0; i < producer->keys_n; i++)
-        put_key(&w, producer, &producer->key[i]);
+        put_key(x, &w, producer, &producer->key[i]);
     api_end_list(&w);
 }
 
@@ -79,7 +80,7 @@ static void answer_key(struct api_ctx *x, struct slice producer_name, struct sli
             continue;
         struct json_writer w;
         api_json(x, status, &w);
-        put_key(&w, &d->document->producer, k);
+        put_key(x, &w, &d->document->producer, k);
         return;
     }
     api_problem(x, 404, "key.unknown", "the producer has no key with this id");

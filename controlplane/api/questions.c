@@ -57,7 +57,10 @@ static void ask_list(struct api_ctx *x, const char *operation, struct slice topi
         return;
     }
     q->ascending = slice_eq_str(order, "asc");
+    q->by_people = slice_eq_str(api_query(x, "own"), "false");
     q->name = topic.p ? arena_copy(&p->arena, topic) : SLICE_NULL;
+    if (strcmp(operation, "listRejections") == 0)
+        q->topics = api_topics_seen(x, &p->arena);
     struct {
         const char *name;
         struct slice *to;
@@ -115,6 +118,15 @@ void api_list_audit(struct api_ctx *x)
     if (!audit_here(x))
         return;
     ask_list(x, "listAudit", SLICE_NULL);
+}
+
+/* Each node has what was refused at its own doors. */
+void api_list_refusals(struct api_ctx *x)
+{
+    if (api_scope_node(x))
+        ask_list(x, "listRefusals", SLICE_NULL);
+    else
+        check_and_gather(x);
 }
 
 static void on_value_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -175,6 +187,12 @@ void api_ask_node(struct api_ctx *x)
     api_ask(x, p);
 }
 
+void api_get_catalogue(struct api_ctx *x)
+{
+    if (api_may_see_all(x))
+        api_ask_node(x);
+}
+
 void api_get_status(struct api_ctx *x)
 {
     if (!api_scope_node(x)) {
@@ -206,5 +224,6 @@ void api_healthz(struct api_ctx *x)
     json_name(&w, "version");
     json_put_cstr(&w, WRIT_VERSION);
     api_put_knowledge(&w);
+    api_put_authorities(x, &w);
     json_end_object(&w);
 }

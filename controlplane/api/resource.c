@@ -3,7 +3,7 @@
 
 #include "base/codec.h"
 
-static void put_topic_id(struct json_writer *w, const struct topic_id *id)
+void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
 {
     struct bytes text = {0};
     base64url_add(&text, slice_of(id->bytes, sizeof id->bytes));
@@ -42,7 +42,7 @@ void api_write_topic(struct json_writer *w, const struct view_topic *t)
     json_begin_object(w);
     put_head(w, "Topic", t->name, t->version, t->updated_ms);
     json_name(w, "topic_id");
-    put_topic_id(w, &t->id);
+    api_put_topic_id(w, &t->id);
     json_name(w, "governed");
     json_put_bool(w, t->governed);
     json_name(w, "mode");

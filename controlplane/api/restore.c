@@ -1,5 +1,5 @@
-/* What writ backup and writ restore need beside the catalogue: a Kafka connection with the rights
- * of an operator, and the state in which records are taken at their old offsets. */
+/* What writ backup and writ restore need beside the catalogue: a Kafka connection with the caller's
+ * rights, and the state in which records are taken at their old offsets. */
 #include "api/internal.h"
 
 /* What is answered to a connection that the shell has taken over goes nowhere. */
@@ -13,6 +13,9 @@ static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_
 
 void api_take_kafka(struct api_ctx *x)
 {
+    bool all = api_is_administrator(x), backup = api_query(x, "purpose").n > 0;
+    if (!all && backup && !api_may_back_up(x))
+        return;
     if (!slice_eq_nocase(api_header(x->call, "upgrade"), SLICE_LIT("kafka"))) {
         api_field(x, "Upgrade", "kafka");
         api_problem(
@@ -23,6 +26,9 @@ void api_take_kafka(struct api_ctx *x)
     }
     struct api_pending *p = api_pending_new(x);
     p->on_reply = on_taken;
+    p->question.item = all      ? SLICE_LIT(API_KAFKA_ADMINISTRATOR)
+                       : backup ? SLICE_LIT(API_KAFKA_BACKUP)
+                                : SLICE_LIT("");
     api_ask(x, p);
 }
 
@@ -73,6 +79,35 @@ void api_begin_restore(struct api_ctx *x)
             r->enable = json_type(&doc, stay) != JSON_TRUE;
             ask_restore(x, r);
         }
+    }
+    json_free(&doc);
+}
+
+static void on_registry(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    struct json_writer w;
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    api_json(x, 200, &w);
+    json_put_raw(&w, bytes_slice(&r->body));
+}
+
+void api_restore_registry(struct api_ctx *x)
+{
+    static const char *const members[] = {"subjects", "schema_numbers", "proposals"};
+    struct json_doc doc = {0};
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3)) {
+        struct request *r = api_request_new(x, REQUEST_SUBJECT);
+        struct api_pending *p = api_pending_new(x);
+        r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+        r->subject->change = SUBJECT_RESTORE;
+        r->subject->text = arena_copy(&r->arena, doc.text);
+        p->on_result = on_registry;
+        api_ask_catalogue(x, r, p);
     }
     json_free(&doc);
 }

@@ -103,9 +103,8 @@ static void validate_body(struct api_ctx *x, const struct json_doc *doc)
              base64 = json_get(doc, 0, "payload_base64"), plain = json_get(doc, 0, "payload");
     if (json_type(doc, name) != JSON_STRING ||
         !schema_format_parse(json_string(doc, name, x->arena), &format)) {
-        api_problem(
-            x, 422, "format.unknown",
-            "\"format\" must be one of json, avro, bytes (protobuf and msgpack come later)");
+        api_problem(x, 422, "format.unknown",
+                    "\"format\" must be one of json, avro, protobuf, msgpack, bytes");
         return;
     }
     if (format != SCHEMA_BYTES && !take_text(x, doc, json_get(doc, 0, "schema"), "schema", &text))

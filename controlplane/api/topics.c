@@ -1,6 +1,8 @@
 /* Topics: lists, one topic, its earlier contracts. */
 #include "api/internal.h"
 
+#include "base/codec.h"
+
 void api_list_topics(struct api_ctx *x)
 {
     int32_t limit;
@@ -11,13 +13,14 @@ void api_list_topics(struct api_ctx *x)
     struct json_writer w;
     api_begin_list(x, &w);
     const struct view_topic *last = NULL;
-    bool more = false;
+    bool more = false, all = api_sees_all_topics(x);
     for (size_t i = 0; i < x->view->topics_n && !more; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
         if (t->deleted || (cursor.p && slice_cmp(t->name, cursor) <= 0) ||
             !slice_starts(t->name, prefix) ||
             (team.p && !(t->contract && slice_eq(t->contract->team, team))) ||
-            (mode.p && !slice_eq_str(mode, api_topic_mode(t))))
+            (mode.p && !slice_eq_str(mode, api_topic_mode(t))) ||
+            (!all && !api_sees_topic(x, t->name)))
             continue;
         more = limit-- == 0;
         if (!more) {
@@ -78,4 +81,60 @@ void api_ask_topic(struct api_ctx *x)
     p->question.name = arena_copy(&p->arena, x->param[0]);
     p->on_reply = api_on_list_reply;
     api_ask(x, p);
+}
+
+/* ---- deleted ones that are kept ---- */
+
+static void put_time(struct json_writer *w, const char *name, int64_t ms)
+{
+    char text[TIME_TEXT_SIZE];
+    time_text(ms, text);
+    json_member_cstr(w, name, text);
+}
+
+void api_list_deleted_topics(struct api_ctx *x)
+{
+    struct slice prefix = api_query(x, "prefix");
+    struct json_writer w;
+    api_begin_list(x, &w);
+    for (size_t i = x->view->topics_n; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!slice_starts(view_topic_name(t), prefix))
+            continue;
+        json_begin_object(&w);
+        json_name(&w, "name");
+        json_put_string(&w, view_topic_name(t));
+        json_name(&w, "topic_id");
+        api_put_topic_id(&w, &t->id);
+        json_name(&w, "team");
+        if (t->contract)
+            json_put_string(&w, t->contract->team);
+        else
+            json_put_null(&w);
+        json_member_int(&w, "partitions", t->partitions_n);
+        put_time(&w, "deleted_at", t->updated_ms);
+        json_name(&w, "deleted_by");
+        json_put_string(&w, view_topic_kept_by(t));
+        put_time(&w, "kept_until", t->kept_until_ms);
+        json_end_object(&w);
+    }
+    api_end_list(&w);
+}
+
+static void on_undeleted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        api_answer_resource(x, DOCUMENT_TOPIC, p->name, 200);
+}
+
+void api_undelete_topic(struct api_ctx *x)
+{
+    struct request *r = api_request_new(x, REQUEST_UNDELETE);
+    struct api_pending *p = api_pending_new(x);
+    r->name = arena_copy(&r->arena, x->param[0]);
+    p->name = arena_copy(&p->arena, x->param[0]);
+    p->on_result = on_undeleted;
+    api_ask_catalogue(x, r, p);
 }

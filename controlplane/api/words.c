@@ -13,7 +13,8 @@ const char *const *api_words(const char *parameter, size_t *n)
 #undef CODE
     static const char *const orders[] = {"asc", "desc"};
     static const char *const scopes[] = {"node"};
-    static const char *const modes[] = {"enforce", "off", "internal"};
+    static const char *const modes[] = {"enforce", "quarantine", "shadow", "off", "internal"};
+    static const char *const purposes[] = {"backup"};
     static const char *const booleans[] = {"true", "false"};
     static const struct {
         const char *name;
@@ -23,8 +24,13 @@ const char *const *api_words(const char *parameter, size_t *n)
         {"code", codes, sizeof codes / sizeof codes[0]},
         {"order", orders, 2},
         {"scope", scopes, 1},
-        {"mode", modes, 3},
+        {"purpose", purposes, 1},
+        {"mode", modes, sizeof modes / sizeof modes[0]},
         {"unclean", booleans, 2},
+        {"operation", access_operation_names, ACCESS_OPERATIONS_N},
+        {"resource", access_resource_names, ACCESS_RESOURCES_N},
+        {"history", booleans, 2},
+        {"own", booleans, 2},
     };
     for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++)
         if (strcmp(parameters[i].name, parameter) == 0) {

@@ -1,9 +1,12 @@
 writ_room(NAME catalogue PURE
-          SOURCES apply.c assign.c build.c catalogue.c check.c config.c contract.c decide.c
-                  decide_cluster.c decide_delete.c decide_documents.c decide_join.c decide_kafka.c
-                  decide_key.c decide_node.c decide_partition.c decide_policy.c decide_producer.c
-                  decide_restore.c decide_topic.c decide_turn.c facts.c leaf.c outcome.c pack.c
-                  partition.c placing.c plan.c query.c request.c request_code.c rows.c same.c state.c
-                  text.c topic.c view.c
-          USES policy schema sign audit base
+          SOURCES apply.c assign.c build.c catalogue.c check.c check_subject.c config.c contract.c
+                  decide.c decide_access.c decide_cluster.c decide_delete.c decide_documents.c decide_files.c decide_import.c
+                  decide_join.c decide_kafka.c decide_key.c decide_node.c decide_partition.c
+                  decide_policy.c decide_producer.c decide_proposal.c decide_register.c
+                  decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c decide_topic.c decide_turn.c decide_user.c
+                  decide_version.c document_row.c facts.c leaf.c node_row.c outcome.c pack.c partition.c placing.c plan.c
+                  plan_consent.c plan_grave.c plan_quarantine.c query.c request.c request_code.c rows.c same.c secrets.c state.c
+                  subject_build.c subject_export.c subject_leaf.c subject_plan.c subject_takes.c
+                  subject_text.c subject_view.c text.c tokens.c topic.c user_build.c users.c view.c view_changes.c view_access.c
+          USES access policy schema sign sasl audit base
           LIBS sqlite3 libzstd libsodium)

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* Texts that the deleted contracts of the past named. */
+/* Texts that nobody may name any more. */
 struct loose {
     uint8_t (*digest)[DIGEST_BYTES];
     size_t n, cap;
@@ -110,21 +110,35 @@ static void keep_row(struct applying *a, struct row *r)
             r->cell[i].b = arena_copy(&a->touched.arena, r->cell[i].b);
 }
 
+/* Notes the texts that a row names and no longer will. */
+static void loosen(struct catalogue *c, struct applying *a, const struct row *r, bool put)
+{
+    struct row old = *r;
+    enum table_id id = r->table->id;
+    if (put ? id != TABLE_SCHEMA || r->cell[SCHEMA_TEXT].b.n
+            : id != TABLE_HISTORY && id != TABLE_SCHEMA && id != TABLE_PROPOSAL)
+        return;
+    if (!rows_get(&c->rows, &old, &c->scratch))
+        return;
+    if (id == TABLE_HISTORY) {
+        loose_add(&a->loose, old.cell[HISTORY_SCHEMA].b);
+        loose_add(&a->loose, old.cell[HISTORY_EXAMPLES].b);
+    } else {
+        loose_add(&a->loose, old.cell[id == TABLE_SCHEMA ? SCHEMA_TEXT : PROPOSAL_TEXT].b);
+    }
+}
+
 static void write_one(struct catalogue *c, struct applying *a, struct fact *f)
 {
     bool put = f->op == FACT_PUT || f->op == FACT_PUT_ANY;
     f->row.rev = a->version;
     if (f->op == FACT_CHECK || f->op == FACT_EXISTS)
         return;
-    if (put) {
+    loosen(c, a, &f->row, put);
+    if (put)
         rows_put(&c->rows, &f->row);
-    } else {
-        if (f->row.table->id == TABLE_HISTORY && rows_get(&c->rows, &f->row, &c->scratch)) {
-            loose_add(&a->loose, f->row.cell[HISTORY_SCHEMA].b);
-            loose_add(&a->loose, f->row.cell[HISTORY_EXAMPLES].b);
-        }
+    else
         rows_delete(&c->rows, &f->row);
-    }
     if (put && f->row.table->id == TABLE_PARTITION)
         keep_row(a, &f->row);
     touched_add(&a->touched, &f->row, put);

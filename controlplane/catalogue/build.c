@@ -2,7 +2,10 @@
  * before: a changed topic costs one new leaf and its place in two sorted lists. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/document_row.h"
 #include "catalogue/leaf.h"
+#include "catalogue/part_tokens.h"
+#include "catalogue/subject.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -32,21 +35,25 @@ static void touched_tombstone(struct touched *t, struct slice id)
     memcpy(t->tombstone[t->tombstones_n++].bytes, id.p, id.n);
 }
 
+static void touched_registry(struct touched *t, const struct row *r)
+{
+    uint8_t key[SUBJECT_KEY_MAX];
+    enum registry_kind kind;
+    struct slice name = subject_touched(r, &kind, key);
+    touched_name(t, (enum document_kind)kind, name);
+}
+
 void touched_add(struct touched *t, const struct row *r, bool written)
 {
     struct slice name = r->cell[0].b;
+    enum document_kind kind;
+    if (document_row_of(r, &kind, &name)) {
+        touched_name(t, kind, name);
+        return;
+    }
     switch (r->table->id) {
     case TABLE_TOPIC:
         touched_name(t, DOCUMENT_TOPIC, name);
-        break;
-    case TABLE_TEAM:
-        touched_name(t, DOCUMENT_TEAM, name);
-        break;
-    case TABLE_PRODUCER:
-        touched_name(t, DOCUMENT_PRODUCER, name);
-        break;
-    case TABLE_POLICY:
-        touched_name(t, DOCUMENT_POLICY, name);
         break;
     case TABLE_DELETED:
         touched_tombstone(t, name);
@@ -54,13 +61,27 @@ void touched_add(struct touched *t, const struct row *r, bool written)
     case TABLE_NODE:
         t->nodes = true;
         break;
+    case TABLE_CHANGE:
+        t->changes = true;
+        break;
+    case TABLE_CREDENTIAL:
+        t->users = true;
+        break;
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
+        break;
+    case TABLE_ACCESS_TOKEN:
+        t->tokens = true;
         break;
     case TABLE_PARTITION:
         if (written)
             touched_partition(t, r);
-        break; /* deleted with their topic */
+        break;          /* deleted with their topic */
+    case TABLE_SUBJECT: /* written with each of its versions */
+    case TABLE_SCHEMA:
+    case TABLE_PROPOSAL:
+        touched_registry(t, r);
+        break;
     default:
         break; /* settings and keys move together with their topic or producer */
     }
@@ -71,6 +92,8 @@ void touched_free(struct touched *t)
     for (size_t i = t->built; i < t->names_n; i++) {
         if (t->name[i].leaf && t->name[i].kind == DOCUMENT_TOPIC)
             leaf_topic_unref(t->name[i].leaf);
+        else if (t->name[i].leaf && is_registry(t->name[i].kind))
+            subject_leaf_unref((enum registry_kind)t->name[i].kind, t->name[i].leaf);
         else if (t->name[i].leaf)
             leaf_document_unref(t->name[i].leaf);
     }
@@ -132,6 +155,31 @@ static void name_topics(struct touched *t, const struct view *old)
     }
 }
 
+/* A folder's names come in order, but topics, schemas and subjects by turns: a sort of all would
+ * hold the thread longer than anything else. */
+static void sort_names(struct touched *t)
+{
+    enum { KINDS = REGISTRY_PROPOSAL + 1 };
+    size_t at[KINDS + 1] = {0};
+    struct touched_name *all = mem_alloc((t->names_n + 1) * sizeof *all);
+    for (size_t i = 0; i < t->names_n; i++)
+        at[t->name[i].kind + 1]++;
+    for (size_t k = 1; k <= KINDS; k++)
+        at[k] += at[k - 1];
+    for (size_t i = 0; i < t->names_n; i++)
+        all[at[t->name[i].kind]++] = t->name[i];
+    for (size_t k = 0; k < KINDS; k++) {
+        size_t from = k ? at[k - 1] : 0, i = from + 1;
+        while (i < at[k] && compare_order(&all[i - 1], &all[i]) <= 0)
+            i++;
+        if (i < at[k])
+            qsort(all + from, at[k] - from, sizeof *all, compare_order);
+    }
+    mem_free(t->name);
+    t->name = all;
+    t->names_cap = t->names_n + 1;
+}
+
 void touched_settle(struct touched *t, const struct view *old)
 {
     size_t n = 0;
@@ -139,7 +187,7 @@ void touched_settle(struct touched *t, const struct view *old)
     if (old)
         name_topics(t, old);
     if (t->names_n)
-        qsort(t->name, t->names_n, sizeof *t->name, compare_order);
+        sort_names(t);
     for (size_t i = 0; i < t->names_n; i++)
         if (n == 0 || compare_touched(&t->name[i], &t->name[n - 1]) != 0)
             t->name[n++] = t->name[i];
@@ -155,10 +203,13 @@ void touched_settle(struct touched *t, const struct view *old)
 
 void touched_all(struct touched *t, struct rows *rows)
 {
-    static const enum table_id ids[] = {TABLE_TEAM, TABLE_POLICY, TABLE_PRODUCER, TABLE_DELETED};
+    static const enum table_id ids[] = {TABLE_TEAM, TABLE_POLICY, TABLE_PRODUCER, TABLE_DELETED,
+                                        TABLE_DOCUMENT};
     static const char *const queries[] = {"SELECT * FROM team", "SELECT * FROM policy",
-                                          "SELECT * FROM producer", "SELECT * FROM topic_deleted"};
-    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+                                          "SELECT * FROM producer", "SELECT * FROM topic_deleted",
+                                          "SELECT * FROM document"};
+    size_t n = sizeof ids / sizeof ids[0];
+    for (size_t i = 0; i < (rows->newer ? n : n - 1); i++) {
         sqlite3_stmt *st = rows_query(rows, queries[i]);
         while (rows_step(st)) {
             struct row r;
@@ -167,7 +218,7 @@ void touched_all(struct touched *t, struct rows *rows)
         }
         sqlite3_finalize(st);
     }
-    t->nodes = t->meta = t->everything = true; /* topics: leaf_topics_all */
+    t->nodes = t->meta = t->tokens = t->everything = true; /* topics: leaf_topics_all */
 }
 
 /* --- changes of lists ----------------------------------------------------------------------------
@@ -277,7 +328,7 @@ static void change_topics(struct view_full *full, struct changes *by_name)
     p->by_name = sorted_change(&old->by_name, by_name->item, by_name->n, &kind_topic);
     p->by_id = sorted_change(&old->by_id, by_id.item, by_id.n, &kind_id);
     full->parts.topics = p;
-    full->v.topics_n = p->by_name.n;
+    view_count_topics(&full->v);
     part_topics_unref(old);
     mem_free(by_id.item);
     mem_free(by_name->item);
@@ -289,7 +340,7 @@ static void build_topics(struct catalogue *c, struct view_full *full, const stru
     struct changes all = {0};
     for (size_t i = 0; i < t->names_n && t->name[i].kind == DOCUMENT_TOPIC; i++) {
         const struct touched_name *n = &t->name[i];
-        const struct view_topic *before = view_topic_live(&full->v, n->name);
+        const struct view_topic *before = view_topic_row(&full->v, n->name);
         struct leaf_topic *leaf =
             n->partitions_n && before
                 ? leaf_topic_move(leaf_of(before), t->partition + n->partition_from,
@@ -385,11 +436,7 @@ static struct part_topics *build_deleted(struct catalogue *c, const struct part_
 
 static struct leaf_document *make_document(struct catalogue *c, const struct touched_name *name)
 {
-    static const enum table_id tables[] = {[DOCUMENT_TEAM] = TABLE_TEAM,
-                                           [DOCUMENT_PRODUCER] = TABLE_PRODUCER,
-                                           [DOCUMENT_POLICY] = TABLE_POLICY};
-    struct row row = row_new(tables[name->kind]);
-    row.cell[0].b = name->name;
+    struct row row = document_row(name->kind, name->name);
     return rows_get(&c->rows, &row, &c->scratch) ? leaf_document_make(c, &row) : NULL;
 }
 
@@ -400,6 +447,8 @@ void build_leaf(struct catalogue *c, struct touched_name *n, const struct reques
     n->made = true;
     if (n->kind == DOCUMENT_TOPIC)
         n->leaf = make_topic(c, n->name, prepared);
+    else if (is_registry(n->kind))
+        n->leaf = subject_leaf_make(c, (enum registry_kind)n->kind, n->name);
     else
         n->leaf = make_document(c, n);
     arena_reset(&c->scratch);
@@ -457,42 +506,6 @@ static struct part_documents *build_documents(struct catalogue *c, const struct 
 /* --- nodes and the whole -------------------------------------------------------------------------
  */
 
-static uint64_t served_epoch(const struct row *r)
-{
-    int64_t fenced = r->cell[NODE_FENCED].i;
-    return (uint64_t)(r->cell[NODE_BROKER_EPOCH].i - (fenced ? fenced - 1 : 0));
-}
-
-struct view_node node_of(const struct row *r, struct arena *a)
-{
-    struct view_node n = {
-        .id = (int32_t)r->cell[NODE_ID].i,
-        .kafka_host = arena_copy(a, r->cell[NODE_KAFKA_HOST].b),
-        .kafka_port = (int32_t)r->cell[NODE_KAFKA_PORT].i,
-        .admin_url = arena_copy(a, r->cell[NODE_ADMIN_URL].b),
-        .rack = arena_copy(a, r->cell[NODE_RACK].b),
-        .role = arena_copy(a, r->cell[NODE_ROLE].b),
-        .fenced = r->cell[NODE_FENCED].i != 0,
-        .draining = r->cell[NODE_DRAINING].i != 0,
-        .removing = r->cell[NODE_REMOVING].i != 0,
-        .broker_epoch = (uint64_t)r->cell[NODE_BROKER_EPOCH].i,
-        .served_epoch = served_epoch(r),
-        .raft_id = (uint64_t)r->cell[NODE_RAFT_ID].i,
-        .incarnation = (uint64_t)r->cell[NODE_INCARNATION].i,
-        .peer_address = arena_copy(a, r->cell[NODE_PEER_ADDRESS].b),
-        .replica_host = arena_copy(a, r->cell[NODE_REPLICA_HOST].b),
-        .replica_port = (int32_t)r->cell[NODE_REPLICA_PORT].i,
-    };
-    struct slice phase = r->cell[NODE_PHASE].b;
-    n.state = !slice_eq_str(phase, "member") ? arena_copy(a, phase)
-              : n.fenced                     ? SLICE_LIT("fenced")
-              : n.draining                   ? SLICE_LIT("draining")
-                                             : SLICE_LIT("active");
-    if (r->cell[NODE_LINK_KEY].b.n == sizeof n.link_key)
-        memcpy(n.link_key, r->cell[NODE_LINK_KEY].b.p, sizeof n.link_key);
-    return n;
-}
-
 static struct part_nodes *build_nodes(struct catalogue *c)
 {
     struct part_nodes *p = MEM_NEW(struct part_nodes);
@@ -507,6 +520,11 @@ static struct part_nodes *build_nodes(struct catalogue *c)
         p->node[p->n++] = node_of(&r, &p->arena);
     }
     sqlite3_finalize(st);
+    for (size_t i = 0; i < p->n; i++) {
+        struct row r;
+        if (meta_get(c, arena_printf(&p->arena, META_LISTENERS "%d", p->node[i].id), &r))
+            p->node[i].listeners = arena_copy(&p->arena, r.cell[META_CONTENT].b);
+    }
     return p;
 }
 
@@ -527,6 +545,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
         memcpy(full->cluster_id, r.cell[META_CONTENT].b.p, n);
     }
     full->v.cluster_id = slice_str(full->cluster_id);
+    secrets_view(c, &full->v.secrets);
 }
 
 static bool touched_kind(const struct touched *t, bool topics)
@@ -561,22 +580,39 @@ static struct view_full *view_empty(void)
     return full;
 }
 
-static struct view_full *build(struct catalogue *c, const struct view_full *old,
-                               const struct touched *t, const struct request *prepared)
+/* The registry's names stand behind the documents': takes them off. */
+static void build_registry(struct catalogue *c, struct view_full *full, const struct view_full *old,
+                           struct touched *t)
 {
+    size_t all = t->names_n;
+    while (t->names_n && is_registry(t->name[t->names_n - 1].kind))
+        t->names_n--;
+    const struct touched_name *name = t->names_n < all ? t->name + t->names_n : NULL;
+    full->parts.subjects = t->everything ? subjects_all(c)
+                           : name ? subjects_change(c, old->parts.subjects, name, all - t->names_n)
+                                  : subjects_ref(old->parts.subjects);
+}
+
+static struct view_full *build(struct catalogue *c, const struct view_full *old,
+                               const struct touched *touched, const struct request *prepared)
+{
+    struct touched documents = *touched, *t = &documents;
     struct view_full *full = view_new();
     struct view_parts *p = &full->parts;
     struct view *v = &full->v;
     v->version = c->version;
     v->controller = c->controller;
     load_meta(c, full);
+    build_registry(c, full, old, t);
     p->documents = touched_kind(t, false) ? build_documents(c, old->parts.documents, t)
                                           : SHARE(old->parts.documents);
     v->policy = p->documents->policy;
     v->policies_n = p->documents->policies_n;
     v->documents_n = p->documents->by_name.n;
+    build_access(c, full, old, t);
+    build_changes(c, full, old, t);
     p->topics = SHARE(old->parts.topics);
-    v->topics_n = p->topics->by_name.n;
+    view_count_topics(v);
     share_load(full, &old->v);
     if (touched_kind(t, true))
         build_topics(c, full, t, prepared);
@@ -586,6 +622,9 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     p->deleted =
         t->tombstones_n ? build_deleted(c, old->parts.deleted, t) : SHARE(old->parts.deleted);
     p->nodes = t->nodes ? build_nodes(c) : SHARE(old->parts.nodes);
+    p->users = t->users || t->everything ? users_build(c) : users_ref(old->parts.users);
+    p->tokens = t->tokens ? part_tokens_make(c) : part_tokens_ref(old->parts.tokens);
+    v->token = part_tokens_list(p->tokens, &v->tokens_n);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;
@@ -598,7 +637,7 @@ void build_ahead(struct catalogue *c, struct touched *t, size_t n, const struct 
     some.name += t->built;
     some.names_n = n;
     some.tombstones_n = 0;
-    some.nodes = some.meta = false;
+    some.nodes = some.meta = some.changes = some.users = some.tokens = false;
     c->making = build(c, before ? before : c->view, &some, prepared);
     t->built += n;
     arena_reset(&c->scratch);

@@ -98,6 +98,24 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
     return false;
 }
 
+void catalogue_allow_subjects(struct catalogue *c, bool every_node)
+{
+    c->rows.later_allowed = every_node;
+}
+
+void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n)
+{
+    c->older_n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
+    if (c->older_n)
+        memcpy(c->older, older, c->older_n * sizeof *older);
+    c->older_known = true;
+}
+
+bool catalogue_has_subjects(const struct catalogue *c)
+{
+    return c->rows.later;
+}
+
 void catalogue_set_controller(struct catalogue *c, int32_t node_id)
 {
     if (c->controller == node_id)
@@ -164,7 +182,7 @@ static void put_staged(const struct staged *s, struct bytes *out)
 /* Takes them off the image; false: damaged. */
 static bool take_staged(struct slice *image, struct staged *out)
 {
-    const uint8_t *end = image->p + image->n;
+    const uint8_t *end = slice_end(*image);
     if (image->n < STAGED_TAIL_BYTES || memcmp(end - 8, STAGED_MAGIC, 8) != 0)
         return true; /* none */
     uint64_t size = be64_get(end - 16), id = be64_get(end - 24);
@@ -244,14 +262,20 @@ static int copy_image(sqlite3 *to, sqlite3 *from)
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
-/* Does the image have the very tables that this program makes? */
-static bool same_tables(sqlite3 *image, sqlite3 *own)
+/* Does the image have the very tables that this program makes, with or without the later ones? */
+static bool same_tables(const struct rows *image)
 {
+    struct rows own;
+    rows_open(&own);
+    if (image->later)
+        rows_make_later(&own);
+    if (image->newer)
+        rows_make_newer(&own);
     static const char sql[] = "SELECT type||name||tbl_name||coalesce(sql,'') FROM sqlite_schema"
                               " ORDER BY name";
     sqlite3_stmt *a = NULL, *b = NULL;
-    bool same = sqlite3_prepare_v2(image, sql, -1, &a, NULL) == SQLITE_OK &&
-                sqlite3_prepare_v2(own, sql, -1, &b, NULL) == SQLITE_OK;
+    bool same = sqlite3_prepare_v2(image->db, sql, -1, &a, NULL) == SQLITE_OK &&
+                sqlite3_prepare_v2(own.db, sql, -1, &b, NULL) == SQLITE_OK;
     while (same) {
         int x = sqlite3_step(a), y = sqlite3_step(b);
         same = x == y &&
@@ -261,13 +285,15 @@ static bool same_tables(sqlite3 *image, sqlite3 *own)
     }
     sqlite3_finalize(a);
     sqlite3_finalize(b);
+    rows_close(&own);
     return same;
 }
 
 /* Sums the rows of an image and compares with what was stored when it was taken. */
-static int check_image(sqlite3 *db, sqlite3 *own, struct err *err)
+static int check_image(sqlite3 *db, struct err *err)
 {
     struct rows rows = {.db = db};
+    rows_find_later(&rows);
     sqlite3_stmt *st = NULL;
     int rc = sqlite3_prepare_v2(db, "PRAGMA quick_check(1)", -1, &st, NULL);
     bool sound = rc == SQLITE_OK && sqlite3_step(st) == SQLITE_ROW &&
@@ -275,7 +301,7 @@ static int check_image(sqlite3 *db, sqlite3 *own, struct err *err)
     sqlite3_finalize(st);
     if (!sound)
         return err_set(err, ERR_CORRUPT, "the snapshot is damaged: %s", sqlite3_errmsg(db));
-    if (!same_tables(db, own))
+    if (!same_tables(&rows))
         return err_set(err, ERR_CORRUPT, "the snapshot has other tables than this writ");
     uint64_t sum[4];
     rows_digest(&rows, sum);
@@ -299,13 +325,14 @@ int catalogue_restore(struct catalogue *c, struct slice image, struct err *err)
                  ? 0
                  : err_set(err, ERR_CORRUPT, "the parts behind the snapshot are damaged");
     sqlite3 *from = rc ? NULL : open_image(image, err);
-    rc = from ? check_image(from, c->rows.db, err) : (int)err->code;
+    rc = from ? check_image(from, err) : (int)err->code;
     if (rc == 0) {
         staged_free(&c->staged);
         c->staged = staged;
         staged = (struct staged){0};
         int copied = copy_image(c->rows.db, from);
         ASSERT(copied == SQLITE_OK);
+        rows_find_later(&c->rows);
         head_load(c, c->rows.digest);
         struct touched all = {.everything = true};
         build_view(c, &all, NULL);
@@ -313,21 +340,4 @@ int catalogue_restore(struct catalogue *c, struct slice image, struct err *err)
     sqlite3_close(from);
     staged_free(&staged);
     return rc;
-}
-
-/* --- what the cluster itself holds --------------------------------------------------------------
- */
-
-bool catalogue_authority(struct catalogue *c, struct bytes *cert_pem, struct bytes *key_pem)
-{
-    struct row cert, key;
-    bytes_clear(cert_pem);
-    bytes_clear(key_pem);
-    bool found = meta_get(c, "ca_cert", &cert) && meta_get(c, "ca_key", &key);
-    if (found) {
-        bytes_add_slice(cert_pem, cert.cell[META_CONTENT].b);
-        bytes_add_slice(key_pem, key.cell[META_CONTENT].b);
-    }
-    arena_reset(&c->scratch);
-    return found;
 }

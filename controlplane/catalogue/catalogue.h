@@ -30,6 +30,17 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r);
  * only where nobody else can. Copied; more than CATALOGUE_NODES_MAX are ignored. */
 void catalogue_set_unfit(struct catalogue *c, const int32_t *node, size_t n);
 
+/* Can every node take the registry's tables? Nodes of the first release end over them, so nothing
+ * is written there before; once they are in the state, all can. */
+void catalogue_allow_subjects(struct catalogue *c, bool every_node);
+bool catalogue_has_subjects(const struct catalogue *c);
+/* The same for the tables of who may do what, and the switch: the nodes that cannot take them, at
+ * most CATALOGUE_NODES_MAX. Before the first call none can. */
+void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n);
+/* Are there contracts from before that the registry does not have yet? SUBJECT_ADOPT brings some.
+ */
+bool catalogue_subjects_due(struct catalogue *c);
+
 /* The controller's node id for the views to come (-1 unknown): not part of the state. */
 void catalogue_set_controller(struct catalogue *c, int32_t node_id);
 
@@ -103,8 +114,13 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err); /
 int catalogue_topic_history(struct catalogue *c, struct slice topic, struct bytes *out,
                             struct err *err);
 
-/* The certificate and key of the cluster's authority (REQUEST_BOOTSTRAP); false: it has none. */
+/* The certificate and key of the cluster's authority, which signs those of nodes; false: it has
+ * none. */
 bool catalogue_authority(struct catalogue *c, struct bytes *cert_pem, struct bytes *key_pem);
+/* Certificates of the authorities that nodes trust: two while it is changed. */
+bool catalogue_trusted(struct catalogue *c, struct bytes *certs_pem);
+/* What the admin token is made of, once it was changed (REQUEST_ADMIN_TOKEN). */
+bool catalogue_admin_secret(struct catalogue *c, uint8_t out[32]);
 /* The secret of a join token that is neither used nor expired, and the number of the node that it
  * is for: what verifies a join's MAC (link/identity.h). The join itself is REQUEST_NODE_JOIN. */
 bool catalogue_join_secret(struct catalogue *c, struct slice token_id, int64_t now_ms,

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "catalogue/leaf.h"
 #include "catalogue/partition.h"
+#include "catalogue/subject.h"
 
 static int64_t number(struct catalogue *c, const char *sql)
 {
@@ -11,7 +12,7 @@ static int64_t number(struct catalogue *c, const char *sql)
     return v;
 }
 
-static void check_none(struct catalogue *c, const char *sql)
+void check_none(struct catalogue *c, const char *sql)
 {
     sqlite3_stmt *st = rows_query(&c->rows, sql);
     bool found = rows_step(st);
@@ -85,7 +86,7 @@ static void check_rows(struct catalogue *c, const struct view_topic *t)
 static void check_load(const struct view *v)
 {
     int32_t partitions = 0, moving = 0, held = 0, led = 0, replicas = 0;
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; k < t->partitions_n; k++) {
             partitions++;
@@ -112,23 +113,25 @@ static void check_view(struct catalogue *c)
 {
     const struct view *v = cat_view(c);
     ASSERT(v->version == c->version);
-    ASSERT((int64_t)v->topics_n == number(c, "SELECT count(*) FROM topic"));
-    ASSERT((int64_t)v->documents_n ==
+    ASSERT((int64_t)v->topics_all_n == number(c, "SELECT count(*) FROM topic"));
+    int64_t newer = c->rows.newer ? number(c, "SELECT count(*) FROM document") : 0;
+    ASSERT((int64_t)v->documents_n - newer ==
            number(c, "SELECT (SELECT count(*) FROM team)+(SELECT count(*) FROM producer)"
                      "+(SELECT count(*) FROM policy)"));
     ASSERT((int64_t)v->nodes_n == number(c, "SELECT count(*) FROM node"));
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         ASSERT(i == 0 || slice_cmp(view_topic_at(v, i - 1)->name, t->name) < 0);
         ASSERT(view_topic_by_id(v, &t->id) == t);
-        ASSERT(view_topic_by_name(v, t->name) == t);
+        ASSERT(t->kept_until_ms ? i >= v->topics_n && view_topic_kept(v, view_topic_name(t)) == t
+                                : view_topic_by_name(v, t->name) == t);
         ASSERT(t->partitions_n > 0 && !t->deleted);
         struct schema *schema;
         ASSERT(view_topic_schema(t, &schema));
         ASSERT((schema != NULL) == (t->contract && t->contract->value.format != SCHEMA_BYTES));
         bool governed = t->contract && t->contract->mode != MODE_OFF &&
                         view_governance(v, t->name) != GOVERNANCE_OFF;
-        ASSERT(t->governed == governed);
+        ASSERT(t->governed == governed || t->kept_until_ms);
         for (int32_t p = 0; p < t->partitions_n; p++)
             check_partition(v, &t->partition[p]);
         check_rows(c, t);
@@ -155,15 +158,21 @@ void catalogue_check_invariants(struct catalogue *c)
                   "(SELECT 1 FROM topic WHERE id=h.topic)");
     check_none(c, "SELECT 1 FROM topic t WHERE t.document<>'' AND NOT EXISTS(SELECT 1 FROM"
                   " topic_history WHERE topic=t.id AND version=t.version)");
-    check_none(c, "SELECT 1 FROM topic_deleted d WHERE EXISTS(SELECT 1 FROM topic WHERE id=d.id)");
+    check_none(c, "SELECT 1 FROM topic_deleted d WHERE EXISTS"
+                  "(SELECT 1 FROM topic WHERE id=d.id AND name NOT LIKE '~%')");
     check_none(c, "SELECT 1 FROM topic t WHERE NOT EXISTS(SELECT 1 FROM topic_claim k WHERE"
-                  " k.name=t.name AND k.claim=replace(t.name,'.','_'))");
+                  " k.name=t.name AND k.claim=replace(ltrim(t.name,'~'),'.','_'))");
     check_none(c, "SELECT 1 FROM topic_claim k WHERE NOT EXISTS"
                   "(SELECT 1 FROM topic WHERE name=k.name)");
     check_none(c, "SELECT 1 FROM producer_key k WHERE state<2 AND NOT EXISTS"
                   "(SELECT 1 FROM producer WHERE name=k.producer)");
-    check_none(c, "SELECT 1 FROM text x WHERE NOT EXISTS(SELECT 1 FROM topic_history"
-                  " WHERE schema=x.digest OR examples=x.digest)");
+    check_none(c, c->rows.later
+                      ? "SELECT 1 FROM text x WHERE NOT EXISTS(SELECT 1 FROM topic_history"
+                        " WHERE schema=x.digest OR examples=x.digest) AND NOT EXISTS"
+                        "(SELECT 1 FROM schema WHERE text=x.digest) AND NOT EXISTS"
+                        "(SELECT 1 FROM proposal WHERE text=x.digest)"
+                      : "SELECT 1 FROM text x WHERE NOT EXISTS(SELECT 1 FROM topic_history"
+                        " WHERE schema=x.digest OR examples=x.digest)");
     check_none(c,
                "SELECT 1 FROM topic_history h WHERE (length(schema)>0 AND NOT EXISTS"
                "(SELECT 1 FROM text WHERE digest=h.schema)) OR (length(examples)>0 AND NOT EXISTS"
@@ -179,4 +188,5 @@ void catalogue_check_invariants(struct catalogue *c)
     check_none(c, "SELECT 1 FROM join_token GROUP BY node HAVING count(*)>1");
     check_none(c, "SELECT 1 FROM schema_id GROUP BY id HAVING count(*)>1");
     check_view(c);
+    check_subjects(c);
 }

@@ -20,12 +20,14 @@ static struct slice contract_schema_text(const struct leaf_body *b, struct arena
 
 static bool same_use(const struct contract *a, const struct contract *b)
 {
-    return a->value.format == b->value.format && a->value.check_formats == b->value.check_formats;
+    return a->value.format == b->value.format && a->value.check_formats == b->value.check_formats &&
+           (a->value.format != SCHEMA_PROTOBUF ||
+            (a->value.unknown_fields == b->value.unknown_fields && slice_eq(a->type, b->type)));
 }
 
 static struct schema *schema_in_view(struct catalogue *c, const struct leaf_body *b)
 {
-    const struct view_topic *old = c->view ? view_topic_live(cat_view(c), b->name) : NULL;
+    const struct view_topic *old = c->view ? view_topic_row(cat_view(c), b->name) : NULL;
     struct leaf_body *was = old ? leaf_of(old)->body : NULL;
     struct schema *s = was ? atomic_load(&was->schema) : NULL;
     return s && slice_eq(was->schema_text.packed, b->schema_text.packed) &&
@@ -62,6 +64,8 @@ static struct schema *schema_decided(struct catalogue *c, const struct leaf_body
 {
     const struct contract *k = &b->document->topic;
     uint8_t key[DIGEST_BYTES];
+    if (k->value.format == SCHEMA_PROTOBUF)
+        return NULL; /* the contract's type counts too */
     if (c->compiled_n)
         schema_key(k->value.format, contract_schema_text(b, &c->scratch), key);
     for (size_t i = 0; i < c->compiled_n; i++)
@@ -94,16 +98,17 @@ const struct document *view_topic_document(const struct view_topic *t, struct ar
                          a);
 }
 
-static struct schema *compile(const struct leaf_body *b, struct err *err)
+static struct schema *compile(const struct leaf_body *b, bool is_key, struct err *err)
 {
     struct arena a;
     arena_init(&a, 0);
     const struct contract *k = &b->document->topic;
-    struct schema_options options = {.check_formats = k->value.check_formats};
+    struct schema_options options = contract_schema_options(k, is_key);
     struct schema_problem problem;
     struct schema *made = NULL;
-    if (schema_compile(k->value.format, contract_schema_text(b, &a), NULL, 0, &options, &made,
-                       &problem, err))
+    enum schema_format format = is_key ? contract_key_schema(k) : k->value.format;
+    struct slice text = is_key ? k->key.schema_text : contract_schema_text(b, &a);
+    if (schema_compile(format, text, NULL, 0, &options, &made, &problem, err))
         made = NULL;
     arena_free(&a);
     return made;
@@ -119,21 +124,18 @@ static void tell_broken(struct leaf_body *b, const struct err *err)
                   LOG_T("do", "apply the contract with a schema that writ plan accepts"));
 }
 
-bool view_topic_schema(const struct view_topic *t, struct schema **out)
+static bool compiled_once(struct leaf_body *b, bool is_key, struct schema **out)
 {
-    struct leaf_body *b = leaf_of(t)->body;
-    *out = atomic_load_explicit(&b->schema, memory_order_acquire);
-    if (*out || !b->document || b->document->topic.value.format == SCHEMA_BYTES)
-        return true;
+    _Atomic(struct schema *) *kept = is_key ? &b->key_schema : &b->schema;
     if (atomic_load_explicit(&b->broken, memory_order_relaxed))
         return false;
     struct err err = {0};
-    struct schema *made = compile(b, &err), *other = NULL;
+    struct schema *made = compile(b, is_key, &err), *other = NULL;
     if (!made) {
         tell_broken(b, &err);
         return false;
     }
-    if (!atomic_compare_exchange_strong(&b->schema, &other, made)) {
+    if (!atomic_compare_exchange_strong(kept, &other, made)) {
         schema_unref(made); /* another thread was faster */
         made = other;
     }
@@ -141,18 +143,41 @@ bool view_topic_schema(const struct view_topic *t, struct schema **out)
     return true;
 }
 
+bool view_topic_schema(const struct view_topic *t, struct schema **out)
+{
+    struct leaf_body *b = leaf_of(t)->body;
+    *out = atomic_load_explicit(&b->schema, memory_order_acquire);
+    if (*out || !b->document || b->document->topic.value.format == SCHEMA_BYTES)
+        return true;
+    return compiled_once(b, false, out);
+}
+
+bool view_topic_key_schema(const struct view_topic *t, struct schema **out)
+{
+    struct leaf_body *b = leaf_of(t)->body;
+    *out = atomic_load_explicit(&b->key_schema, memory_order_acquire);
+    if (*out || !b->document || contract_key_schema(&b->document->topic) == SCHEMA_BYTES)
+        return true;
+    return compiled_once(b, true, out);
+}
+
 bool view_topic_check(const struct view_topic *t)
 {
     struct leaf_body *b = leaf_of(t)->body;
-    if (!b->document || b->document->topic.value.format == SCHEMA_BYTES ||
-        atomic_load_explicit(&b->schema, memory_order_relaxed))
-        return true;
-    struct err err = {0};
-    struct schema *made = compile(b, &err);
-    if (!made)
-        tell_broken(b, &err);
-    schema_unref(made);
-    return made != NULL;
+    for (int is_key = 0; b->document && is_key < 2; is_key++) {
+        const struct contract *k = &b->document->topic;
+        struct err err = {0};
+        if ((is_key ? contract_key_schema(k) : k->value.format) == SCHEMA_BYTES ||
+            atomic_load_explicit(is_key ? &b->key_schema : &b->schema, memory_order_relaxed))
+            continue;
+        struct schema *made = compile(b, is_key, &err);
+        if (!made) {
+            tell_broken(b, &err);
+            return false;
+        }
+        schema_unref(made);
+    }
+    return true;
 }
 
 bool view_topic_is_broken(const struct view_topic *t)

@@ -4,7 +4,11 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/decide_restore.h"
-#include "catalogue/plan.h"
+#include "catalogue/part_tokens.h"
+#include "catalogue/plan_consent.h"
+#include "catalogue/plan_grave.h"
+#include "catalogue/plan_quarantine.h"
+#include "catalogue/secrets.h"
 
 /* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version
  * has read documents, and means those. */
@@ -45,80 +49,49 @@ static bool decide_answered(struct catalogue *c, const struct request *r, struct
 
 static void decide_kind(struct plan *p)
 {
-    switch (p->r->kind) {
-    case REQUEST_DELETE:
-        decide_delete(p);
-        break;
-    case REQUEST_KEY_ADD:
-        decide_key_add(p);
-        break;
-    case REQUEST_KEY_REVOKE:
-        decide_key_revoke(p);
-        break;
-    case REQUEST_TOPIC_CREATE:
-        decide_topic_create(p);
-        break;
-    case REQUEST_TOPIC_DELETE:
-        decide_topic_delete(p);
-        break;
-    case REQUEST_PARTITIONS_ADD:
-        decide_partitions_add(p);
-        break;
-    case REQUEST_CONFIG_SET:
-        decide_config_set(p);
-        break;
-    case REQUEST_PRODUCER_IDS:
-        decide_producer_ids(p);
-        break;
-    case REQUEST_NODE_REGISTER:
-        decide_node_register(p);
-        break;
-    case REQUEST_BOOTSTRAP:
-        decide_bootstrap(p);
-        break;
-    case REQUEST_NODE_FENCE:
-        decide_node_fence(p);
-        break;
-    case REQUEST_NODE_UNFENCE:
-        decide_node_unfence(p);
-        break;
-    case REQUEST_NODE_DEMOTE:
-        decide_node_demote(p);
-        break;
-    case REQUEST_NODE_DRAIN:
-        decide_node_drain(p);
-        break;
-    case REQUEST_NODE_REMOVE:
-        decide_node_remove(p);
-        break;
-    case REQUEST_NODE_ROLE:
-        decide_node_role(p);
-        break;
-    case REQUEST_JOIN_TOKEN:
-        decide_join_token(p);
-        break;
-    case REQUEST_NODE_JOIN:
-        decide_node_join(p);
-        break;
-    case REQUEST_PARTITION_ALTER:
-    case REQUEST_ELECT:
-    case REQUEST_REASSIGN:
-        decide_partitions(p);
-        break;
-    case REQUEST_GROUPS_TOPIC:
-        decide_groups_topic(p);
-        break;
-    case REQUEST_RESTORE:
-        decide_restore(p);
-        break;
-    case REQUEST_NODE_TURN:
-        decide_node_turn(p);
-        break;
-    default:
+    static void (*const decide[REQUEST_KINDS])(struct plan * p) = {
+        [REQUEST_DELETE] = decide_delete,
+        [REQUEST_KEY_ADD] = decide_key_add,
+        [REQUEST_KEY_REVOKE] = decide_key_revoke,
+        [REQUEST_TOPIC_CREATE] = decide_topic_create,
+        [REQUEST_TOPIC_DELETE] = decide_topic_delete,
+        [REQUEST_PARTITIONS_ADD] = decide_partitions_add,
+        [REQUEST_CONFIG_SET] = decide_config_set,
+        [REQUEST_PRODUCER_IDS] = decide_producer_ids,
+        [REQUEST_NODE_REGISTER] = decide_node_register,
+        [REQUEST_BOOTSTRAP] = decide_bootstrap,
+        [REQUEST_NODE_FENCE] = decide_node_fence,
+        [REQUEST_NODE_UNFENCE] = decide_node_unfence,
+        [REQUEST_NODE_DEMOTE] = decide_node_demote,
+        [REQUEST_NODE_DRAIN] = decide_node_drain,
+        [REQUEST_NODE_REMOVE] = decide_node_remove,
+        [REQUEST_NODE_ROLE] = decide_node_role,
+        [REQUEST_JOIN_TOKEN] = decide_join_token,
+        [REQUEST_NODE_JOIN] = decide_node_join,
+        [REQUEST_PARTITION_ALTER] = decide_partitions,
+        [REQUEST_ELECT] = decide_partitions,
+        [REQUEST_REASSIGN] = decide_partitions,
+        [REQUEST_GROUPS_TOPIC] = decide_groups_topic,
+        [REQUEST_RESTORE] = decide_restore,
+        [REQUEST_NODE_TURN] = decide_node_turn,
+        [REQUEST_SUBJECT] = decide_subject,
+        [REQUEST_REDRIVE] = decide_redrive,
+        [REQUEST_ACCESS] = decide_access,
+        [REQUEST_GRANTS] = decide_grants,
+        [REQUEST_UNDELETE] = decide_undelete,
+        [REQUEST_EXPIRE] = decide_expired,
+        [REQUEST_CHANGE_REFUSE] = decide_change_refuse,
+        [REQUEST_CREDENTIALS] = decide_credentials,
+        [REQUEST_TOKEN_ADD] = decide_token_add,
+        [REQUEST_TOKEN_REVOKE] = decide_token_revoke,
+        [REQUEST_ADMIN_TOKEN] = decide_admin_token,
+        [REQUEST_AUTHORITY] = decide_authority,
+    };
+    if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
+        decide[p->r->kind](p);
+    else
         outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown",
                     "this version does not know the request");
-        break;
-    }
 }
 
 struct decision {
@@ -151,6 +124,9 @@ bool catalogue_decide_more(struct decision *d, size_t work)
     }
     if (p->r->kind != REQUEST_APPLY)
         decide_kind(p);
+    else
+        proposal_accepted(p);
+    grants_settle(p);
     plan_finish(p, &d->last);
     d->decided = true;
     arena_reset(&p->c->scratch);

@@ -1,55 +1,9 @@
-#include "catalogue/plan.h"
+#include "catalogue/document_row.h"
+#include "catalogue/plan_consent.h"
+#include "catalogue/plan_grave.h"
+#include "catalogue/plan_quarantine.h"
 
 #include <inttypes.h>
-
-static void delete_versions(struct plan *p, struct slice id)
-{
-    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_history WHERE topic=?");
-    rows_bind_slice(st, 1, id, false);
-    while (rows_step(st)) {
-        struct row r;
-        rows_column_row(st, TABLE_HISTORY, &r);
-        facts_delete_any(&p->facts, &r);
-    }
-    sqlite3_finalize(st);
-}
-
-/* The name and id are remembered, so that a client is told topic.deleted and not that it never was.
- */
-static void put_tombstone(struct plan *p, const struct view_topic *t, struct slice id)
-{
-    struct row r = row_new(TABLE_DELETED);
-    if (p->tombstones++ >= CATALOGUE_TOMBSTONES_MAX)
-        return;
-    r.cell[DELETED_ID].b = id;
-    r.cell[DELETED_NAME].b = t->name;
-    r.cell[DELETED_VERSION].i = (int64_t)t->version;
-    r.cell[DELETED_PRINCIPAL].b = p->r->principal;
-    r.cell[DELETED_TIME].i = p->r->now_ms;
-    facts_put_any(&p->facts, &r);
-    if (p->tombstones > 1)
-        return; /* the first one has made room */
-    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_deleted ORDER BY rev DESC, id"
-                                               " LIMIT -1 OFFSET ?");
-    sqlite3_bind_int(st, 1, CATALOGUE_TOMBSTONES_MAX - 1);
-    while (rows_step(st)) {
-        struct row old;
-        rows_column_row(st, TABLE_DELETED, &old);
-        facts_delete_any(&p->facts, &old);
-    }
-    sqlite3_finalize(st);
-}
-
-static void delete_claim(struct plan *p, struct slice name)
-{
-    struct row r = row_new(TABLE_CLAIM);
-    uint8_t *s = arena_alloc(&p->arena, name.n + 1);
-    for (size_t i = 0; i < name.n; i++)
-        s[i] = name.p[i] == '.' ? '_' : name.p[i];
-    r.cell[CLAIM_CLAIM].b = slice_of(s, name.n);
-    if (!map_get(&p->claims, r.cell[CLAIM_CLAIM].b)) /* else a new topic has taken it over */
-        facts_delete_any(&p->facts, &r);
-}
 
 static void guard_records(struct plan *p, int index, const struct view_topic *t)
 {
@@ -64,46 +18,38 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
                    "%.*s holds %" PRId64 " records (as reported %" PRId64 " ms ago)",
                    SLICE_FMT(t->name), f.records, plan_report_age_ms(p));
     }
+    if (!f.known || f.records > 0)
+        consent_ask_second(p, t, "delete the topic");
 }
 
 void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)
 {
-    struct slice id = slice_of(t->id.bytes, sizeof t->id.bytes);
     if (guarded)
         guard_records(p, index, t);
-    if (t->contract)
-        plan_owner(p, index, t->contract->team);
-    struct row r = row_new(TABLE_TOPIC);
-    r.cell[TOPIC_NAME].b = t->name;
-    facts_delete(&p->facts, &r, leaf_of(t)->rev);
-    delete_claim(p, t->name);
-    for (int32_t n = 0; n < t->partitions_n; n++) {
-        struct row part = row_new(TABLE_PARTITION);
-        part.cell[PARTITION_TOPIC].b = id;
-        part.cell[PARTITION_NUMBER].i = n;
-        facts_delete_any(&p->facts, &part);
-    }
-    for (size_t i = 0; i < t->config_n; i++) {
-        struct row config = row_new(TABLE_CONFIG);
-        config.cell[CONFIG_TOPIC].b = id;
-        config.cell[CONFIG_NAME].b = t->config[i].name;
-        facts_delete_any(&p->facts, &config);
-    }
-    delete_versions(p, id);
-    put_tombstone(p, t, id);
-    p->topic_id = t->id;
+    struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
+    if (team.n)
+        plan_owner(p, index, team);
+    contract_versions_end(p, t);
+    if (!grave_keeps(p, t))
+        grave_end(p, t);
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
+    const struct view_topic *refused = quarantine_of_topic(p, t);
+    if (refused)
+        plan_topic_delete(p, index, refused, guarded);
+    p->topic_id = t->id;
 }
 
 /* Who would be left without the team. */
 static void check_team_free(struct plan *p, int index, struct slice team)
 {
-    for (size_t i = 0; i < p->v->topics_n; i++) {
+    for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (t->contract && slice_eq(t->contract->team, team) &&
-            !plan_goes(p, DOCUMENT_TOPIC, t->name) && !plan_document(p, DOCUMENT_TOPIC, t->name))
-            plan_violation(p, index, "team.in-use", "", "the topic %.*s belongs to the team %.*s",
-                           SLICE_FMT(t->name), SLICE_FMT(team));
+            (!plan_goes(p, DOCUMENT_TOPIC, t->name) || grave_time(p, t->name)) &&
+            !plan_document(p, DOCUMENT_TOPIC, t->name))
+            plan_violation(p, index, "team.in-use", "", "the %stopic %.*s belongs to the team %.*s",
+                           t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)),
+                           SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
@@ -118,11 +64,7 @@ static void check_team_free(struct plan *p, int index, struct slice team)
 
 void plan_document_delete(struct plan *p, int index, const struct view_document *d)
 {
-    static const enum table_id tables[] = {[DOCUMENT_TEAM] = TABLE_TEAM,
-                                           [DOCUMENT_PRODUCER] = TABLE_PRODUCER,
-                                           [DOCUMENT_POLICY] = TABLE_POLICY};
-    struct row r = row_new(tables[d->kind]);
-    r.cell[0].b = d->name;
+    struct row r = document_row(d->kind, d->name);
     facts_delete(&p->facts, &r, d->version);
     plan_change(p, "delete", d->kind, d->name, d->document, NULL);
     switch (d->kind) {
@@ -139,7 +81,14 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         plan_owner(p, index, SLICE_NULL);
         p->policies_moved = true;
         break;
+    case DOCUMENT_GRANT:
+        p->grants_moved = true;
+        if (!consent_owns_grant(p, &d->document->grant))
+            plan_owner(p, index, SLICE_NULL);
+        break;
+    case DOCUMENT_QUOTA:
     case DOCUMENT_TOPIC:
+    case DOCUMENT_KINDS:
         break;
     }
 }
@@ -156,9 +105,10 @@ void decide_delete(struct plan *p)
     p->action = "delete";
     if (r->target_kind == DOCUMENT_TOPIC) {
         const struct view_topic *t = view_topic_live(p->v, r->name);
-        if (!t)
+        if (!t && !grave_emptied(p))
             not_found(p);
-        else if (topic_not_internal(p, t->name) && plan_condition(p, t->version))
+        else if (t && topic_not_internal(p, t->name) && quarantine_is_free(p, t) &&
+                 plan_condition(p, t->version))
             plan_topic_delete(p, -1, t, true);
         return;
     }

@@ -1,7 +1,7 @@
 /* A set of documents, looked at in steps. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/plan.h"
+#include "catalogue/plan_quarantine.h"
 
 static void index_documents(struct plan *p)
 {
@@ -92,7 +92,13 @@ static bool limits_hold(struct plan *p)
                     "a condition on one resource goes with exactly one document");
         return false;
     }
-    return r->documents_n != 1 || plan_condition(p, version_of(p, r->documents[0].document));
+    uint64_t version = r->documents_n == 1 ? version_of(p, r->documents[0].document) : 0;
+    if (r->made_of && r->made_of != version) {
+        outcome_set(p->out, ERR_CONFLICT, "subject.moved",
+                    "the contract has changed while it was to get another schema: try again");
+        return false;
+    }
+    return r->documents_n != 1 || plan_condition(p, version);
 }
 
 static void plan_one(struct plan *p, size_t i)
@@ -110,8 +116,17 @@ static void plan_one(struct plan *p, size_t i)
     case DOCUMENT_PRODUCER:
         plan_producer(p, (int)i, d->document);
         break;
+    case DOCUMENT_GRANT:
+    case DOCUMENT_QUOTA:
+        plan_grant(p, (int)i, d->document);
+        break;
+    case DOCUMENT_KINDS:
+        break;
     case DOCUMENT_TOPIC:
+        if (quarantine_is_named(p, (int)i, d->document->name))
+            break;
         plan_topic(p, (int)i, d);
+        plan_quarantine(p, (int)i, &d->document->topic);
         break;
     }
 }
@@ -125,7 +140,11 @@ static bool next_document(struct plan *p)
 {
     if (p->at == p->r->documents_n)
         return false;
-    plan_one(p, p->at++);
+    size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
+    plan_one(p, i);
+    const char *denied = p->r->documents[i].denied;
+    if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
+        plan_violation(p, (int)i, "access.denied", "", "%s", denied);
     return true;
 }
 
@@ -143,7 +162,7 @@ static bool next_policy_topic(struct plan *p)
 static bool next_pruned_topic(struct plan *p)
 {
     const struct view_topic *t = p->r->prune ? next_in_scope(p, &p->at) : NULL;
-    if (t && plan_goes(p, DOCUMENT_TOPIC, t->name))
+    if (t && plan_goes(p, DOCUMENT_TOPIC, t->name) && plan_may_prune(p, DOCUMENT_TOPIC, t->name))
         plan_topic_delete(p, -1, t, true);
     return t != NULL;
 }
@@ -153,7 +172,7 @@ static bool next_pruned_document(struct plan *p)
     if (!p->r->prune || p->at == p->v->documents_n)
         return false;
     const struct view_document *d = view_document_at(p->v, p->at++);
-    if (plan_goes(p, d->kind, d->name))
+    if (plan_goes(p, d->kind, d->name) && plan_may_prune(p, d->kind, d->name))
         plan_document_delete(p, -1, d);
     return true;
 }

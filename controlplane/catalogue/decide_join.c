@@ -1,6 +1,8 @@
 /* Tokens with which a node may join, and the join. */
 #include "base/codec.h"
 #include "catalogue/placing.h"
+#include "catalogue/secrets.h"
+#include "catalogue/tokens.h"
 
 enum { TOKEN_ID_MAX = 32, TOKEN_SECRET_BYTES = 32, TOKEN_DEFAULT_MS = 3600 * 1000 };
 
@@ -59,12 +61,33 @@ static bool number_free(struct plan *p, int32_t id)
     return false;
 }
 
+static void revoke(struct plan *p)
+{
+    struct row row = row_new(TABLE_TOKEN);
+    p->action = "node.token.revoke";
+    row.cell[TOKEN_ID].b = p->r->name;
+    if (!plan_owner(p, -1, SLICE_NULL))
+        return;
+    if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
+        outcome_set(p->out, ERR_NOT_FOUND, "token.unknown",
+                    "there is no join token %.*s: it is used up, has expired or was revoked",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    node_target(p, (int32_t)row.cell[TOKEN_NODE].i);
+    facts_delete_any(&p->facts, &row);
+}
+
 void decide_join_token(struct plan *p)
 {
     const struct request *r = p->r;
     struct token t;
+    if (r->name.n) {
+        revoke(p);
+        return;
+    }
     p->action = "node.token";
-    if (!plan_owner(p, -1, SLICE_NULL) || !token_read(p, &t))
+    if (!plan_owner(p, -1, SLICE_NULL) || !authority_stands(p) || !token_read(p, &t))
         return;
     int64_t lifetime_ms = r->lifetime_ms ? r->lifetime_ms : TOKEN_DEFAULT_MS;
     if (lifetime_ms < 0 || lifetime_ms > CATALOGUE_JOIN_TOKEN_MAX_MS || r->node.id < 0) {
@@ -130,14 +153,14 @@ void decide_node_join(struct plan *p)
         outcome_set(p->out, ERR_INVALID, "node.invalid", "a node joins with its incarnation");
         return;
     }
-    if (joined_already(p) || !token_read(p, &t))
+    if (joined_already(p) || !authority_stands(p) || !token_read(p, &t))
         return;
     struct row row = row_new(TABLE_TOKEN);
     row.cell[TOKEN_ID].b = t.id;
     if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
         outcome_set(p->out, ERR_DENIED, "token.unknown",
-                    "the token is unknown, used up or has expired: ask for a new one (writ node "
-                    "add)");
+                    "the token is unknown, used up, revoked or has expired: ask for a new one "
+                    "(writ node add)");
         return;
     }
     if (!same_secret(row.cell[TOKEN_SECRET].b, t.secret)) {
@@ -172,4 +195,27 @@ bool catalogue_join_secret(struct catalogue *c, struct slice token_id, int64_t n
     }
     arena_reset(&c->scratch);
     return found;
+}
+
+void catalogue_join_tokens(struct catalogue *c, int64_t now_ms, struct bytes *out)
+{
+    struct json_writer w;
+    char until[TIME_TEXT_SIZE];
+    sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM join_token ORDER BY node");
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, TABLE_TOKEN, &r);
+        if (r.cell[TOKEN_EXPIRES].i <= now_ms)
+            continue;
+        time_text(r.cell[TOKEN_EXPIRES].i, until);
+        json_begin_object(&w);
+        json_member_text(&w, "id", r.cell[TOKEN_ID].b);
+        json_member_int(&w, "node", r.cell[TOKEN_NODE].i);
+        json_member_cstr(&w, "expires_at", until);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    sqlite3_finalize(st);
 }

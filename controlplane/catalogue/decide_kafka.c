@@ -5,6 +5,9 @@
 #include "catalogue/assign.h"
 #include "catalogue/config.h"
 #include "catalogue/placing.h"
+#include "catalogue/plan_consent.h"
+#include "catalogue/plan_grave.h"
+#include "catalogue/plan_quarantine.h"
 
 #include <stdio.h>
 
@@ -128,13 +131,18 @@ static bool check_new_topic(struct plan *p)
         return false;
     }
     struct slice other = topic_collision(p, r->name);
+    const char *kept = grave_says(p, other);
+    if (kept) {
+        outcome_set(out, ERR_CONFLICT, "topic.exists", "%s", kept);
+        return false;
+    }
     if (other.p) {
         outcome_set(out, ERR_CONFLICT, "name.collision",
                     "%.*s differs from the topic %.*s only in '.' and '_'", SLICE_FMT(r->name),
                     SLICE_FMT(other));
         return false;
     }
-    if (!view_name_ungoverned(p->v, r->name)) {
+    if (!view_name_ungoverned(p->v, r->name) && !quarantine_returns(p->v, r->name)) {
         outcome_set(out, ERR_DENIED, "topic.governed",
                     "%.*s is in a governed name space: write a contract (kind: Topic) and register "
                     "it with `writ apply -f FILE`",
@@ -153,7 +161,7 @@ static bool check_new_topic(struct plan *p)
     }
     if (!placeable(p, 0, r->replicas))
         return false;
-    if (p->v->topics_n >= CATALOGUE_TOPICS_MAX) {
+    if (p->v->topics_all_n >= CATALOGUE_TOPICS_MAX) {
         outcome_set(out, ERR_LIMIT, "limit.topics", "more than %d topics", CATALOGUE_TOPICS_MAX);
         return false;
     }
@@ -179,6 +187,8 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
     t.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16));
     t.cell[TOPIC_VERSION].i = topic_first_version(p, name);
     t.cell[TOPIC_CREATED].i = t.cell[TOPIC_UPDATED].i = r->now_ms;
+    if (quarantine_returns(p->v, name))
+        t.cell[TOPIC_SCHEMA_ID].i = VIEW_QUARANTINE_SCHEMA_ID;
     facts_put(&p->facts, &t, 0);
     topic_put_claim(p, name);
     topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->partitions, replicas);
@@ -201,7 +211,12 @@ void decide_topic_delete(struct plan *p)
 {
     p->action = "topic.delete";
     const struct view_topic *t = ungoverned(p, "writ delete topic NAME");
-    if (t)
+    if (t && consent_for_loss(p, t->name))
+        outcome_set(p->out, ERR_DENIED, "topic.governed",
+                    "a policy asks for a second person before %.*s is deleted: writ delete topic "
+                    "%.*s",
+                    SLICE_FMT(t->name), SLICE_FMT(t->name));
+    else if (t && quarantine_is_free(p, t))
         plan_topic_delete(p, -1, t, false);
 }
 
@@ -324,6 +339,41 @@ void decide_groups_topic(struct plan *p)
     put_new_topic(p, name, nodes, config, sizeof config / sizeof config[0] - (nodes < 3));
 }
 
+static bool shortens(int64_t old, int64_t now)
+{
+    return now >= 0 && (old < 0 || now < old);
+}
+
+/* Would the topic keep less, where a policy asks for a second person? Kafka's clients cannot wait
+ * for one. */
+static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct view_config *config)
+{
+    const struct request *r = p->r;
+    struct view_topic now = *t;
+    config_defaults(&now);
+    for (size_t i = 0; i < t->config_n && !r->replace_configs; i++)
+        config_apply(&t->config[i], &now);
+    for (size_t i = 0; i < r->config_n; i++) {
+        struct view_topic fresh;
+        config_defaults(&fresh);
+        if (config[i].value.p)
+            config_apply(&config[i], &now);
+        else if (slice_eq_str(config[i].name, "retention.ms"))
+            now.retention_ms = fresh.retention_ms;
+        else if (slice_eq_str(config[i].name, "retention.bytes"))
+            now.retention_bytes = fresh.retention_bytes;
+    }
+    if ((!shortens(t->retention_ms, now.retention_ms) &&
+         !shortens(t->retention_bytes, now.retention_bytes)) ||
+        !consent_for_loss(p, t->name))
+        return false;
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "a policy asks for a second person before %.*s keeps less: give it a contract with "
+                "that retention (writ apply), and the change waits for one",
+                SLICE_FMT(t->name));
+    return true;
+}
+
 void decide_config_set(struct plan *p)
 {
     const struct request *r = p->r;
@@ -331,7 +381,8 @@ void decide_config_set(struct plan *p)
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     const struct view_config *config = t ? read_configs(p) : NULL;
     if (!config ||
-        !check_min_insync(p, config, t->min_insync_replicas, placing_replicas(&t->partition[0])))
+        !check_min_insync(p, config, t->min_insync_replicas, placing_replicas(&t->partition[0])) ||
+        cuts_alone(p, t, config))
         return;
     struct bytes fields = {0};
     for (size_t i = 0; i < r->config_n; i++)

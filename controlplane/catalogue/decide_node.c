@@ -134,6 +134,17 @@ static bool is_late(struct plan *p)
     return true;
 }
 
+/* Its further listeners stand in a row of meta, which older programs carry along. */
+static void put_listeners(struct plan *p)
+{
+    struct row was;
+    const char *name = arena_printf(&p->arena, META_LISTENERS "%d", p->r->node.id);
+    bool found = meta_get(p->c, name, &was);
+    struct row row = meta_row(name, 0, p->r->name.n ? p->r->name : SLICE_LIT(""));
+    if (!slice_eq(found ? was.cell[META_CONTENT].b : SLICE_NULL, p->r->name))
+        facts_put(&p->facts, &row, found ? was.rev : 0);
+}
+
 void decide_node_register(struct plan *p)
 {
     const struct view_node *n = &p->r->node;
@@ -161,6 +172,7 @@ void decide_node_register(struct plan *p)
     int64_t fenced = r.cell[NODE_FENCED].i ? r.cell[NODE_FENCED].i : 1;
     r.cell[NODE_FENCED].i = is_sole(p) ? 0 : fenced + 1;
     facts_put(&p->facts, &r, found ? rev : 0);
+    put_listeners(p);
     node_target(p, n->id);
     p->broker_epoch = (uint64_t)r.cell[NODE_BROKER_EPOCH].i;
 
@@ -276,7 +288,7 @@ static bool has_room(struct plan *p, int32_t node)
 {
     const struct view_topic *most = NULL;
     int32_t replicas = 0, left = others(p, node);
-    for (size_t i = 0; i < p->v->topics_n; i++) {
+    for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (t->internal && left >= 1 && left >= t->min_insync_replicas)
             continue; /* it gives replicas up */
@@ -349,7 +361,7 @@ void decide_node_drain(struct plan *p)
 static size_t replicas_on(const struct view *v, int32_t node)
 {
     size_t n = 0;
-    for (size_t i = 0; i < v->topics_n; i++)
+    for (size_t i = 0; i < v->topics_all_n; i++)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++) {
             const struct view_partition *p = &view_topic_at(v, i)->partition[k];
             for (int32_t j = 0; j < p->replicas_n; j++)

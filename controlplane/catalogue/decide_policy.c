@@ -1,6 +1,7 @@
-/* Teams and policies. */
+/* Teams, policies, grants and quotas. */
 #include "base/check.h"
-#include "catalogue/plan.h"
+#include "catalogue/document_row.h"
+#include "catalogue/plan_consent.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
                       struct slice *text)
@@ -16,8 +17,8 @@ static bool same_text(const struct document *a, const struct document *b, struct
     return same;
 }
 
-/* Teams and policies are one row of the same form each. */
-static bool put_document(struct plan *p, enum table_id table, const struct document *d)
+/* One row of the same form each. */
+static bool put_document(struct plan *p, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
     struct slice text;
@@ -25,10 +26,11 @@ static bool put_document(struct plan *p, enum table_id table, const struct docum
         plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
         return false;
     }
-    struct row row = row_new(table);
-    row.cell[TEAM_NAME].b = d->name;
-    row.cell[TEAM_UPDATED].i = p->r->now_ms;
-    row.cell[TEAM_DOCUMENT].b = text;
+    struct row row = document_row(d->kind, d->name);
+    document_row_updated(&row)->i = p->r->now_ms;
+    document_row_text(&row)->b = text;
+    if (row.table->id == TABLE_DOCUMENT)
+        row.cell[DOCUMENT_ROW_UNCHECKED].b = plan_unchecked(p);
     facts_put(&p->facts, &row, old ? old->version : 0);
     plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, d);
     return true;
@@ -37,7 +39,7 @@ static bool put_document(struct plan *p, enum table_id table, const struct docum
 void plan_team(struct plan *p, int index, const struct document *d)
 {
     bool exists = view_document_by_name(p->v, DOCUMENT_TEAM, d->name) != NULL;
-    if (!put_document(p, TABLE_TEAM, d))
+    if (!put_document(p, d))
         return;
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
@@ -102,7 +104,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
                            SLICE_FMT(p->policy[i]->name));
             break;
         }
-    if (!put_document(p, TABLE_POLICY, d))
+    if (!put_document(p, d))
         return;
     plan_owner(p, index, SLICE_NULL);
     p->policies_moved = true;
@@ -110,4 +112,32 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         plan_violation(p, index, "limit.policies", "", "more than %d policies",
                        CATALOGUE_POLICIES_MAX);
     note_moved(p, &d->policy);
+}
+
+/* A team may come later, but mostly it is a slip of the pen. */
+static void tell_unknown_teams(struct plan *p, const struct grant *g)
+{
+    for (size_t i = 0; i < g->principals.n; i++) {
+        struct slice who = g->principals.item[i], prefix = SLICE_LIT("team:");
+        struct slice team =
+            slice_starts(who, prefix) ? slice_of(who.p + prefix.n, who.n - prefix.n) : SLICE_NULL;
+        if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
+            plan_impact(p, "grant.nobody", DOCUMENT_GRANT, g->name, -1,
+                        "there is no team %.*s: nobody gets a right by it", SLICE_FMT(team));
+    }
+}
+
+void plan_grant(struct plan *p, int index, const struct document *d)
+{
+    const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
+    if (!put_document(p, d))
+        return;
+    if (d->kind == DOCUMENT_GRANT)
+        tell_unknown_teams(p, &d->grant);
+    p->grants_moved |= d->kind == DOCUMENT_GRANT;
+    if (d->kind == DOCUMENT_GRANT) /* quotas are for who has the right to set them */
+        consent_ask_grant(p, index, &d->grant, old ? &old->document->grant : NULL);
+    if (plan_count(p, d->kind) > CATALOGUE_GRANTS_MAX)
+        plan_violation(p, index, "limit.grants", "", "more than %d %ss", CATALOGUE_GRANTS_MAX,
+                       document_kind_name(d->kind));
 }

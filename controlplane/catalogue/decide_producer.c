@@ -1,7 +1,7 @@
 /* Producers and their keys. A key id is given once: a key can be added and revoked, and neither
  * altered nor taken away, whatever a document says or leaves out. */
 #include "base/check.h"
-#include "catalogue/plan.h"
+#include "catalogue/plan_consent.h"
 #include "sign/sign.h"
 
 #include <stdio.h>
@@ -223,9 +223,11 @@ static void lost_grants(struct plan *p, const struct producer *old, const struct
 static void check_team(struct plan *p, int index, struct slice team)
 {
     if (!plan_has(p, DOCUMENT_TEAM, team)) {
-        plan_violation(p, index, "reference.team-unknown", "/team",
-                       "there is no team %.*s, neither in the catalogue nor in this set",
-                       SLICE_FMT(team));
+        plan_violation(
+            p, index, "reference.team-unknown", "/team",
+            "there is no team %.*s, neither in the catalogue nor in this set; if that is its "
+            "name, add a document with kind: Team and name: %.*s",
+            SLICE_FMT(team), SLICE_FMT(team));
         return;
     }
     if (plan_document(p, DOCUMENT_TEAM, team))
@@ -259,6 +261,8 @@ void plan_producer(struct plan *p, int index, const struct document *d)
     put_producer(p, &now, old ? old->version : 0);
     put_keys(p, &now.producer, was);
     plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, &now);
+    consent_ask_owners(p, DOCUMENT_PRODUCER, d->name, d->producer.team, &now.producer.topics,
+                       was ? &was->topics : NULL);
     if (was)
         lost_grants(p, was, &now.producer);
     if (!old && plan_count(p, DOCUMENT_PRODUCER) > CATALOGUE_PRODUCERS_MAX)

@@ -3,6 +3,8 @@
 #include "base/codec.h"
 #include "catalogue/assign.h"
 #include "catalogue/placing.h"
+#include "catalogue/plan_consent.h"
+#include "catalogue/plan_grave.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -14,9 +16,11 @@
 static void check_references(struct plan *p, int index, const struct contract *k)
 {
     if (!plan_has(p, DOCUMENT_TEAM, k->team)) {
-        plan_violation(p, index, "reference.team-unknown", "/team",
-                       "there is no team %.*s, neither in the catalogue nor in this set",
-                       SLICE_FMT(k->team));
+        plan_violation(
+            p, index, "reference.team-unknown", "/team",
+            "there is no team %.*s, neither in the catalogue nor in this set; if that is its "
+            "name, add a document with kind: Team and name: %.*s",
+            SLICE_FMT(k->team), SLICE_FMT(k->team));
     } else if (!plan_document(p, DOCUMENT_TEAM, k->team)) {
         struct row r = row_new(TABLE_TEAM);
         r.cell[TEAM_NAME].b = k->team;
@@ -32,7 +36,10 @@ static void check_name(struct plan *p, int index, struct slice name)
         return;
     }
     struct slice other = topic_collision(p, name);
-    if (other.p)
+    const char *kept = grave_says(p, other);
+    if (kept)
+        plan_violation(p, index, "topic.kept", "/name", "%s", kept);
+    else if (other.p)
         plan_violation(p, index, "name.collision", "/name",
                        "%.*s differs from the topic %.*s only in '.' and '_'", SLICE_FMT(name),
                        SLICE_FMT(other));
@@ -72,24 +79,27 @@ static void check_policy(struct plan *p, int index, const struct document *d,
 
 /* The API's worker has compiled the schema and judged the examples; who brought none is served
  * here, and the result kept for apply. */
-static void check_schema(struct plan *p, int index, const struct request_document *d)
+static const struct schema *check_schema(struct plan *p, int index,
+                                         const struct request_document *d)
 {
     const struct contract *k = &d->document->topic;
     if (d->schema || k->value.format == SCHEMA_BYTES)
-        return;
+        return d->schema;
     struct catalogue *c = p->c;
     struct compiled made = {.check_formats = k->value.check_formats};
     schema_key(k->value.format, k->value.schema_text, made.key);
     struct document_errors errors = {0};
     if (document_compile(d->document, &made.schema, &errors) != 0) {
         plan_violations(p, index, &errors);
-        return;
+        return NULL;
     }
     document_errors_free(&errors);
-    if (c->compiled_n < COMPILED_MAX)
-        c->compiled[c->compiled_n++] = made;
-    else
+    if (c->compiled_n == COMPILED_MAX) {
         schema_unref(made.schema);
+        return NULL;
+    }
+    c->compiled[c->compiled_n++] = made;
+    return made.schema;
 }
 
 /* Is the new bound lower, -1 being none? */
@@ -113,6 +123,7 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
         plan_guard(p, index, "loses-records", pointer,
                    "a shorter retention may delete records, and how many the topic holds has not "
                    "been reported");
+        consent_ask_second(p, old, "cut the retention of");
         return;
     }
     /* The oldest record's time is not reported: with a shorter time any may go. */
@@ -125,52 +136,11 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
                "a shorter retention may delete up to %" PRId64 " records (%" PRId64
                " bytes, as reported %" PRId64 " ms ago)",
                f.records, f.bytes, plan_report_age_ms(p));
+    consent_ask_second(p, old, "cut the retention of");
 }
 
 /* --- writing -------------------------------------------------------------------------------------
  */
-
-static void put_text(struct plan *p, const struct text_part *part)
-{
-    struct slice key = slice_of(part->digest, DIGEST_BYTES);
-    if (!part->text.p || map_get(&p->texts, key))
-        return;
-    map_put(&p->texts, key, p);
-    struct row r = row_new(TABLE_TEXT);
-    r.cell[TEXT_DIGEST].b = key;
-    if (rows_rev(&p->c->rows, &r))
-        facts_exists(&p->facts, &r);
-    else
-        facts_put_any(&p->facts, &part->row);
-}
-
-static int64_t schema_id(struct plan *p, const struct contract *k)
-{
-    if (k->value.format == SCHEMA_BYTES)
-        return 0;
-    uint8_t key[DIGEST_BYTES];
-    schema_key(k->value.format, k->value.schema_text, key);
-    struct slice key_slice = arena_copy(&p->arena, slice_of(key, sizeof key));
-    const struct row *given = map_get(&p->schemas, key_slice);
-    if (given)
-        return given->cell[SCHEMA_ID_ID].i;
-    struct row r = row_new(TABLE_SCHEMA_ID);
-    r.cell[SCHEMA_ID_KEY].b = key_slice;
-    if (rows_get(&p->c->rows, &r, &p->arena))
-        return r.cell[SCHEMA_ID_ID].i;
-    if (p->next_schema_id == 0) {
-        struct row next;
-        bool found = meta_get(p->c, "next_schema_id", &next);
-        p->next_schema_id = found ? next.cell[META_NUMBER].i : 1;
-        p->schema_ids_rev = found ? next.rev : 0;
-    }
-    r.cell[SCHEMA_ID_ID].i = p->next_schema_id++;
-    facts_put(&p->facts, &r, 0);
-    struct row *kept = arena_alloc(&p->arena, sizeof *kept);
-    *kept = r;
-    map_put(&p->schemas, key_slice, kept);
-    return r.cell[SCHEMA_ID_ID].i;
-}
 
 static void put_history(struct plan *p, const struct row *topic, bool has_more)
 {
@@ -216,9 +186,11 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-static void put_topic(struct plan *p, const struct document *d, const struct view_topic *old,
-                      struct request_prepared *pre)
+static void put_topic(struct plan *p, const struct request_document *rd,
+                      const struct view_topic *old, struct request_prepared *pre)
 {
+    const struct document *d = rd->document;
+    bool has_schema = d->topic.value.format != SCHEMA_BYTES;
     struct row r = old ? topic_row_of(p, old) : row_new(TABLE_TOPIC);
     if (!old) {
         struct topic_id id = topic_new_id(p, d->name);
@@ -237,11 +209,12 @@ static void put_topic(struct plan *p, const struct document *d, const struct vie
     r.cell[TOPIC_CONTENT].b = slice_of(pre->content, DIGEST_BYTES);
     r.cell[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
     r.cell[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
-    r.cell[TOPIC_SCHEMA_ID].i = schema_id(p, &d->topic);
+    r.cell[TOPIC_SCHEMA_ID].i = has_schema ? contract_value_id(p, &d->topic) : 0;
     facts_put(&p->facts, &r, old ? leaf_of(old)->rev : 0);
     prepared_compress(pre);
-    put_text(p, &pre->schema);
-    put_text(p, &pre->examples);
+    plan_text(p, &pre->schema);
+    plan_text(p, &pre->examples);
+    contract_version(p, rd, old, &pre->schema, (int32_t)r.cell[TOPIC_SCHEMA_ID].i);
     put_history(p, &r, old != NULL);
     topic_put_partitions(p, r.cell[TOPIC_ID].b, old, d->topic.partitions, d->topic.replicas);
     bool resized = old && (!old->contract || old->contract->replicas != d->topic.replicas);
@@ -319,16 +292,23 @@ static bool is_granted(struct plan *p, struct slice topic)
     return found;
 }
 
+bool plan_is_judged(const struct plan *p, const struct contract *k)
+{
+    return k->mode != MODE_OFF &&
+           policy_governance(p->policy, p->policies_n, k->name, p->v->governance) != GOVERNANCE_OFF;
+}
+
 /* Who gives a topic in use its first contract mostly forgets those who write to it. */
 void topic_tell_nobody(struct plan *p, const struct contract *k)
 {
-    if (k->mode != MODE_OFF && p->impacts < CATALOGUE_IMPACTS_MAX &&
-        policy_governance(p->policy, p->policies_n, k->name, p->v->governance) != GOVERNANCE_OFF &&
-        !is_granted(p, k->name))
+    if (p->impacts < CATALOGUE_IMPACTS_MAX && plan_is_judged(p, k) && !is_granted(p, k->name))
         plan_impact(
             p, "grant.none", DOCUMENT_TOPIC, k->name, -1,
-            "no Producer is granted this topic, so every record will be refused; for clients "
-            "that do not sign, grant it to one with principals: [anonymous]");
+            "no Producer is granted this topic, so every record %s; for clients that do not sign, "
+            "grant it to one with principals: [anonymous]",
+            k->mode == MODE_SHADOW       ? "will count as one that breaks the contract"
+            : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
+                                         : "will be refused");
 }
 
 /* One replica is a choice for one node; among several it is mostly a field that was left out. */
@@ -342,36 +322,6 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
                     nodes);
 }
 
-/* Not a comparison that takes too much work: that says nothing. */
-static bool breaks(bool fits, const struct schema_problem *problem)
-{
-    return !fits && strcmp(problem->rule, "limit") != 0;
-}
-
-/* A schema may change in any way; whom that leaves behind should know. */
-static void tell_users(struct plan *p, const struct request_document *d,
-                       const struct view_topic *old)
-{
-    struct schema *known = NULL;
-    struct schema_problem problem = {0};
-    if (!d->schema || !view_topic_schema(old, &known) || !known)
-        return;
-    unsigned long long version = old->version;
-    if (breaks(schema_takes(d->schema, known, &problem), &problem))
-        plan_impact(p, "schema.producers", DOCUMENT_TOPIC, d->document->name, -1,
-                    "values written with the schema of version %llu are refused or misread from "
-                    "then on: at %s: %s; change producers with it, or make a new topic",
-                    version, problem.path, problem.message);
-    if (breaks(schema_reads(d->schema, known, &problem), &problem))
-        plan_impact(p, "schema.backward", DOCUMENT_TOPIC, d->document->name, -1,
-                    "the new schema cannot read the records that are there: at %s: %s",
-                    problem.path, problem.message);
-    if (breaks(schema_reads(known, d->schema, &problem), &problem))
-        plan_impact(p, "schema.forward", DOCUMENT_TOPIC, d->document->name, -1,
-                    "who reads with the schema of version %llu cannot read new records: at %s: %s",
-                    version, problem.path, problem.message);
-}
-
 static void plan_changed(struct plan *p, int index, const struct request_document *rd,
                          const struct view_topic *old, struct request_prepared *pre)
 {
@@ -381,22 +331,24 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     check_references(p, index, &d->topic);
     check_placement(p, index, &d->topic, old);
     check_policy(p, index, d, pre);
-    check_schema(p, index, rd);
+    const struct schema *schema = check_schema(p, index, rd);
     if (old)
         check_retention(p, index, &d->topic, old);
     if (old && old->contract)
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
         plan_owner(p, index, d->topic.team);
-    put_topic(p, d, old, pre);
+    put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);
     if (old && !old->contract)
         adopted(p, old);
-    if (old)
-        tell_users(p, rd, old);
+    if (old && schema)
+        plan_schema(p, index, d, schema, old);
     if (!old || !old->contract)
         topic_tell_nobody(p, &d->topic);
+    if (!old)
+        plan_tell_opened(p, &d->topic);
     tell_replicas(p, &d->topic, old);
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)

@@ -73,7 +73,7 @@ static bool voters_spare(struct plan *p, const struct view_node *node)
 /* Enough replicas must be in sync without it, unless there are no others to wait for. */
 static bool replicas_spare(struct plan *p, int32_t node)
 {
-    for (size_t i = 0; i < p->v->topics_n; i++) {
+    for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         int32_t least = t->min_insync_replicas > 1 ? t->min_insync_replicas : 1;
         for (int32_t k = 0; k < t->partitions_n; k++) {

@@ -28,12 +28,21 @@ static bool of_documents(const struct row *r)
     case TABLE_POLICY:
     case TABLE_PRODUCER:
     case TABLE_KEY:
+    case TABLE_DOCUMENT:
         return true;
     case TABLE_TOPIC:
         return !view_name_internal(r->cell[TOPIC_NAME].b);
     default:
         return false;
     }
+}
+
+static uint8_t version_for(enum table_id id, uint8_t now)
+{
+    uint8_t needs = id >= TABLE_NEWER   ? FACTS_VERSION_NEWER
+                    : id >= TABLE_LATER ? FACTS_VERSION_LATER
+                                        : FACTS_VERSION;
+    return needs > now ? needs : now;
 }
 
 static void add_op(struct facts *f, enum fact_op op, const struct row *r, const uint64_t *expected,
@@ -45,6 +54,7 @@ static void add_op(struct facts *f, enum fact_op op, const struct row *r, const 
         put_varint(&f->ops, *expected);
     row_write_cells(r, 0, all ? r->table->cells_n : r->table->keys_n, &f->ops);
     f->ops_n++;
+    f->version = version_for(r->table->id, f->version);
     f->documents |= op != FACT_CHECK && op != FACT_EXISTS && of_documents(r);
     size_t last = f->cuts_n ? f->cut[f->cuts_n - 1].bytes : 0;
     if (!f->part_bytes || f->ops.n - last < f->part_bytes)
@@ -118,14 +128,14 @@ static void write_payload(const struct facts_head *h, const struct facts *f, str
 }
 
 /* Head, payload, and zeros to a multiple of 8. */
-static void wrap(const struct bytes *raw, uint8_t flags, struct bytes *out)
+static void wrap(const struct bytes *raw, uint8_t flags, uint8_t version, struct bytes *out)
 {
     bool squeeze = raw->n > CATALOGUE_ENTRY_COMPRESS_BYTES;
     size_t bound = squeeze ? ZSTD_compressBound(raw->n) : raw->n;
     bytes_clear(out);
     bytes_reserve(out, HEADER_BYTES + bound + 8);
     bytes_add_str(out, "WF");
-    bytes_add_u8(out, FACTS_VERSION);
+    bytes_add_u8(out, version ? version : FACTS_VERSION);
     bytes_add_u8(out, (uint8_t)(flags | (squeeze ? FLAG_ZSTD : 0)));
     bytes_add_be32(out, (uint32_t)raw->n);
     if (squeeze) {
@@ -147,7 +157,7 @@ void facts_encode_part(uint64_t staged, size_t i, const struct facts *f, struct 
     put_varint(&raw, i);
     put_varint(&raw, to.ops - from.ops);
     bytes_add(&raw, f->ops.p + from.bytes, to.bytes - from.bytes);
-    wrap(&raw, FLAG_PART, out);
+    wrap(&raw, FLAG_PART, f->version, out);
     bytes_free(&raw);
 }
 
@@ -157,7 +167,7 @@ void facts_encode_drop(uint64_t staged, struct bytes *out)
     bytes_add_be64(&raw, staged);
     put_varint(&raw, 0);
     put_varint(&raw, 0);
-    wrap(&raw, FLAG_PART, out);
+    wrap(&raw, FLAG_PART, FACTS_VERSION, out);
     bytes_free(&raw);
 }
 
@@ -173,7 +183,7 @@ int facts_encode(const struct facts_head *head, const struct facts *f, struct by
                      raw.n, (int)CATALOGUE_ENTRY_RAW_MAX_BYTES);
         goto done;
     }
-    wrap(&raw, head->staged ? FLAG_STAGED : 0, out);
+    wrap(&raw, head->staged ? FLAG_STAGED : 0, f->version, out);
     if (out->n > CATALOGUE_ENTRY_MAX_BYTES) {
         rc = err_set(err, ERR_LIMIT,
                      "the change is %zu bytes (%zu before compression), more than the %d that one "
@@ -249,12 +259,13 @@ int facts_open(struct facts_reader *r, struct slice entry, struct facts_head *he
     *head = (struct facts_head){0};
     if (entry.n < HEADER_BYTES || memcmp(entry.p, "WF", 2) != 0)
         return err_set(err, ERR_CORRUPT, "not a catalogue entry (%zu bytes)", entry.n);
-    if (entry.p[2] != FACTS_VERSION || (entry.p[3] & ~(FLAG_ZSTD | FLAG_PART | FLAG_STAGED)))
+    if (entry.p[2] < FACTS_VERSION || entry.p[2] > FACTS_VERSION_NEWER ||
+        (entry.p[3] & ~(FLAG_ZSTD | FLAG_PART | FLAG_STAGED)))
         return err_set(err, ERR_UNSUPPORTED,
                        "a catalogue entry of format %d, flags %d, written by %s writ; this one "
-                       "reads format %d only",
+                       "reads formats %d to %d",
                        entry.p[2], entry.p[3], entry.p[2] < FACTS_VERSION ? "an older" : "a newer",
-                       FACTS_VERSION);
+                       FACTS_VERSION, FACTS_VERSION_NEWER);
     size_t raw_n = be32_get(entry.p + 4);
     if (raw_n > CATALOGUE_ENTRY_RAW_MAX_BYTES)
         return err_set(err, ERR_CORRUPT, "a catalogue entry of %zu bytes", raw_n);

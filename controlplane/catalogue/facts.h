@@ -3,6 +3,9 @@
  *
  *   "WF" | u8 version | u8 flags (1: zstd) | be32 size of the payload, raw | payload | zeros to 8
  *
+ * version: 2; 3 or 4 where it writes into tables that came later (rows.h), so that a program that
+ * does not know them says so instead of going on without them.
+ *
  * payload: u8 kind, u8 flags (1: strict), varint request id, varint base version, zigzag time_ms,
  * then length-prefixed principal, correlation id, action, target, detail (JSON), message, body
  * (JSON after the version member), idempotency key, request digest; zigzag first producer id, 16
@@ -22,7 +25,7 @@
 #include "catalogue/request.h"
 #include "catalogue/rows.h"
 
-enum { FACTS_VERSION = 2 };
+enum { FACTS_VERSION = 2, FACTS_VERSION_LATER = 3, FACTS_VERSION_NEWER = 4 };
 
 /* Part of the format: never renumber. */
 enum fact_op {
@@ -56,7 +59,8 @@ struct facts_head {
 struct facts {
     struct bytes ops;
     uint64_t ops_n;
-    bool documents; /* a topic, team, policy, producer or key is written or deleted */
+    bool documents;  /* a topic, team, policy, producer or key is written or deleted */
+    uint8_t version; /* of the entry, by the newest table that it writes to; 0: FACTS_VERSION */
     /* Where it is cut into parts: behind the write that completes part_bytes (0: nowhere). Owned.
      */
     size_t part_bytes;

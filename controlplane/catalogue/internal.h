@@ -37,10 +37,11 @@ struct packed_text {
 /* What a topic has besides its placement. */
 struct leaf_body {
     _Atomic uint32_t refs;
-    atomic_bool broken;              /* the schema does not compile */
-    _Atomic(struct schema *) schema; /* a reference; NULL: nobody has needed it yet */
-    struct slice name;               /* in data, as are the packed texts */
-    struct document *document;       /* owned, without schema and examples; NULL: ungoverned */
+    atomic_bool broken;                  /* the schema does not compile */
+    _Atomic(struct schema *) schema;     /* a reference; NULL: nobody has needed it yet */
+    _Atomic(struct schema *) key_schema; /* the same */
+    struct slice name;                   /* in data, as are the packed texts */
+    struct document *document;           /* owned, without schema and examples; NULL: ungoverned */
     struct packed_text schema_text, examples;
     struct view_config *config; /* owned, its slices too */
     size_t config_n;
@@ -85,11 +86,27 @@ struct part_nodes {
     struct arena arena;
 };
 
+struct part_subjects; /* subject.h */
+struct part_changes;
+struct touched;
+struct part_users;  /* users.c */
+struct part_tokens; /* part_tokens.h */
+
 struct view_parts {
     struct part_topics *topics, *deleted;
     struct part_documents *documents;
     struct part_nodes *nodes;
+    struct part_subjects *subjects; /* NULL: there are none */
+    struct access_rules *access;
+    struct part_changes *changes; /* view_changes.c; NULL: there are none */
+    struct part_users *users;     /* likewise */
+    struct part_tokens *tokens;   /* the same */
 };
+
+/* All credentials, as the rows have them. NULL: there are none. */
+struct part_users *users_build(struct catalogue *c);
+struct part_users *users_ref(struct part_users *p);
+void users_unref(struct part_users *p);
 
 struct view_full {
     struct view v; /* first */
@@ -108,8 +125,18 @@ static inline const struct view_full *full_of(const struct view *v)
     return (const struct view_full *)v;
 }
 
+/* A deleted topic that is kept stands under a mark and its name, and so behind all others: no name
+ * of a topic may have that byte. Until when, and who deleted it, are settings of it. */
+enum { TOPIC_KEPT_MARK = '~', TOPIC_NAME_MAX_BYTES = 249 };
+#define TOPIC_KEPT_UNTIL "~until"
+#define TOPIC_KEPT_BY    "~by"
+
 /* The topic of this name, deleted ones left out. */
 const struct view_topic *view_topic_live(const struct view *v, struct slice name);
+/* The one whose row has this name: also of a deleted one that is kept, with its mark. */
+const struct view_topic *view_topic_row(const struct view *v, struct slice name);
+/* How many topics the view has; deleted ones that are kept stand last. */
+void view_count_topics(struct view *v);
 /* Where this name stands among the topics, or would stand. */
 size_t view_topic_find(const struct view *v, struct slice name);
 /* How many documents of a kind there are, and where they begin. */
@@ -120,6 +147,9 @@ void leaf_document_unref(const struct view_document *d);
 void part_topics_unref(struct part_topics *p);
 void part_documents_unref(struct part_documents *p);
 void part_nodes_unref(struct part_nodes *p);
+void part_changes_unref(struct part_changes *p);
+void build_changes(struct catalogue *c, struct view_full *full, const struct view_full *old,
+                   const struct touched *t);
 extern const struct sorted_kind kind_topic, kind_tombstone, kind_id, kind_document, kind_principal;
 
 /* --- the catalogue -------------------------------------------------------------------------------
@@ -155,6 +185,9 @@ struct catalogue {
     struct arena report_arena;
     int32_t unfit[CATALOGUE_NODES_MAX]; /* catalogue_set_unfit */
     size_t unfit_n;
+    int32_t older[CATALOGUE_NODES_MAX]; /* catalogue_allow_access */
+    size_t older_n;
+    bool older_known;
     int32_t controller;
     struct view_full *view, *making; /* making: what build_ahead has so far; or NULL */
     struct compiled compiled[COMPILED_MAX];
@@ -197,7 +230,7 @@ struct touched {
     size_t partitions_n, partitions_cap;
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
-    bool nodes, meta;
+    bool nodes, meta, changes, users, tokens;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */
@@ -217,10 +250,14 @@ void build_ahead(struct catalogue *c, struct touched *t, size_t n, const struct 
 /* Publishes the view of the present state, rebuilding what was touched (build.c). Reorders *t. */
 void build_view(struct catalogue *c, struct touched *t, const struct request *prepared);
 struct view_node node_of(const struct row *r, struct arena *a);
+/* The rules of who may do what, while access is on (view_access.c); after the documents. */
+void build_access(struct catalogue *c, struct view_full *full, const struct view_full *old,
+                  const struct touched *t);
 
 /* meta (state.c) */
 bool meta_get(struct catalogue *c, const char *name, struct row *out); /* arena: c->scratch */
 int64_t meta_number(struct catalogue *c, const char *name, int64_t otherwise);
+#define META_LISTENERS "listeners/" /* and a node's number: view_node.listeners */
 struct row meta_row(const char *name, int64_t number, struct slice content);
 void head_load(struct catalogue *c, uint64_t digest[4]);
 void head_store(struct catalogue *c, const uint64_t digest[4]);

@@ -1,4 +1,5 @@
 #include "catalogue/leaf.h"
+#include "catalogue/document_row.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -195,6 +196,7 @@ static void body_unref(struct leaf_body *b)
         return;
     document_free(b->document);
     schema_unref(b->schema);
+    schema_unref(b->key_schema);
     for (size_t i = 0; i < b->config_n; i++) {
         mem_free((void *)(uintptr_t)b->config[i].name.p);
         mem_free((void *)(uintptr_t)b->config[i].value.p);
@@ -383,7 +385,17 @@ struct leaf_topic **leaf_topics_all(struct catalogue *c, size_t *n)
     return list;
 }
 
-void leaf_settings(struct view_topic *t)
+/* Deleted, but kept: it loses nothing by its age or size before somebody could bring it back. */
+static void settle_kept(struct view_topic *t)
+{
+    if (t->name.p[0] != TOPIC_KEPT_MARK)
+        return;
+    t->kept_until_ms = config_own_number(t, TOPIC_KEPT_UNTIL);
+    ASSERT(t->kept_until_ms > 0);
+    t->retention_ms = t->retention_bytes = -1;
+}
+
+static void settings_of(struct view_topic *t)
 {
     config_defaults(t);
     const struct contract *k = t->contract;
@@ -400,6 +412,12 @@ void leaf_settings(struct view_topic *t)
     /* The contract bounds a record; a batch of one such record has to fit. */
     if (k->record_limit_bytes + CONFIG_BATCH_OVERHEAD_BYTES > t->max_message_bytes)
         t->max_message_bytes = k->record_limit_bytes + CONFIG_BATCH_OVERHEAD_BYTES;
+}
+
+void leaf_settings(struct view_topic *t)
+{
+    settings_of(t);
+    settle_kept(t);
 }
 
 struct leaf_topic *leaf_deleted_make(const struct row *row)
@@ -468,19 +486,20 @@ static void index_producer(struct leaf_document *leaf)
 
 struct leaf_document *leaf_document_make(struct catalogue *c, const struct row *row)
 {
-    enum table_id table = row->table->id;
-    unsigned text = table == TABLE_PRODUCER ? PRODUCER_DOCUMENT : TEAM_DOCUMENT;
+    struct row r = *row;
     struct leaf_document *leaf = MEM_NEW(struct leaf_document);
     atomic_init(&leaf->refs, 1);
-    leaf->document = document_of(row->cell[text].b);
-    if (table == TABLE_PRODUCER) {
+    leaf->document = document_of(document_row_text(&r)->b);
+    if (row->table->id == TABLE_PRODUCER) {
         load_keys(c, leaf->document);
         index_producer(leaf);
     }
     leaf->v.kind = leaf->document->kind;
     leaf->v.name = leaf->document->name;
     leaf->v.version = row->rev;
-    leaf->v.updated_ms = row->cell[TEAM_UPDATED].i;
+    leaf->v.updated_ms = document_row_updated(&r)->i;
+    if (row->table->id == TABLE_DOCUMENT)
+        leaf->v.unchecked = arena_copy(&leaf->document->arena, row->cell[DOCUMENT_ROW_UNCHECKED].b);
     leaf->v.document = leaf->document;
     return leaf;
 }

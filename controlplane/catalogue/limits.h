@@ -6,6 +6,8 @@ enum {
     /* The SQLite image; from three quarters on each entry logs a warning, beyond the limit whatever
      * adds is refused (ERR_LIMIT) while deleting and revoking go on, up to the reserve. */
     CATALOGUE_STATE_MAX_BYTES = 160 << 20,
+    /* Up to which anybody may register schemas: the rest is for contracts and topics. */
+    CATALOGUE_REGISTRY_MAX_BYTES = 80 << 20,
     CATALOGUE_STATE_OLDER_MAX_BYTES = 32 << 20, /* while a node of the first release is there */
     CATALOGUE_STATE_RESERVE_BYTES = 2 << 20,
     CATALOGUE_ENTRY_MAX_BYTES = 4 << 20, /* one Raft entry, compressed */
@@ -19,11 +21,13 @@ enum {
     CATALOGUE_TEAMS_MAX = 2000,
     CATALOGUE_PRODUCERS_MAX = 5000,
     CATALOGUE_POLICIES_MAX = 1000,
+    CATALOGUE_GRANTS_MAX = 20000, /* and as many quotas */
     CATALOGUE_KEYS_PER_PRODUCER_MAX = 64,
     CATALOGUE_NODES_MAX = 100,
     CATALOGUE_REPLICAS_MAX = 32, /* of one partition, when no reassignment is under way */
     CATALOGUE_REQUEST_PARTITIONS_MAX = 5000, /* in one PARTITION_ALTER, ELECT or REASSIGN */
     CATALOGUE_JOIN_TOKENS_MAX = 100,         /* neither used nor expired */
+    CATALOGUE_ACCESS_TOKENS_MAX = 1000,      /* named tokens of the admin API */
     CATALOGUE_JOIN_TOKEN_MAX_MS = 7 * 24 * 3600 * 1000,
     CATALOGUE_ADDRESS_MAX_BYTES = 255,
     CATALOGUE_AUDIT_PARTITIONS_MAX = 16,             /* told one by one in an audit record */
@@ -34,9 +38,21 @@ enum {
     CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES = 128,
     CATALOGUE_PRODUCER_IDS_MAX = 1000000,  /* in one block */
     CATALOGUE_TEXT_COMPRESS_BYTES = 256,   /* smaller texts are stored as they are */
+    CATALOGUE_DIFFERENCE_LINES_MAX = 2000, /* of schemas in one plan */
     CATALOGUE_DIFF_VALUE_MAX_BYTES = 1024, /* larger values stand as digest and size in a plan */
     CATALOGUE_VIOLATIONS_MAX = 200,
     CATALOGUE_IMPACTS_MAX = 500, /* told one by one; how many more there are is told as a number */
+    CATALOGUE_SUBJECTS_MAX = 30000,        /* beside those of contracts */
+    CATALOGUE_SUBJECT_VERSIONS_MAX = 1000, /* of one of these */
+    CATALOGUE_SUBJECT_NAME_MAX_BYTES = 300,
+    CATALOGUE_REFERENCES_MAX = 200, /* that one schema needs, those of the others included */
+    CATALOGUE_PROPOSALS_MAX = 1000,
+    CATALOGUE_CHANGES_MAX = 100,            /* that wait for somebody's consent */
+    CATALOGUE_CHANGE_MAX_BYTES = 256 << 10, /* of one's call */
+    CATALOGUE_TOPIC_PROPOSALS_MAX = 20,
+    CATALOGUE_PROPOSALS_MAX_BYTES = 8 << 20, /* of all their texts */
+    CATALOGUE_CREDENTIALS_MAX = 20000,
+    CATALOGUE_CREDENTIALS_ASKED_MAX = 1000, /* in one request */
     CATALOGUE_ROW_CELLS_MAX = 20,
     CATALOGUE_REASON_MAX_BYTES = 1000, /* why a key was revoked */
 };

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/pack.h"
+#include "catalogue/subject.h"
 
 #include <stdio.h>
 
@@ -130,6 +131,27 @@ static void add(struct bytes *b, struct slice s)
     bytes_add_slice(b, s);
 }
 
+static void add_subject(struct bytes *b, const struct request_subject *s)
+{
+    const struct slice text[] = {s->context,
+                                 s->subject,
+                                 s->text,
+                                 s->metadata,
+                                 s->rules,
+                                 s->config,
+                                 slice_of(s->guid, sizeof s->guid)};
+    for (size_t i = 0; i < sizeof text / sizeof *text; i++)
+        add(b, text[i]);
+    bytes_add_u8(b, (uint8_t)s->change);
+    bytes_add_u8(b, (uint8_t)(s->permanent | s->remove << 1 | s->force << 2));
+    bytes_add_u8(b, (uint8_t)s->format);
+    bytes_add_u8(b, (uint8_t)s->mode);
+    bytes_add_be32(b, (uint32_t)s->version);
+    bytes_add_be32(b, (uint32_t)s->id);
+    bytes_add_be32(b, (uint32_t)s->level);
+    references_pack(s->reference, s->references_n, b);
+}
+
 void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
 {
     struct bytes b = {0};
@@ -152,6 +174,12 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
         add(&b, r->config[i].name);
         bytes_add_u8(&b, r->config[i].value.p != NULL);
         add(&b, r->config[i].value);
+    }
+    if (r->subject)
+        add_subject(&b, r->subject);
+    for (size_t i = 0; i < r->credentials_n; i++) { /* a salt differs each time */
+        add(&b, r->credential[i].user);
+        bytes_add_u8(&b, (uint8_t)(r->credential[i].keys.hash << 1 | r->credential[i].remove));
     }
     for (size_t i = 0; i < r->documents_n; i++)
         document_write(r->documents[i].document, &b);

@@ -21,7 +21,7 @@ void pack_slice(struct bytes *out, struct slice s)
 
 struct unpack unpack_of(struct slice s)
 {
-    return (struct unpack){.p = s.p, .end = s.p ? s.p + s.n : NULL};
+    return (struct unpack){.p = s.p, .end = slice_end(s)};
 }
 
 uint64_t unpack_u64(struct unpack *u)

@@ -148,7 +148,7 @@ void placing_node(struct placing *g, enum placing_event event, int32_t node)
 {
     const struct view *v = g->p->v;
     struct partition_state old, now;
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t n = 0; n < t->partitions_n; n++) {
             if (!concerns(&t->partition[n], event, node))

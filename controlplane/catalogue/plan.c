@@ -1,8 +1,9 @@
-#include "catalogue/plan.h"
+#include "catalogue/plan_consent.h"
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/difference.h"
 
 #include <stdio.h>
 
@@ -47,6 +48,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->impact);
     bytes_free(&p->detail);
     bytes_free(&p->body);
+    bytes_free(&p->waits);
     arena_free(&p->arena);
 }
 
@@ -86,7 +88,7 @@ bool plan_has(struct plan *p, enum document_kind kind, struct slice name)
 size_t plan_count(struct plan *p, enum document_kind kind)
 {
     size_t n = p->created_of[kind];
-    return n + (kind == DOCUMENT_TOPIC ? p->v->topics_n : view_documents_of(p->v, kind, NULL));
+    return n + (kind == DOCUMENT_TOPIC ? p->v->topics_all_n : view_documents_of(p->v, kind, NULL));
 }
 
 /* --- what is in the way --------------------------------------------------------------------------
@@ -150,22 +152,28 @@ static bool member(const struct team *t, struct slice principal)
     return false;
 }
 
+bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
+{
+    const struct view_document *d =
+        team.n ? view_document_by_name(p->v, DOCUMENT_TEAM, team) : NULL;
+    return d && member(&d->document->team, principal);
+}
+
 bool plan_owner(struct plan *p, int index, struct slice team)
 {
     if (!p->r->owner_checked)
         return true;
     /* Judged by the teams as they are, not as this very request would have them. */
-    const struct view_document *d =
-        team.n ? view_document_by_name(p->v, DOCUMENT_TEAM, team) : NULL;
-    if (d && member(&d->document->team, p->r->principal))
+    if (plan_is_member(p, team, p->r->principal))
         return true;
     if (team.n)
         plan_violation(p, index, "owner.required", "",
                        "%.*s is not a member of the team %.*s, which "
-                       "answers for this",
-                       SLICE_FMT(p->r->principal), SLICE_FMT(team));
+                       "answers for %s",
+                       SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");
     else
-        plan_violation(p, index, "owner.required", "", "only an operator may do this");
+        plan_violation(p, index, "owner.required", "", "only an operator may %s%s",
+                       p->about ? "delete " : "do this", p->about ? p->about : "");
     return false;
 }
 
@@ -216,8 +224,30 @@ static struct slice raw_json(const struct json_doc *doc, uint32_t i)
     return json_type(doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
 }
 
+/* For who plans: what is another in the schema, as far as there is room. */
+static void put_difference(struct plan *p, struct json_writer *w, const struct json_doc *doc,
+                           uint32_t i)
+{
+    enum { LINES_MAX = 40 };
+    uint32_t pointer = json_get(doc, i, "pointer");
+    uint32_t old = json_get(doc, i, "old"), now = json_get(doc, i, "new");
+    bool is_schema = json_string_is(doc, pointer, SLICE_LIT("/value/schema")) ||
+                     json_string_is(doc, pointer, SLICE_LIT("/key/schema"));
+    if (!p->r->dry_run || !is_schema || p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX ||
+        json_type(doc, old) != JSON_STRING || json_type(doc, now) != JSON_STRING)
+        return;
+    struct arena a;
+    arena_init(&a, 0);
+    json_name(w, "difference");
+    json_begin_array(w);
+    p->difference_lines +=
+        schema_difference(json_string(doc, old, &a), json_string(doc, now, &a), LINES_MAX, w);
+    json_end_array(w);
+    arena_free(&a);
+}
+
 /* The differences, large values as digest and size. */
-static void put_fields(struct json_writer *w, struct slice list)
+static void put_fields(struct plan *p, struct json_writer *w, struct slice list)
 {
     struct json_doc doc = {0};
     int rc = json_parse(&doc, list, NULL, NULL);
@@ -230,6 +260,7 @@ static void put_fields(struct json_writer *w, struct slice list)
         put_value(w, raw_json(&doc, json_get(&doc, i, "old")));
         json_name(w, "new");
         put_value(w, raw_json(&doc, json_get(&doc, i, "new")));
+        put_difference(p, w, &doc, i);
         json_end_object(w);
     }
     json_free(&doc);
@@ -277,7 +308,7 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
     json_begin_array(&w);
     struct bytes list = {0};
     bytes_printf(&list, "[%.*s]", SLICE_FMT(fields));
-    put_fields(&w, bytes_slice(&list));
+    put_fields(p, &w, bytes_slice(&list));
     bytes_free(&list);
     json_end_array(&w);
     json_end_object(&w);
@@ -356,6 +387,32 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
     bytes_add_str(out, "}");
 }
 
+/* In the detail, and not beside it: nodes of every release make the same record of it. */
+static void write_caller(const struct request *r, struct bytes *out)
+{
+    struct caller c = r->caller;
+    struct json_writer w;
+    if (c.via == CALLER_LISTENER && !slice_eq(r->principal, caller_principal(&c)))
+        c.via = CALLER_NODE;
+    bytes_add_str(out, ",\"by\":");
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_cstr(&w, "via", caller_via_name(c.via));
+    if (c.token[0])
+        json_member_cstr(&w, "token", c.token);
+    char *port = strrchr(c.address, ':');
+    if (port)
+        *port = 0;
+    if (c.address[0])
+        json_member_cstr(&w, "address", c.address);
+    json_end_object(&w);
+    if (!r->reason.n)
+        return;
+    bytes_add_str(out, ",\"reason\":");
+    json_writer_init(&w, out);
+    json_put_string(&w, r->reason);
+}
+
 static void write_detail(struct plan *p, struct bytes *out)
 {
     bytes_printf(out, "{\"changes\":[%.*s]", SLICE_FMT(bytes_slice(&p->changes)));
@@ -364,6 +421,7 @@ static void write_detail(struct plan *p, struct bytes *out)
     if (p->accepted.n)
         bytes_printf(out, ",\"accepted\":[\"%.*s\"]", SLICE_FMT(p->accepted));
     bytes_add_slice(out, bytes_slice(&p->detail));
+    write_caller(p->r, out);
     bytes_add_str(out, "}");
 }
 
@@ -374,7 +432,10 @@ static void final_body(struct plan *p, bool changed)
 {
     bytes_clear(&p->out->body);
     bytes_printf(&p->out->body, "{\"version\":%llu,", (unsigned long long)p->c->version);
-    write_body(p, changed, &p->out->body);
+    if (p->r->kind == REQUEST_SUBJECT)
+        bytes_add_slice(&p->out->body, bytes_slice(&p->body));
+    else
+        write_body(p, changed, &p->out->body);
 }
 
 /* New replicas lie where nodes serve: nothing may have happened to these since it was looked at,
@@ -391,11 +452,30 @@ static bool nodes_stand(struct plan *p)
     return full_of(p->v)->parts.nodes == p->c->view->parts.nodes;
 }
 
+/* Each context of the registry has numbers of its own. */
+const char *schema_numbers_name(struct plan *p, struct slice context)
+{
+    return context.n ? arena_printf(&p->arena, "next_schema_id:%.*s", SLICE_FMT(context))
+                     : "next_schema_id";
+}
+
+int64_t plan_schema_number(struct plan *p)
+{
+    if (p->next_schema_id == 0) {
+        struct row next;
+        bool found = meta_get(p->c, schema_numbers_name(p, p->schema_context), &next);
+        p->next_schema_id = found ? next.cell[META_NUMBER].i : 1;
+        p->schema_ids_rev = found ? next.rev : 0;
+    }
+    return p->next_schema_id++;
+}
+
 /* Rows that hang on nothing else: ids given, results remembered. */
 static void put_bookkeeping(struct plan *p)
 {
     if (p->next_schema_id) {
-        struct row r = meta_row("next_schema_id", p->next_schema_id, SLICE_LIT(""));
+        struct row r =
+            meta_row(schema_numbers_name(p, p->schema_context), p->next_schema_id, SLICE_LIT(""));
         facts_put(&p->facts, &r, p->schema_ids_rev);
     }
     if (p->policies_moved || p->policies_checked) {
@@ -434,9 +514,17 @@ static void put_bookkeeping(struct plan *p)
 static size_t state_limit(const struct request *r, size_t most)
 {
     switch (r->kind) {
+    case REQUEST_SUBJECT:
+        if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
+            return CATALOGUE_REGISTRY_MAX_BYTES;
+        if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
+            return most;
+        return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
     case REQUEST_DELETE:
     case REQUEST_TOPIC_DELETE:
+    case REQUEST_EXPIRE:
     case REQUEST_KEY_REVOKE:
+    case REQUEST_TOKEN_REVOKE:
     case REQUEST_NODE_REGISTER:
     case REQUEST_PRODUCER_IDS:
     case REQUEST_NODE_FENCE:
@@ -489,6 +577,7 @@ static void encode(struct plan *p, struct bytes *entry)
         .action = slice_str(p->action),
         .target = p->target,
         .detail = bytes_slice(&detail),
+        .message = slice_str(p->message ? p->message : ""),
         .body = bytes_slice(&body),
         .idempotency_key = p->r->idempotency_key,
         .first_producer_id = p->first_producer_id,
@@ -517,10 +606,26 @@ static void encode(struct plan *p, struct bytes *entry)
     bytes_free(&outcomes);
 }
 
+bool plan_all_newer(struct plan *p)
+{
+    const struct catalogue *c = p->c;
+    const char *older = "";
+    if (c->rows.newer || (c->older_known && !c->older_n))
+        return true;
+    for (size_t i = 0; i < c->older_n; i++)
+        older =
+            arena_printf(&p->arena, "%s%s%d", older, i ? ", " : " not known of node ", c->older[i]);
+    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
+                "this needs every node at this release or a later one;%s: upgrade or start it, or "
+                "take it out (writ node remove)",
+                older);
+    return false;
+}
+
 void plan_finish(struct plan *p, struct bytes *entry)
 {
     struct result *out = p->out;
-    if (out->code != ERR_OK)
+    if (out->code != ERR_OK || !consent_settle(p))
         return;
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {
@@ -536,6 +641,8 @@ void plan_finish(struct plan *p, struct bytes *entry)
         final_body(p, false);
         return;
     }
+    if (p->facts.version >= FACTS_VERSION_NEWER && !plan_all_newer(p))
+        return;
     if (!nodes_stand(p)) {
         outcome_set(out, ERR_CONFLICT, "state.moved", "nodes came or went: decide again");
         return;

@@ -16,7 +16,7 @@ struct plan {
     struct bytes changes, same, impact; /* JSON objects, separated by commas; same: unchanged */
     size_t impacts;                     /* also those that are not told one by one */
     size_t created, updated, deleted, unchanged;
-    size_t created_of[4];  /* by kind */
+    size_t created_of[DOCUMENT_KINDS];
     const char *action;    /* for the audit record */
     struct slice target;   /* "Topic/name" of the only change, "" when there are several */
     struct slice accepted; /* guards that were overridden, comma-separated */
@@ -34,16 +34,21 @@ struct plan {
     struct map gone;      /* -> anything: deleted by it */
     struct map claims;    /* topic name with '_' for '.' -> char *name: claimed by it */
     struct map texts;     /* digest -> anything: written by it */
-    struct map schemas;   /* schema_key -> struct row *: given an id by it */
-    struct map publics;   /* public key -> char *kid: added by it */
-    struct map grants;    /* a producer's topic, or prefix and '*' -> anything; see grants_known */
+    struct map schemas; /* schema_key, identity -> struct row *: given an id by it; id -> anything:
+                         * its row in the registry */
+    struct map publics; /* public key -> char *kid: added by it */
+    struct map grants;  /* a producer's topic, or prefix and '*' -> anything; see grants_known */
     bool grants_known;
     const struct policy **policy;
     size_t policies_n;
     bool policies_moved, policies_checked;
-    bool times_told;        /* one word on old times is enough for a folder */
-    int64_t next_schema_id; /* 0: not asked for yet */
+    bool grants_moved;
+    size_t difference_lines; /* of schemas, told so far */
+    bool times_told;         /* one word on old times is enough for a folder */
+    int64_t next_schema_id;  /* 0: not asked for yet; of schema_context */
     uint64_t schema_ids_rev;
+    struct slice schema_context;
+    bool registry_on; /* decide_version.c */
     size_t topics_added, partitions_added;
 
     /* Of documents: which kind of step comes next, and for what (decide_documents.c). */
@@ -59,6 +64,13 @@ struct plan {
     struct map records; /* topic -> struct record_facts *, of the report; see records_known */
     bool records_known;
     size_t tombstones; /* of topics that it deletes */
+
+    /* What nobody has agreed to yet, one thing a line, and whose consent the first one needs
+     * (plan_consent.h). */
+    struct bytes waits;
+    struct slice waits_team;
+    const char *message; /* for who asked; NULL: none */
+    const char *about;   /* "the Topic a.b", which a prune deletes; NULL: none */
 };
 
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out);
@@ -83,6 +95,20 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
 size_t plan_count(struct plan *p, enum document_kind kind);
 /* The resource's team lets the principal change it (request.owner_checked)? Else a violation. */
 bool plan_owner(struct plan *p, int index, struct slice team);
+/* May who asks delete this, which the set does not name? Else a violation that names it. */
+bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name);
+/* Does the contract decide what the topic takes? */
+bool plan_is_judged(const struct plan *p, const struct contract *k);
+/* Which documents that are there let others write or read a new topic, by its name. */
+void plan_tell_opened(struct plan *p, const struct contract *k);
+/* Who asks, where nobody's right to do so is looked at: by Kafka's requests, while access is off.
+ * Else "". */
+struct slice plan_unchecked(const struct plan *p);
+/* By the teams as they are, not as the request would have them. */
+bool plan_is_member(const struct plan *p, struct slice team, struct slice principal);
+/* What older nodes would end over, or not enforce: false, with their names, while there are some.
+ */
+bool plan_all_newer(struct plan *p);
 /* If-Match and If-None-Match of a request about one resource; version 0: it does not exist. */
 bool plan_condition(struct plan *p, uint64_t version);
 
@@ -109,6 +135,9 @@ void decide_delete(struct plan *p);
 void decide_key_add(struct plan *p);
 void decide_key_revoke(struct plan *p);
 void decide_topic_create(struct plan *p);
+void decide_access(struct plan *p);
+void decide_grants(struct plan *p);
+void grants_settle(struct plan *p); /* access is on: who could change it then? */
 void decide_groups_topic(struct plan *p);
 void decide_topic_delete(struct plan *p);
 void decide_partitions_add(struct plan *p);
@@ -138,13 +167,29 @@ void node_awaited(struct plan *p, const struct view_node *n);
 /* Deletes join tokens that have expired, and those for `node`. How many are left. */
 size_t tokens_sweep(struct plan *p, int32_t node);
 void decide_bootstrap(struct plan *p);
+void decide_subject(struct plan *p);
+void decide_credentials(struct plan *p);
+
+/* decide_version.c: the number of a contract's schema; what the registry has of it. part: its text.
+ */
+int32_t contract_value_id(struct plan *p, const struct contract *k);
+void contract_version(struct plan *p, const struct request_document *d,
+                      const struct view_topic *old, const struct text_part *part, int32_t id);
+void proposal_accepted(struct plan *p);                                 /* request.proposal */
+void contract_versions_end(struct plan *p, const struct view_topic *t); /* it is deleted */
+/* A deleted topic is brought back: those that went with it live again. */
+void contract_versions_return(struct plan *p, const struct view_topic *kept);
 
 void plan_team(struct plan *p, int index, const struct document *d);
 void plan_policy(struct plan *p, int index, const struct document *d);
+void plan_grant(struct plan *p, int index, const struct document *d); /* or a quota */
 /* What a policy that is new or changed (plan.moved) says of a topic that is there: told when all
  * documents have been looked at. */
 void plan_policy_topic(struct plan *p, const struct policy *policy, const struct view_topic *t);
 void plan_producer(struct plan *p, int index, const struct document *d);
+/* decide_schema.c: the contract has a schema now that may be another one. */
+void plan_schema(struct plan *p, int index, const struct document *d, const struct schema *now,
+                 const struct view_topic *old);
 void plan_topic(struct plan *p, int index, const struct request_document *d);
 /* A contract that comes into force, and nobody may write under it. */
 void topic_tell_nobody(struct plan *p, const struct contract *k);
@@ -177,6 +222,12 @@ struct topic_id topic_new_id(struct plan *p, struct slice name);
 /* same.c: where the schema or an example of `now` is the same JSON as in `old`, it gets the old
  * text (borrowed); whether any did. */
 bool topic_keep_texts(struct plan *p, struct document *now, const struct contract *old);
+/* Writes the text that a row names by its digest, unless it is there. */
+void plan_text(struct plan *p, const struct text_part *part);
+/* The next number for a schema of plan.schema_context. */
+int64_t plan_schema_number(struct plan *p);
+/* The row of meta that says which comes next in a context. */
+const char *schema_numbers_name(struct plan *p, struct slice context);
 /* Puts a row of topic that differs from `t` only in rev, version and time. */
 struct row topic_row_of(struct plan *p, const struct view_topic *t);
 

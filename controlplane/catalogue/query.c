@@ -1,7 +1,7 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/internal.h"
+#include "catalogue/subject.h"
 
 #include <stdio.h>
 
@@ -62,6 +62,8 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
     put_kind(&w, v, DOCUMENT_TEAM);
     put_kind(&w, v, DOCUMENT_POLICY);
     put_kind(&w, v, DOCUMENT_PRODUCER);
+    put_kind(&w, v, DOCUMENT_GRANT);
+    put_kind(&w, v, DOCUMENT_QUOTA);
     arena_init(&whole, 0);
     for (size_t i = 0; i < v->topics_n; i++) {
         if (view_topic_at(v, i)->contract)
@@ -76,6 +78,7 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
         if (!view_topic_at(v, i)->contract)
             put_ungoverned(&w, view_topic_at(v, i));
     json_end_array(&w);
+    subjects_export(v, &w);
     json_end_object(&w);
     bytes_free(&hex);
     return 0;

@@ -1,4 +1,4 @@
-#include "catalogue/internal.h"
+#include "catalogue/subject.h"
 
 #include "base/mem.h"
 
@@ -12,6 +12,8 @@ struct request *request_new(enum request_kind kind)
 
 void request_prepare(struct request *r)
 {
+    if (r->kind == REQUEST_SUBJECT)
+        subject_prepare(r->subject);
     for (size_t i = 0; i < r->documents_n; i++) {
         struct request_document *d = &r->documents[i];
         if (d->prepared || !d->document || d->document->kind != DOCUMENT_TOPIC)
@@ -38,6 +40,8 @@ void request_free(struct request *r)
         return;
     request_free_some(r, SIZE_MAX);
     mem_free(r->documents);
+    if (r->subject)
+        prepared_free(r->subject->prepared);
     arena_free(&r->arena);
     mem_free(r);
 }

@@ -4,8 +4,12 @@
 #define CATALOGUE_REQUEST_H
 
 #include "base/bytes.h"
+#include "catalogue/changes.h"
 #include "catalogue/config.h" /* the settings that a request may carry */
+#include "catalogue/subjects.h"
+#include "catalogue/users.h"
 #include "catalogue/view.h"
+#include "policy/caller.h"
 #include "policy/contract.h"
 
 enum request_kind {
@@ -31,8 +35,8 @@ enum request_kind {
     REQUEST_NODE_ROLE,   /* node.id, node.role, node.raft_id: after Raft's membership changed */
     REQUEST_JOIN_TOKEN,  /* a token for one node to join (node.id 0: the next free number; else
                           * that number, which must be unused or a node whose folder was
-                          * emptied). Stores the secret until it is used or
-                          * expires; result.node_id and body have the number */
+                          * emptied). Stores the secret until it is used or expires;
+                          * result.node_id and body have the number. `name`: revokes that one */
     REQUEST_NODE_JOIN,   /* node.*, token: consumes it; the node is `joining` afterwards */
     REQUEST_PARTITION_ALTER, /* partitions: new ISRs by their leader, node.id and its broker epoch
                               * name the sender (KIP-497, KIP-903, KIP-966) */
@@ -46,6 +50,22 @@ enum request_kind {
     REQUEST_RESTORE,   /* a backup (name: its id) begins to be restored (count 1), with clients
                         * kept out (enable) or not, or no more (count 0) */
     REQUEST_NODE_TURN, /* node.id: may it restart now? No other one may until it is back */
+    REQUEST_SUBJECT,   /* subject: a change of the schema registry (subjects.h) */
+    REQUEST_REDRIVE, /* name: what this topic has refused is judged again. Only for the audit log */
+    REQUEST_ACCESS,  /* enable: who may do what is enforced from now on, or not */
+    REQUEST_UNDELETE, /* name: a deleted topic that is kept comes back */
+    REQUEST_EXPIRE,   /* what is past its end goes: deleted topics that were kept */
+    REQUEST_GRANTS,   /* config: grants, or quotas (target_kind), by name, each with its JSON or, to
+                       * delete it, with none */
+    REQUEST_CHANGE_REFUSE, /* count: the number of a change that waits, and shall not be made */
+    REQUEST_CREDENTIALS,   /* credential: passwords of users are set and removed */
+    REQUEST_TOKEN_ADD, /* name: a named token of the admin API; token: its SHA-256; lifetime_ms (0:
+                        * for ever); config: what it is good for (tokens.h) */
+    REQUEST_TOKEN_REVOKE, /* name */
+    REQUEST_ADMIN_TOKEN,  /* token: the secret of the next one and SHA-256 of the present one, which
+                           * is good for lifetime_ms more; empty: the one before ends now */
+    REQUEST_AUTHORITY,    /* count: the next step of its change (secrets.h); with the first one
+                           * ca_cert_pem, ca_key_pem, and name: its digest */
     REQUEST_KINDS
 };
 
@@ -66,12 +86,17 @@ struct request_document {
     struct document *document; /* owned */
     struct schema *schema;     /* owned reference; compiled value schema of a Topic, or NULL */
     struct request_prepared *prepared; /* owned; by request_prepare, or NULL */
+    const char *denied; /* why who asks may not change it (refused if it does); in the request's
+                         * arena; NULL: it may */
 };
 
 struct request {
     enum request_kind kind;
-    uint64_t id;                  /* the sender's; comes back in the result */
-    struct slice principal;       /* who asks; owned by arena */
+    uint64_t id;            /* the sender's; comes back in the result */
+    struct slice principal; /* who asks; owned by arena */
+    struct caller caller;   /* how it came in, for the audit log; zeroed: a client of a listener
+                             * without logins or, with another principal, the cluster itself */
+    struct slice reason;    /* that it gave for the audit log; may be NULL; owned by arena */
     struct slice correlation_id;  /* owned by arena */
     struct slice idempotency_key; /* may be NULL */
     int64_t now_ms;
@@ -88,9 +113,22 @@ struct request {
 
     struct request_document *documents; /* REQUEST_APPLY; owned */
     size_t documents_n;
-    bool prune; /* with scope: names the prefix that is pruned */
+    /* APPLY of one contract: it is this version of it with another schema. When there is a newer
+     * one by now the result is "subject.moved", and the call begins again. 0: it is a document of
+     * its own
+     */
+    uint64_t made_of;
+    int32_t proposal; /* APPLY: accepts this one (subjects.h), which goes with the same entry; 0:
+                         none */
+    bool prune;       /* with scope: names the prefix that is pruned */
     struct slice prune_scope;
     struct name_list accept; /* guards overridden by name: "loses-records", ... */
+
+    /* Of the admin API: the call as it came, so that it can wait for somebody's consent (empty: it
+     * cannot), and whose consent it has (changes.h). Not encoded: these are decided where the call
+     * is. */
+    struct slice call;
+    struct consent consent;
 
     enum document_kind target_kind; /* REQUEST_DELETE */
     struct slice name;              /* topic, producer, ...; BOOTSTRAP: the cluster id that `writ
@@ -133,6 +171,11 @@ struct request {
     const struct request_partition *partition;
     size_t partitions_n;
 
+    struct request_subject *subject; /* REQUEST_SUBJECT; not encoded: it goes with its HTTP call */
+
+    const struct request_credential *credential; /* CREDENTIALS */
+    size_t credentials_n;
+
     struct arena arena; /* owns every slice and array above */
 };
 
@@ -165,7 +208,7 @@ struct result {
     bool changed;      /* false: nothing had to be done */
     struct bytes body; /* JSON: the plan (docs/internals/catalogue.md); owned; may be empty */
     struct document_errors violations; /* owned; pointer starts with /documents/<i> */
-    int64_t first_producer_id;
+    int64_t first_producer_id; /* of a call of the admin API: the change that waits; 0: none */
     struct topic_id topic_id;
     int32_t node_id;                    /* JOIN_TOKEN, NODE_JOIN, NODE_REGISTER */
     uint64_t broker_epoch;              /* NODE_REGISTER */

@@ -115,16 +115,72 @@ static void get_partition(struct unpack *u, struct arena *a, struct request_part
     p->broker_epoch = epoch;
 }
 
+static void put_credential(struct bytes *out, const struct request_credential *k)
+{
+    pack_slice(out, k->user);
+    pack_u64(out, k->remove);
+    pack_u64(out, k->keys.hash);
+    pack_i64(out, k->keys.iterations);
+    pack_slice(out, slice_of(k->keys.salt, k->keys.salt_n));
+    pack_slice(out, slice_of(k->keys.stored_key, sizeof k->keys.stored_key));
+    pack_slice(out, slice_of(k->keys.server_key, sizeof k->keys.server_key));
+}
+
+static void get_credentials(struct unpack *u, struct request *r)
+{
+    r->credentials_n = unpack_count(u, CATALOGUE_CREDENTIALS_ASKED_MAX);
+    struct request_credential *k = arena_zalloc(&r->arena, r->credentials_n + 1, sizeof *k);
+    r->credential = k;
+    for (size_t i = 0; i < r->credentials_n && !u->failed; i++, k++) {
+        k->user = unpack_copy(u, &r->arena);
+        k->remove = unpack_bool(u);
+        uint64_t hash = unpack_u64(u);
+        k->keys.hash = hash <= SCRAM_SHA_512 ? (enum scram_hash)hash : 0;
+        k->keys.iterations = unpack_i32(u);
+        struct slice salt = unpack_slice(u);
+        u->failed |= salt.n > sizeof k->keys.salt || hash > SCRAM_SHA_512;
+        k->keys.salt_n = u->failed ? 0 : salt.n;
+        if (k->keys.salt_n)
+            memcpy(k->keys.salt, salt.p, salt.n);
+        unpack_exactly(u, k->keys.stored_key, sizeof k->keys.stored_key);
+        unpack_exactly(u, k->keys.server_key, sizeof k->keys.server_key);
+    }
+}
+
+/* A prune scope belongs to documents, which are not sent this way. Its place tells how the caller
+ * came in and, on a second line, its reason: a node of 0.1.0 reads over it. */
+static void put_caller(const struct request *r, struct bytes *out)
+{
+    char text[CALLER_TEXT_BYTES];
+    struct bytes both = {0};
+    caller_write(&r->caller, text);
+    bytes_printf(&both, "%s\n%.*s", text, SLICE_FMT(r->reason));
+    pack_slice(out, bytes_slice(&both));
+    bytes_free(&both);
+}
+
+static void get_caller(struct unpack *u, struct request *r)
+{
+    struct slice both = unpack_copy(u, &r->arena);
+    const uint8_t *end = both.n ? memchr(both.p, '\n', both.n) : NULL;
+    size_t n = end ? (size_t)(end - both.p) : 0;
+    if (end && caller_read(slice_of(both.p, n), &r->caller))
+        r->reason = slice_of(end + 1, both.n - n - 1);
+}
+
 void request_encode(const struct request *r, struct bytes *out)
 {
     ASSERT(r->documents_n == 0);
     bytes_add_u8(out, REQUEST_FORMAT);
     pack_u64(out, r->kind);
     pack_u64(out, r->id);
-    const struct slice text[] = {r->principal,   r->correlation_id, r->idempotency_key, r->name,
-                                 r->prune_scope, r->ca_cert_pem,    r->ca_key_pem,      r->token};
+    const struct slice text[] = {r->principal, r->correlation_id, r->idempotency_key, r->name};
+    const struct slice more[] = {r->ca_cert_pem, r->ca_key_pem, r->token};
     for (size_t i = 0; i < sizeof text / sizeof text[0]; i++)
         pack_slice(out, text[i]);
+    put_caller(r, out);
+    for (size_t i = 0; i < sizeof more / sizeof more[0]; i++)
+        pack_slice(out, more[i]);
     pack_i64(out, r->now_ms);
     pack_slice(out, slice_of(r->random, sizeof r->random));
     pack_u64(out, r->if_version);
@@ -154,6 +210,11 @@ void request_encode(const struct request *r, struct bytes *out)
     pack_u64(out, r->partitions_n);
     for (size_t i = 0; i < r->partitions_n; i++)
         put_partition(out, &r->partition[i]);
+    if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
+        return;
+    pack_u64(out, r->credentials_n);
+    for (size_t i = 0; i < r->credentials_n; i++)
+        put_credential(out, &r->credential[i]);
 }
 
 static void get_lists(struct unpack *u, struct request *r)
@@ -164,7 +225,7 @@ static void get_lists(struct unpack *u, struct request *r)
     for (size_t i = 0; i < r->accept.n; i++)
         r->accept.item[i] = unpack_copy(u, a);
     uint64_t target = unpack_u64(u);
-    u->failed |= target > DOCUMENT_POLICY;
+    u->failed |= target >= DOCUMENT_KINDS;
     r->target_kind = (enum document_kind)target;
     get_key(u, a, &r->key);
     r->partitions = unpack_i32(u);
@@ -202,10 +263,13 @@ int request_decode(struct slice in, struct request **out, struct err *err)
         return err_set(err, ERR_INVALID, "a forwarded request of an unknown kind");
     struct request *r = request_new((enum request_kind)kind);
     r->id = unpack_u64(&u);
-    struct slice *text[] = {&r->principal,   &r->correlation_id, &r->idempotency_key, &r->name,
-                            &r->prune_scope, &r->ca_cert_pem,    &r->ca_key_pem,      &r->token};
+    struct slice *text[] = {&r->principal, &r->correlation_id, &r->idempotency_key, &r->name};
+    struct slice *more[] = {&r->ca_cert_pem, &r->ca_key_pem, &r->token};
     for (size_t i = 0; i < sizeof text / sizeof text[0]; i++)
         *text[i] = unpack_copy(&u, &r->arena);
+    get_caller(&u, r);
+    for (size_t i = 0; i < sizeof more / sizeof more[0]; i++)
+        *more[i] = unpack_copy(&u, &r->arena);
     r->now_ms = unpack_i64(&u);
     unpack_exactly(&u, r->random, sizeof r->random);
     r->if_version = unpack_u64(&u);
@@ -215,6 +279,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
         *flags[i] = unpack_bool(&u);
     get_lists(&u, r);
+    if (r->kind == REQUEST_CREDENTIALS)
+        get_credentials(&u, r);
     if (u.failed || u.p != u.end) {
         request_free(r);
         return err_set(err, ERR_INVALID, "a forwarded request is damaged");

@@ -25,6 +25,14 @@ static const struct table tables[TABLE_ID_END] = {
     [TABLE_NODE] = {TABLE_NODE, "node", {"id", NULL}, 1, "itittttiiiiiittib", 17},
     [TABLE_IDEMPOTENCY] = {TABLE_IDEMPOTENCY, "idempotency", {"principal", "key"}, 2, "ttbb", 4},
     [TABLE_TOKEN] = {TABLE_TOKEN, "join_token", {"id", NULL}, 1, "tbii", 4},
+    [TABLE_SUBJECT] = {TABLE_SUBJECT, "subject", {"subject", NULL}, 1, "tiiit", 5},
+    [TABLE_VERSION] = {TABLE_VERSION, "subject_version", {"subject", "version"}, 2, "tiiiii", 6},
+    [TABLE_SCHEMA] = {TABLE_SCHEMA, "schema", {"context", "id"}, 2, "tibbibibtt", 10},
+    [TABLE_PROPOSAL] = {TABLE_PROPOSAL, "proposal", {"id", NULL}, 1, "itibibbttttiii", 14},
+    [TABLE_DOCUMENT] = {TABLE_DOCUMENT, "document", {"kind", "name"}, 2, "ttitt", 5},
+    [TABLE_CREDENTIAL] = {TABLE_CREDENTIAL, "credential", {"user", "mechanism"}, 2, "tiibbbit", 8},
+    [TABLE_ACCESS_TOKEN] = {TABLE_ACCESS_TOKEN, "access_token", {"name", NULL}, 1, "tbtttiit", 8},
+    [TABLE_CHANGE] = {TABLE_CHANGE, "change", {"id", NULL}, 1, "itttiibt", 8},
 };
 
 const struct table *table_of(unsigned id)
@@ -70,6 +78,43 @@ bool row_read_cells(struct row *r, unsigned from, unsigned to, const uint8_t **p
     return true;
 }
 
+/* --- tables that came later ----------------------------------------------------------------------
+ */
+
+static bool is_absent(const struct rows *s, enum table_id id)
+{
+    return id >= TABLE_LATER && !(id >= TABLE_NEWER ? s->newer : s->later);
+}
+
+void rows_make_later(struct rows *s)
+{
+    rows_exec(s, CATALOGUE_LATER_SQL);
+    s->later = true;
+}
+
+void rows_make_newer(struct rows *s)
+{
+    rows_exec(s, CATALOGUE_NEWER_SQL);
+    s->newer = true;
+}
+
+static bool has_table(sqlite3 *db, enum table_id id)
+{
+    sqlite3_stmt *st = NULL;
+    bool has = sqlite3_prepare_v2(db, "SELECT 1 FROM sqlite_schema WHERE name=?1", -1, &st, NULL) ==
+                   SQLITE_OK &&
+               sqlite3_bind_text(st, 1, tables[id].name, -1, SQLITE_STATIC) == SQLITE_OK &&
+               sqlite3_step(st) == SQLITE_ROW;
+    sqlite3_finalize(st);
+    return has;
+}
+
+void rows_find_later(struct rows *s)
+{
+    s->later = has_table(s->db, TABLE_LATER);
+    s->newer = has_table(s->db, TABLE_NEWER);
+}
+
 /* --- the digest ---------------------------------------------------------------------------------
  */
 
@@ -98,6 +143,8 @@ void rows_digest(struct rows *s, uint64_t out[4])
     memset(out, 0, 4 * sizeof out[0]);
     for (unsigned id = 1; id < TABLE_ID_END; id++) {
         char sql[64];
+        if (is_absent(s, (enum table_id)id))
+            continue;
         snprintf(sql, sizeof sql, "SELECT * FROM %s", tables[id].name);
         sqlite3_stmt *st = rows_query(s, sql);
         while (rows_step(st)) {
@@ -181,6 +228,7 @@ void rows_close(struct rows *s)
         sqlite3_finalize(s->del[i]);
         sqlite3_finalize(s->rev[i]);
     }
+    sqlite3_finalize(s->versions);
     bytes_free(&s->scratch);
     int rc = sqlite3_close(s->db);
     ASSERT(rc == SQLITE_OK);
@@ -232,6 +280,8 @@ void rows_column_row(sqlite3_stmt *st, enum table_id id, struct row *out)
 
 bool rows_get(struct rows *s, struct row *r, struct arena *a)
 {
+    if (is_absent(s, r->table->id))
+        return false;
     sqlite3_stmt *st = keyed(s, &s->get[r->table->id], "SELECT *", r);
     bool found = rows_step(st);
     if (found) {
@@ -246,6 +296,8 @@ bool rows_get(struct rows *s, struct row *r, struct arena *a)
 
 uint64_t rows_rev(struct rows *s, struct row *r)
 {
+    if (is_absent(s, r->table->id))
+        return 0;
     sqlite3_stmt *st = keyed(s, &s->rev[r->table->id], "SELECT rev", r);
     uint64_t rev = 0;
     if (rows_step(st))
@@ -257,6 +309,8 @@ uint64_t rows_rev(struct rows *s, struct row *r)
 /* Takes the stored row, if any, out of the digest. */
 static bool digest_forget(struct rows *s, const struct row *r)
 {
+    if (is_absent(s, r->table->id))
+        return false;
     sqlite3_stmt *st = keyed(s, &s->get[r->table->id], "SELECT *", r);
     bool found = rows_step(st);
     if (found) {
@@ -271,7 +325,8 @@ static bool digest_forget(struct rows *s, const struct row *r)
 /* Does a write mostly make a row that was not there? Then no old one is looked for before. */
 static bool mostly_new(const struct table *t)
 {
-    return t->id != TABLE_PARTITION && t->id != TABLE_NODE && t->id != TABLE_META;
+    return t->id != TABLE_PARTITION && t->id != TABLE_NODE && t->id != TABLE_META &&
+           t->id != TABLE_SUBJECT;
 }
 
 /* Writes the row; false: it is there already, and `verb` does not replace it. */
@@ -304,6 +359,10 @@ void rows_put(struct rows *s, const struct row *r)
 {
     unsigned id = r->table->id;
     s->written++;
+    if (is_absent(s, r->table->id) && id >= TABLE_NEWER)
+        rows_make_newer(s);
+    else if (is_absent(s, r->table->id))
+        rows_make_later(s);
     if (!mostly_new(r->table) || !insert(s, &s->add[id], "INSERT OR IGNORE", r)) {
         digest_forget(s, r);
         insert(s, &s->put[id], "INSERT OR REPLACE", r);

@@ -27,7 +27,20 @@ enum table_id {
     TABLE_NODE = 14,
     TABLE_IDEMPOTENCY = 15,
     TABLE_TOKEN = 16,
-    TABLE_ID_END
+    /* Not there until the first write into one of them, so that nodes of the first release can read
+     * images and entries until all nodes are newer. */
+    TABLE_SUBJECT = 17,
+    TABLE_VERSION = 18,
+    TABLE_SCHEMA = 19,
+    TABLE_PROPOSAL = 20,
+    /* A second group that came later still, and is there from the first write into one of them. */
+    TABLE_DOCUMENT = 21,
+    TABLE_CREDENTIAL = 22,
+    TABLE_ACCESS_TOKEN = 23,
+    TABLE_CHANGE = 24,
+    TABLE_ID_END,
+    TABLE_LATER = TABLE_SUBJECT,
+    TABLE_NEWER = TABLE_DOCUMENT
 };
 
 /* Cells of each table's row in order, without rev. */
@@ -108,6 +121,80 @@ enum {
     NODE_LINK_KEY
 };
 enum { TOKEN_ID, TOKEN_SECRET, TOKEN_NODE, TOKEN_EXPIRES };
+enum { SUBJECT_KEY, SUBJECT_LAST, SUBJECT_LEVEL, SUBJECT_MODE_CELL, SUBJECT_SETTINGS };
+enum {
+    VERSION_SUBJECT,
+    VERSION_NUMBER,
+    VERSION_SCHEMA,
+    VERSION_SINCE,
+    VERSION_DELETED,
+    VERSION_TIME
+};
+enum {
+    SCHEMA_CONTEXT,
+    SCHEMA_ID,
+    SCHEMA_IDENTITY,
+    SCHEMA_GUID,
+    SCHEMA_FORMAT,
+    SCHEMA_TEXT,
+    SCHEMA_SOURCE,
+    SCHEMA_REFERENCES,
+    SCHEMA_METADATA,
+    SCHEMA_RULES
+};
+enum {
+    PROPOSAL_ID,
+    PROPOSAL_TOPIC,
+    PROPOSAL_KEY,
+    PROPOSAL_IDENTITY,
+    PROPOSAL_FORMAT,
+    PROPOSAL_TEXT,
+    PROPOSAL_REFERENCES,
+    PROPOSAL_METADATA,
+    PROPOSAL_RULES,
+    PROPOSAL_PRINCIPAL,
+    PROPOSAL_CLIENT,
+    PROPOSAL_FIRST,
+    PROPOSAL_LAST,
+    PROPOSAL_TIMES
+};
+enum {
+    DOCUMENT_ROW_KIND,
+    DOCUMENT_ROW_NAME,
+    DOCUMENT_ROW_UPDATED,
+    DOCUMENT_ROW_UNCHECKED,
+    DOCUMENT_ROW_TEXT
+};
+enum {
+    CREDENTIAL_USER,
+    CREDENTIAL_MECHANISM,
+    CREDENTIAL_ITERATIONS,
+    CREDENTIAL_SALT,
+    CREDENTIAL_STORED_KEY,
+    CREDENTIAL_SERVER_KEY,
+    CREDENTIAL_UPDATED,
+    CREDENTIAL_UNCHECKED
+};
+enum {
+    ACCESS_TOKEN_NAME,
+    ACCESS_TOKEN_SHA256,
+    ACCESS_TOKEN_PRINCIPAL,
+    ACCESS_TOKEN_ROLE,
+    ACCESS_TOKEN_TOPICS,
+    ACCESS_TOKEN_CREATED,
+    ACCESS_TOKEN_EXPIRES,
+    ACCESS_TOKEN_BY
+};
+enum {
+    CHANGE_ID,
+    CHANGE_KIND,
+    CHANGE_PRINCIPAL,
+    CHANGE_TEAM,
+    CHANGE_CREATED,
+    CHANGE_EXPIRES,
+    CHANGE_REQUEST,
+    CHANGE_SUMMARY
+};
 enum { IDEMPOTENCY_PRINCIPAL, IDEMPOTENCY_KEY, IDEMPOTENCY_REQUEST, IDEMPOTENCY_RESULT };
 
 struct table {
@@ -145,15 +232,23 @@ struct rows {
     sqlite3 *db;
     sqlite3_stmt *get[TABLE_ID_END], *put[TABLE_ID_END], *add[TABLE_ID_END];
     sqlite3_stmt *del[TABLE_ID_END], *rev[TABLE_ID_END];
-    uint64_t digest[4];   /* sum over rows of BLAKE2b-256(row), four lanes modulo 2^64 */
-    struct bytes scratch; /* one row as the digest reads it */
-    uint64_t written;     /* and deleted */
+    uint64_t digest[4];     /* sum over rows of BLAKE2b-256(row), four lanes modulo 2^64 */
+    struct bytes scratch;   /* one row as the digest reads it */
+    uint64_t written;       /* and deleted */
+    bool later;             /* the tables from TABLE_LATER on are there */
+    bool newer;             /* so are those from TABLE_NEWER on */
+    bool later_allowed;     /* every node can take them (catalogue_allow_subjects) */
+    sqlite3_stmt *versions; /* of one subject */
 };
 
 /* All of these end the process when SQLite fails for a reason of its own (memory): the state would
  * be wrong. */
 void rows_open(struct rows *s);
 void rows_close(struct rows *s);
+void rows_make_later(struct rows *s); /* the tables from TABLE_LATER to TABLE_NEWER */
+void rows_make_newer(struct rows *s); /* those from TABLE_NEWER on */
+/* Sets later and newer by what is in the database. */
+void rows_find_later(struct rows *s);
 void rows_exec(struct rows *s, const char *sql);
 /* A statement for a query of the caller's; finalise it. */
 sqlite3_stmt *rows_query(struct rows *s, const char *sql);

@@ -80,7 +80,8 @@ static struct slice splice(struct slice text, const struct slice *cut, const str
     for (size_t i = 0; i < n; i++) {
         memcpy(p, from, (size_t)(cut[i].p - from));
         p += cut[i].p - from;
-        memcpy(p, with[i].p, with[i].n);
+        if (with[i].n > 0)
+            memcpy(p, with[i].p, with[i].n);
         p += with[i].n;
         from = cut[i].p + cut[i].n;
     }
@@ -126,7 +127,7 @@ struct request_prepared *prepared_new(const struct document *d)
     return p;
 }
 
-static void compress_part(struct text_part *part, struct arena *a)
+void text_compress(struct text_part *part, struct arena *a)
 {
     if (!part->text.p || part->row.table)
         return;
@@ -148,8 +149,8 @@ static void compress_part(struct text_part *part, struct arena *a)
 
 void prepared_compress(struct request_prepared *p)
 {
-    compress_part(&p->schema, &p->arena);
-    compress_part(&p->examples, &p->arena);
+    text_compress(&p->schema, &p->arena);
+    text_compress(&p->examples, &p->arena);
 }
 
 void prepared_free(struct request_prepared *p)
@@ -213,9 +214,14 @@ struct slice text_join(struct catalogue *c, struct slice skeleton, struct slice 
 
 bool text_used(struct catalogue *c, struct slice digest)
 {
-    sqlite3_stmt *st =
-        rows_query(&c->rows, "SELECT EXISTS(SELECT 1 FROM topic_history WHERE schema=?1)"
-                             " OR EXISTS(SELECT 1 FROM topic_history WHERE examples=?1)");
+    sqlite3_stmt *st = rows_query(
+        &c->rows, c->rows.later
+                      ? "SELECT EXISTS(SELECT 1 FROM topic_history WHERE schema=?1)"
+                        " OR EXISTS(SELECT 1 FROM topic_history WHERE examples=?1)"
+                        " OR EXISTS(SELECT 1 FROM schema WHERE length(text)>0 AND text=?1)"
+                        " OR EXISTS(SELECT 1 FROM proposal WHERE text=?1)"
+                      : "SELECT EXISTS(SELECT 1 FROM topic_history WHERE schema=?1)"
+                        " OR EXISTS(SELECT 1 FROM topic_history WHERE examples=?1)");
     rows_bind_slice(st, 1, digest, false);
     bool used = rows_step(st) && sqlite3_column_int(st, 0) != 0;
     sqlite3_finalize(st);

@@ -4,6 +4,8 @@
 #include "base/codec.h"
 #include "catalogue/assign.h"
 #include "catalogue/placing.h"
+#include "catalogue/plan_grave.h"
+#include "policy/quarantine.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -65,6 +67,33 @@ static struct slice claim_of(struct plan *p, struct slice name)
     return slice_of(s, name.n);
 }
 
+int64_t grave_time(struct plan *p, struct slice name)
+{
+    struct slice of;
+    for (size_t i = 0; i < p->r->accept.n; i++)
+        if (slice_eq_str(p->r->accept.item[i], "no-grace"))
+            return 0;
+    /* A quarantine goes with its topic, and as long. */
+    struct policy rules =
+        policy_resolve(p->policy, p->policies_n, quarantine_name(name, &of) ? of : name);
+    p->policies_checked = true;
+    return rules.deletion_grace_ms > 0 ? rules.deletion_grace_ms : 0;
+}
+
+const char *grave_says(struct plan *p, struct slice name)
+{
+    const struct view_topic *t = name.n ? view_topic_row(p->v, name) : NULL;
+    char until[TIME_TEXT_SIZE];
+    if (!t || !t->kept_until_ms)
+        return NULL;
+    struct slice had = view_topic_name(t);
+    time_text(t->kept_until_ms, until);
+    return arena_printf(&p->arena,
+                        "the topic %.*s was deleted and is kept until %s: writ topic undelete %.*s "
+                        "brings it back, writ delete topic %.*s --now frees its name",
+                        SLICE_FMT(had), until, SLICE_FMT(had), SLICE_FMT(had));
+}
+
 struct slice topic_collision(struct plan *p, struct slice name)
 {
     struct slice claim = claim_of(p, name);
@@ -74,7 +103,8 @@ struct slice topic_collision(struct plan *p, struct slice name)
     struct row r = row_new(TABLE_CLAIM);
     r.cell[CLAIM_CLAIM].b = claim;
     if (!rows_get(&p->c->rows, &r, &p->arena) || slice_eq(r.cell[CLAIM_NAME].b, name) ||
-        plan_goes(p, DOCUMENT_TOPIC, r.cell[CLAIM_NAME].b))
+        (plan_goes(p, DOCUMENT_TOPIC, r.cell[CLAIM_NAME].b) &&
+         !grave_time(p, r.cell[CLAIM_NAME].b)))
         return SLICE_NULL;
     return r.cell[CLAIM_NAME].b;
 }
@@ -87,6 +117,20 @@ void topic_put_claim(struct plan *p, struct slice name)
     r.cell[CLAIM_NAME].b = name;
     facts_put(&p->facts, &r, rev);
     map_put(&p->claims, r.cell[CLAIM_CLAIM].b, arena_strdup(&p->arena, name));
+}
+
+void plan_text(struct plan *p, const struct text_part *part)
+{
+    struct slice key = slice_of(part->digest, DIGEST_BYTES);
+    if (!part->text.p || map_get(&p->texts, key))
+        return;
+    map_put(&p->texts, key, p);
+    struct row r = row_new(TABLE_TEXT);
+    r.cell[TEXT_DIGEST].b = key;
+    if (rows_rev(&p->c->rows, &r))
+        facts_exists(&p->facts, &r);
+    else
+        facts_put_any(&p->facts, &part->row);
 }
 
 struct topic_id topic_new_id(struct plan *p, struct slice name)

@@ -1,6 +1,8 @@
+#include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/internal.h"
+#include "catalogue/part_tokens.h"
+#include "catalogue/subject.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -138,6 +140,11 @@ void view_unref(const struct view *v)
     part_topics_unref(full->parts.deleted);
     part_documents_unref(full->parts.documents);
     part_nodes_unref(full->parts.nodes);
+    part_changes_unref(full->parts.changes);
+    subjects_unref(full->parts.subjects);
+    access_unref(full->parts.access);
+    users_unref(full->parts.users);
+    part_tokens_unref(full->parts.tokens);
     mem_free(full->load);
     mem_free(full);
 }
@@ -180,9 +187,44 @@ size_t view_topic_find(const struct view *v, struct slice name)
     return sorted_find(&full_of(v)->parts.topics->by_name, name_key, &name);
 }
 
-const struct view_topic *view_topic_live(const struct view *v, struct slice name)
+void view_count_topics(struct view *v)
+{
+    static const uint8_t mark = TOPIC_KEPT_MARK;
+    v->topics_all_n = full_of(v)->parts.topics->by_name.n;
+    v->topics_n = view_topic_find(v, slice_of(&mark, 1));
+}
+
+const struct view_topic *view_topic_row(const struct view *v, struct slice name)
 {
     return sorted_get(&full_of(v)->parts.topics->by_name, name_key, &name);
+}
+
+const struct view_topic *view_topic_live(const struct view *v, struct slice name)
+{
+    const struct view_topic *t = view_topic_row(v, name);
+    return t && !t->kept_until_ms ? t : NULL;
+}
+
+const struct view_topic *view_topic_kept(const struct view *v, struct slice name)
+{
+    uint8_t marked[1 + TOPIC_NAME_MAX_BYTES] = {TOPIC_KEPT_MARK};
+    if (name.n == 0 || name.n > TOPIC_NAME_MAX_BYTES || v->topics_n == v->topics_all_n)
+        return NULL;
+    memcpy(marked + 1, name.p, name.n);
+    return view_topic_row(v, slice_of(marked, name.n + 1));
+}
+
+struct slice view_topic_name(const struct view_topic *t)
+{
+    return t->kept_until_ms ? slice_of(t->name.p + 1, t->name.n - 1) : t->name;
+}
+
+struct slice view_topic_kept_by(const struct view_topic *t)
+{
+    for (size_t i = 0; i < t->config_n; i++)
+        if (slice_eq_str(t->config[i].name, TOPIC_KEPT_BY))
+            return t->config[i].value;
+    return SLICE_NULL;
 }
 
 const struct view_topic *view_topic_by_name(const struct view *v, struct slice name)
@@ -216,6 +258,17 @@ const struct view_key *view_key_by_id(const struct view *v, struct slice kid)
         if (slice_eq(leaf->key[i].kid, kid))
             return &leaf->key[i];
     return NULL;
+}
+
+bool view_expires(const struct view *v, int64_t now_ms)
+{
+    for (size_t i = v->topics_n; i < v->topics_all_n; i++)
+        if (view_topic_at(v, i)->kept_until_ms <= now_ms)
+            return true;
+    for (size_t i = 0; i < view_changes_n(v); i++)
+        if (view_change_at(v, i)->expires_ms <= now_ms)
+            return true;
+    return false;
 }
 
 bool view_diff_next(struct view_diff *d, const struct view_topic **old,
@@ -293,7 +346,7 @@ static void count_one(struct view_counts *c, const struct view_topic *t, int32_t
 void view_count(const struct view *v, int32_t node, struct view_counts *out)
 {
     *out = (struct view_counts){0};
-    for (size_t i = 0; i < v->topics_n; i++)
+    for (size_t i = 0; i < v->topics_all_n; i++)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++)
             count_one(out, view_topic_at(v, i), k, node);
 }

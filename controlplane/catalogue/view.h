@@ -6,7 +6,10 @@
 
 #include "base/map.h"
 #include "base/slice.h"
+#include "catalogue/secrets.h"
+#include "policy/access.h"
 #include "policy/contract.h"
+#include "policy/judge.h"
 #include "policy/policy.h"
 #include "schema/schema.h"
 
@@ -66,7 +69,20 @@ struct view_topic {
      * look-ups by name (when no topic of that name lives) and by id give it. Name, id, version and
      * updated_ms (when it was deleted) are set, the rest is zero. */
     bool deleted;
+    /* Deleted too, but kept with all that it has until then, so that it can be brought back
+     * (policy: deletion.grace); 0: it lives. Its name is '~' and the one that it had. Such topics
+     * stand behind view.topics_n; of the look-ups only view_topic_by_id and view_topic_kept give
+     * them. */
+    int64_t kept_until_ms;
 };
+
+/* What makes a topic the quarantine of another one, and no topic that somebody happened to call so.
+ */
+enum { VIEW_QUARANTINE_SCHEMA_ID = -1 };
+static inline bool view_is_quarantine(const struct view_topic *t)
+{
+    return t->schema_id == VIEW_QUARANTINE_SCHEMA_ID;
+}
 
 /* The whole contract, schema and examples too; NULL: the topic has none. Lives as long as the arena
  * and the view. */
@@ -75,6 +91,8 @@ const struct document *view_topic_document(const struct view_topic *t, struct ar
  * by who asks first: on a worker, please. False: it does not compile, and nothing may be accepted.
  */
 bool view_topic_schema(const struct view_topic *t, struct schema **out);
+/* The same of its keys; NULL: they have none. */
+bool view_topic_key_schema(const struct view_topic *t, struct schema **out);
 /* Does it compile? Keeps nothing; what is wrong is logged once. */
 bool view_topic_check(const struct view_topic *t);
 /* Has one of the two found that it does not? */
@@ -88,6 +106,9 @@ struct view_document {
      * (it is the catalogue version of the change). */
     uint64_t version;
     int64_t updated_ms;
+    /* Of a Grant: who changed it last, when nobody's right to do so was looked at (by Kafka's
+     * requests, while access was off); else empty. */
+    struct slice unchecked;
     const struct document *document;
 };
 
@@ -117,6 +138,9 @@ struct view_node {
     struct slice replica_host; /* of its listener for other nodes' Fetch */
     int32_t replica_port;
     uint8_t link_key[32]; /* X25519 public key (link/identity.h) */
+    /* Further listeners for clients: "NAME PORT HOST\n" for each. Not of nodes of the first
+     * release. */
+    struct slice listeners;
 };
 
 /* What lies on a node. Kept with each change, so that nobody has to count. */
@@ -140,17 +164,38 @@ struct view {
     struct slice cluster_id;    /* 22 characters, base64url of 16 bytes */
     enum governance governance; /* of the whole cluster, where no policy says anything else */
     enum view_restore restore;
-    int32_t controller;           /* node id, -1 unknown */
-    size_t topics_n;              /* view_topic_at */
+    const struct access_rules *access; /* who may do what; NULL: access is off */
+    uint64_t access_version;           /* the change that switched it last; 0: none */
+    int32_t controller;                /* node id, -1 unknown */
+    size_t topics_n;                   /* view_topic_at */
+    /* With deleted ones that are kept, which stand behind the others: for who cares for replicas,
+     * not for names. */
+    size_t topics_all_n;
     const struct view_node *node; /* sorted by id */
     size_t nodes_n;
     const struct policy *const *policy;
     size_t policies_n;
-    size_t documents_n;           /* view_document_at */
+    size_t documents_n;             /* view_document_at */
+    const struct view_token *token; /* named tokens, by name (tokens.h) */
+    size_t tokens_n;
+    struct view_secrets secrets;
     const struct view_load *load; /* by node id; nodes that hold nothing may be missing */
     size_t loads_n;
     int32_t partitions_n, moving; /* of all topics; how many of them are being reassigned */
 };
+
+/* The rules of who may do what, as they are or would be were access on; access_unref. */
+struct access_rules *view_access_rules(const struct view *v);
+
+/* What counts when access is switched on although nobody's right to change it was looked at:
+ * Grants, then users. What was there when it was switched on before has been accepted. */
+struct view_unchecked {
+    bool is_user; /* a password was set; else a Grant was written */
+    struct slice name, by;
+    int64_t updated_ms;
+};
+/* From *at on, which is 0 to begin with; false: there are no more. */
+bool view_next_unchecked(const struct view *v, size_t *at, struct view_unchecked *out);
 
 const struct view *view_ref(const struct view *v);
 void view_unref(const struct view *v);
@@ -160,9 +205,16 @@ const struct view_topic *view_topic_at(const struct view *v, size_t i);
 const struct view_document *view_document_at(const struct view *v, size_t i);
 const struct view_topic *view_topic_by_name(const struct view *v, struct slice name);
 const struct view_topic *view_topic_by_id(const struct view *v, const struct topic_id *id);
+/* The deleted topic that had this name and can be brought back; NULL: there is none. */
+const struct view_topic *view_topic_kept(const struct view *v, struct slice name);
+/* What people call it: without the mark of deleted ones. */
+struct slice view_topic_name(const struct view_topic *t);
+struct slice view_topic_kept_by(const struct view_topic *t); /* who deleted it */
 const struct view_key *view_key_by_id(const struct view *v, struct slice kid);
 const struct view_document *view_document_by_name(const struct view *v, enum document_kind kind,
                                                   struct slice name); /* not DOCUMENT_TOPIC */
+/* Is there something that has an end, and is past it (REQUEST_EXPIRE)? */
+bool view_expires(const struct view *v, int64_t now_ms);
 /* What differs between two views in topics, by their ids; costs what differs, not what there is. */
 struct view_diff {
     const struct view *old, *now; /* old may be NULL: an empty one */
@@ -210,5 +262,25 @@ bool view_name_internal(struct slice topic_name);
 enum governance view_governance(const struct view *v, struct slice topic_name);
 /* May a topic of this name exist without a contract? */
 bool view_name_ungoverned(const struct view *v, struct slice topic_name);
+
+/* What the judge of a record needs of the catalogue: the contract's schemas, the keys of
+ * signatures, and the schemas that values and keys name. For the records of one batch, on one
+ * thread. Stays where it is; holds as long as the view. */
+struct view_judging {
+    struct judge_context ctx;
+    const struct view *view;
+    const struct view_topic *topic;
+    struct judge_seen seen;
+};
+
+/* A topic with a contract. False: its schema does not compile here, and nothing may be accepted. */
+bool view_judging_begin(struct view_judging *j, const struct view *v, const struct view_topic *t,
+                        struct slice principal, int64_t now_ms);
+/* The payload of a value or key without its frame, and the schema that it is judged by. False: it
+ * names none that counts, or has none. */
+bool view_judging_payload(struct view_judging *j, bool is_key, const struct judge_record *rec,
+                          struct slice *payload, struct schema **schema);
+/* How a serializer names the schema in force; false: the subject has none yet. */
+bool view_judging_name(const struct view_judging *j, bool is_key, struct frame_name *out);
 
 #endif

@@ -1,10 +1,10 @@
 writ_room(NAME cli
           SOURCES
-                  group.c
-                  answer.c args.c change.c cli.c client.c commands.c context.c diff.c documents.c explain.c
-                  files.c get.c help.c key.c ledger.c node.c output.c progress.c sign.c status.c topic.c turn.c upgrade.c waiting.c text.c yaml_pairs.c yaml_read.c
-                  yaml_scalar.c yaml_write.c
-          USES policy sign base LIBS libcjson yaml-0.1 libsodium)
+                  access.c group.c
+                  bundle.c bundle_avro.c bundle_json.c bundle_protobuf.c
+                  answer.c args.c asyncapi.c audit.c change.c cli.c client.c commands.c context.c diff.c documents.c explain.c
+                  files.c generate.c get.c help.c key.c ledger.c node.c output.c progress.c proposal.c sign.c status.c topic.c turn.c upgrade.c user.c waiting.c waiting_change.c text.c token.c yaml_pairs.c yaml_read.c
+          USES asyncapi audit generate policy sign web base LIBS libcjson yaml-0.1 libsodium)
 
 add_executable(cli_docs cli_docs.c)
 target_link_libraries(cli_docs PRIVATE writ_cli)

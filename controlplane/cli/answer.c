@@ -40,6 +40,12 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
 {
     struct err err = {0};
     *out = (struct answer){0};
+    if (c->instead) {
+        int rc = c->instead(c->of, method, path, body, out);
+        if (rc == 0 && out->body.n > 0)
+            out->json = parse(&out->body);
+        return rc;
+    }
     int rc = context_target(c);
     if (rc != 0)
         return rc;
@@ -71,10 +77,11 @@ int answer_tell(const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail"), *code = answer_text(a->json, "code");
     if (a->status == 401)
-        return cli_fail(CLI_REFUSED,
-                        "%s\nThe token is in the node's data folder: --token-file DATA/token, "
-                        "--data DATA, or WRIT_TOKEN.",
-                        detail[0] != '\0' ? detail : "a token is needed");
+        return cli_fail(
+            CLI_REFUSED,
+            "%s\nThe cluster's own is in a node's data folder: --token-file DATA/token, "
+            "--data DATA, or WRIT_TOKEN.",
+            detail[0] != '\0' ? detail : "a token is needed");
     if (a->json == NULL || detail[0] == '\0')
         return cli_fail(a->status >= 500 ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the node answered %d without a reason", a->status);
@@ -212,6 +219,8 @@ int answer_known(const struct cli *c, const char *kinds, const char *name)
     path_add(&path, name);
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
     bool unknown = rc == 0 && a.status == 404;
+    if (rc == 0 && a.status == 403 && strcmp(kinds, "topics") == 0)
+        rc = answer_tell(&a); /* its refusals are hidden, not missing */
     answer_free(&a);
     if (unknown) {
         char begins[2] = {name[0], '\0'};

@@ -11,7 +11,13 @@ const struct cli_option cli_remote_options[] = {
     {"server", 0, "URL",
      "a node's admin address; several, with commas: the first that answers (default: "
      "WRIT_SERVER, the context file, or http://127.0.0.1:9192)"},
-    {"token-file", 0, "FILE", "holds the bearer token (default: WRIT_TOKEN or the context file)"},
+    {"token-file", 0, "FILE",
+     "holds the bearer token, or user:password (default: WRIT_TOKEN or the context file)"},
+    {"ca", 0, "FILE",
+     "for https://, in PEM: whose certificates count (default: WRIT_CA, or the system's)"},
+    {"client-certificate", 0, "FILE",
+     "for https://, in PEM: a certificate to show, with its key (default: "
+     "WRIT_CLIENT_CERTIFICATE)"},
     {"data", 0, "DIR", "a node's data folder on this machine: tells its address and its token"},
     {NULL, 0, NULL, NULL},
 };

@@ -10,15 +10,18 @@ enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
 static void tell_errors(const struct documents *d, const cJSON *errors)
 {
-    struct bytes place = {0};
+    struct bytes place = {0}, detail = {0};
     const cJSON *e;
     cJSON_ArrayForEach(e, errors)
     {
         bytes_clear(&place);
+        bytes_clear(&detail);
         documents_put_place(d, answer_text(e, "pointer"), &place);
+        documents_put_detail(d, answer_text(e, "pointer"), answer_text(e, "detail"), &detail);
         (void)fprintf(stderr, "  %s%s%s (%s)\n", bytes_cstr(&place), place.n > 0 ? ": " : "",
-                      answer_text(e, "detail"), answer_text(e, "code"));
+                      bytes_cstr(&detail), answer_text(e, "code"));
     }
+    bytes_free(&detail);
     if (cJSON_GetArraySize(errors) >= ERRORS_TOLD)
         (void)fprintf(stderr, "  These are the first %d; there may be more.\n",
                       cJSON_GetArraySize(errors));
@@ -36,6 +39,17 @@ static void put_side(const cJSON *value)
     cJSON_free(text);
 }
 
+/* "+ /properties/giftWrap", where the node says it so; false: it does not. */
+static bool print_difference(const cJSON *field)
+{
+    const cJSON *lines = cJSON_GetObjectItemCaseSensitive(field, "difference"), *line;
+    if (cJSON_GetArraySize(lines) == 0)
+        return false;
+    (void)printf("  %s:\n", answer_text(field, "pointer"));
+    cJSON_ArrayForEach(line, lines)(void) printf("    %s\n", cJSON_GetStringValue(line));
+    return true;
+}
+
 static void print_changes(const cJSON *plan)
 {
     const cJSON *change, *field;
@@ -47,6 +61,8 @@ static void print_changes(const cJSON *plan)
                      answer_text(change, "name"));
         cJSON_ArrayForEach(field, cJSON_GetObjectItemCaseSensitive(change, "fields"))
         {
+            if (print_difference(field))
+                continue;
             (void)printf("  %s: ", answer_text(field, "pointer"));
             put_side(cJSON_GetObjectItemCaseSensitive(field, "old"));
             (void)printf(" -> ");
@@ -68,11 +84,14 @@ static double number_of(const cJSON *object, const char *name)
     return cJSON_IsNumber(v) ? v->valuedouble : 0;
 }
 
-static void print_summary(const cJSON *plan, bool applied)
+static void print_summary(const struct cli *c, const cJSON *plan, bool applied)
 {
     const cJSON *s = cJSON_GetObjectItemCaseSensitive(plan, "summary");
     double version = number_of(plan, "version");
-    if (!cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(plan, "changed")))
+    if (c->instead != NULL) /* writ check: there is no catalogue that has a version */
+        (void)printf("%.0f to create, %.0f to update, %.0f unchanged: all is in order.\n",
+                     number_of(s, "created"), number_of(s, "updated"), number_of(s, "unchanged"));
+    else if (!cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(plan, "changed")))
         (void)printf("Nothing to change: the catalogue is as asked (version %.0f).\n", version);
     else if (applied && !s) /* the next controller knows no more than that it is made */
         (void)printf("Applied: all documents; the catalogue's version is %.0f.\n", version);
@@ -100,6 +119,7 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
                             "PREFIX: give both");
     if (version != NULL && (version[0] == '\0' || strspn(version, "0123456789") != strlen(version)))
         return cli_usage(c, "--if-version is a number, not %s", version);
+    d->team = cli_value(c, "team");
     for (size_t i = 0; (path = cli_value_at(c, "file", i)) != NULL; i++) {
         if (documents_add(d, path, &err) != 0)
             return cli_fail(CLI_USAGE, "%s", err.msg);
@@ -175,13 +195,20 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         print_lacking(lacking);
     print_changes(a->json);
     if (rc == CLI_DONE) {
-        print_summary(a->json, applied);
+        print_summary(c, a->json, applied);
         return rc;
     }
     (void)fflush(stdout);
     (void)fprintf(stderr, "writ: this would be refused:\n");
     tell_errors(d, violations);
     return rc;
+}
+
+int cli_tell_change(struct cli *c, struct answer *a, bool applied)
+{
+    struct documents none = {0};
+    bool good = a->status >= 200 && a->status <= 299;
+    return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(&none, a);
 }
 
 /* lacking: filled with what only the cluster has; NULL: not asked. */
@@ -262,6 +289,11 @@ static int print_documents(struct slice json)
 int cli_export(struct cli *c)
 {
     struct answer a;
+    if (cli_flag(c, "asyncapi"))
+        return cli_export_asyncapi(c);
+    if (cli_value(c, "team") || cli_value(c, "topic"))
+        return cli_usage(c, "--team and --topic belong to --asyncapi; a part of the catalogue: "
+                            "writ get topics --team TEAM -o yaml");
     int rc = answer_get(c, "GET", "/v1/catalogue", NULL, &a);
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&a.body))

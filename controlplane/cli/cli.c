@@ -67,13 +67,14 @@ static bool wants_help(int argc, char **argv)
     return false;
 }
 
+/* A tool may do more than the command of that name does here. */
 static int run(struct cli *c, const struct cli_tool *tool, size_t tools_n)
 {
-    if (c->command->run != NULL)
-        return c->command->run(c);
     for (size_t i = 0; i < tools_n; i++)
         if (strcmp(tool[i].path, c->command->path) == 0)
             return tool[i].run(c);
+    if (c->command->run != NULL)
+        return c->command->run(c);
     return cli_fail(CLI_USAGE, "this program cannot do that: take the one that runs nodes");
 }
 

@@ -1,23 +1,30 @@
 /* A small blocking HTTP/1.1 client (docs/decisions/0008): one request per connection, to Writ's own
- * server, over TCP, with time-outs. */
+ * server, plain or over TLS, with time-outs. */
 #ifndef CLI_CLIENT_H
 #define CLI_CLIENT_H
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "web/stream.h"
 
 struct client_target {
+    bool tls;       /* https:// */
     char host[256]; /* name or address */
-    char port[16];
-    char token[256];   /* bearer token, or "" */
+    char port[6];
+    /* For TLS. The name that certificates must be of, "": the host; files in PEM: authorities, ""
+     * the system's; a certificate with its key to show, "" none. Each for all servers. */
+    char name[256], authorities[1024], certificate[1024];
+    char token[4096];  /* bearer token, "user:password", or "" */
     char others[1024]; /* further servers, with commas: tried when the first does not answer */
+    char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
     /* Asked while a call waits; true ends it with ERR_UNAVAILABLE. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;
 };
 
-/* "http://host:port", "host:port", "host", "[::1]:port"; several of them, with commas. */
+/* "https://host:port", "host:port", "host", "[::1]:port"; several of them, with commas. Sets only
+ * where they are, and `name`. */
 int client_target_parse(struct client_target *t, const char *server, struct err *err);
 /* How many servers it names. */
 size_t client_target_count(const struct client_target *t);
@@ -30,10 +37,10 @@ bool client_target_next(struct client_target *t);
 int client_call(struct client_target *t, const char *method, const char *path,
                 const struct bytes *body, int *status, struct bytes *answer, struct err *err);
 
-/* Asks the first server to go on with another protocol on the same connection (HTTP's Upgrade). *fd
- * is the caller's, non-blocking. */
-int client_upgrade(const struct client_target *t, const char *path, const char *protocol, int *fd,
-                   struct err *err);
+/* Asks the first server to go on with another protocol on the same connection (HTTP's Upgrade),
+ * which is the caller's from then on. */
+int client_upgrade(const struct client_target *t, const char *path, const char *protocol,
+                   struct stream **out, struct err *err);
 
 /* What a node tells through the status socket in its data folder: one JSON object, then the end. */
 int client_status(const char *folder, struct bytes *answer, struct err *err);

@@ -9,11 +9,54 @@
 static int completion(struct cli *c);
 
 static const struct cli_option change_options[] = {
+    {"reason", 0, "TEXT", "why; it stands in the audit log"},
     {"file", 'f', "PATH", "a folder, a file, or - for standard input; may be repeated"},
     {"if-version", 0, "N", "only if no document has changed since version N"},
     {"prune", 0, NULL, "delete what the documents do not name (needs --scope)"},
     {"scope", 0, "PREFIX", "the names that --prune may touch"},
     {"accept", 0, "GUARD", "override a guard by its name, e.g. loses-records; may be repeated"},
+    {"team", 0, "TEAM", "whose topics are those of an AsyncAPI document that names no team"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option diff_options[] = {
+    {"file", 'f', "PATH", "a folder, a file, or - for standard input; may be repeated"},
+    {"if-version", 0, "N", "only if no document has changed since version N"},
+    {"prune", 0, NULL, "delete what the documents do not name (needs --scope)"},
+    {"scope", 0, "PREFIX", "the names that --prune may touch"},
+    {"accept", 0, "GUARD", "override a guard by its name, e.g. loses-records; may be repeated"},
+    {"team", 0, "TEAM", "whose topics are those of an AsyncAPI document that names no team"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option plan_options[] = {
+    {"file", 'f', "PATH", "a folder, a file, or - for standard input; may be repeated"},
+    {"if-version", 0, "N", "only if no document has changed since version N"},
+    {"prune", 0, NULL, "delete what the documents do not name (needs --scope)"},
+    {"scope", 0, "PREFIX", "the names that --prune may touch"},
+    {"accept", 0, "GUARD", "override a guard by its name, e.g. loses-records; may be repeated"},
+    {"team", 0, "TEAM", "whose topics are those of an AsyncAPI document that names no team"},
+    {"sample", 0, "N",
+     "how many of a topic's last N records a new schema would refuse, by producer"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option check_options[] = {
+    {"file", 'f', "PATH", "a folder, a file, or - for standard input; may be repeated"},
+    {"against", 0, "PATH", "what is in force before the change: a folder, or what export printed"},
+    {"accept", 0, "GUARD", "override a guard by its name, e.g. breaks-schema; may be repeated"},
+    {"team", 0, "TEAM", "whose topics are those of an AsyncAPI document that names no team"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option export_options[] = {
+    {"asyncapi", 0, NULL, "the topics that have contracts, as an AsyncAPI 3.0 document"},
+    {"team", 0, "TEAM", "with --asyncapi: topics of this team"},
+    {"topic", 't', "TOPIC", "with --asyncapi: this topic, or 'shop.*'"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option generate_options[] = {
+    {"file", 'f', "PATH",
+     "contracts or an AsyncAPI document instead of the cluster's; may be repeated"},
+    {"team", 0, "TEAM", "topics of this team"},
+    {"topic", 't', "TOPIC", "this topic, or 'shop.*'"},
+    {"package", 0, "NAME", "what Python calls it (default: as the folder)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option record_options[] = {
@@ -32,12 +75,45 @@ static const struct cli_option get_options[] = {
     END_OF_OPTIONS,
 };
 static const struct cli_option delete_options[] = {
+    {"reason", 0, "TEXT", "why; it stands in the audit log"},
     {"accept", 0, "GUARD", "override a guard by its name, e.g. loses-records; may be repeated"},
+    {"now", 0, NULL, "for good, also where a policy keeps deleted topics for a while"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option topic_list_options[] = {
+    {"deleted", 0, NULL, "deleted ones that can be brought back, and until when"},
+    {"prefix", 0, "PREFIX", "names that begin with it"},
+    {"team", 0, "TEAM", "topics of this team"},
+    {"mode", 0, "MODE", "topics of this mode"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option access_options[] = {
+    {"accept", 0, "GUARD", "override a guard by its name: no-administrator, unchecked-changes"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option can_options[] = {
+    {"host", 0, "ADDRESS", "from this address"},
     END_OF_OPTIONS,
 };
 static const struct cli_option elect_options[] = {
     {"unclean", 0, NULL, "take a replica that may lack acknowledged records"},
     {"accept", 0, "GUARD", "override a guard by its name: loses-records"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option registry_import_options[] = {
+    {"credentials-file", 0, "FILE", "USER:PASSWORD for the other registry"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_list_options[] = {
+    {"topic", 0, "TOPIC", "only those for this topic"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_show_options[] = {
+    {"schema", 0, NULL, "only the schema, for a file"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_accept_options[] = {
+    {"accept", 0, "GUARD", "override a guard by its name; may be repeated"},
     END_OF_OPTIONS,
 };
 static const struct cli_option key_new_options[] = {
@@ -81,6 +157,28 @@ static const struct cli_option verify_options[] = {
     {"line", 0, NULL, "the value is the first line without its newline"},
     END_OF_OPTIONS,
 };
+static const struct cli_option read_options[] = {
+    {"from", 0, "WHERE",
+     "how long ago (10m), a time, a day, an offset, start, or end (only new ones)"},
+    {"to", 0, "WHERE", "up to there, likewise; not included"},
+    {"partition", 'p', "N", "only this one (default: all, in order of time)"},
+    {"key", 'k', "KEY", "only records with this key"},
+    {"limit", 'n', "N",
+     "at most N: the last ones, or with --from the first (default: the last 10)"},
+    {"follow", 'f', NULL, "then each new one as it comes"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option redrive_options[] = {
+    {"dry-run", 0, NULL, "only judge: nothing is written"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option password_options[] = {
+    {"password-file", 0, "FILE",
+     "its first line is the password; -: standard input (default: one is made)"},
+    {"iterations", 0, "N",
+     "4096 to 16384 hashes for each try at the stored password (default: 4096)"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option rejection_options[] = {
     {"follow", 0, NULL, "the last ten, then each new one as it comes"},
     {"topic", 't', "TOPIC", "of this topic"},
@@ -98,6 +196,7 @@ static const struct cli_option audit_options[] = {
     {"principal", 0, "NAME", "by this principal"},
     {"action", 0, "ACTION", "e.g. apply, key.revoke"},
     {"target", 0, "TARGET", "e.g. Topic/shop.orders"},
+    {"all", 0, NULL, "also what the cluster does by itself"},
     {"correlation-id", 0, "ID", "of this request"},
     {"since", 0, "TIME", "not before: 2026-11-25T09:00:00Z, a day, yesterday, or 1h (ago)"},
     {"until", 0, "TIME", "not after; a day means its end"},
@@ -134,6 +233,24 @@ static const struct cli_option restore_options[] = {
     END_OF_OPTIONS,
 };
 
+static const struct cli_option rotate_token_options[] = {
+    {"keep", 0, "TIME", "how long the old token stays good (default: 1d, at most 30d)"},
+    {"end-old", 0, NULL, "only end the old token, now"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option node_tokens_options[] = {
+    {"revoke", 0, "TOKEN", "lets nobody join with this one any more: the token, or its beginning"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option token_add_options[] = {
+    {"role", 0, "ROLE",
+     "what it may do: administrator, operator, owner, producer, consumer, "
+     "auditor or viewer"},
+    {"prefix", 0, "PREFIX", "only for topics and subjects that begin with it; may be repeated"},
+    {"expires", 0, "TIME", "how long it is good, e.g. 30d, or never (default: 90d)"},
+    {"principal", 0, "NAME", "for whom it stands (default: its own name)"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option token_options[] = {
     {"lifetime", 0, "TIME", "how long the token is good (default: 1h, at most 7d)"},
     END_OF_OPTIONS,
@@ -156,12 +273,25 @@ static const struct cli_option turn_options[] = {
 };
 
 static const struct cli_command commands[] = {
-    {"plan", "", 0, 0, change_options, true, true, cli_plan,
+    {"plan", "", 0, 0, plan_options, true, true, cli_plan,
      "what applying documents would change, and what is in the way",
      "Reads the documents (all .yaml files of a folder and below), asks the node what applying "
      "them\n"
      "would do, and changes nothing. Refusals name the file, the line and the field.\n\n"
-     "  writ plan -f contracts/\n"},
+     "  writ plan -f contracts/\n"
+     "  writ plan -f contracts/ --sample 1000\n"},
+    {"check", "", 0, 0, check_options, false, true, NULL,
+     "documents, schemas and examples judged without a node, as plan would",
+     "For a pull request's job: the same rules, messages and exit codes as plan, and no cluster. "
+     "With\n"
+     "--against, the catalogue before the change, whole (writ export): then what it changes is "
+     "judged\n"
+     "too, such as a schema that breaks its level of compatibility. Without it every document "
+     "counts "
+     "as\n"
+     "new, and teams that are described elsewhere as known.\n\n"
+     "  writ check -f contracts/\n"
+     "  writ check -f contracts/ --against export.yaml\n"},
     {"apply", "", 0, 0, change_options, true, true, cli_apply,
      "brings documents into force, all of them or none",
      "Applies the documents as one change. Applying the same folder twice changes nothing the "
@@ -172,7 +302,7 @@ static const struct cli_command commands[] = {
      "  writ apply -f contracts/\n"
      "  writ apply -f contracts/ --if-version 12      # as planned, or not at all\n"
      "  writ apply -f contracts/ --accept loses-records\n"},
-    {"diff", "", 0, 0, change_options, true, true, cli_diff,
+    {"diff", "", 0, 0, diff_options, true, true, cli_diff,
      "like plan; exit code 1 when anything differs",
      "For scripts that ask whether a folder and the cluster agree. Exit code 1: they differ; 4: "
      "the\n"
@@ -180,10 +310,19 @@ static const struct cli_command commands[] = {
      "the\n"
      "teams that the folder names, and policies where the folder has any.\n\n"
      "  writ diff -f contracts/ || echo 'the cluster differs'\n"},
-    {"export", "", 0, 0, NULL, true, true, cli_export,
+    {"export", "", 0, 0, export_options, true, true, cli_export,
      "the whole catalogue as documents that apply accepts",
      "Prints YAML (or, with -o json, one JSON object).\n\n"
-     "  writ export > backup.yaml && writ apply -f backup.yaml\n"},
+     "  writ export > backup.yaml && writ apply -f backup.yaml\n"
+     "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"},
+    {"generate python", "DIR", 1, 1, generate_options, true, false, cli_generate_python,
+     "a typed Python package from the contracts: classes, a producer and a consumer",
+     "A module for each topic, with a class for its values. What the cluster would refuse is "
+     "refused "
+     "before\n"
+     "it is sent. Run it again when contracts have changed.\n\n"
+     "  writ generate python contracts/ && pip install ./contracts\n"
+     "  writ generate python orders/ -f orders.asyncapi.yaml --team orders\n"},
     {"explain", "TOPIC FILE", 2, 2, record_options, true, true, cli_explain,
      "every rule's result for a record, without writing it",
      "FILE is the value, byte for byte; - is standard input. Exit code 1 when it would be "
@@ -191,7 +330,8 @@ static const struct cli_command commands[] = {
      "  writ explain shop.orders order.json --record-key o-1 -H traceparent=00-...\n"
      "  writ explain shop.payments payment.json --json    # the topic's format is avro\n"},
     {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
-     "lists topics, teams, producers, policies, nodes or consumer groups, or shows one",
+     "lists topics, teams, producers, policies, grants, quotas, nodes or consumer groups, or shows "
+     "one",
      "  writ get topics --team orders\n"
      "  writ get groups --state Empty\n"
      "  writ get topic shop.orders -o yaml\n"},
@@ -203,13 +343,40 @@ static const struct cli_command commands[] = {
      "  writ describe topic shop.orders\n"
      "  writ describe group billing\n"},
     {"delete", "KIND NAME", 2, 2, delete_options, true, false, cli_delete,
-     "deletes a topic, team, producer, policy or consumer group",
+     "deletes a topic, team, producer, policy, grant, quota or consumer group",
      "Guarded: a topic with records, or a team that owns something, is not deleted without naming "
      "the\n"
      "guard that the refusal names.\n\n"
      "A group goes with its committed offsets, and only when it has no members.\n\n"
+     "Where a policy says so (deletion.grace), a deleted topic is kept for a while: writ topic "
+     "undelete\n"
+     "brings it back.\n\n"
      "  writ delete topic shop.old --accept loses-records\n"
      "  writ delete group billing\n"},
+    {"access on", "", 0, 0, access_options, true, true, cli_access_on,
+     "refuses, from now on, whoever has no right",
+     "Grants, Teams and Producers say who may do what; writ access preview tells first whom they\n"
+     "would refuse. Answered when every node enforces it.\n\n"
+     "Grants and passwords that somebody changed by Kafka's requests while everybody could do so "
+     "are\n"
+     "shown, and asked about: --accept unchecked-changes says that they count.\n\n"
+     "  writ access preview && writ access on\n"},
+    {"access off", "", 0, 0, NULL, true, true, cli_access_off, "lets everybody do everything again",
+     "With --data DIR on a node's own machine, when nobody gets in any more.\n\n"
+     "  writ access off --data /var/lib/writ\n"},
+    {"access status", "", 0, 0, NULL, true, true, cli_access_status,
+     "is access on, and who could change rights", "  writ access status\n"},
+    {"access preview", "", 0, 0, NULL, true, true, cli_access_preview,
+     "who did something in the last 24 hours that the rules would refuse",
+     "By the rules as they are now, whether access is on or off; from what clients did on all "
+     "nodes.\n\n"
+     "  writ access preview\n"},
+    {"can", "PRINCIPAL OPERATION RESOURCE", 3, 3, can_options, true, true, cli_can,
+     "may somebody do something, and which rule says so",
+     "OPERATION is read, write, create, delete, alter, describe and so on; RESOURCE a topic,\n"
+     "group/NAME, transactional_id/NAME, subject/NAME or cluster. Exit code 1: no.\n\n"
+     "  writ can alice read shop.orders\n"
+     "  writ can alice read group/billing --host 10.0.0.7\n"},
     {"topic elect", "TOPIC PARTITION", 2, 2, elect_options, true, true, cli_topic_elect,
      "elects a partition's leader: the preferred replica or, with --unclean, any",
      "Without options: leadership goes to the first replica of the partition, if it is in sync.\n"
@@ -220,6 +387,41 @@ static const struct cli_command commands[] = {
      "log names it (partition.elect-unclean).\n\n"
      "  writ topic elect shop.orders 0\n"
      "  writ topic elect shop.orders 0 --unclean --accept loses-records\n"},
+    {"topic list", "", 0, 0, topic_list_options, true, true, cli_topic_list,
+     "topics, or with --deleted those that can be brought back", "  writ topic list --deleted\n"},
+    {"topic undelete", "NAME", 1, 1, NULL, true, true, cli_topic_undelete,
+     "brings a deleted topic back: its records, contract, subjects and what groups have read",
+     "As long as a policy keeps it (deletion.grace). It has the id and the offsets that it had.\n\n"
+     "  writ topic undelete shop.orders\n"},
+    {"change list", "", 0, 0, NULL, true, true, cli_change_list,
+     "changes that wait for somebody's consent",
+     "A policy asks for a second person (deletion.approval), or a team opens another team's "
+     "topics.\n"
+     "What nobody accepts within 7 days is gone.\n\n"
+     "  writ change list\n"},
+    {"change show", "ID", 1, 1, NULL, true, true, cli_change_show, "one of them, with all of it",
+     "  writ change show 7\n"},
+    {"change accept", "ID", 1, 1, NULL, true, true, cli_change_accept,
+     "agrees to it: it is judged anew, and made",
+     "By somebody else than who asked for it. The audit log has both names.\n\n"
+     "  writ change accept 7\n"},
+    {"change refuse", "ID", 1, 1, NULL, true, true, cli_change_refuse, "takes it away",
+     "  writ change refuse 7\n"},
+    {"proposal list", "", 0, 0, proposal_list_options, true, true, cli_proposal_list,
+     "schemas that applications want for topics with a contract",
+     "  writ proposal list --topic shop.orders\n"},
+    {"proposal show", "ID", 1, 1, proposal_show_options, true, true, cli_proposal_show,
+     "one of them, and what accepting it would do",
+     "A contract that stands in files needs the schema there too, or the next apply takes it "
+     "back.\n\n"
+     "  writ proposal show 17\n"
+     "  writ proposal show 17 --schema > schemas/order.avsc\n"},
+    {"proposal accept", "ID", 1, 1, proposal_accept_options, true, true, cli_proposal_accept,
+     "applies the contract with the proposed schema",
+     "The same rules hold as for writ apply, and the audit log tells who did it.\n\n"
+     "  writ proposal accept 17\n"},
+    {"proposal refuse", "ID", 1, 1, NULL, true, true, cli_proposal_refuse, "takes a proposal away",
+     "  writ proposal refuse 17\n"},
     {"key new", "", 0, 0, key_new_options, false, true, cli_key_new,
      "makes a key pair for signing records; needs no node",
      "The secret key goes into a file that only you can read (a JWK, RFC 8037, that any JOSE "
@@ -234,6 +436,21 @@ static const struct cli_command commands[] = {
      "revokes a key: when this answers, no node takes its signatures",
      "A revoked key stays revoked; add a new one first.\n\n"
      "  writ key revoke shop k1 --reason 'laptop stolen'\n"},
+    {"user add", "USER", 1, 1, password_options, true, false, cli_user_add,
+     "adds a user who logs in with a password",
+     "Without --password-file one is made and printed, this once. Clients log in with PLAIN or "
+     "SCRAM\n"
+     "at the listeners that offer it.\n\n"
+     "  writ user add alice > alice.password\n"
+     "  writ user add alice --password-file alice.password\n"},
+    {"user passwd", "USER", 1, 1, password_options, true, false, cli_user_passwd,
+     "changes a user's password, and ends the connections that came by the old one",
+     "  writ user passwd alice > alice.password\n"},
+    {"user list", "", 0, 0, NULL, true, true, cli_user_list, "who logs in with a password",
+     "  writ user list\n"},
+    {"user remove", "USER", 1, 1, NULL, true, false, cli_user_remove,
+     "removes a user: when this answers, no node lets it in, and its connections have ended",
+     "  writ user remove alice\n"},
     {"sign", "", 0, 0, sign_options, false, false, cli_sign,
      "signs a record; prints the header line that kcat's -H takes",
      "The value is standard input, byte for byte: what the client will send. kcat strips the "
@@ -248,24 +465,83 @@ static const struct cli_command commands[] = {
      "Exit code 0 when it holds. Whether the key was valid at that time is not judged here.\n\n"
      "  writ verify --public shop.key --topic shop.orders --record-key o-1 \\\n"
      "      --signature \"$sig\" < order.json\n"},
+    {"read", "TOPIC", 1, 1, read_options, true, true, NULL,
+     "a topic's records, their values as JSON whatever the format",
+     "Shows the last ten, and who signed them. With --from all from there on.\n\n"
+     "  writ read shop.orders\n"
+     "  writ read shop.orders --from 10m\n"
+     "  writ read shop.orders --from 2026-12-21T10:00:00Z --to 2026-12-21T10:05:00Z\n"
+     "  writ read shop.orders --partition 2 --from 1200 --limit 1\n"
+     "  writ read shop.orders --key o-1\n"
+     "  writ read shop.orders --follow\n\n"
+     "-o json prints one object a line: topic, partition, offset, time, key, headers, value. What "
+     "is\n"
+     "neither JSON nor text has its name with _base64 (key_base64, value_base64); \"tombstone\": "
+     "true "
+     "is a\n"
+     "record without a value. signed_by and signature (valid, invalid, unknown-key) stand where "
+     "one "
+     "is\n"
+     "signed.\n\n"
+     "  writ read shop.orders --from today -o json | jq -r .value.id\n"},
+    {"redrive", "TOPIC", 1, 1, redrive_options, true, true, NULL,
+     "judges again what a topic has quarantined, and puts into it what its contract takes now",
+     "A record's times are judged by when it came first, its signer's key and grants by today's. "
+     "What "
+     "is still refused\ngoes behind the end of TOPIC.quarantine with today's reasons. It may be "
+     "stopped, "
+     "and goes on where it was;\nno record gets into the topic twice.\n\n"
+     "  writ redrive shop.orders --dry-run    # how many would pass, and why the others do not\n"
+     "  writ redrive shop.orders\n"},
     {"rejections", "", 0, 0, rejection_options, true, true, cli_rejections,
      "the ledger of refused records",
      "  writ rejections --topic shop.orders --code payload.invalid\n"
      "  writ rejections --since 1h -o json\n"
      "  writ rejections --follow\n"},
+    {"token add", "NAME", 1, 1, token_add_options, true, true, cli_token_add,
+     "a token of its own for a person or program, with a role",
+     "Prints the token, once: the cluster keeps its digest only. What the role does not hold is "
+     "refused,\n"
+     "and so are topics outside of the prefixes.\n\n"
+     "  writ token add pull-requests --role viewer --expires 30d > token\n"
+     "  writ token add shop-team --role owner --prefix shop.\n"},
+    {"token list", "", 0, 0, NULL, true, true, cli_token_list,
+     "named tokens: for whom, what for, until when", "  writ token list\n"},
+    {"token revoke", "NAME", 1, 1, NULL, true, true, cli_token_revoke,
+     "ends a named token, on all nodes at once", "  writ token revoke pull-requests\n"},
+    {"rotate token", "", 0, 0, rotate_token_options, true, true, cli_rotate_token,
+     "another admin token, in service",
+     "Prints the new token. Each node writes it into its data folder at once; the old one is good "
+     "for\n"
+     "another day, or as long as --keep says, so that programs can be given the new one.\n\n"
+     "  writ rotate token --keep 7d\n"
+     "  writ rotate token --end-old\n"},
+    {"rotate authority", "", 0, 0, NULL, true, true, cli_rotate_authority,
+     "another authority for the nodes' certificates",
+     "Old and new stand side by side until every node has a certificate of the new one. No node\n"
+     "restarts. When one is away the command waits for a minute, and says which; run it again\n"
+     "then, and it goes on.\n\n"
+     "  writ rotate authority\n"},
     {"audit", "", 0, 0, audit_options, true, true, cli_audit,
-     "who changed what in the catalogue, and when",
+     "who changed what, or was refused, and when",
+     "Each entry names the person or program, its address and the reason that it gave. Refused "
+     "changes\n"
+     "and failed logins stand between the others; the same one again and again is one line with a "
+     "count.\n"
      "--target finds a document also where it came in a folder with others; without its kind it is "
      "any\n"
      "document of that name.\n\n"
      "  writ audit --action key.revoke\n"
      "  writ audit --target Topic/shop.orders --since yesterday\n"
      "  writ audit --follow\n"},
-    {"audit verify", "", 0, 0, NULL, true, true, cli_audit_verify,
+    {"audit verify", "[FILE]", 0, 1, NULL, true, true, cli_audit_verify,
      "checks the hash chain of the audit log",
      "Every record holds the hash of the one before; an altered, added or missing one is found "
      "and\n"
-     "named. Exit code 1 when the chain is broken.\n"},
+     "named. Exit code 1 when the chain is broken. FILE is checked without a node: a data "
+     "folder's\n"
+     "audit/audit.log, or what writ audit has written out.\n\n"
+     "  writ audit --all -o json > audit.json && writ audit verify audit.json\n"},
     {"node list", "", 0, 0, NULL, true, true, cli_node_list, "the cluster's nodes",
      "  writ node list\n"},
     {"node add", "", 0, 0, add_options, true, true, cli_node_add,
@@ -277,6 +553,11 @@ static const struct cli_command commands[] = {
      "  writ serve --data /var/lib/writ --join http://broker-1:9192 --join-token $token \\\n"
      "             --peer-listen broker-4:9292 --kafka-listen broker-4:9092 \\\n"
      "             --admin-listen broker-4:9192\n"},
+    {"node tokens", "", 0, 0, node_tokens_options, true, true, cli_node_tokens,
+     "tokens with which nodes may join now",
+     "One that was used, or has expired, is gone by itself.\n\n"
+     "  writ node tokens\n"
+     "  writ node tokens --revoke Zb0cLx3mQ5uWkYt1\n"},
     {"node drain", "ID", 1, 1, job_options, true, true, cli_node_drain,
      "moves all replicas and leaderships off a node",
      "The node stays a member; node undrain lets it hold replicas again, also while it is being\n"
@@ -366,6 +647,13 @@ static const struct cli_command commands[] = {
      "  writ restore /backup/week-51\n"
      "  writ restore /backup/week-51 --beside      # what was deleted, into a cluster that "
      "lives\n"},
+    {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
+     "brings subjects, ids, levels and modes from another schema registry",
+     "Ids stay, so records that were written before can be read. It can be repeated: what is "
+     "there\n"
+     "already stays as it is. Subjects of topics that have a contract are left out.\n\n"
+     "  writ registry import http://old-registry:8081\n"
+     "  writ registry import https://host/apis/ccompat/v7 --credentials-file user-and-password\n"},
     {"status", "", 0, 0, NULL, true, true, cli_status, "every node's state at a glance",
      "Any node answers for all, and names those that do not answer. DIGEST says whether the node\n"
      "has the same catalogue as the others at its version. With -o json or yaml: all that they "

@@ -9,7 +9,8 @@ static int token_take(struct client_target *t, const char *text, size_t n, const
         n--;
     if (n == 0 || n >= sizeof t->token)
         return cli_fail(CLI_USAGE, "%s holds no token", whence);
-    for (size_t i = 0; i < n; i++) {
+    bool pair = memchr(text, ':', n) != NULL; /* user:password */
+    for (size_t i = 0; i < n && !pair; i++) {
         if (text[i] <= ' ' || text[i] > '~') /* it goes into a header line */
             return cli_fail(CLI_USAGE, "%s holds more than a token", whence);
     }
@@ -37,6 +38,32 @@ static int server_take(struct client_target *t, const char *server)
     return client_target_parse(t, server, &err) == 0 ? 0 : cli_fail(CLI_USAGE, "%s", err.msg);
 }
 
+static bool is_same_server(const struct client_target *a, const struct client_target *b)
+{
+    return a->tls == b->tls && strcmp(a->host, b->host) == 0 && strcmp(a->port, b->port) == 0 &&
+           strcmp(a->others, b->others) == 0;
+}
+
+/* A file's name into authorities or certificate; NULL: none. */
+static int file_take(char out[1024], const char *path, const char *whence)
+{
+    if (path == NULL)
+        return 0;
+    int n = snprintf(out, 1024, "%s", path);
+    return n < 1024 ? 0 : cli_fail(CLI_USAGE, "%s: the path is too long", whence);
+}
+
+/* What TLS needs. The command line comes first. */
+static int tls_files(const struct cli *c, struct client_target *t)
+{
+    const char *ca = cli_value(c, "ca"), *own = cli_value(c, "client-certificate");
+    int rc = file_take(t->authorities, ca != NULL ? ca : getenv("WRIT_CA"), "--ca");
+    return rc != 0
+               ? rc
+               : file_take(t->certificate, own != NULL ? own : getenv("WRIT_CLIENT_CERTIFICATE"),
+                           "--client-certificate");
+}
+
 /* The context file into t (which holds a token only if it is not wanted); what is not there leaves
  * t alone. */
 static int context_file(struct client_target *t, bool want_server, bool want_token)
@@ -58,20 +85,20 @@ static int context_file(struct client_target *t, bool want_server, bool want_tok
     const cJSON *server = cJSON_GetObjectItemCaseSensitive(json, "server");
     const cJSON *token = cJSON_GetObjectItemCaseSensitive(json, "token");
     const cJSON *file = cJSON_GetObjectItemCaseSensitive(json, "token_file");
+    const cJSON *ca = cJSON_GetObjectItemCaseSensitive(json, "ca");
     if (!cJSON_IsObject(json))
         rc = cli_fail(CLI_USAGE, "%s is not JSON: it must hold {\"server\": ..., \"token\": ...}",
                       path);
     struct client_target own = {0};
     if (rc == 0 && cJSON_IsString(server))
         rc = server_take(&own, server->valuestring);
-    if (rc == 0 && own.port[0] != '\0' && want_server) {
-        memcpy(own.token, t->token, sizeof own.token);
-        *t = own;
-    }
+    if (rc == 0 && own.port[0] != '\0' && want_server)
+        rc = server_take(t, server->valuestring);
     /* The file's token is for the file's server; it is not shown to another. */
-    want_token &=
-        own.port[0] == '\0' || (strcmp(own.host, t->host) == 0 && strcmp(own.port, t->port) == 0 &&
-                                strcmp(own.others, t->others) == 0);
+    bool is_own = own.port[0] == '\0' || is_same_server(&own, t);
+    want_token &= is_own;
+    if (rc == 0 && is_own && t->authorities[0] == '\0')
+        rc = file_take(t->authorities, cJSON_GetStringValue(ca), path);
     if (rc == 0 && want_token && cJSON_IsString(token))
         rc = token_take(t, token->valuestring, strlen(token->valuestring), path);
     else if (rc == 0 && want_token && cJSON_IsString(file))
@@ -92,12 +119,16 @@ static int data_folder(struct client_target *t, const char *folder)
     }
     cJSON *json = cJSON_ParseWithLength((const char *)status.p, status.n);
     /* Where it listens on this machine; older nodes tell only what others are told. */
+    const char *told = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "admin"));
     const char *admin = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "admin_local"));
-    if (admin == NULL)
-        admin = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "admin"));
+    admin = admin != NULL ? admin : told;
     int rc = admin != NULL
                  ? server_take(t, admin)
                  : cli_fail(CLI_UNREACHABLE, "the node on %s does not tell its address", folder);
+    /* Its certificate is of the name that others are told. */
+    struct client_target others = {0};
+    if (rc == 0 && t->tls && told != NULL && client_target_parse(&others, told, &err) == 0)
+        memcpy(t->name, others.host, sizeof t->name);
     (void)snprintf(path, sizeof path, "%s/token", folder);
     if (rc == 0)
         rc = token_read(t, path);
@@ -111,11 +142,12 @@ static int find_target(const struct cli *c, struct client_target *t)
     const char *data = cli_value(c, "data");
     const char *server = cli_value(c, "server"), *token_file = cli_value(c, "token-file");
     const char *token = getenv("WRIT_TOKEN");
-    if (data != NULL)
-        return data_folder(t, data);
+    int rc = tls_files(c, t);
+    if (rc != 0 || data != NULL)
+        return rc != 0 ? rc : data_folder(t, data);
     if (server == NULL || server[0] == '\0')
         server = getenv("WRIT_SERVER");
-    int rc = server_take(t, "127.0.0.1");
+    rc = server_take(t, "127.0.0.1");
     if (rc == 0 && server != NULL && server[0] != '\0')
         rc = server_take(t, server);
     else
@@ -129,12 +161,27 @@ static int find_target(const struct cli *c, struct client_target *t)
     return rc;
 }
 
+static int reason_take(struct client_target *t, const char *text)
+{
+    size_t n = strlen(text);
+    if (n >= sizeof t->reason)
+        return cli_fail(CLI_USAGE, "--reason has at most %zu bytes", sizeof t->reason - 1);
+    for (size_t i = 0; i < n; i++) {
+        if ((unsigned char)text[i] < ' ' || text[i] == 127) /* it goes into a header line */
+            return cli_fail(CLI_USAGE, "--reason is one line of text");
+    }
+    memcpy(t->reason, text, n + 1);
+    return 0;
+}
+
 int context_target(const struct cli *c)
 {
     struct client_target t = {0};
     if (c->target->port[0] != '\0')
         return 0;
     int rc = find_target(c, &t);
+    if (rc == 0 && cli_value(c, "reason") != NULL)
+        rc = reason_take(&t, cli_value(c, "reason"));
     if (rc == 0)
         *c->target = t;
     return rc;

@@ -8,7 +8,8 @@
 /* First that says: --data DIR (the address that its status socket tells, and its token), --server
  * and --token-file; WRIT_SERVER and WRIT_TOKEN; the context file,
  * $XDG_CONFIG_HOME/writ/context.json or ~/.config/writ/context.json
- * ({"server": ..., "token": ... or "token_file": ...}); http://127.0.0.1:9192 without a token. Into
+ * ({"server": ..., "token": ... or "token_file": ..., "ca": ...}); http://127.0.0.1:9192 without a
+ * token. For https:// also --ca and --client-certificate, WRIT_CA and WRIT_CLIENT_CERTIFICATE. Into
  * *c->target, once for the whole command. 0, or the exit code after a message. */
 int context_target(const struct cli *c);
 

@@ -123,6 +123,10 @@ int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *o
         rc = compare(c, "/v1/producers", "Producer", &x, teams, out);
     if (rc == 0 && folder && has(&x, "Policy", ""))
         rc = compare(c, "/v1/policies", "Policy", &x, NULL, out);
+    if (rc == 0 && folder && has(&x, "Grant", ""))
+        rc = compare(c, "/v1/grants", "Grant", &x, NULL, out);
+    if (rc == 0 && folder && has(&x, "Quota", ""))
+        rc = compare(c, "/v1/quotas", "Quota", &x, NULL, out);
     index_close(&x);
     cJSON_Delete(teams);
     cJSON_Delete(documents);

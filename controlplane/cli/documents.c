@@ -1,5 +1,6 @@
 #include "cli/documents.h"
 
+#include "asyncapi/read.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "cli/internal.h"
@@ -16,10 +17,19 @@ struct loading {
     struct documents *d;
     const char *file; /* as messages name it */
     const char *path;
-    const uint32_t *line; /* of each node of the tape at hand */
-    bool json_values;     /* of the document at hand: schema and examples are JSON */
+    const uint32_t *line;   /* of each node of the tape at hand */
+    bool json_values;       /* of the part at hand: schema and examples are JSON */
+    bool avro;              /* of the part at hand */
+    bool protobuf;          /* of the part at hand */
+    struct bundles bundled; /* into schemas of the document at hand */
+    struct grown {
+        uint32_t node, was_n, now_n;
+    } grown[2]; /* schemas in place that have other nodes now */
+    size_t grown_n;
     struct progress progress;
 };
+
+static const struct json_limits schema_limits = {.max_depth = 256};
 
 static bool ends_with(const char *name, const char *end)
 {
@@ -27,18 +37,19 @@ static bool ends_with(const char *name, const char *end)
     return n > e && strcasecmp(name + n - e, end) == 0; /* ORDERS.YML, as some systems write it */
 }
 
+/* A schema of several lines may begin with a comment. */
 static bool is_path(struct slice s)
 {
-    return slice_starts(s, SLICE_LIT("./")) || slice_starts(s, SLICE_LIT("../")) ||
-           slice_starts(s, SLICE_LIT("/"));
+    bool begins = slice_starts(s, SLICE_LIT("./")) || slice_starts(s, SLICE_LIT("../")) ||
+                  slice_starts(s, SLICE_LIT("/"));
+    return begins && memchr(s.p, '\n', s.n) == NULL;
 }
 
 /* A file that is JSON to its contract is read here, so that the message can name its line. */
 static int check_json(const char *name, struct slice text, struct err *err)
 {
-    static const struct json_limits limits = {.max_depth = 256};
     struct json_doc doc = {0};
-    int rc = json_parse(&doc, text, &limits, NULL);
+    int rc = json_parse(&doc, text, &schema_limits, NULL);
     if (rc == ERR_INVALID && (ends_with(name, ".yaml") || ends_with(name, ".yml")))
         rc = err_set(err, rc,
                      "%s is YAML, and a file that a path names must be JSON; YAML can stand in "
@@ -52,9 +63,21 @@ static int check_json(const char *name, struct slice text, struct err *err)
     return rc;
 }
 
+/* What a schema refers to in files beside its own comes along. */
+static int bundle(struct loading *l, const char *file, struct bytes *schema, struct err *err)
+{
+    if (l->protobuf)
+        bundle_protobuf(file, schema);
+    if (!l->json_values)
+        return 0;
+    if (!l->avro)
+        return bundle_json(file, schema, &l->bundled, err);
+    return bundle_avro(file, schema, &l->bundled, err);
+}
+
 /* The file that a document names -> a JSON string. */
-static int put_file(struct loading *l, size_t line, struct slice path, struct json_writer *w,
-                    struct err *err)
+static int put_file(struct loading *l, size_t line, struct slice path, bool is_schema,
+                    struct json_writer *w, struct err *err)
 {
     struct bytes name = {0}, text = {0};
     const char *slash = strrchr(l->path, '/');
@@ -67,12 +90,14 @@ static int put_file(struct loading *l, size_t line, struct slice path, struct js
         rc = err_set(err, ERR_INVALID, "a path with a NUL");
     else
         rc = file_read(bytes_cstr(&name), CLI_FILE_MAX_BYTES, &text, err);
-    if (rc == 0 && l->json_values)
+    if (rc == 0 && (l->json_values || is_schema))
         rc = text_decode(bytes_cstr(&name), &text, err);
     if (rc == 0 && l->json_values)
         rc = check_json(bytes_cstr(&name), bytes_slice(&text), err);
     if (rc == 0 && !utf8_valid(bytes_slice(&text)))
         rc = err_set(err, ERR_INVALID, "%s is not UTF-8 text", bytes_cstr(&name));
+    if (rc == 0 && is_schema)
+        rc = bundle(l, bytes_cstr(&name), &text, err);
     if (rc == 0)
         json_put_string(w, bytes_slice(&text));
     else
@@ -120,14 +145,36 @@ static void put_raw(const struct json_doc *doc, uint32_t i, struct json_writer *
     json_put_raw(w, raw);
 }
 
-static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i, struct arena *a,
-                      struct json_writer *w, struct err *err)
+/* A schema that stands in the document refers to files beside that. */
+static int put_schema_in_place(struct loading *l, const struct json_doc *doc, uint32_t i,
+                               struct json_writer *w, struct err *err)
+{
+    struct bytes text = {0};
+    bytes_add_slice(&text, json_raw(doc, i));
+    struct json_doc now = {0};
+    int rc = bundle(l, l->path, &text, err);
+    if (rc != 0)
+        rc = err_wrap(err, "%s:%u", l->file, l->line[i]);
+    else if (text.n != json_raw(doc, i).n && l->grown_n < 2 &&
+             json_parse(&now, bytes_slice(&text), &schema_limits, NULL) == 0)
+        l->grown[l->grown_n++] = (struct grown){i, doc->node[i].next - i, now.n};
+    if (rc == 0)
+        json_put_raw(w, bytes_slice(&text));
+    json_free(&now);
+    bytes_free(&text);
+    return rc;
+}
+
+static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i, bool is_schema,
+                      struct arena *a, struct json_writer *w, struct err *err)
 {
     struct slice text = json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
     if (text.p != NULL && is_path(text))
-        return put_file(l, l->line[i], text, w, err);
+        return put_file(l, l->line[i], text, is_schema, w, err);
     if (text.p != NULL && is_bare_name(l, text))
         return refuse_bare_name(l, l->line[i], text, err);
+    if (is_schema && (json_type(doc, i) == JSON_OBJECT || json_type(doc, i) == JSON_ARRAY))
+        return put_schema_in_place(l, doc, i, w, err);
     put_raw(doc, i, w);
     return 0;
 }
@@ -141,7 +188,7 @@ static int put_sources(struct loading *l, const struct json_doc *doc, uint32_t l
     }
     json_begin_array(w);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        int rc = put_source(l, doc, i, a, w, err);
+        int rc = put_source(l, doc, i, false, a, w, err);
         if (rc != 0)
             return rc;
     }
@@ -149,22 +196,35 @@ static int put_sources(struct loading *l, const struct json_doc *doc, uint32_t l
     return 0;
 }
 
+/* Are the schema and examples of this part of a contract, value or key, JSON? */
+static bool has_json(const struct json_doc *doc, uint32_t part)
+{
+    uint32_t format = json_get(doc, part, "format");
+    return json_string_is(doc, format, SLICE_LIT("json")) ||
+           json_string_is(doc, format, SLICE_LIT("avro"));
+}
+
 /* The object with files in the place of paths, each node for one node; `inner`: it is the member
- * "value". */
+ * "value" or "key". */
 static int put_object(struct loading *l, const struct json_doc *doc, uint32_t object, bool inner,
                       struct arena *a, struct json_writer *w, struct err *err)
 {
     int rc = 0;
+    l->avro = inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("avro"));
+    l->protobuf =
+        inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("protobuf"));
+    l->json_values = inner && has_json(doc, object);
     json_begin_object(w);
     for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, object, i);
         struct slice name = json_string(doc, i, a);
         json_name_slice(w, name);
         if (inner && slice_eq_str(name, "schema"))
-            rc = put_source(l, doc, value, a, w, err);
+            rc = put_source(l, doc, value, true, a, w, err);
         else if (inner && slice_eq_str(name, "examples"))
             rc = put_sources(l, doc, value, a, w, err);
-        else if (!inner && slice_eq_str(name, "value") && json_type(doc, value) == JSON_OBJECT)
+        else if (!inner && (slice_eq_str(name, "value") || slice_eq_str(name, "key")) &&
+                 json_type(doc, value) == JSON_OBJECT)
             rc = put_object(l, doc, value, true, a, w, err);
         else
             put_raw(doc, value, w);
@@ -176,16 +236,87 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
     return 0;
 }
 
+static int make_room(struct documents *d, struct err *err)
+{
+    if (d->n == CLI_DOCUMENTS_MAX)
+        return err_set(err, ERR_LIMIT, "more than %d documents", CLI_DOCUMENTS_MAX);
+    if ((d->n & (d->n - 1)) == 0)
+        d->place = mem_realloc(d->place, (d->n == 0 ? 1 : 2 * d->n) * sizeof *d->place);
+    if (d->n > 0)
+        bytes_add_u8(&d->json, ',');
+    return 0;
+}
+
+/* The line of each node of the document as it is sent. */
+static uint32_t *lines_of(const struct loading *l, const struct json_doc *doc, uint32_t node)
+{
+    uint32_t end = doc->node[node].next, from = node;
+    size_t n = end - node, at = 0;
+    for (size_t i = 0; i < l->grown_n; i++)
+        n += (size_t)l->grown[i].now_n - l->grown[i].was_n;
+    uint32_t *lines = mem_alloc(n * sizeof *lines);
+    for (size_t i = 0; i <= l->grown_n; i++) {
+        const struct grown *g = i < l->grown_n ? &l->grown[i] : NULL;
+        for (uint32_t to = g ? g->node : end; from < to; from++)
+            lines[at++] = l->line[from];
+        for (uint32_t k = 0; g != NULL && k < g->now_n; k++)
+            lines[at++] = l->line[g->node];
+        from += g != NULL ? g->was_n : 0;
+    }
+    return lines;
+}
+
 static void keep_place(struct loading *l, const struct json_doc *doc, uint32_t node, size_t from)
 {
     struct documents *d = l->d;
-    size_t n = doc->node[node].next - node;
     struct document_place *place = &d->place[d->n++];
     *place = (struct document_place){.file = mem_strdup(l->file), .line = l->line[node]};
     place->from = from;
     place->n = d->json.n - from;
-    place->node_lines = mem_alloc(n * sizeof *place->node_lines);
-    memcpy(place->node_lines, l->line + node, n * sizeof *place->node_lines);
+    place->node_lines = lines_of(l, doc, node);
+    place->bundled = l->bundled;
+    l->bundled = (struct bundles){0};
+}
+
+/* A topic that an AsyncAPI document has at `line`: all that is said about it is said there. */
+static int add_taken(struct loading *l, struct slice json, uint32_t line, struct err *err)
+{
+    struct json_doc doc = {0};
+    const uint32_t *lines = l->line;
+    int rc = json_parse(&doc, json, NULL, err);
+    if (rc == 0)
+        rc = make_room(l->d, err);
+    if (rc == 0) {
+        size_t from = l->d->json.n;
+        uint32_t *all = mem_alloc(doc.n * sizeof *all);
+        for (uint32_t i = 0; i < doc.n; i++)
+            all[i] = line;
+        bytes_add_slice(&l->d->json, json);
+        l->line = all;
+        keep_place(l, &doc, 0, from);
+        l->line = lines;
+        mem_free(all);
+    }
+    json_free(&doc);
+    return rc;
+}
+
+static int add_asyncapi(struct loading *l, const struct json_doc *doc, struct err *err)
+{
+    struct asyncapi_reading r;
+    bool refused = false;
+    int rc = 0;
+    asyncapi_read(doc, l->d->team, &r);
+    for (size_t i = 0; i < r.notes_n; i++) {
+        (void)fprintf(stderr, "%s:%u: %s\n", l->file, l->line[r.note[i].node], r.note[i].text);
+        refused |= r.note[i].refused;
+    }
+    if (refused)
+        rc = err_set(err, ERR_INVALID, "%s: its channels cannot be taken as topics", l->file);
+    for (size_t i = 0; i < r.topics_n && rc == 0; i++)
+        rc = add_taken(l, r.topic[i].json, l->line[r.topic[i].node], err);
+    asyncapi_reading_free(&r);
+    return rc;
 }
 
 static int add_document(struct loading *l, const struct json_doc *doc, uint32_t node,
@@ -197,23 +328,19 @@ static int add_document(struct loading *l, const struct json_doc *doc, uint32_t 
     if (json_type(doc, node) != JSON_OBJECT)
         return err_set(err, ERR_INVALID, "%s:%u: a document must be a map with kind and name",
                        l->file, l->line[node]);
-    if (d->n == CLI_DOCUMENTS_MAX)
-        return err_set(err, ERR_LIMIT, "more than %d documents", CLI_DOCUMENTS_MAX);
-    if ((d->n & (d->n - 1)) == 0)
-        d->place = mem_realloc(d->place, (d->n == 0 ? 1 : 2 * d->n) * sizeof *d->place);
-    if (d->n > 0)
-        bytes_add_u8(&d->json, ',');
-    uint32_t format = json_type(doc, json_get(doc, node, "value")) == JSON_OBJECT
-                          ? json_get(doc, json_get(doc, node, "value"), "format")
-                          : JSON_NONE;
-    l->json_values = json_string_is(doc, format, SLICE_LIT("json")) ||
-                     json_string_is(doc, format, SLICE_LIT("avro"));
+    if (node == 0 && asyncapi_is(doc, node))
+        return add_asyncapi(l, doc, err);
+    int rc = make_room(d, err);
+    if (rc != 0)
+        return rc;
     json_writer_init(&w, &d->json);
     arena_init(&a, 0);
+    l->grown_n = 0;
     size_t from = d->json.n;
-    int rc = put_object(l, doc, node, false, &a, &w, err);
+    rc = put_object(l, doc, node, false, &a, &w, err);
     if (rc == 0)
         keep_place(l, doc, node, from);
+    bundles_free(&l->bundled);
     arena_free(&a);
     return rc;
 }
@@ -415,17 +542,36 @@ static size_t line_at(const struct documents *d, const struct document_place *pl
     return line;
 }
 
+/* The document of "/documents/3/value"; *end is behind its number. NULL: none. */
+static const struct document_place *place_of(const struct documents *d, const char *pointer,
+                                             char **end)
+{
+    unsigned long i = d->n;
+    *end = NULL;
+    if (strncmp(pointer, "/documents/", 11) == 0)
+        i = strtoul(pointer + 11, end, 10);
+    return *end == NULL || *end == pointer + 11 || i >= d->n ? NULL : &d->place[i];
+}
+
+void documents_put_detail(const struct documents *d, const char *pointer, const char *detail,
+                          struct bytes *out)
+{
+    char *end;
+    const struct document_place *place = place_of(d, pointer, &end);
+    if (place == NULL)
+        bytes_add_str(out, detail);
+    else
+        bundles_put_message(&place->bundled, detail, out);
+}
+
 void documents_put_place(const struct documents *d, const char *pointer, struct bytes *out)
 {
-    char *end = NULL;
-    unsigned long i = d->n;
-    if (strncmp(pointer, "/documents/", 11) == 0)
-        i = strtoul(pointer + 11, &end, 10);
-    if (end == NULL || end == pointer + 11 || i >= d->n) {
+    char *end;
+    const struct document_place *place = place_of(d, pointer, &end);
+    if (place == NULL) {
         bytes_add_str(out, pointer);
         return;
     }
-    const struct document_place *place = &d->place[i];
     bytes_printf(out, "%s:%zu%s%s", place->file, line_at(d, place, slice_str(end)),
                  *end != '\0' ? " " : "", end);
 }
@@ -435,6 +581,7 @@ void documents_free(struct documents *d)
     for (size_t i = 0; i < d->n; i++) {
         mem_free(d->place[i].file);
         mem_free(d->place[i].node_lines);
+        bundles_free(&d->place[i].bundled);
     }
     mem_free(d->place);
     bytes_free(&d->json);

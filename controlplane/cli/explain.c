@@ -12,6 +12,22 @@ static void put_bytes(struct json_writer *w, const char *name, struct slice s)
     bytes_free(&text);
 }
 
+/* The key's bytes; with --json, JSON that stands for them, or their text. */
+static void put_record_key(struct cli *c, struct slice key, struct json_writer *w)
+{
+    struct json_doc doc = {0};
+    if (!cli_flag(c, "json")) {
+        put_bytes(w, "key_base64", key);
+        return;
+    }
+    json_name(w, "key");
+    if (json_parse(&doc, key, NULL, NULL) == 0)
+        json_put_raw(w, key);
+    else
+        json_put_string(w, key);
+    json_free(&doc);
+}
+
 /* The value's bytes, or the JSON that stands for them. */
 static int put_record_value(struct cli *c, struct slice value, struct json_writer *w)
 {
@@ -47,7 +63,7 @@ static int make_request(struct cli *c, struct bytes *body)
     json_begin_object(&w);
     rc = put_record_value(c, bytes_slice(&value), &w);
     if (rec.r.key.p != NULL)
-        put_bytes(&w, "key_base64", rec.r.key);
+        put_record_key(c, rec.r.key, &w);
     json_name(&w, "headers");
     json_begin_object(&w);
     for (size_t i = 0; i < rec.r.headers_n; i++) {

@@ -35,6 +35,26 @@ static const struct column policy_columns[] = {
     {"PATTERN", "document.naming.pattern"},
     {"UPDATED", "updated_at"},
 };
+static const struct column grant_columns[] = {
+    {"NAME", "name"},
+    {"EFFECT", "document.effect"},
+    {"PRINCIPALS", "document.principals"},
+    {"ROLE", "document.role"},
+    {"OPERATIONS", "document.operations"},
+    {"TOPICS", "document.topics"},
+    {"GROUPS", "document.groups"},
+    {"UPDATED", "updated_at"},
+};
+static const struct column quota_columns[] = {
+    {"NAME", "name"},
+    {"PRINCIPAL", "document.principal"},
+    {"CLIENT_ID", "document.client_id"},
+    {"ADDRESS", "document.address"},
+    {"PRODUCE", "document.produce"},
+    {"FETCH", "document.fetch"},
+    {"REQUESTS", "document.requests"},
+    {"UPDATED", "updated_at"},
+};
 static const struct column node_columns[] = {
     {"ID", "id"},
     {"STATE", "state"},
@@ -70,6 +90,8 @@ static const struct kind kinds[] = {
     {"team", "teams", "Team", true, COLUMNS(team_columns)},
     {"producer", "producers", "Producer", true, COLUMNS(producer_columns)},
     {"policy", "policies", "Policy", true, COLUMNS(policy_columns)},
+    {"grant", "grants", "Grant", true, COLUMNS(grant_columns)},
+    {"quota", "quotas", "Quota", true, COLUMNS(quota_columns)},
     {"node", "nodes", "Node", false, COLUMNS(node_columns)},
     {"group", "groups", "Group", false, COLUMNS(group_columns)},
 };
@@ -95,16 +117,16 @@ const struct kind *kind_find(const struct cli *c, const char *word)
     }
     (void)cli_usage(c,
                     "no kind \"%s\"; did you mean %s? (topics, teams, producers, policies, "
-                    "nodes, groups)",
+                    "grants, quotas, nodes, groups)",
                     word, nearest->many);
     return NULL;
 }
 
-/* A contract that enforces, where governance is off: it is stored and not looked at. */
+/* A contract that wants to judge, where governance is off: it is stored and not looked at. */
 static bool is_idle(const cJSON *topic)
 {
     const char *mode = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(topic, "mode"));
-    return mode != NULL && strcmp(mode, "enforce") == 0 &&
+    return mode != NULL && strcmp(mode, "off") != 0 && strcmp(mode, "internal") != 0 &&
            cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(topic, "governed"));
 }
 
@@ -245,17 +267,33 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
     return rc;
 }
 
-static int describe_idle(struct cli *c, const char *name)
+static const char *mode_note(const cJSON *topic)
+{
+    const char *mode = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(topic, "mode"));
+    if (is_idle(topic))
+        return "THE CONTRACT IS IDLE: governance is off for this name, so records are not judged "
+               "by it.\nA Policy for the name with governance: optional, or on, puts it into "
+               "force.";
+    if (mode != NULL && strcmp(mode, "shadow") == 0)
+        return "MODE SHADOW: every record is stored. What mode: enforce would refuse is counted "
+               "(metric\nwrit_shadow_verdicts_total) and stands below with the outcome \"shadow\".";
+    if (mode != NULL && strcmp(mode, "quarantine") == 0)
+        return "MODE QUARANTINE: records that break the contract go to the topic of this name with "
+               "\".quarantine\"\nbehind it, and say why in their headers. Producers hear of no "
+               "error.";
+    return NULL;
+}
+
+static int describe_mode(struct cli *c, const char *name)
 {
     struct bytes path = {0};
     struct answer a;
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, name);
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
-    if (rc == 0 && is_idle(a.json))
-        (void)printf("\nTHE CONTRACT IS IDLE: governance is off for this name, so records are not "
-                     "judged by it.\nA Policy for the name with governance: optional, or on, puts "
-                     "it into force.\n");
+    const char *note = rc == 0 ? mode_note(a.json) : NULL;
+    if (note != NULL)
+        (void)printf("\n%s\n", note);
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -273,11 +311,13 @@ int cli_describe(struct cli *c)
                                                {"LAG", "lag"}};
     static const struct column offsets[] = {
         {"PARTITION", "partition"}, {"START", "start"}, {"END", "end"}, {"BYTES", "size_bytes"}};
-    static const struct column refused[] = {{"TIME", "time"},
-                                            {"PARTITION", "partition"},
-                                            {"CODE", "code"},
-                                            {"AT", "path"},
-                                            {"WHY", "detail"}};
+    static const struct column refused[] = {{"TIME", "time"},  {"PARTITION", "partition"},
+                                            {"CODE", "code"},  {"AT", "path"},
+                                            {"WHY", "detail"}, {"OUTCOME", "outcome"}};
+    static const struct column rights[] = {{"WHO", "principals"},    {"WRITES", "write"},
+                                           {"READS", "read"},        {"CHANGES", "alter"},
+                                           {"EFFECT", "effect"},     {"BY", "document.kind"},
+                                           {"NAME", "document.name"}};
     const char *name = c->argument[1];
     const struct kind *k = kind_find(c, c->argument[0]);
     if (k == NULL)
@@ -288,7 +328,7 @@ int cli_describe(struct cli *c)
     int rc = get_one(c, k, name);
     c->format = asked;
     if (rc == 0 && asked == CLI_TABLE && strcmp(k->one, "topic") == 0)
-        rc = describe_idle(c, name);
+        rc = describe_mode(c, name);
     if (rc != 0 || asked != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
     rc = describe_list(
@@ -296,6 +336,9 @@ int cli_describe(struct cli *c)
         "partitions", COLUMNS(partitions));
     if (rc == 0)
         rc = describe_list(c, "Offsets", name, "offsets", COLUMNS(offsets));
+    if (rc == 0)
+        rc = describe_list(c, "Who may write and read it (writ access status: are rules enforced?)",
+                           name, "rights", COLUMNS(rights));
     if (rc == 0)
         rc = describe_list(c, "Last refusals (writ rejections --topic NAME has more)", name,
                            "rejections?limit=5", COLUMNS(refused));
@@ -315,10 +358,14 @@ int cli_delete(struct cli *c)
     path_of(&path, k, c->argument[1]);
     for (size_t i = 0; (guard = cli_value_at(c, "accept", i)) != NULL; i++)
         bytes_printf(&accept, "%s%s", i > 0 ? "," : "", guard);
+    if (cli_flag(c, "now"))
+        bytes_printf(&accept, "%sno-grace", accept.n > 0 ? "," : "");
     query_add(&path, "accept", accept.n > 0 ? bytes_cstr(&accept) : NULL);
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0)
         (void)printf("Deleted %s %s.\n", k->title, c->argument[1]);
+    if (rc == 0 && strcmp(k->one, "topic") == 0)
+        cli_tell_kept(c, c->argument[1]);
     answer_free(&a);
     bytes_free(&path);
     bytes_free(&accept);

@@ -73,19 +73,26 @@ static const struct {
     {"topic",
      "A topic is what its contract says (writ apply); here is what an operator does with one\n"
      "beside that.\n"},
+    {"proposal",
+     "An application that registers a schema which a topic's contract does not have proposes it.\n"
+     "The topic's team accepts it or refuses it.\n"},
     {"key", "An application's keys: it signs with the secret half, the cluster has the public\n"
             "ones. A new key is added before the old one is revoked; a revoked one stays so.\n"},
 };
 
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out)
 {
-    size_t k = 0;
+    size_t k = 0, i = 0, length = strlen(word);
+    while (i < n && (strncmp(list[i].path, word, length) != 0 || list[i].path[length] != ' '))
+        i++;
+    if (i == n)
+        return false;
     while (k < sizeof groups / sizeof groups[0] && strcmp(groups[k].word, word) != 0)
         k++;
-    if (k == sizeof groups / sizeof groups[0])
-        return false;
-    (void)fprintf(out, "%s\nCommands:\n", groups[k].more);
-    for (size_t i = 0; i < n; i++) {
+    if (k < sizeof groups / sizeof groups[0])
+        (void)fprintf(out, "%s\n", groups[k].more);
+    (void)fputs("Commands:\n", out);
+    for (i = 0; i < n; i++) {
         char left[64];
         size_t first = strcspn(list[i].path, " ");
         if (strncmp(list[i].path, word, first) != 0 || word[first] != '\0')
@@ -132,7 +139,8 @@ static void put_list(const struct cli_command *list, size_t n)
         {"serve", "runs a node"},
         {"check-config", "says what is wrong with a configuration"},
         {"version", "this program's version"}};
-    static const char *const kinds[] = {"topic", "team", "producer", "policy", "node", "group"};
+    static const char *const kinds[] = {"topic", "team",  "producer", "policy",
+                                        "grant", "quota", "node",     "group"};
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
         put_line("", 0, "", own[i][0], strlen(own[i][0]), own[i][1]);
     for (size_t i = 0; i < n; i++) {

@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/slice.h"
+#include "base/yaml.h"
 #include "cli/limits.h"
 
 #include <cjson/cJSON.h>
@@ -45,6 +46,8 @@ struct cli_command {
 const struct cli_command *cli_commands(size_t *n); /* commands.c: the table */
 extern const struct cli_option cli_remote_options[], cli_format_options[]; /* args.c */
 
+struct answer;
+
 /* One parsed command line. */
 struct cli {
     const struct cli_command *command;
@@ -57,6 +60,10 @@ struct cli {
     size_t given_n;
     enum cli_format format;
     struct client_target *target; /* the servers, the one that answered last first (context.h) */
+    /* Somebody in this process who answers instead of a node (writ check); NULL: nobody does. */
+    int (*instead)(void *of, const char *method, const char *path, const struct bytes *body,
+                   struct answer *out);
+    void *of;
 };
 
 /* args.c. 0, or CLI_USAGE after a message that says what is right. */
@@ -123,15 +130,8 @@ void output_cell(const cJSON *item, const char *path, struct bytes *out);
 void output_table(const cJSON *items, const struct column *columns, size_t n);
 /* Prints text as json or yaml, whichever c wants (not CLI_TABLE). */
 int output_value(const struct cli *c, struct slice json);
-
-/* yaml_write.c. Block style; strings that YAML would read as something else are quoted. */
-void yaml_write(const struct json_doc *doc, uint32_t node, struct bytes *out);
-
-/* yaml_scalar.c: what a plain scalar means. */
-enum yaml_meaning { YAML_TEXT, YAML_NULL, YAML_TRUE, YAML_FALSE, YAML_NUMBER, YAML_REFUSED };
-/* With YAML_NUMBER the JSON number is appended to out; with YAML_REFUSED *why says how to write it.
- */
-enum yaml_meaning yaml_scalar(struct slice text, struct bytes *out, const char **why);
+/* All items of a list, in the format that was asked for. */
+int output_list(const struct cli *c, const char *path, const struct column *columns, size_t n);
 
 /* progress.c: a bar on standard error, only when that is a terminal and the work takes longer than
  * half a second. */
@@ -147,15 +147,33 @@ int64_t clock_now_ms(void); /* since the epoch */
 int64_t clock_monotonic_ms(void);
 void clock_pause_ms(int64_t ms); /* less when a signal comes */
 
+/* change.c: what an apply did or a plan says, or why it was refused. */
+int cli_tell_change(struct cli *c, struct answer *a, bool applied);
+
+/* ledger.c, for audit.c: the path of a list with the filters that were given; and what is told when
+ * it is empty. */
+int ledger_path(const struct cli *c, const char *list, struct bytes *path);
+int ledger_none(struct cli *c);
+
 /* The commands. */
+int cli_proposal_list(struct cli *c);
+int cli_proposal_show(struct cli *c);
+int cli_proposal_accept(struct cli *c);
+int cli_proposal_refuse(struct cli *c);
 int cli_plan(struct cli *c);
 int cli_apply(struct cli *c);
 int cli_diff(struct cli *c);
 int cli_export(struct cli *c);
+int cli_export_asyncapi(struct cli *c); /* asyncapi.c */
+int cli_generate_python(struct cli *c);
 int cli_explain(struct cli *c);
 int cli_get(struct cli *c);
 int cli_describe(struct cli *c);
 int cli_delete(struct cli *c);
+int cli_user_add(struct cli *c);
+int cli_user_passwd(struct cli *c);
+int cli_user_list(struct cli *c);
+int cli_user_remove(struct cli *c);
 int cli_key_new(struct cli *c);
 int cli_key_add(struct cli *c);
 int cli_key_list(struct cli *c);
@@ -163,10 +181,16 @@ int cli_key_revoke(struct cli *c);
 int cli_sign(struct cli *c);
 int cli_verify(struct cli *c);
 int cli_rejections(struct cli *c);
+int cli_rotate_token(struct cli *c);
+int cli_rotate_authority(struct cli *c);
+int cli_token_add(struct cli *c);
+int cli_token_list(struct cli *c);
+int cli_token_revoke(struct cli *c);
 int cli_audit(struct cli *c);
 int cli_audit_verify(struct cli *c);
 int cli_node_list(struct cli *c);
 int cli_node_add(struct cli *c);
+int cli_node_tokens(struct cli *c);
 int cli_node_drain(struct cli *c);
 int cli_node_undrain(struct cli *c);
 int cli_node_promote(struct cli *c);
@@ -178,5 +202,18 @@ int cli_node_wait(struct cli *c);
 int cli_upgrade(struct cli *c);
 int cli_status(struct cli *c);
 int cli_topic_elect(struct cli *c);
+int cli_access_on(struct cli *c);
+int cli_access_off(struct cli *c);
+int cli_access_status(struct cli *c);
+int cli_access_preview(struct cli *c);
+int cli_can(struct cli *c);
+int cli_topic_list(struct cli *c);
+int cli_change_list(struct cli *c);
+int cli_change_show(struct cli *c);
+int cli_change_accept(struct cli *c);
+int cli_change_refuse(struct cli *c);
+int cli_topic_undelete(struct cli *c);
+/* Of a topic that was just deleted: whether it can be brought back. */
+void cli_tell_kept(const struct cli *c, const char *topic);
 
 #endif

@@ -1,4 +1,4 @@
-/* rejections and audit: lists with filters, and following them. */
+/* rejections: a list with filters, and following it. */
 #include "cli/internal.h"
 
 #include "base/codec.h"
@@ -17,24 +17,22 @@ struct ledger {
 
 static const char *const rejection_filters[] = {"topic",  "code",           "principal",
                                                 "key-id", "correlation-id", NULL};
-static const struct column rejection_columns[] = {
-    {"TIME", "time"}, {"TOPIC", "topic"}, {"PARTITION", "partition"}, {"CODE", "code"},
-    {"AT", "path"},   {"WHY", "detail"},  {"KEY", "key_id"},          {"PRINCIPAL", "principal"}};
+static const struct column rejection_columns[] = {{"TIME", "time"},
+                                                  {"TOPIC", "topic"},
+                                                  {"PARTITION", "partition"},
+                                                  {"CODE", "code"},
+                                                  {"AT", "path"},
+                                                  {"WHY", "detail"},
+                                                  {"KEY", "key_id"},
+                                                  {"PRINCIPAL", "principal"},
+                                                  {"OUTCOME", "outcome"}};
 static const struct ledger rejections = {"/v1/rejections", "id", rejection_filters,
                                          rejection_columns,
                                          sizeof rejection_columns / sizeof rejection_columns[0]};
 
+/* Of writ audit, too: its list is the only one with such members. */
 static const char *const audit_filters[] = {"principal", "action", "target", "correlation-id",
                                             NULL};
-static const struct column audit_columns[] = {{"SEQ", "seq"},
-                                              {"TIME", "time"},
-                                              {"WHO", "principal"},
-                                              {"ACTION", "action"},
-                                              {"TARGET", "target"},
-                                              {"RESULT", "result"},
-                                              {"VERSION", "catalogue_version"}};
-static const struct ledger audit = {"/v1/audit", "seq", audit_filters, audit_columns,
-                                    sizeof audit_columns / sizeof audit_columns[0]};
 
 /* Which option has this time, as RFC 3339: the API's form. */
 static int put_time(const struct cli *c, const char *option, struct bytes *path)
@@ -55,10 +53,11 @@ static int put_time(const struct cli *c, const char *option, struct bytes *path)
 }
 
 /* The list's path with the filters that were given; the API's names have underscores. */
-static int put_path(const struct cli *c, const struct ledger *l, struct bytes *path)
+static int add_path(const struct cli *c, const char *list, const char *const *filters,
+                    struct bytes *path)
 {
-    bytes_add_str(path, l->path);
-    for (const char *const *f = l->filters; *f != NULL; f++) {
+    bytes_add_str(path, list);
+    for (const char *const *f = filters; *f != NULL; f++) {
         char name[32];
         (void)snprintf(name, sizeof name, "%s", *f);
         for (char *p = name; *p != '\0'; p++) {
@@ -69,6 +68,11 @@ static int put_path(const struct cli *c, const struct ledger *l, struct bytes *p
     }
     int rc = put_time(c, "since", path);
     return rc != 0 ? rc : put_time(c, "until", path);
+}
+
+int ledger_path(const struct cli *c, const char *list, struct bytes *path)
+{
+    return add_path(c, list, audit_filters, path);
 }
 
 /* One line per entry, for following: columns with two blanks between. */
@@ -124,7 +128,7 @@ static int fetch(struct cli *c, const struct ledger *l, unsigned long limit, boo
     struct bytes path = {0};
     char text[24];
     *a = (struct answer){0};
-    int rc = put_path(c, l, &path);
+    int rc = add_path(c, l->path, l->filters, &path);
     (void)snprintf(text, sizeof text, "%lu", limit);
     query_add(&path, "limit", text);
     if (ascending)
@@ -185,22 +189,65 @@ static int follow(struct cli *c, const struct ledger *l)
     return rc;
 }
 
+/* What the catalogue's changes are called in the audit log. */
+static const char *const actions[] = {"apply",
+                                      "delete",
+                                      "redrive",
+                                      "bootstrap",
+                                      "config.set",
+                                      "key.add",
+                                      "key.revoke",
+                                      "access.on",
+                                      "access.off",
+                                      "authority.rotate",
+                                      "change.ask",
+                                      "change.refuse",
+                                      "node.register",
+                                      "node.join",
+                                      "node.token",
+                                      "node.token.revoke",
+                                      "node.role",
+                                      "node.drain",
+                                      "node.drain-end",
+                                      "node.remove",
+                                      "node.gone",
+                                      "node.fence",
+                                      "node.unfence",
+                                      "node.demote",
+                                      "node.turn",
+                                      "partition.alter-isr",
+                                      "partition.elect",
+                                      "partition.elect-unclean",
+                                      "partition.reassign",
+                                      "partitions.add",
+                                      "producer-ids.allocate",
+                                      "restore.begin",
+                                      "restore.end",
+                                      "subject.adopt",
+                                      "subject.config",
+                                      "subject.contract",
+                                      "subject.delete",
+                                      "subject.mode",
+                                      "subject.propose",
+                                      "subject.refuse",
+                                      "subject.register",
+                                      "subject.restore",
+                                      "token.add",
+                                      "token.revoke",
+                                      "token.rotate",
+                                      "token.end-old",
+                                      "topic.create",
+                                      "topic.delete",
+                                      "topic.expire",
+                                      "topic.undelete",
+                                      "user.password",
+                                      "user.remove"};
+
 /* Filters whose value may be misspelt: then an empty list is no good news. */
-static int tell_none(struct cli *c)
+int ledger_none(struct cli *c)
 {
-    static const char *const actions[] = {"apply",        "delete",
-                                          "key.add",      "key.revoke",
-                                          "topic.create", "topic.delete",
-                                          "config.set",   "partitions.add",
-                                          "bootstrap",    "node.register",
-                                          "node.join",    "node.token",
-                                          "node.role",    "node.drain",
-                                          "node.remove",  "node.gone",
-                                          "node.fence",   "node.drain-end",
-                                          "node.unfence", "partition.elect-unclean",
-                                          "node.demote",  "producer-ids.allocate"};
-    static const char *const kinds[] = {"Topic", "Team", "Producer", "Policy",
-                                        "Key",   "Node", "Cluster",  "ProducerIds"};
+    static const char *const kinds[] = {"Topic", "Team", "Producer", "Policy",  "Grant",
+                                        "Quota", "Key",  "Node",     "Cluster", "ProducerIds"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));
@@ -310,7 +357,7 @@ static int list(struct cli *c, const struct ledger *l)
     else if (rc == 0 && p.taken > 0)
         print_found(l, &p);
     if (rc == 0 && p.taken == 0)
-        rc = c->format == CLI_TABLE ? tell_none(c) : 0;
+        rc = c->format == CLI_TABLE ? ledger_none(c) : 0;
     bytes_free(&p.items);
     bytes_free(&p.next);
     bytes_free(&p.rest);
@@ -321,29 +368,4 @@ static int list(struct cli *c, const struct ledger *l)
 int cli_rejections(struct cli *c)
 {
     return list(c, &rejections);
-}
-
-int cli_audit(struct cli *c)
-{
-    return list(c, &audit);
-}
-
-int cli_audit_verify(struct cli *c)
-{
-    struct answer a;
-    int rc = answer_get(c, "GET", "/v1/audit/verify", NULL, &a);
-    if (rc == 0) {
-        bool ok = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "ok"));
-        if (c->format == CLI_TABLE && ok)
-            (void)printf("The audit log is whole: every record follows from the one before.\n");
-        if (c->format == CLI_TABLE && !ok)
-            (void)printf("THE AUDIT LOG WAS ALTERED OR DAMAGED.\n");
-        if (c->format == CLI_TABLE)
-            c->format = CLI_YAML;
-        rc = output_value(c, bytes_slice(&a.body));
-        if (!ok)
-            rc = CLI_REFUSED;
-    }
-    answer_free(&a);
-    return rc;
 }

@@ -248,21 +248,21 @@ int cli_node_promote(struct cli *c)
 
 /* ---- Join tokens ---- */
 
-static void tell_token(const struct answer *a)
+static void tell_token(const struct cli *c, const struct answer *a)
 {
     int node = (int)number_of(a->json, "node");
     const char *token = answer_text(a->json, "token");
     (void)printf("%s\n", token);
     (void)fflush(stdout);
-    (void)fprintf(
-        stderr,
-        "It is good for one join, as node %d, until %s:\n"
-        "  writ serve --node %d --data DIR --join http://ANY-NODE:9192 --join-token %s \\\n"
-        "             --peer-listen HOST:9292 --kafka-listen HOST:9092 "
-        "--admin-listen HOST:9192\n"
-        "HOST is its own address, at which the other nodes and clients reach it. Later "
-        "starts need these\nlisteners too, but neither join nor token.\n",
-        node, answer_text(a->json, "expires_at"), node, token);
+    (void)fprintf(stderr,
+                  "It is good for one join, as node %d, until %s:\n"
+                  "  writ serve --node %d --data DIR --join %s://ANY-NODE:9192 --join-token %s \\\n"
+                  "             --peer-listen HOST:9292 --kafka-listen HOST:9092 "
+                  "--admin-listen HOST:9192\n"
+                  "HOST is its own address, at which the other nodes and clients reach it. Later "
+                  "starts need these\nlisteners too, but neither join nor token.\n",
+                  node, answer_text(a->json, "expires_at"), node, c->target->tls ? "https" : "http",
+                  token);
 }
 
 static int token(struct cli *c, const char *id)
@@ -290,7 +290,7 @@ static int token(struct cli *c, const char *id)
     if (rc == 0 && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0)
-        tell_token(&a);
+        tell_token(c, &a);
     answer_free(&a);
     bytes_free(&body);
     return rc;
@@ -299,6 +299,32 @@ static int token(struct cli *c, const char *id)
 int cli_node_add(struct cli *c)
 {
     return token(c, NULL);
+}
+
+/* Without the secret behind the point, which only who made the token has. */
+static int revoke_token(struct cli *c, const char *text)
+{
+    struct bytes path = {0};
+    struct answer a;
+    char id[64];
+    (void)snprintf(id, sizeof id, "%.*s", (int)strcspn(text, "."), text);
+    bytes_add_str(&path, "/v1/join-tokens");
+    path_add(&path, id);
+    int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && c->format == CLI_TABLE)
+        (void)printf("Revoked: nobody joins with the token %s any more.\n", id);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+int cli_node_tokens(struct cli *c)
+{
+    static const struct column columns[] = {
+        {"TOKEN", "id"}, {"FOR NODE", "node"}, {"EXPIRES", "expires_at"}};
+    if (cli_value(c, "revoke") != NULL)
+        return revoke_token(c, cli_value(c, "revoke"));
+    return output_list(c, "/v1/join-tokens", columns, sizeof columns / sizeof columns[0]);
 }
 
 int cli_node_replace(struct cli *c)

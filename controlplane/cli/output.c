@@ -116,3 +116,21 @@ int output_value(const struct cli *c, struct slice json)
     json_free(&doc);
     return CLI_DONE;
 }
+
+int output_list(const struct cli *c, const char *path, const struct column *columns, size_t n)
+{
+    struct bytes items = {0};
+    int rc = answer_list(c, path, &items);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&items));
+    } else if (rc == 0) {
+        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
+        if (cJSON_GetArraySize(list) == 0)
+            (void)fprintf(stderr, "None.\n");
+        else
+            output_table(list, columns, n);
+        cJSON_Delete(list);
+    }
+    bytes_free(&items);
+    return rc;
+}

@@ -8,7 +8,7 @@
 #include "cli/internal.h"
 
 struct cli_tool {
-    const char *path; /* of the command whose `run` is NULL in the table */
+    const char *path; /* of the command, before whose `run` in the table this one goes */
     int (*run)(struct cli *c);
 };
 

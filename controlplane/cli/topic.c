@@ -1,4 +1,4 @@
-/* topic elect: a leader for one partition. */
+/* topic elect: a leader for one partition. topic list, topic undelete: deleted ones come back. */
 #include "cli/internal.h"
 
 #include <stdlib.h>
@@ -81,6 +81,75 @@ int cli_topic_elect(struct cli *c)
     } else if (rc == 0) {
         tell_elected(&a, topic, number);
     }
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+/* ---- deleted topics that are kept ---- */
+
+int cli_topic_list(struct cli *c)
+{
+    static const struct column columns[] = {
+        {"NAME", "name"},          {"TEAM", "team"},     {"PARTITIONS", "partitions"},
+        {"DELETED", "deleted_at"}, {"BY", "deleted_by"}, {"KEPT_UNTIL", "kept_until"}};
+    struct bytes path = {0}, items = {0};
+    if (!cli_flag(c, "deleted")) {
+        c->argument[0] = "topics";
+        c->arguments_n = 1;
+        return cli_get(c);
+    }
+    bytes_add_str(&path, "/v1/deleted-topics");
+    query_add(&path, "prefix", cli_value(c, "prefix"));
+    int rc = answer_list(c, bytes_cstr(&path), &items);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&items));
+    } else if (rc == 0) {
+        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
+        if (cJSON_GetArraySize(list) == 0)
+            (void)printf("No deleted topic is kept.\n");
+        else
+            output_table(list, columns, sizeof columns / sizeof columns[0]);
+        cJSON_Delete(list);
+    }
+    bytes_free(&items);
+    bytes_free(&path);
+    return rc;
+}
+
+void cli_tell_kept(const struct cli *c, const char *topic)
+{
+    struct bytes path = {0};
+    struct answer a;
+    const cJSON *t;
+    bytes_add_str(&path, "/v1/deleted-topics");
+    query_add(&path, "prefix", topic);
+    /* A node of an older release keeps nothing, and does not know the question. */
+    if (answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 200)
+        cJSON_ArrayForEach(t, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
+        {
+            if (strcmp(answer_text(t, "name"), topic) == 0)
+                (void)printf("It is kept until %s, and comes back with: writ topic undelete %s\n",
+                             answer_text(t, "kept_until"), topic);
+        }
+    answer_free(&a);
+    bytes_free(&path);
+}
+
+int cli_topic_undelete(struct cli *c)
+{
+    struct bytes path = {0};
+    struct answer a;
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, c->argument[0]);
+    bytes_add_str(&path, "/undelete");
+    int rc = answer_get(c, "POST", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && c->format != CLI_TABLE)
+        rc = output_value(c, bytes_slice(&a.body));
+    else if (rc == 0)
+        (void)printf("Topic %s is back. Its retention counts again: what is older goes within "
+                     "minutes.\n",
+                     c->argument[0]);
     answer_free(&a);
     bytes_free(&path);
     return rc;

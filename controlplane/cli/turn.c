@@ -50,6 +50,15 @@ static bool passes(const struct answer *a)
            (a->status == 409 && strncmp(answer_text(a->json, "code"), "turn.", 5) == 0);
 }
 
+/* The controller has no turns: it says so itself, or the newer node that passed the call on does.
+ */
+static bool lacks(const struct answer *a)
+{
+    const char *code = answer_text(a->json, "code");
+    return (a->status == 404 && strcmp(code, "path.unknown") == 0) ||
+           (a->status == 409 && strcmp(code, "nodes.older") == 0);
+}
+
 static int ask(struct turn *t)
 {
     for (;;) {
@@ -58,8 +67,7 @@ static int ask(struct turn *t)
         bool again = rc == CLI_UNREACHABLE   ? later(t, "no node answers")
                      : rc == 0 && passes(&a) ? later(t, answer_text(a.json, "detail"))
                                              : false;
-        if (!again && rc == 0 && a.status == 404 &&
-            strcmp(answer_text(a.json, "code"), "path.unknown") == 0)
+        if (!again && rc == 0 && lacks(&a))
             rc = t->may_lack
                      ? 0
                      : cli_fail(

@@ -83,6 +83,10 @@ static int ask(const struct cli *c, const char *path, struct answer *a, bool qui
     *a = (struct answer){0};
     if (client_call(c->target, "GET", path, NULL, &a->status, &a->body, &err) != 0 ||
         a->status != 200) {
+        if (a->status == 401 || a->status == 403) { /* no time will mend that: it says why */
+            answer_free(a);
+            return answer_get(c, "GET", path, NULL, a);
+        }
         (void)client_target_next(c->target);
         return CLI_UNREACHABLE;
     }
@@ -146,6 +150,10 @@ int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiti
     *out = (struct waiting_node){.why = "the cluster does not answer"};
     for (;;) {
         rc = waiting_look(c, list, &n, true);
+        if (rc != 0 && rc != CLI_UNREACHABLE) {
+            progress_end(&p);
+            return rc;
+        }
         const struct waiting_node *one = rc == 0 ? waiting_find(list, n, w->node) : NULL;
         if (one != NULL)
             *out = *one;

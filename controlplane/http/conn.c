@@ -269,17 +269,22 @@ static void dispatch(struct http_conn *c)
         .fields_n = c->parser.fields_n,
         .body = bytes_slice(&c->body),
         .peer = slice_str(c->peer),
+        .principal = *c->principal ? slice_str(c->principal) : SLICE_NULL,
         .received_ms = (int64_t)uv_now(s->loop),
     };
     s->handler(s->arg, &req);
 }
 
-static bool is_strange(struct http_conn *c)
+/* May it send a body of so many bytes? */
+static bool may_send(struct http_conn *c, uint64_t n)
 {
     const struct http_limits *l = &c->server->limits;
     struct http_request head = {
         .method = c->parser.method, .field = c->parser.field, .fields_n = c->parser.fields_n};
-    return l->knows && !l->knows(c->server->arg, &head);
+    if (n <= l->strange_body_bytes || !l->knows || l->knows(c->server->arg, &head))
+        return true;
+    return n <= l->strange_large_bytes &&
+           c->server->bodies_bytes - c->body.n + n <= l->max_bodies_bytes / 4;
 }
 
 static void dispatch_without_body(struct http_conn *c)
@@ -298,7 +303,7 @@ static void on_head(struct http_conn *c)
         answer_error(c, 413, "the body is larger than this server takes");
         return;
     }
-    if (c->parser.has_length && c->parser.length > l->strange_body_bytes && is_strange(c)) {
+    if (c->parser.has_length && !may_send(c, c->parser.length)) {
         dispatch_without_body(c);
         return;
     }
@@ -321,7 +326,7 @@ static void add_body(struct http_conn *c)
         answer_error(c, 413, "the body is larger than this server takes");
         return;
     }
-    if (!c->parser.has_length && n > l->strange_body_bytes && is_strange(c)) {
+    if (!may_send(c, n)) {
         dispatch_without_body(c);
         return;
     }
@@ -435,16 +440,23 @@ static void on_refused(uv_handle_t *h)
     http_server_handle_closed(s);
 }
 
-void http_conn_accept(struct http_server *s, uv_stream_t *listener)
+static struct http_conn *conn_new(struct http_server *s)
 {
     struct http_conn *c = MEM_NEW(struct http_conn);
     c->server = s;
     uv_tcp_init(s->loop, &c->tcp);
     s->open_handles++;
     c->tcp.data = c->write.data = c->shutdown.data = c;
-    if (uv_accept(listener, (uv_stream_t *)&c->tcp) || s->free_n == 0 || s->stopping) {
+    return c;
+}
+
+/* `rc` of taking its socket. False: there is no room, and it is closed. */
+static bool enlist(struct http_conn *c, int rc)
+{
+    struct http_server *s = c->server;
+    if (rc || s->free_n == 0 || s->stopping) {
         uv_close((uv_handle_t *)&c->tcp, on_refused);
-        return;
+        return false;
     }
     c->slot = s->free_slot[--s->free_n];
     s->slot[c->slot] = c;
@@ -454,15 +466,41 @@ void http_conn_accept(struct http_server *s, uv_stream_t *listener)
     if (s->conns)
         s->conns->prev = c;
     s->conns = c;
+    return true;
+}
+
+static void begin(struct http_conn *c)
+{
     http_parse_init(&c->parser);
-    peer_text(c);
-    uv_tcp_nodelay(&c->tcp, 1);
     int size_bytes = SEND_BUFFER_BYTES;
     uv_send_buffer_size((uv_handle_t *)&c->tcp, &size_bytes);
     c->state = HTTP_CONN_IDLE;
-    c->deadline_ms =
-        uv_now(s->loop) + s->limits.head_timeout_ms; /* the first request must come soon */
+    /* the first request must come soon */
+    c->deadline_ms = uv_now(c->server->loop) + c->server->limits.head_timeout_ms;
     set_reading(c, true);
+}
+
+void http_conn_accept(struct http_server *s, uv_stream_t *listener)
+{
+    struct http_conn *c = conn_new(s);
+    if (!enlist(c, uv_accept(listener, (uv_stream_t *)&c->tcp)))
+        return;
+    peer_text(c);
+    uv_tcp_nodelay(&c->tcp, 1);
+    begin(c);
+}
+
+void http_conn_adopt(struct http_server *s, int fd, struct slice peer, struct slice principal)
+{
+    struct http_conn *c = conn_new(s);
+    int rc = uv_tcp_open(&c->tcp, fd); /* any stream socket */
+    if (rc)
+        close(fd);
+    if (!enlist(c, rc))
+        return;
+    snprintf(c->peer, sizeof c->peer, "%.*s", SLICE_FMT(peer));
+    snprintf(c->principal, sizeof c->principal, "%.*s", SLICE_FMT(principal));
+    begin(c);
 }
 
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)

@@ -32,6 +32,7 @@ struct http_conn {
     struct bytes pending; /* input read but not parsed: the next pipelined request */
     struct bytes out;     /* the response being written */
     char peer[64];
+    char principal[128]; /* "": none */
     char path[2048];
     uint64_t deadline_ms;
     uint64_t progress_ms;
@@ -64,6 +65,8 @@ struct http_server {
 };
 
 void http_conn_accept(struct http_server *s, uv_stream_t *listener);
+/* http_server_take */
+void http_conn_adopt(struct http_server *s, int fd, struct slice peer, struct slice principal);
 void http_conn_answer(struct http_conn *c, struct http_response *r);
 int http_conn_take(struct http_conn *c, const char *protocol); /* http_take */
 void http_conn_close(struct http_conn *c);

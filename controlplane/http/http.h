@@ -24,7 +24,8 @@ struct http_request {
     const struct http_field *field;
     size_t fields_n;
     struct slice body;
-    struct slice peer; /* "127.0.0.1:5000" */
+    struct slice peer;      /* "127.0.0.1:5000" */
+    struct slice principal; /* that the client's certificate stands for; SLICE_NULL: none */
     int64_t received_ms;
 };
 
@@ -44,18 +45,23 @@ struct http_limits {
     size_t max_bodies_bytes; /* of all connections together */
     /* Does the head show who may send a large body? Of others no more than strange_body_bytes are
      * read: the request is handled without its body, and the connection ends with the answer.
-     * NULL: all may. */
+     * NULL: all may. Up to strange_large_bytes while all bodies together take less than a quarter
+     * of what they may: strangers do not keep others out. */
     bool (*knows)(void *arg, const struct http_request *head);
-    size_t strange_body_bytes;
+    size_t strange_body_bytes, strange_large_bytes;
     unsigned max_connections;
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;
 };
 
 /* address "127.0.0.1", or a name: at all its addresses; port 0 picks a free one (http_server_port
- * tells). ERR_UNAVAILABLE: it is in use or not there yet. */
+ * tells). ERR_UNAVAILABLE: it is in use or not there yet. NULL: it does not listen, and serves who
+ * is handed to it. */
 int http_server_start(struct http_server **out, uv_loop_t *loop, const char *address, int port,
                       const struct http_limits *limits, http_handler handler, void *arg,
                       struct err *err);
+/* Serves a connected socket, the server's from now on; on the loop's thread. Who is at its other
+ * end is known already. */
+void http_server_take(struct http_server *s, int fd, struct slice peer, struct slice principal);
 int http_server_port(const struct http_server *s);
 void http_answer(struct http_server *s, uint64_t request_id, struct http_response *resp);
 /* Instead of an answer: 101, and the connection goes on with another protocol elsewhere. Its

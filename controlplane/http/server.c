@@ -89,8 +89,8 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
                       const struct http_limits *limits, http_handler handler, void *arg,
                       struct err *err)
 {
-    struct address_doors doors;
-    int rc = open_doors(address, port, &doors, err);
+    struct address_doors doors = {0};
+    int rc = address ? open_doors(address, port, &doors, err) : 0;
     if (rc)
         return rc;
     ASSERT(limits->max_connections > 0 && limits->body_min_bytes_per_s > 0);
@@ -116,6 +116,11 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
     uv_timer_start(&s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
     *out = s;
     return 0;
+}
+
+void http_server_take(struct http_server *s, int fd, struct slice peer, struct slice principal)
+{
+    http_conn_adopt(s, fd, peer, principal);
 }
 
 int http_server_port(const struct http_server *s)

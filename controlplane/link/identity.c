@@ -188,21 +188,33 @@ int link_identity_sign(const char *ca_cert_pem, const char *ca_key_pem, const ch
     return e;
 }
 
-static const char *identity_fault(const struct link_identity *id, X509 *ca, X509 *cert,
-                                  EVP_PKEY *key)
+/* Which of the authorities in the text has signed it; -1: none, and *why says what not. */
+static int signer_of(const char *ca_cert_pem, X509 *cert, const char **why)
+{
+    X509 *ca[X509_AUTHORITIES_MAX];
+    size_t n = x509_certs_read(ca_cert_pem, ca);
+    int found = -1;
+    *why = "the authority's certificate is not a PEM certificate";
+    for (size_t i = 0; i < n; i++) {
+        if (found < 0 && x509_signed_by(cert, ca[i], why))
+            found = (int)i;
+        X509_free(ca[i]);
+    }
+    return found;
+}
+
+static const char *identity_fault(const struct link_identity *id, X509 *cert, EVP_PKEY *key)
 {
     char text[X509_NAME_CAP];
     uint8_t public[LINK_KEY_BYTES];
     const char *why;
-    if (!ca)
-        return "the authority's certificate is not a PEM certificate";
     if (!cert)
         return "the node's certificate is not a PEM certificate";
     if (!key)
         return "the node's key is not a PEM private key";
     if (X509_check_private_key(cert, key) != 1)
         return "the node's certificate is of another key";
-    if (!x509_signed_by(cert, ca, &why))
+    if (signer_of(id->ca_cert_pem, cert, &why) < 0)
         return why;
     if (!x509_subject(cert, NID_commonName, text) || name_node(text) != id->node_id)
         return "the node's certificate is of another node";
@@ -216,12 +228,11 @@ static const char *identity_fault(const struct link_identity *id, X509 *ca, X509
 
 int link_identity_check(const struct link_identity *id, struct err *err)
 {
-    X509 *ca = x509_cert_read(id->ca_cert_pem), *cert = x509_cert_read(id->cert_pem);
+    X509 *cert = x509_cert_read(id->cert_pem);
     EVP_PKEY *key = x509_key_read(id->key_pem);
-    const char *why = identity_fault(id, ca, cert, key);
+    const char *why = identity_fault(id, cert, key);
     EVP_PKEY_free(key);
     X509_free(cert);
-    X509_free(ca);
     return why ? err_set(err, ERR_INVALID, "identity of node %d: %s", id->node_id, why) : 0;
 }
 
@@ -249,13 +260,37 @@ int64_t link_identity_made_ms(const char *cert_pem)
 
 int32_t link_identity_node(const char *ca_cert_pem, const char *cert_pem)
 {
-    X509 *ca = x509_cert_read(ca_cert_pem), *cert = x509_cert_read(cert_pem);
+    X509 *cert = x509_cert_read(cert_pem);
     char name[X509_NAME_CAP];
     const char *why;
     int32_t node = -1;
-    if (ca && cert && x509_signed_by(cert, ca, &why) && x509_subject(cert, NID_commonName, name))
+    if (cert && signer_of(ca_cert_pem, cert, &why) >= 0 && x509_subject(cert, NID_commonName, name))
         node = name_node(name);
     X509_free(cert);
-    X509_free(ca);
     return node;
+}
+
+/* Another name than the one before: who looks for a certificate's issuer finds one. */
+int link_authority_make(const char *cluster_id, char cert_pem[LINK_PEM_MAX],
+                        char key_pem[LINK_PEM_MAX], struct err *err)
+{
+    char name[X509_NAME_CAP];
+    if (sodium_init() < 0)
+        return failed(err, "random numbers");
+    snprintf(name, sizeof name, "writ-ca-%08x", randombytes_random());
+    EVP_PKEY *key = x509_key_make();
+    X509 *cert = key ? x509_cert_make(key, name, cluster_id, NULL, NULL) : NULL;
+    bool ok = cert && x509_cert_write(cert, cert_pem) && x509_key_write(key, key_pem);
+    X509_free(cert);
+    EVP_PKEY_free(key);
+    return ok ? 0 : failed(err, "an authority");
+}
+
+int link_identity_signer(const char *ca_cert_pem, const char *cert_pem)
+{
+    X509 *cert = x509_cert_read(cert_pem);
+    const char *why;
+    int i = cert ? signer_of(ca_cert_pem, cert, &why) : -1;
+    X509_free(cert);
+    return i;
 }

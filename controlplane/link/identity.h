@@ -21,7 +21,7 @@ struct link_identity {
     int32_t node_id;
     uint64_t incarnation; /* of the data folder */
     char cluster_id[64];
-    char ca_cert_pem[LINK_PEM_MAX];
+    char ca_cert_pem[LINK_PEM_MAX]; /* two certificates while the authority is changed */
     char cert_pem[LINK_PEM_MAX], key_pem[LINK_PEM_MAX];
     uint8_t link_public[LINK_KEY_BYTES], link_secret[LINK_KEY_BYTES];
 };
@@ -73,13 +73,21 @@ int link_identity_check(const struct link_identity *id, struct err *err);
 /* The node id in a certificate's subject that our authority has signed; -1: not one of ours. */
 int32_t link_identity_node(const char *ca_cert_pem, const char *cert_pem);
 
+/* Another authority for a cluster that has one. */
+int link_authority_make(const char *cluster_id, char cert_pem[LINK_PEM_MAX],
+                        char key_pem[LINK_PEM_MAX], struct err *err);
+/* Which one of the authorities has signed the certificate, from 0; -1: none. */
+int link_identity_signer(const char *ca_cert_pem, const char *cert_pem);
+
 struct link_token {
     char id[24]; /* base64url of 16 bytes: what the catalogue stores it under */
     uint8_t secret[32];
     uint8_t ca_digest[16]; /* first bytes of SHA-256 of the CA certificate (DER) */
 };
 int link_token_read(const char *text, struct link_token *out, struct err *err);
-void link_token_ca_digest(const char *ca_cert_pem, uint8_t out[16]);
+void link_token_ca_digest(const char *ca_cert_pem, uint8_t out[16]); /* of the first one */
+/* Those of all of them, as tokens have them: base64url. How many. */
+size_t link_authorities(const char *ca_cert_pem, char out[2][25]);
 /* MAC over a join's body, both ways (`who` 0: the node that joins, 1: the cluster). */
 void link_token_mac(const struct link_token *t, int who, struct slice body, uint8_t out[32]);
 

@@ -163,4 +163,8 @@ int32_t link_unknown_caller(const struct link *l);
 /* That peer's incarnation as set or seen first; 0: not known yet, or no such peer. */
 uint64_t link_incarnation(const struct link *l, int32_t node_id);
 
+/* The node has another certificate, or trusts other authorities: connections that begin from now on
+ * go by it. The key is the one that it had. From any thread; false: they do not fit together. */
+bool link_renewed(const struct link_identity *id);
+
 #endif

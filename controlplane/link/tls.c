@@ -33,6 +33,11 @@ static int make(struct link *l, nng_tls_mode mode, const char *server_name, nng_
               : 0;
 }
 
+bool link_renewed(const struct link_identity *id)
+{
+    return link_tls_engine_renew(id->ca_cert_pem, id->cert_pem, id->key_pem);
+}
+
 int link_tls_listener(struct link *l, nng_tls_config **out, struct err *err)
 {
     return make(l, NNG_TLS_MODE_SERVER, NULL, out, err);

@@ -63,13 +63,85 @@ static void make_bio_method(void)
            BIO_meth_set_ctrl(bio_method, bio_control) == 1);
 }
 
+/* ---- certificates that have come since the start ---- */
+
+enum { NODES_MAX = 64 }; /* of one process: tests have several */
+
+static struct renewed {
+    EVP_PKEY *key; /* by which the node is known: it stays the same */
+    X509 *cert;
+    X509_STORE *trusted;
+} renewed[NODES_MAX];
+static uv_mutex_t renewed_lock;
+
+static void renewed_free(struct renewed *r)
+{
+    EVP_PKEY_free(r->key);
+    X509_free(r->cert);
+    X509_STORE_free(r->trusted);
+    *r = (struct renewed){0};
+}
+
+static bool renewed_read(struct renewed *r, const char *ca_pem, const char *cert_pem,
+                         const char *key_pem)
+{
+    X509 *ca[X509_AUTHORITIES_MAX];
+    size_t n = x509_certs_read(ca_pem, ca);
+    *r = (struct renewed){x509_key_read(key_pem), x509_cert_read(cert_pem), X509_STORE_new()};
+    bool ok =
+        n > 0 && r->key && r->cert && r->trusted && X509_check_private_key(r->cert, r->key) == 1;
+    for (size_t i = 0; i < n; i++) {
+        ok = ok && X509_STORE_add_cert(r->trusted, ca[i]) == 1;
+        X509_free(ca[i]);
+    }
+    return ok;
+}
+
+bool link_tls_engine_renew(const char *ca_pem, const char *cert_pem, const char *key_pem)
+{
+    struct renewed now;
+    size_t i = 0;
+    link_tls_engine_use();
+    bool ok = renewed_read(&now, ca_pem, cert_pem, key_pem);
+    uv_mutex_lock(&renewed_lock);
+    while (ok && i < NODES_MAX && renewed[i].key && EVP_PKEY_eq(renewed[i].key, now.key) != 1)
+        i++;
+    ok = ok && i < NODES_MAX;
+    if (ok) {
+        struct renewed before = renewed[i];
+        renewed[i] = now;
+        now = before;
+    }
+    uv_mutex_unlock(&renewed_lock);
+    renewed_free(&now);
+    ERR_clear_error();
+    return ok;
+}
+
+/* False: memory. */
+static bool show_renewed(SSL *ssl)
+{
+    const EVP_PKEY *own = SSL_get_privatekey(ssl);
+    bool ok = true;
+    uv_mutex_lock(&renewed_lock);
+    for (size_t i = 0; own && i < NODES_MAX && renewed[i].key; i++) {
+        if (EVP_PKEY_eq(renewed[i].key, own) != 1)
+            continue;
+        ok = SSL_use_certificate(ssl, renewed[i].cert) == 1 &&
+             SSL_set1_verify_cert_store(ssl, renewed[i].trusted) == 1;
+        break;
+    }
+    uv_mutex_unlock(&renewed_lock);
+    return ok;
+}
+
 /* ---- connections; nng holds the connection's lock over each of these ---- */
 
 static int connection_init(nng_tls_engine_conn *c, void *tls, nng_tls_engine_config *config)
 {
     BIO *b = BIO_new(bio_method);
     c->ssl = SSL_new(config->ctx);
-    bool ok = b && c->ssl;
+    bool ok = b && c->ssl && show_renewed(c->ssl);
     if (ok && config->client && config->server_name[0])
         ok = SSL_set1_host(c->ssl, config->server_name) == 1 &&
              SSL_set_tlsext_host_name(c->ssl, config->server_name) == 1;
@@ -228,9 +300,13 @@ static int config_server(nng_tls_engine_config *c, const char *name)
 
 static int config_ca_chain(nng_tls_engine_config *c, const char *pem, const char *revoked)
 {
-    X509 *ca = x509_cert_read(pem);
-    bool ok = ca && !revoked && X509_STORE_add_cert(SSL_CTX_get_cert_store(c->ctx), ca) == 1;
-    X509_free(ca);
+    X509 *ca[X509_AUTHORITIES_MAX];
+    size_t n = x509_certs_read(pem, ca);
+    bool ok = n > 0 && !revoked;
+    for (size_t i = 0; i < n; i++) {
+        ok = ok && X509_STORE_add_cert(SSL_CTX_get_cert_store(c->ctx), ca[i]) == 1;
+        X509_free(ca[i]);
+    }
     return ok ? 0 : NNG_ECRYPTO;
 }
 
@@ -293,6 +369,7 @@ static void register_once(void)
     ASSERT(nng_aio_alloc(&aio, NULL, NULL) == 0);
     nng_aio_free(aio);
     make_bio_method();
+    ASSERT(uv_mutex_init(&renewed_lock) == 0);
     ASSERT(nng_tls_engine_register(&engine) == 0);
 }
 

@@ -45,17 +45,38 @@ int link_token_read(const char *text, struct link_token *out, struct err *err)
     return 0;
 }
 
-void link_token_ca_digest(const char *ca_cert_pem, uint8_t out[16])
+static void cert_digest(X509 *cert, uint8_t out[16])
 {
     uint8_t digest[SHA256_DIGEST_LENGTH] = {0};
     unsigned char *der = NULL;
-    X509 *cert = x509_cert_read(ca_cert_pem);
     int n = cert ? i2d_X509(cert, &der) : 0;
     if (n > 0)
         SHA256(der, (size_t)n, digest);
     OPENSSL_free(der);
-    X509_free(cert);
     memcpy(out, digest, 16);
+}
+
+void link_token_ca_digest(const char *ca_cert_pem, uint8_t out[16])
+{
+    X509 *cert = x509_cert_read(ca_cert_pem);
+    cert_digest(cert, out);
+    X509_free(cert);
+}
+
+size_t link_authorities(const char *ca_cert_pem, char out[2][25])
+{
+    X509 *ca[X509_AUTHORITIES_MAX];
+    size_t n = x509_certs_read(ca_cert_pem, ca);
+    for (size_t i = 0; i < n; i++) {
+        uint8_t digest[16];
+        struct bytes text = {0};
+        cert_digest(ca[i], digest);
+        base64url_add(&text, slice_of(digest, sizeof digest));
+        snprintf(out[i], 25, "%s", bytes_cstr(&text));
+        bytes_free(&text);
+        X509_free(ca[i]);
+    }
+    return n;
 }
 
 void link_token_mac(const struct link_token *t, int who, struct slice body, uint8_t out[32])

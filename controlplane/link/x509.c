@@ -33,15 +33,27 @@ EVP_PKEY *x509_key_read(const char *pem)
     return key;
 }
 
-X509 *x509_cert_read(const char *pem)
+static size_t read_certs(const char *pem, X509 **out, size_t most)
 {
     BIO *b = bio_of(pem);
-    X509 *cert = b ? PEM_read_bio_X509(b, NULL, no_password, NULL) : NULL;
+    size_t n = 0;
+    while (b && n < most && (out[n] = PEM_read_bio_X509(b, NULL, no_password, NULL)) != NULL)
+        /* decodes the extensions now, so that threads which share it only read */
+        (void)X509_check_purpose(out[n++], -1, 0);
     BIO_free(b);
-    if (cert) /* decodes the extensions now, so that threads which share it only read */
-        (void)X509_check_purpose(cert, -1, 0);
     ERR_clear_error();
-    return cert;
+    return n;
+}
+
+X509 *x509_cert_read(const char *pem)
+{
+    X509 *cert = NULL;
+    return read_certs(pem, &cert, 1) ? cert : NULL;
+}
+
+size_t x509_certs_read(const char *pem, X509 *out[X509_AUTHORITIES_MAX])
+{
+    return read_certs(pem, out, X509_AUTHORITIES_MAX);
 }
 
 static bool bio_text(BIO *b, char out[LINK_PEM_MAX])

@@ -22,7 +22,10 @@ enum {
 EVP_PKEY *x509_key_make(void); /* owned by the caller; NULL: OpenSSL failed */
 /* NULL: not a PEM text of that kind. Owned by the caller. */
 EVP_PKEY *x509_key_read(const char *pem);
-X509 *x509_cert_read(const char *pem);
+X509 *x509_cert_read(const char *pem); /* the first one */
+enum { X509_AUTHORITIES_MAX = 2 };
+/* All that the text has; how many. Owned by the caller. */
+size_t x509_certs_read(const char *pem, X509 *out[X509_AUTHORITIES_MAX]);
 /* Text into out[LINK_PEM_MAX]. */
 bool x509_key_write(EVP_PKEY *key, char out[LINK_PEM_MAX]);
 bool x509_cert_write(X509 *cert, char out[LINK_PEM_MAX]);

@@ -65,7 +65,7 @@ static void make_repeatable(struct member *m, struct request *r)
 
 void forward_put(struct member *m, struct ask *a)
 {
-    if (a->request->documents_n) {
+    if (a->request->documents_n || a->request->subject) { /* these go as the HTTP call */
         ask_refuse(m, a, "controller.elsewhere", "this node is not the controller: ask there");
         return;
     }

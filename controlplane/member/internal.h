@@ -31,6 +31,8 @@ struct ask {
         ASK_REGISTER,
         ASK_CONTROLLER,
         ASK_VOTES,
+        ASK_ADOPT,
+        ASK_EXPIRE,
         ASK_BOOTSTRAP,
     } owner;
     void *to;        /* the shell's */
@@ -197,6 +199,8 @@ void leader_heard(struct member *m, int32_t from, struct slice body);
 void leader_answered(struct member *m, int32_t from, struct slice body);
 void leader_beat(struct member *m); /* a heartbeat now */
 void leader_view(struct member *m);
+void leader_adopted(struct member *m, const struct result *r);
+void leader_expired(struct member *m, const struct result *r);
 void leader_change(struct member *m); /* the clockwork is there while this node is controller */
 void leader_drive(struct member *m);
 void leader_asked(struct member *m, uint64_t number, const struct result *r);

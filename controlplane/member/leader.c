@@ -4,9 +4,12 @@
  * it, and only the controller itself is believed. Heartbeats carry leases back. */
 #include "member/internal.h"
 
+#include "base/log.h"
 #include "base/mem.h"
 
 enum {
+    ADOPT_LOOK_MS = 1000,
+    EXPIRE_AGAIN_MS = 10000,
     BEAT_MS = 100,  /* between two heartbeats */
     HINT_MS = 500,  /* a controller that was silent for so long is asked no more, by nodes that do
                      * not know Raft's leader */
@@ -28,6 +31,10 @@ struct leader {
     size_t connected_n;
     int32_t known[2 * MEMBER_NODES_MAX];
     size_t known_n;
+    bool adopting;    /* a request is under way */
+    int64_t adopt_ms; /* then the next look whether one is due */
+    bool expiring;    /* the same of what has an end */
+    int64_t expire_ms;
 };
 
 struct leader *leader_new(void)
@@ -124,6 +131,8 @@ static void fill(const struct member *m, struct heartbeat *h)
         .enforced_version = lease_enforced(m),
         .ready = m->data_runs,
         .parts = true,
+        .subjects = true,
+        .access = true,
         .stopping = m->leaving,
         .leaderships = (uint32_t)view_load_of(m->view, who_self(m)).led,
     };
@@ -282,9 +291,64 @@ void leader_view(struct member *m)
         leader_beat(m); /* else when the data thread has switched */
 }
 
+/* ---- The registry's beginning ---- */
+
+/* Contracts from before get their versions when every node can take these, some with each request:
+ * one at a time. */
+static void adopt(struct member *m)
+{
+    struct leader *l = m->leader;
+    if (l->adopting || !m->controller || member_is_applying(m) || m->now.boot_ms < l->adopt_ms)
+        return;
+    l->adopt_ms = m->now.boot_ms + ADOPT_LOOK_MS;
+    catalogue_allow_subjects(m->catalogue, controller_all_take_subjects(m->controller));
+    if (!catalogue_subjects_due(m->catalogue))
+        return;
+    struct request *r = request_new(REQUEST_SUBJECT);
+    r->principal = SLICE_LIT("controller");
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    r->subject->change = SUBJECT_ADOPT;
+    l->adopting = true;
+    requests_own(m, r, ASK_ADOPT, 0);
+}
+
+void leader_adopted(struct member *m, const struct result *r)
+{
+    m->leader->adopting = false;
+    if (r->code == ERR_OK)
+        m->leader->adopt_ms = 0; /* there may be more */
+    if (r->code == ERR_OK && m->controller && !member_is_applying(m) &&
+        !catalogue_subjects_due(m->catalogue))
+        log_event(LOG_INFO, "main", "the schemas of all contracts are in the schema registry",
+                  LOG_I("subjects", view_subjects_n(m->view)));
+}
+
+/* ---- What has an end ---- */
+
+static void expire(struct member *m)
+{
+    struct leader *l = m->leader;
+    if (l->expiring || !m->controller || m->now.boot_ms < l->expire_ms ||
+        !view_expires(m->view, m->now.time_ms))
+        return;
+    struct request *r = request_new(REQUEST_EXPIRE);
+    r->principal = SLICE_LIT("controller");
+    l->expiring = true;
+    requests_own(m, r, ASK_EXPIRE, 0);
+}
+
+void leader_expired(struct member *m, const struct result *r)
+{
+    m->leader->expiring = false;
+    if (r->code != ERR_OK || !r->changed)
+        m->leader->expire_ms = m->now.boot_ms + EXPIRE_AGAIN_MS;
+}
+
 void leader_tick(struct member *m)
 {
     struct leader *l = m->leader;
+    adopt(m);
+    expire(m);
     look_at_lost(m);
     if (m->hint >= 0 && m->now.boot_ms - l->heard_ms > HINT_MS)
         m->hint = -1;

@@ -50,6 +50,12 @@ bool ask_is_governance(const struct request *r)
     case REQUEST_TOPIC_DELETE:
     case REQUEST_PARTITIONS_ADD:
     case REQUEST_CONFIG_SET:
+    case REQUEST_GRANTS:
+    case REQUEST_SUBJECT:
+    case REQUEST_UNDELETE:
+    case REQUEST_TOKEN_ADD:
+    case REQUEST_TOKEN_REVOKE:
+    case REQUEST_ADMIN_TOKEN:
         return true;
     default:
         return false;
@@ -62,7 +68,8 @@ bool ask_in_force(const struct member *m, const struct ask *a)
     if (m->data_runs && m->enforced < a->result.version)
         return false;
     /* A leader that does not know of a restore would take a backup's records for new ones. */
-    bool everywhere = ask_is_governance(a->request) || a->request->kind == REQUEST_RESTORE;
+    bool everywhere = ask_is_governance(a->request) || a->request->kind == REQUEST_RESTORE ||
+                      a->request->kind == REQUEST_ACCESS;
     if (!everywhere || a->call || !m->controller)
         return true;
     return controller_enforced(m->controller, a->result.version, m->now.boot_ms);

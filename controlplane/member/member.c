@@ -95,6 +95,12 @@ static void give_answer(struct member *m, struct ask *a)
     case ASK_VOTES:
         votes_answered(m, a->number, &a->result);
         break;
+    case ASK_ADOPT:
+        leader_adopted(m, &a->result);
+        break;
+    case ASK_EXPIRE:
+        leader_expired(m, &a->result);
+        break;
     case ASK_BOOTSTRAP:
         if (a->result.code) {
             log_event(LOG_ERROR, "main", "the cluster cannot be made",

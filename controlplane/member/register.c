@@ -57,6 +57,7 @@ static struct request *make_request(const struct member *m)
     r->principal = SLICE_LIT("node");
     r->clean = g->clean;
     r->node = m->config.self;
+    r->name = arena_copy(&r->arena, r->node.listeners); /* where older programs do not look */
     r->node.role = votes(m) ? SLICE_LIT("voter") : SLICE_LIT(""); /* "": as in the catalogue */
     r->node.state = SLICE_LIT("active");
     r->node.broker_epoch = g->last_epoch;
@@ -176,7 +177,7 @@ static bool others_can_lead(const struct member *m)
 
 static bool leads_partitions(const struct member *m)
 {
-    for (size_t i = 0; i < m->view->topics_n; i++) {
+    for (size_t i = 0; i < m->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(m->view, i);
         for (int32_t p = 0; p < t->partitions_n; p++)
             if (t->partition[p].leader == who_self(m) && t->partition[p].isr_n > 1)

@@ -180,6 +180,12 @@ static void set_facts(struct member *m, const struct report *report)
     int32_t unfit[MEMBER_NODES_MAX];
     size_t n = m->controller ? controller_unfit(m->controller, unfit, MEMBER_NODES_MAX) : 0;
     catalogue_set_unfit(m->catalogue, unfit, n);
+    if (m->controller) {
+        n = controller_without_access(m->controller, unfit, MEMBER_NODES_MAX);
+        catalogue_allow_access(m->catalogue, unfit, n);
+    }
+    catalogue_allow_subjects(m->catalogue,
+                             m->controller && controller_all_take_subjects(m->controller));
     catalogue_set_report(m->catalogue, report);
 }
 

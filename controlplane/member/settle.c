@@ -70,7 +70,8 @@ struct ask *ask_new(struct request *request, enum ask_owner owner)
  * or the catalogue remembers its answer. */
 bool ask_is_repeatable(const struct request *r)
 {
-    return !ask_is_governance(r) || r->idempotency_key.n || r->dry_run;
+    return !ask_is_governance(r) || r->idempotency_key.n || r->dry_run ||
+           (r->kind == REQUEST_SUBJECT && r->subject->change != SUBJECT_DELETE);
 }
 
 /* ---- Answers ---- */

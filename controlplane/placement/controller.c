@@ -174,6 +174,29 @@ size_t controller_older(const struct controller *c, bool silent, int32_t *out, s
     return n;
 }
 
+bool controller_all_take_subjects(const struct controller *c)
+{
+    for (size_t i = 0; i < c->view->nodes_n; i++) {
+        const struct view_node *node = &c->view->node[i];
+        const struct member *m = controller_member_of(c, node->id);
+        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->subjects))
+            return false;
+    }
+    return c->view->nodes_n > 0;
+}
+
+size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
+        const struct view_node *node = &c->view->node[i];
+        const struct member *m = controller_member_of(c, node->id);
+        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->access))
+            out[n++] = node->id;
+    }
+    return n;
+}
+
 static void note_fit(struct controller *c, struct member *m)
 {
     m->unfit_beats = 0;
@@ -268,6 +291,8 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->ready = h->ready;
     m->stopping = h->stopping;
     m->parts = h->parts;
+    m->subjects = h->subjects;
+    m->access = h->access;
     note_health(c, m, h);
     note_digest(c, m, h);
     memcpy(m->digest, h->digest, sizeof m->digest);
@@ -348,7 +373,7 @@ void controller_asked(struct controller *c, const struct result *r, int64_t now_
 
 static bool leads_replaceable(const struct controller *c, int32_t node)
 {
-    for (size_t i = 0; i < c->view->topics_n; i++) {
+    for (size_t i = 0; i < c->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(c->view, i);
         for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
             const struct view_partition *p = &t->partition[k];

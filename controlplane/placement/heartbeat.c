@@ -13,9 +13,11 @@ enum {
     FULL = 4,
     GRANTED = 1,
     FENCED = 2,
-    /* The highest bit of `leaderships`, which nobody decides by: the first release refuses a
+    /* The highest bits of `leaderships`, which nobody decides by: the first release refuses a
      * heartbeat with a flag that it does not know. */
     PARTS_SHIFT = 31,
+    SUBJECTS_SHIFT = 30,
+    ACCESS_SHIFT = 29,
     CLOCK_FRESH_MS = 1000, /* an older answer says nothing of the clocks */
 };
 
@@ -49,7 +51,9 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add(out, h->digest, sizeof h->digest);
     bytes_add_be32(out, h->data_age_ms);
     bytes_add_be32(out, h->disk_age_ms);
-    bytes_add_be32(out, h->leaderships | (uint32_t)h->parts << PARTS_SHIFT);
+    bytes_add_be32(out, h->leaderships | (uint32_t)h->parts << PARTS_SHIFT |
+                            (uint32_t)h->subjects << SUBJECTS_SHIFT |
+                            (uint32_t)h->access << ACCESS_SHIFT);
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
 }
@@ -74,7 +78,9 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->disk_age_ms = take32(&c);
     out->leaderships = take32(&c);
     out->parts = out->leaderships >> PARTS_SHIFT;
-    out->leaderships &= ~(UINT32_C(1) << PARTS_SHIFT);
+    out->subjects = out->leaderships >> SUBJECTS_SHIFT & 1;
+    out->access = out->leaderships >> ACCESS_SHIFT & 1;
+    out->leaderships &= (UINT32_C(1) << ACCESS_SHIFT) - 1;
     uint32_t flags = take32(&c);
     out->ready = flags & READY;
     out->stopping = flags & STOPPING;

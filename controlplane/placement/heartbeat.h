@@ -23,6 +23,8 @@ struct heartbeat {
     bool stopping;          /* orderly stop: move its leaderships, do not fence it for silence */
     uint32_t leaderships;   /* it still leads so many partitions */
     bool parts;             /* it takes changes in parts, and large images (catalogue/facts.h) */
+    bool subjects;          /* it takes the tables of the schema registry */
+    bool access;            /* and those of who may do what, and enforces that */
 };
 
 struct heartbeat_answer {

@@ -36,7 +36,7 @@ static void look(const struct controller *c, int32_t node, struct waiting *w)
     const struct view *v = c->view;
     struct load l;
     load_measure(c, &l);
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
             const struct view_partition *p = &t->partition[k];

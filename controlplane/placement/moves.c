@@ -24,7 +24,7 @@ void load_measure(const struct controller *c, struct load *l)
 {
     const struct view *v = c->view;
     memset(l, 0, sizeof *l);
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
             int32_t n;
@@ -237,7 +237,7 @@ static struct request *next_drain(struct controller *c)
     if (!any)
         return NULL;
     load_measure(c, &l);
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++)
             if (l.moving + (int32_t)m.n >= c->config.moves_at_once || !want_drain(&m, &l, t, k))
@@ -265,7 +265,7 @@ static struct request *next_balance(struct controller *c)
     c->balance_ms = c->now_ms + c->config.balance_ms;
     if (c->now_ms < c->pause_until_ms)
         return NULL;
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
             const struct view_partition *p = &t->partition[k];

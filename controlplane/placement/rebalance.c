@@ -231,7 +231,7 @@ static struct choice choose(struct spread *s, judge one, bool any)
     const struct view *v = s->c->view;
     struct choice best = {0};
     struct laid x;
-    for (size_t i = 0; i < v->topics_n && !(any && best.t); i++) {
+    for (size_t i = 0; i < v->topics_all_n && !(any && best.t); i++) {
         const struct view_topic *t = view_topic_at(v, i);
         if (t->deleted)
             continue;
@@ -282,7 +282,7 @@ static void order_leaders(struct spread *s, struct moves *m)
 {
     const struct view *v = s->c->view;
     struct laid x;
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; k < t->partitions_n && !t->deleted; k++) {
             struct choice best = {0};
@@ -352,13 +352,13 @@ struct request *rebalance_internal(struct controller *c)
     struct spread s;
     struct moves m = {.c = c};
     bool any = false;
-    for (size_t i = 0; i < v->topics_n && !any; i++)
+    for (size_t i = 0; i < v->topics_all_n && !any; i++)
         any = view_topic_at(v, i)->internal;
     if (!any)
         return NULL;
     spread_open(&s, c);
     int32_t wanted = s.nodes < INTERNAL_REPLICAS ? s.nodes : INTERNAL_REPLICAS;
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; t->internal && !t->deleted && k < t->partitions_n; k++) {
             const struct view_partition *p = &t->partition[k];

@@ -260,7 +260,7 @@ static void take_fields(struct reader *r, struct raft_message *m)
 
 int raft_wire_decode(struct slice in, struct raft_message *out, struct err *e)
 {
-    struct reader r = {.p = in.p, .end = in.p + in.n};
+    struct reader r = {.p = in.p, .end = slice_end(in)};
     uint8_t version = take_u8(&r, UINT8_MAX);
 
     *out = (struct raft_message){.type = take_u8(&r, UINT8_MAX)};
@@ -300,7 +300,7 @@ struct chunk {
 
 static bool chunk_read(struct slice in, struct chunk *c)
 {
-    struct reader r = {.p = in.p, .end = in.p + in.n};
+    struct reader r = {.p = in.p, .end = slice_end(in)};
     uint8_t version = take_u8(&r, UINT8_MAX);
     uint8_t type = take_u8(&r, UINT8_MAX);
 

@@ -61,5 +61,5 @@ target_link_libraries(
   -Wl,--start-group ${linked}
   -l:libraft.a -l:libuv_a.a -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
   -l:libsqlite3.a -l:libcjson.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
-  -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
+  -l:libprotobuf.a -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
   -Wl,--end-group ssl crypto m)

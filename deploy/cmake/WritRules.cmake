@@ -9,6 +9,7 @@
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_EXTENSIONS OFF)
+set(CMAKE_CXX_STANDARD 17) # one file, which speaks to a library of C++
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(WRIT_SANITIZE "" CACHE STRING "Sanitizers for the whole build, as in -fsanitize=")
@@ -22,7 +23,7 @@ endif()
 find_package(Threads REQUIRED)
 
 add_compile_definitions(_GNU_SOURCE WRIT_VERSION="${PROJECT_VERSION}")
-add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Werror
+add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes> -Werror
                     -fno-strict-aliasing -fno-common -fstack-protector-strong)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU") # clang does not know the warning
   add_compile_options(-Wno-format-truncation) # messages are cut to their field on purpose

@@ -26,15 +26,14 @@ void avro_canonical(const struct avro_schema *s, struct bytes *out);
 /* The specification's 64-bit fingerprint (CRC-64-AVRO) of such a form. */
 uint64_t avro_fingerprint(struct slice canonical);
 
-/* Can everything that was written under `writer` be read with `reader`? If not, *problem (NULL is
- * allowed) has the first reason, with its place in the reader's text; with the rule "limit" it is
- * that the question takes too much work. */
+/* Can everything that was written under `writer` be read with `reader`? If not, *found (NULL is
+ * allowed) gets the reasons, in the reader's order. */
 bool avro_reads(const struct avro_schema *reader, const struct avro_schema *writer,
-                struct schema_problem *problem);
+                struct schema_conflicts *found);
 /* The same for who does not know the writer's schema, as brokers and readers of single values: is a
  * value under `older` one under `newer`, byte for byte, and does it mean the same? */
 bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older,
-                struct schema_problem *problem);
+                struct schema_conflicts *found);
 
 struct avro_scratch *avro_scratch_new(void);
 void avro_scratch_free(struct avro_scratch *scratch);

@@ -283,7 +283,7 @@ static enum schema_verdict judge_value(const struct avro_schema *s, struct slice
                                        struct avro_scratch *scratch, struct schema_problem *problem)
 {
     struct run v = {
-        .r = {value.p, value.p + value.n},
+        .r = {value.p, slice_end(value)},
         .start = value.p,
         .schema = s,
         .frame = scratch->frame,

@@ -45,7 +45,7 @@ struct slice avro_space_of(struct slice fullname)
 
 struct slice avro_fullname(struct slice name, struct slice space, struct arena *a)
 {
-    if (space.n == 0 || (name.n > 0 && memchr(name.p, '.', name.n) != NULL))
+    if (space.n == 0 || slice_find(name, '.') != NULL)
         return name;
     uint8_t *p = arena_alloc(a, space.n + 1 + name.n);
     memcpy(p, space.p, space.n);

@@ -84,7 +84,7 @@ static bool is_kind(struct slice name, enum avro_kind *kind)
 
 static const struct avro_type *find_type(struct parser *p, struct slice name, struct slice space)
 {
-    if (space.n == 0 || memchr(name.p, '.', name.n) != NULL)
+    if (space.n == 0 || slice_find(name, '.') != NULL)
         return map_get(&p->types, name);
     bytes_clear(&p->text); /* used too often to be kept */
     bytes_add_slice(&p->text, space);

@@ -177,7 +177,7 @@ bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scr
     if (avro_judge(s, value, scratch, NULL) != SCHEMA_VALID)
         return false;
     size_t before = out->n;
-    struct printer p = {.r = {value.p, value.p + value.n}, .end = before + AVRO_PRINT_MAX};
+    struct printer p = {.r = {value.p, slice_end(value)}, .end = before + AVRO_PRINT_MAX};
     json_writer_init(&p.w, out);
     print_value(&p, s->root);
     bytes_free(&p.text);

@@ -2,6 +2,7 @@
 #ifndef AVRO_READER_H
 #define AVRO_READER_H
 
+#include "base/ascii.h"
 #include "base/codec.h"
 
 struct reader {
@@ -49,24 +50,6 @@ static inline bool read_sized(struct reader *r, struct slice *out)
 {
     int64_t n;
     return read_long(r, &n) && n >= 0 && read_bytes(r, (uint64_t)n, out);
-}
-
-/* Most texts are ASCII, and short. */
-static inline bool is_ascii(struct slice s)
-{
-    const uint64_t high = UINT64_C(0x8080808080808080);
-    uint64_t word = 0, all = 0;
-    if (s.n < 8) {
-        for (size_t i = 0; i < s.n; i++)
-            all |= s.p[i];
-        return (all & 0x80) == 0;
-    }
-    for (size_t i = 0; i + 8 < s.n; i += 8) {
-        memcpy(&word, s.p + i, 8);
-        all |= word;
-    }
-    memcpy(&word, s.p + s.n - 8, 8);
-    return ((all | word) & high) == 0;
 }
 
 /* The beginning of an array's or a map's next block: how many items (0: the end), and how many

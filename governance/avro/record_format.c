@@ -48,14 +48,23 @@ static bool same_text(struct slice a, struct slice b)
     return json_texts_equal(a, b, &limits);
 }
 
-static bool reads(const void *reader, const void *writer, struct schema_problem *problem)
+static void normal(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                   struct bytes *out)
 {
-    return avro_reads(reader, writer, problem);
+    (void)refs;
+    (void)refs_n;
+    static const struct json_limits limits = {.max_depth = AVRO_SCHEMA_DEPTH_MAX};
+    json_text_canonical(text, &limits, out);
 }
 
-static bool takes(const void *newer, const void *older, struct schema_problem *problem)
+static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
 {
-    return avro_takes(newer, older, problem);
+    return avro_reads(reader, writer, found);
+}
+
+static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
+{
+    return avro_takes(newer, older, found);
 }
 
 static void *scratch_new(void)
@@ -95,6 +104,7 @@ const struct record_format avro_record_format = {
     .warning = warning,
     .needs = needs,
     .same_text = same_text,
+    .normal = normal,
     .reads = reads,
     .takes = takes,
     .scratch_new = scratch_new,

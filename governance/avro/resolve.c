@@ -13,30 +13,68 @@ struct resolver {
     bool as_it_stands; /* the reader does not know the writer's schema */
     struct map seen;   /* pairs of types; what is not settled yet counts as readable */
     uint32_t depth;
-    int64_t steps; /* that are left */
-    struct schema_problem *problem;
+    int64_t steps;                  /* that are left */
+    struct schema_conflicts *found; /* NULL: only whether it can */
 };
 
-static const char *const readable = "", *const unreadable = "x";
+static const char *const readable = "", *const unreadable = "x", *const told = "t";
 
 static bool reads(struct resolver *v, const struct avro_type *r, const struct avro_type *w);
 
-static bool fail(struct resolver *v, const struct avro_type *r, const char *rule, const char *fmt,
-                 ...) __attribute__((cold, format(printf, 4, 5)));
+/* What to do about a rule, where the reader is the newer schema, and where the writer is. */
+static const char *const remedies[][3] = {
+    {"default", "give the field a default", "keep the field"},
+    {"fields", "keep the fields as they stood, or let each value name its schema",
+     "keep the fields as they stood, or let each value name its schema"},
+    {"logicalType", "keep the scale", "keep the scale"},
+    {"name", "keep the name, or give the old one as an alias", "keep the name"},
+    {"size", "keep the size", "keep the size"},
+    {"symbols", "keep the symbol, or give the enum a default",
+     "leave the new symbol out until all readers know it"},
+    {"type", "keep the type, or take one that holds all its values", "keep the type"},
+    {"union", "keep the branch", "leave the new branch out until all readers know it"},
+};
 
-static bool fail(struct resolver *v, const struct avro_type *r, const char *rule, const char *fmt,
-                 ...)
+static void place(const struct avro_schema *s, const struct avro_type *t, char path[256],
+                  char text[160])
 {
-    struct bytes place = {0};
+    struct schema_problem at;
+    struct bytes out = {0};
+    const struct json_doc *doc = &s->documents[t->document];
+    bool is_name = json_type(doc, t->node) == JSON_STRING;
+    avro_place(s, t, &out);
+    avro_problem(&at, &out, "");
+    memcpy(path, at.path, sizeof at.path);
+    bytes_clear(&out);
+    if (is_name)
+        bytes_printf(&out, "\"%.*s\"", SLICE_FMT(json_raw(doc, t->node)));
+    else
+        json_squeeze(json_raw(doc, t->node), &out);
+    snprintf(text, 160, "%.156s%s", bytes_cstr(&out), out.n > 156 ? "..." : "");
+    bytes_free(&out);
+}
+
+static bool fail(struct resolver *v, const struct avro_type *r, const struct avro_type *w,
+                 const char *rule, const char *fmt, ...)
+    __attribute__((cold, format(printf, 5, 6)));
+
+static bool fail(struct resolver *v, const struct avro_type *r, const struct avro_type *w,
+                 const char *rule, const char *fmt, ...)
+{
     va_list ap;
-    if (v->problem == NULL)
+    if (v->found == NULL || v->steps < 0 || v->found->n++ >= v->found->cap)
         return false;
-    avro_place(v->reader, r, &place);
-    avro_problem(v->problem, &place, rule);
+    struct schema_conflict *c = &v->found->item[v->found->n - 1];
+    *c = (struct schema_conflict){.forward = v->found->forward};
+    place(v->reader, r, c->path, c->text);
+    place(v->writer, w, c->other_path, c->other_text);
+    snprintf(c->rule, sizeof c->rule, "%s", rule);
+    for (size_t i = 0; i < sizeof remedies / sizeof *remedies; i++)
+        if (strcmp(remedies[i][0], rule) == 0)
+            snprintf(c->remedy, sizeof c->remedy, "%s", remedies[i][1 + c->forward]);
     va_start(ap, fmt);
-    vsnprintf(v->problem->message, sizeof v->problem->message, fmt, ap);
+    vsnprintf(c->message, sizeof c->message, fmt, ap);
     va_end(ap);
-    bytes_free(&place);
     return false;
 }
 
@@ -63,7 +101,7 @@ static bool same_name(struct resolver *v, const struct avro_type *r, const struc
 {
     return slice_eq(last_part(r->name), last_part(w->name)) ||
            is_alias(v->reader, r, r->aliases, w->name) ||
-           fail(v, r, "name", "is %.*s, and written as %.*s", SLICE_FMT(r->name),
+           fail(v, r, w, "name", "is %.*s, and written as %.*s", SLICE_FMT(r->name),
                 SLICE_FMT(w->name));
 }
 
@@ -83,17 +121,51 @@ static uint32_t find_field(struct resolver *v, const struct avro_type *r, uint32
     return w->n;
 }
 
+enum { NAME_TOLD_MAX = 50 }; /* twice in a remedy */
+
+/* Was the reader's i-th field renamed? Then what stands in its place there has a name that is gone,
+ * and a type that would do. */
+static bool is_renamed(struct resolver *v, const struct avro_type *r, uint32_t i,
+                       const struct avro_type *w)
+{
+    struct schema_conflicts *found = v->found;
+    bool gone = true;
+    for (uint32_t k = 0; k < r->n && gone; k++)
+        gone = !slice_eq(r->field[k].name, w->field[i].name);
+    v->found = NULL;
+    gone = gone && reads(v, r->part[i], w->part[i]);
+    v->found = found;
+    return gone;
+}
+
+static bool fail_field(struct resolver *v, const struct avro_type *r, uint32_t i,
+                       const struct avro_type *w)
+{
+    const struct schema_conflicts *found = v->found;
+    size_t n = found ? found->n : 0;
+    (void)fail(v, r, w, "default", "the field %.*s is not written, and has no default",
+               SLICE_FMT(r->field[i].name));
+    if (found && found->n > n && n < found->cap && !found->forward && i < w->n &&
+        w->field[i].name.n <= NAME_TOLD_MAX && is_renamed(v, r, i, w)) {
+        struct schema_conflict *c = &found->item[n];
+        (void)snprintf(c->remedy, sizeof c->remedy,
+                       "give the field a default or, if its name was %.*s, \"aliases\": [\"%.*s\"]",
+                       SLICE_FMT(w->field[i].name), SLICE_FMT(w->field[i].name));
+    }
+    return false;
+}
+
 static bool reads_record(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    for (uint32_t i = 0; i < r->n; i++) {
+    bool ok = true;
+    for (uint32_t i = 0; i < r->n && (ok || v->found); i++) {
         uint32_t k = find_field(v, r, i, w);
-        if (k == w->n && r->field[i].standard == JSON_NONE)
-            return fail(v, r, "default", "the field %.*s is not written, and has no default",
-                        SLICE_FMT(r->field[i].name));
-        if (k < w->n && !reads(v, r->part[i], w->part[k]))
-            return false;
+        if (k < w->n)
+            ok = reads(v, r->part[i], w->part[k]) && ok;
+        else if (r->field[i].standard == JSON_NONE)
+            ok = fail_field(v, r, i, w);
     }
-    return true;
+    return ok;
 }
 
 static bool reads_enum(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
@@ -101,40 +173,42 @@ static bool reads_enum(struct resolver *v, const struct avro_type *r, const stru
     const struct json_doc *doc = &v->reader->documents[r->document];
     if (json_get(doc, r->node, "default") != JSON_NONE)
         return true;
+    bool ok = true;
     v->steps -= (int64_t)r->n * w->n / 64;
-    for (uint32_t i = 0; i < w->n && v->steps >= 0; i++) {
+    for (uint32_t i = 0; i < w->n && v->steps >= 0 && (ok || v->found); i++) {
         bool found = false;
         for (uint32_t k = 0; k < r->n && !found; k++)
             found = slice_eq(r->symbol[k], w->symbol[i]);
         if (!found)
-            return fail(v, r, "symbols", "lacks the symbol %.*s, and has no default",
-                        SLICE_FMT(w->symbol[i]));
+            ok = fail(v, r, w, "symbols", "lacks the symbol %.*s, and has no default",
+                      SLICE_FMT(w->symbol[i]));
     }
-    return v->steps >= 0;
+    return ok && v->steps >= 0;
 }
 
 /* Fields, symbols and branches are told apart by their places alone. */
 static bool stands_record(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    for (uint32_t i = 0; i < r->n && i < w->n; i++) {
+    bool ok = true;
+    for (uint32_t i = 0; i < r->n && i < w->n && (ok || v->found); i++) {
         const struct avro_field *now = &r->field[i], *then = &w->field[i];
         if (!slice_eq(now->name, then->name) && !is_alias(v->reader, r, now->aliases, then->name))
-            return fail(v, r, "fields", "the field %.*s stands where %.*s stood",
+            return fail(v, r, w, "fields", "the field %.*s stands where %.*s stood",
                         SLICE_FMT(now->name), SLICE_FMT(then->name));
-        if (!reads(v, r->part[i], w->part[i]))
-            return false;
+        ok = reads(v, r->part[i], w->part[i]) && ok;
     }
     if (r->n > w->n)
-        return fail(v, r, "fields", "the field %.*s is new", SLICE_FMT(r->field[w->n].name));
-    return r->n == w->n ||
-           fail(v, r, "fields", "the field %.*s is gone", SLICE_FMT(w->field[r->n].name));
+        return fail(v, r, w, "fields", "the field %.*s is new", SLICE_FMT(r->field[w->n].name));
+    return r->n == w->n
+               ? ok
+               : fail(v, r, w, "fields", "the field %.*s is gone", SLICE_FMT(w->field[r->n].name));
 }
 
 static bool stands_enum(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     for (uint32_t i = 0; i < w->n; i++)
         if (i >= r->n || !slice_eq(r->symbol[i], w->symbol[i]))
-            return fail(v, r, "symbols", "the symbol %.*s does not stand where it stood",
+            return fail(v, r, w, "symbols", "the symbol %.*s does not stand where it stood",
                         SLICE_FMT(w->symbol[i]));
     return true;
 }
@@ -142,16 +216,16 @@ static bool stands_enum(struct resolver *v, const struct avro_type *r, const str
 static bool stands_union(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     if (r->kind != w->kind)
-        return fail(v, r, "union", "is %s, and was %s", avro_kind_names[r->kind],
+        return fail(v, r, w, "union", "is %s, and was %s", avro_kind_names[r->kind],
                     avro_kind_names[w->kind]);
-    for (uint32_t i = 0; i < w->n; i++) {
+    bool ok = true;
+    for (uint32_t i = 0; i < w->n && (ok || v->found); i++) {
         if (i >= r->n)
-            return fail(v, r, "union", "the branch %.*s is gone",
+            return fail(v, r, w, "union", "the branch %.*s is gone",
                         SLICE_FMT(avro_branch_name(w->part[i])));
-        if (!reads(v, r->part[i], w->part[i]))
-            return false;
+        ok = reads(v, r->part[i], w->part[i]) && ok;
     }
-    return true;
+    return ok;
 }
 
 static bool stands_kind(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
@@ -159,13 +233,13 @@ static bool stands_kind(struct resolver *v, const struct avro_type *r, const str
     bool grows = (w->kind == AVRO_INT && r->kind == AVRO_LONG) ||
                  (w->kind == AVRO_STRING && r->kind == AVRO_BYTES);
     if (r->kind != w->kind)
-        return grows || fail(v, r, "type", "is %s, and was %s", avro_kind_names[r->kind],
+        return grows || fail(v, r, w, "type", "is %s, and was %s", avro_kind_names[r->kind],
                              avro_kind_names[w->kind]);
     if (r->logical == LOGICAL_DECIMAL && w->logical == LOGICAL_DECIMAL && r->scale != w->scale)
-        return fail(v, r, "logicalType", "has the scale %u, and had %u", r->scale, w->scale);
+        return fail(v, r, w, "logicalType", "has the scale %u, and had %u", r->scale, w->scale);
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
-        return r->n == w->n || fail(v, r, "size", "has %u bytes, and had %u", r->n, w->n);
+        return r->n == w->n || fail(v, r, w, "size", "has %u bytes, and had %u", r->n, w->n);
     case AVRO_ENUM:
         return stands_enum(v, r, w);
     case AVRO_RECORD:
@@ -190,14 +264,14 @@ static bool reads_kind(struct resolver *v, const struct avro_type *r, const stru
 {
     if (r->kind != w->kind)
         return promotes((enum avro_kind)w->kind, (enum avro_kind)r->kind) ||
-               fail(v, r, "type", "is %s, and written as %s", avro_kind_names[r->kind],
+               fail(v, r, w, "type", "is %s, and written as %s", avro_kind_names[r->kind],
                     avro_kind_names[w->kind]);
     if (r->name.n > 0 && !same_name(v, r, w))
         return false;
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
         return r->n == w->n ||
-               fail(v, r, "size", "has %u bytes, and is written with %u", r->n, w->n);
+               fail(v, r, w, "size", "has %u bytes, and is written with %u", r->n, w->n);
     case AVRO_ENUM:
         return reads_enum(v, r, w);
     case AVRO_RECORD:
@@ -213,20 +287,25 @@ static bool reads_kind(struct resolver *v, const struct avro_type *r, const stru
 /* Every branch that was written must be readable; one branch that reads it is enough. */
 static bool reads_union(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    if (w->kind == AVRO_UNION) {
-        for (uint32_t i = 0; i < w->n; i++)
-            if (!reads(v, r, w->part[i]))
-                return false;
-        return true;
+    bool ok = w->kind == AVRO_UNION;
+    if (ok) {
+        for (uint32_t i = 0; i < w->n && (ok || v->found); i++)
+            ok = reads(v, r, w->part[i]) && ok;
+        return ok;
     }
-    struct schema_problem *problem = v->problem;
-    bool found = false;
-    v->problem = NULL;
-    for (uint32_t i = 0; i < r->n && !found; i++)
-        found = reads(v, r->part[i], w);
-    v->problem = problem;
-    return found ||
-           fail(v, r, "union", "has no branch that reads %.*s", SLICE_FMT(avro_branch_name(w)));
+    struct schema_conflicts *found = v->found;
+    const struct avro_type *meant = NULL;
+    v->found = NULL;
+    for (uint32_t i = 0; i < r->n && !ok; i++) {
+        ok = reads(v, r->part[i], w);
+        if (r->part[i]->kind == w->kind && slice_eq(r->part[i]->name, w->name))
+            meant = r->part[i];
+    }
+    v->found = found;
+    if (!ok && found && meant)
+        return reads(v, meant, w); /* says why */
+    return ok ||
+           fail(v, r, w, "union", "has no branch that reads %.*s", SLICE_FMT(avro_branch_name(w)));
 }
 
 static bool reads(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
@@ -239,7 +318,7 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
         return false;
     }
     const char *known = map_get(&v->seen, key);
-    if (known == readable || (known != NULL && v->problem == NULL))
+    if (known == readable || known == told || (known != NULL && v->found == NULL))
         return known == readable;
     map_put(&v->seen, key, (void *)(uintptr_t)readable);
     v->depth++;
@@ -250,31 +329,33 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
         ok = has_union ? reads_union(v, r, w) : reads_kind(v, r, w);
     v->depth--;
     if (!ok)
-        map_put(&v->seen, key, (void *)(uintptr_t)unreadable);
+        map_put(&v->seen, key, (void *)(uintptr_t)(v->found ? told : unreadable));
     return ok;
 }
 
 static bool resolve(const struct avro_schema *reader, const struct avro_schema *writer,
-                    bool as_it_stands, struct schema_problem *problem)
+                    bool as_it_stands, struct schema_conflicts *found)
 {
     struct resolver v = {.reader = reader,
                          .writer = writer,
                          .as_it_stands = as_it_stands,
                          .steps = AVRO_RESOLVE_STEPS,
-                         .problem = problem};
+                         .found = found};
     bool ok = reads(&v, reader->root, writer->root);
     map_free(&v.seen);
-    return v.steps >= 0 ? ok : fail(&v, reader->root, "limit", "takes too much work to compare");
+    if (found && v.steps < 0)
+        found->unknown = true;
+    return ok && v.steps >= 0;
 }
 
 bool avro_reads(const struct avro_schema *reader, const struct avro_schema *writer,
-                struct schema_problem *problem)
+                struct schema_conflicts *found)
 {
-    return resolve(reader, writer, false, problem);
+    return resolve(reader, writer, false, found);
 }
 
 bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older,
-                struct schema_problem *problem)
+                struct schema_conflicts *found)
 {
-    return resolve(newer, older, true, problem);
+    return resolve(newer, older, true, found);
 }

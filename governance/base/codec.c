@@ -1,5 +1,7 @@
 #include "base/codec.h"
 
+#include "base/arena.h"
+
 size_t varint_get(const uint8_t *p, const uint8_t *end, size_t max_bytes, uint64_t *out)
 {
     uint64_t v = 0;
@@ -205,4 +207,23 @@ unsigned text_distance(struct slice a, struct slice b)
         }
     }
     return row[b_n];
+}
+
+struct slice percent_decode(struct slice in, bool form, struct arena *a)
+{
+    uint8_t *out = arena_alloc(a, in.n + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < in.n; i++) {
+        uint8_t c = in.p[i];
+        if (form && c == '+') {
+            c = ' ';
+        } else if (c == '%' && i + 2 < in.n && hex_digit(in.p[i + 1]) >= 0 &&
+                   hex_digit(in.p[i + 2]) >= 0) {
+            c = (uint8_t)(hex_digit(in.p[i + 1]) * 16 + hex_digit(in.p[i + 2]));
+            i += 2;
+        }
+        out[n++] = c;
+    }
+    out[n] = 0;
+    return slice_of(out, n);
 }

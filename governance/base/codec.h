@@ -61,6 +61,11 @@ int hex_digit(uint8_t c);                         /* 0 to 15, either case; -1: n
 void hex_add(struct bytes *out, struct slice in); /* lower case */
 bool hex_get(struct slice in, uint8_t *out, size_t out_cap, size_t *out_n);
 
+/* What a URL has encoded as %2F, in the arena and with a NUL behind it; `form`: a plus is a blank,
+ * as in queries. What is no such form stays as it is. */
+struct arena;
+struct slice percent_decode(struct slice in, bool form, struct arena *a);
+
 /* RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF. */
 bool utf8_valid(struct slice s);
 /* Bytes of the well-formed sequence at p, or 0. */

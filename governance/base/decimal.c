@@ -60,9 +60,9 @@ struct decimal decimal_of(struct slice text)
 /* Sign of the exponent of a huge decimal: whether it is beyond all others or next to zero. */
 static int huge_side(const struct decimal *d)
 {
-    const uint8_t *p = memchr(d->text.p, 'e', d->text.n);
+    const uint8_t *p = slice_find(d->text, 'e');
     if (p == NULL)
-        p = memchr(d->text.p, 'E', d->text.n);
+        p = slice_find(d->text, 'E');
     return p != NULL && p[1] == '-' ? -1 : 1;
 }
 

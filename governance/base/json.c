@@ -3,12 +3,9 @@
 
 #include "base/codec.h"
 #include "base/json_names.h"
+#include "base/json_scan.h"
 #include "base/json_text.h"
 #include "base/mem.h"
-
-#if defined(__SSE2__)
-#include <emmintrin.h>
-#endif
 
 enum { NODES_FIRST = 32 };
 
@@ -24,37 +21,43 @@ struct json_scratch {
     struct json_names names; /* of all open objects */
 };
 
+/* Functions take the place in the text and return the place behind what they read, so that it stays
+ * in a register; or NULL when the text is refused. */
 struct parser {
     struct json_doc *doc;
     struct json_scratch *s;
     const uint8_t *begin;
-    const uint8_t *p;
     const uint8_t *end;
     uint32_t depth;
     uint32_t max_depth;
     uint32_t max_nodes;
+    uint32_t room; /* nodes that may be taken without a look at the limits */
+    int rc;
     bool allow_duplicates;
 };
 
-static int fail(struct parser *ps, const uint8_t *at, const char *rule)
+static __attribute__((cold, noinline)) const uint8_t *fail(struct parser *ps, const uint8_t *at,
+                                                           const char *rule)
 {
     ps->doc->error = rule;
     ps->doc->error_offset = (uint32_t)(at - ps->begin);
-    return ERR_INVALID;
+    ps->rc = ERR_INVALID;
+    return NULL;
 }
 
-static int fail_limit(struct parser *ps, const char *rule)
+static const uint8_t *fail_limit(struct parser *ps, const uint8_t *at, const char *rule)
 {
-    fail(ps, ps->p, rule);
-    return ERR_LIMIT;
+    fail(ps, at, rule);
+    ps->rc = ERR_LIMIT;
+    return NULL;
 }
 
 static const char unexpected[] = "unexpected character";
 static const char truncated[] = "unexpected end of text";
 
-static int fail_here(struct parser *ps)
+static const uint8_t *fail_here(struct parser *ps, const uint8_t *p)
 {
-    return fail(ps, ps->p, ps->p < ps->end ? unexpected : truncated);
+    return fail(ps, p, p < ps->end ? unexpected : truncated);
 }
 
 static inline bool is_space(uint8_t c)
@@ -62,12 +65,8 @@ static inline bool is_space(uint8_t c)
     return c == ' ' || c == '\n' || c == '\r' || c == '\t';
 }
 
-static inline void skip_space(struct parser *ps)
+const uint8_t *json_skip_spaces(const uint8_t *p, const uint8_t *end)
 {
-    const uint8_t *p = ps->p;
-    const uint8_t *end = ps->end;
-    if (p != end && *p > ' ')
-        return;
     while (p < end && is_space(*p)) {
         p++;
 #if defined(__SSE2__)
@@ -84,17 +83,12 @@ static inline void skip_space(struct parser *ps)
         }
 #endif
     }
-    ps->p = p;
+    return p;
 }
 
-static inline bool is_digit(uint8_t c)
+static const uint8_t *read_number(struct parser *ps, const uint8_t *from, struct json_node *node)
 {
-    return (uint8_t)(c - '0') < 10;
-}
-
-static int read_number(struct parser *ps, struct json_node *node)
-{
-    const uint8_t *p = ps->p;
+    const uint8_t *p = from;
     const uint8_t *end = ps->end;
     node->type = JSON_NUMBER;
     node->integer = true;
@@ -103,14 +97,14 @@ static int read_number(struct parser *ps, struct json_node *node)
         p++;
     }
     const uint8_t *first = p;
-    while (p < end && is_digit(*p))
+    while (p < end && json_is_digit(*p))
         p++;
     if (p == first || (*first == '0' && p - first > 1))
         return fail(ps, first, p < end || p != first ? "invalid number" : truncated);
     if (p < end && *p == '.') {
         node->integer = false;
         first = ++p;
-        while (p < end && is_digit(*p))
+        while (p < end && json_is_digit(*p))
             p++;
         if (p == first)
             return fail(ps, p, p < end ? "invalid number" : truncated);
@@ -121,25 +115,23 @@ static int read_number(struct parser *ps, struct json_node *node)
         if (p < end && (*p == '+' || *p == '-'))
             p++;
         first = p;
-        while (p < end && is_digit(*p))
+        while (p < end && json_is_digit(*p))
             p++;
         if (p == first)
             return fail(ps, p, p < end ? "invalid number" : truncated);
     }
-    node->length = (uint32_t)(p - ps->p);
-    ps->p = p;
-    return 0;
+    node->length = (uint32_t)(p - from);
+    return p;
 }
 
-static int read_word(struct parser *ps, struct json_node *node, const char *word, size_t n,
-                     enum json_type type)
+static const uint8_t *read_word(struct parser *ps, const uint8_t *p, struct json_node *node,
+                                const char *word, size_t n, enum json_type type)
 {
-    if ((size_t)(ps->end - ps->p) < n || memcmp(ps->p, word, n) != 0)
-        return fail(ps, ps->p, "unexpected word");
+    if ((size_t)(ps->end - p) < n || memcmp(p, word, n) != 0)
+        return fail(ps, p, "unexpected word");
     node->type = (uint8_t)type;
     node->length = (uint32_t)n;
-    ps->p += n;
-    return 0;
+    return p + n;
 }
 
 /* Checks \uXXXX (p at the u) and its pair; returns the byte after, or NULL. */
@@ -159,7 +151,7 @@ static const uint8_t *check_unicode_escape(const uint8_t *p, const uint8_t *end,
     return p + 6;
 }
 
-static const uint8_t *check_escape(const uint8_t *p, const uint8_t *end, const char **rule)
+const uint8_t *json_check_escape(const uint8_t *p, const uint8_t *end, const char **rule)
 {
     *rule = truncated;
     if (end - p < 2)
@@ -182,90 +174,71 @@ static const uint8_t *check_escape(const uint8_t *p, const uint8_t *end, const c
     }
 }
 
-/* The first byte from p on that needs a look: quote, backslash, control or not ASCII. */
-static inline const uint8_t *scan_plain(const uint8_t *p, const uint8_t *end)
+/* What in a string is neither plain nor its end: an escape, or UTF-8. */
+static const uint8_t *read_special(struct parser *ps, const uint8_t *p, struct json_node *node)
 {
-#if defined(__SSE2__)
-    while (end - p >= 16) {
-        __m128i v = _mm_loadu_si128((const __m128i *)(const void *)p);
-        __m128i quote = _mm_cmpeq_epi8(v, _mm_set1_epi8('"'));
-        __m128i slash = _mm_cmpeq_epi8(v, _mm_set1_epi8('\\'));
-        /* Signed: bytes from 0x80 on are negative, so both ends in one comparison. */
-        __m128i low = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
-        unsigned mask = (unsigned)_mm_movemask_epi8(_mm_or_si128(_mm_or_si128(quote, slash), low));
-        if (mask != 0)
-            return p + __builtin_ctz(mask);
-        p += 16;
+    const uint8_t *end = ps->end;
+    if (p == end)
+        return fail(ps, p, truncated);
+    if (*p == '\\') {
+        const char *rule;
+        const uint8_t *next = json_check_escape(p, end, &rule);
+        node->escaped = true;
+        return next != NULL ? next : fail(ps, p, rule);
     }
-#endif
-    while (p < end && *p >= 0x20 && *p < 0x80 && *p != '"' && *p != '\\')
-        p++;
+    if (*p < 0x20)
+        return fail(ps, p, "control character in a string");
+    do {
+        size_t n = utf8_sequence(p, end);
+        if (n == 0)
+            return fail(ps, p, "invalid UTF-8");
+        p += n;
+    } while (p < end && *p >= 0x80);
     return p;
 }
 
-/* ps->p is after the opening quote. */
-static int read_string(struct parser *ps, struct json_node *node)
+/* p is after the opening quote. */
+static inline const uint8_t *read_string(struct parser *ps, const uint8_t *p,
+                                         struct json_node *node)
 {
-    const uint8_t *p = ps->p;
-    const uint8_t *end = ps->end;
+    const uint8_t *from = p;
     node->type = JSON_STRING;
     node->start = (uint32_t)(p - ps->begin);
-    for (;;) {
-        p = scan_plain(p, end);
-        if (p == end)
-            return fail(ps, p, truncated);
-        if (*p == '"')
-            break;
-        if (*p == '\\') {
-            const char *rule;
-            const uint8_t *next = check_escape(p, end, &rule);
-            if (next == NULL)
-                return fail(ps, p, rule);
-            node->escaped = true;
-            p = next;
-        } else if (*p < 0x20) {
-            return fail(ps, p, "control character in a string");
-        } else {
-            do {
-                size_t n = utf8_sequence(p, end);
-                if (n == 0)
-                    return fail(ps, p, "invalid UTF-8");
-                p += n;
-            } while (p < end && *p >= 0x80);
-        }
+    while ((p = json_scan_plain(ps->begin, p, ps->end)) == ps->end || *p != '"') {
+        p = read_special(ps, p, node);
+        if (p == NULL)
+            return NULL;
     }
-    node->length = (uint32_t)(p - ps->begin) - node->start;
-    ps->p = p + 1;
-    return 0;
+    node->length = (uint32_t)(p - from);
+    return p + 1;
 }
 
-static void add_name(struct parser *ps, uint32_t node_index)
+static inline void add_name(struct parser *ps, uint32_t node_index)
 {
-    struct json_node *node = &ps->doc->node[node_index];
+    struct json_doc *doc = ps->doc;
+    struct json_node *node = &doc->node[node_index];
     node->is_name = true;
-    node->next = node_index + 1;
-    node->count = json_names_hash(&ps->s->names, ps->doc, node_index);
+    node->count = node->escaped ? json_names_hash(&ps->s->names, doc, node_index)
+                                : json_name_hash(slice_of(ps->begin + node->start, node->length));
     json_names_add(&ps->s->names, (struct json_name_ref){node->count, node_index});
 }
 
-static int push(struct parser *ps, uint32_t node, bool object)
+static bool push(struct parser *ps, uint32_t node, bool object)
 {
     struct json_scratch *s = ps->s;
-    if (ps->depth == ps->max_depth) {
-        ps->p--;
-        return fail_limit(ps, "nested too deep");
-    }
+    if (ps->depth == ps->max_depth)
+        return false;
     MEM_ROOM(s->frames, ps->depth, s->frames_cap, 16);
     s->frames[ps->depth++] = (struct frame){node, s->names.n, object};
-    return 0;
+    return true;
 }
 
-/* The closing bracket has been read. */
-static int pop(struct parser *ps)
+/* p is behind the closing bracket. */
+static const uint8_t *pop(struct parser *ps, const uint8_t *p)
 {
     struct frame *f = &ps->s->frames[ps->depth - 1];
     struct json_node *node = &ps->doc->node[f->node];
-    node->length = (uint32_t)(ps->p - ps->begin) - node->start;
+    node->length = (uint32_t)(p - ps->begin) - node->start;
     node->next = ps->doc->n;
     if (f->object && !ps->allow_duplicates) {
         uint32_t twice = json_names_duplicate(&ps->s->names, ps->doc, f->names);
@@ -274,132 +247,131 @@ static int pop(struct parser *ps)
     }
     ps->s->names.n = f->names;
     ps->depth--;
-    return 0;
+    return p;
 }
 
-static int new_node(struct parser *ps, uint32_t *out)
+static bool more_nodes(struct parser *ps)
 {
     struct json_doc *doc = ps->doc;
+    if (ps->max_nodes != 0 && doc->n >= ps->max_nodes)
+        return false;
     if (doc->n == doc->cap) {
-        if (ps->max_nodes != 0 && doc->n >= ps->max_nodes)
-            return fail_limit(ps, "too many values");
         uint32_t cap = doc->cap ? doc->cap * 2 : NODES_FIRST;
         if (cap < doc->cap) /* not reached: every node has a byte of text */
-            return fail_limit(ps, "too many values");
+            return false;
         doc->node = mem_realloc(doc->node, cap * sizeof *doc->node);
         doc->cap = cap;
-    } else if (ps->max_nodes != 0 && doc->n >= ps->max_nodes) {
-        return fail_limit(ps, "too many values");
     }
-    doc->node[doc->n] =
-        (struct json_node){.start = (uint32_t)(ps->p - ps->begin), .next = doc->n + 1};
-    *out = doc->n++;
-    return 0;
+    ps->room = ps->max_nodes != 0 && ps->max_nodes < doc->cap ? ps->max_nodes : doc->cap;
+    return true;
 }
 
-/* A member name and its colon; ps->p is where the name should start. */
-static int read_name(struct parser *ps)
+/* The next node, for what begins at p; NULL: there are too many. */
+static inline struct json_node *new_node(struct parser *ps, const uint8_t *p)
 {
-    uint32_t i;
-    if (ps->p == ps->end || *ps->p != '"')
-        return fail_here(ps);
-    int rc = new_node(ps, &i);
-    if (rc != 0)
-        return rc;
-    ps->p++;
-    rc = read_string(ps, &ps->doc->node[i]);
-    if (rc != 0)
-        return rc;
-    add_name(ps, i);
-    skip_space(ps);
-    if (ps->p == ps->end || *ps->p != ':')
-        return fail_here(ps);
-    ps->p++;
-    skip_space(ps);
-    return 0;
+    struct json_doc *doc = ps->doc;
+    if (doc->n >= ps->room && !more_nodes(ps)) {
+        fail_limit(ps, p, "too many values");
+        return NULL;
+    }
+    struct json_node *node = &doc->node[doc->n++];
+    *node = (struct json_node){.start = (uint32_t)(p - ps->begin), .next = doc->n};
+    return node;
 }
 
-/* One value; an opened container is pushed and *opened set unless it is empty. */
-static int read_value(struct parser *ps, bool *opened)
+/* A member name and its colon; p is where the name should start. */
+static inline const uint8_t *read_name(struct parser *ps, const uint8_t *p)
 {
-    uint32_t i;
-    *opened = false;
-    if (ps->p == ps->end)
-        return fail_here(ps);
-    int rc = new_node(ps, &i);
-    if (rc != 0)
-        return rc;
-    struct json_node *node = &ps->doc->node[i];
-    uint8_t c = *ps->p;
-    switch (c) {
+    if (p == ps->end || *p != '"')
+        return fail_here(ps, p);
+    struct json_node *node = new_node(ps, p);
+    if (node == NULL || (p = read_string(ps, p + 1, node)) == NULL)
+        return NULL;
+    add_name(ps, ps->doc->n - 1);
+    p = json_skip_space(p, ps->end);
+    if (p == ps->end || *p != ':')
+        return fail_here(ps, p);
+    return json_skip_space(p + 1, ps->end);
+}
+
+/* An opening bracket: the container is pushed, and *opened set, unless it is empty. */
+static const uint8_t *open_container(struct parser *ps, const uint8_t *p, struct json_node *node,
+                                     bool *opened)
+{
+    bool object = *p == '{';
+    node->type = object ? JSON_OBJECT : JSON_ARRAY;
+    if (!push(ps, ps->doc->n - 1, object))
+        return fail_limit(ps, p, "nested too deep");
+    p = json_skip_space(p + 1, ps->end);
+    if (p < ps->end && *p == (object ? '}' : ']'))
+        return pop(ps, p + 1);
+    *opened = true;
+    return p;
+}
+
+/* One value that is no container. */
+static inline const uint8_t *read_scalar(struct parser *ps, const uint8_t *p,
+                                         struct json_node *node)
+{
+    switch (*p) {
     case '"':
-        ps->p++;
-        return read_string(ps, node);
-    case '{':
-    case '[':
-        node->type = c == '{' ? JSON_OBJECT : JSON_ARRAY;
-        ps->p++;
-        rc = push(ps, i, c == '{');
-        if (rc != 0)
-            return rc;
-        skip_space(ps);
-        if (ps->p < ps->end && *ps->p == (c == '{' ? '}' : ']')) {
-            ps->p++;
-            return pop(ps);
-        }
-        *opened = true;
-        return c == '{' ? read_name(ps) : 0;
+        return read_string(ps, p + 1, node);
     case 't':
-        return read_word(ps, node, "true", 4, JSON_TRUE);
+        return read_word(ps, p, node, "true", 4, JSON_TRUE);
     case 'f':
-        return read_word(ps, node, "false", 5, JSON_FALSE);
+        return read_word(ps, p, node, "false", 5, JSON_FALSE);
     case 'n':
-        return read_word(ps, node, "null", 4, JSON_NULL);
+        return read_word(ps, p, node, "null", 4, JSON_NULL);
     default:
-        if (c == '-' || is_digit(c))
-            return read_number(ps, node);
-        return fail_here(ps);
+        return *p == '-' || json_is_digit(*p) ? read_number(ps, p, node) : fail_here(ps, p);
     }
 }
 
-/* After a value inside a container: counts it, then the comma or the closing brackets. */
-static int finish_value(struct parser *ps)
+/* After a value inside a container: counts it, then the comma or the closing brackets. p is then
+ * where the next member or element begins. */
+static inline const uint8_t *finish_value(struct parser *ps, const uint8_t *p)
 {
     while (ps->depth > 0) {
         struct frame *f = &ps->s->frames[ps->depth - 1];
         ps->doc->node[f->node].count++;
-        skip_space(ps);
-        if (ps->p == ps->end)
-            return fail_here(ps);
-        uint8_t c = *ps->p;
-        if (c == ',') {
-            ps->p++;
-            skip_space(ps);
-            return f->object ? read_name(ps) : 0;
-        }
-        if (c != (f->object ? '}' : ']'))
-            return fail_here(ps);
-        ps->p++;
-        int rc = pop(ps);
-        if (rc != 0)
-            return rc;
+        p = json_skip_space(p, ps->end);
+        if (p == ps->end)
+            return fail_here(ps, p);
+        if (*p == ',')
+            return json_skip_space(p + 1, ps->end);
+        if (*p != (f->object ? '}' : ']'))
+            return fail_here(ps, p);
+        p = pop(ps, p + 1);
+        if (p == NULL)
+            return NULL;
     }
-    return 0;
+    return p;
 }
 
-static int parse_document(struct parser *ps)
+static void parse_document(struct parser *ps)
 {
-    skip_space(ps);
+    const uint8_t *p = json_skip_space(ps->begin, ps->end);
     do {
-        bool opened;
-        int rc = read_value(ps, &opened);
-        if (rc == 0 && !opened)
-            rc = finish_value(ps);
-        if (rc != 0)
-            return rc;
+        bool opened = false;
+        if (ps->depth > 0 && ps->s->frames[ps->depth - 1].object && (p = read_name(ps, p)) == NULL)
+            return;
+        if (p == ps->end) {
+            fail_here(ps, p);
+            return;
+        }
+        struct json_node *node = new_node(ps, p);
+        if (node == NULL)
+            return;
+        p = *p == '{' || *p == '[' ? open_container(ps, p, node, &opened)
+                                   : read_scalar(ps, p, node);
+        if (p != NULL && !opened)
+            p = finish_value(ps, p);
+        if (p == NULL)
+            return;
     } while (ps->depth > 0);
-    skip_space(ps);
-    return ps->p == ps->end ? 0 : fail(ps, ps->p, "bytes after the value");
+    p = json_skip_space(p, ps->end);
+    if (p != ps->end)
+        fail(ps, p, "bytes after the value");
 }
 
 static struct json_scratch *new_scratch(void)
@@ -424,22 +396,20 @@ int json_parse(struct json_doc *doc, struct slice text, const struct json_limits
         .doc = doc,
         .s = doc->scratch,
         .begin = text.p,
-        .p = text.p,
-        .end = text.p + text.n,
+        .end = slice_end(text),
         .max_depth = limits && limits->max_depth ? limits->max_depth : JSON_DEPTH_DEFAULT,
         .max_nodes = limits ? limits->max_nodes : 0,
         .allow_duplicates = limits && limits->allow_duplicates,
     };
     ps.s->names.n = 0;
-    int rc;
     if (text.n > INT32_MAX) /* offsets and counts are 32 bits wide */
-        rc = fail_limit(&ps, "text too long");
+        fail_limit(&ps, text.p, "text too long");
     else
-        rc = parse_document(&ps);
-    if (rc != 0)
-        err_set(err, (enum err_code)rc, "malformed JSON at byte %u: %s", doc->error_offset,
+        parse_document(&ps);
+    if (ps.rc != 0)
+        err_set(err, (enum err_code)ps.rc, "malformed JSON at byte %u: %s", doc->error_offset,
                 doc->error);
-    return rc;
+    return ps.rc;
 }
 
 void json_free(struct json_doc *doc)

@@ -128,8 +128,13 @@ void json_member_cstr(struct json_writer *w, const char *name, const char *s);  
 void json_member_text(struct json_writer *w, const char *name, struct slice s); /* empty: null */
 void json_put_raw(struct json_writer *w, struct slice json); /* already valid JSON */
 
+/* Appends a valid JSON text without the white space between its parts. */
+void json_squeeze(struct slice json, struct bytes *out);
+
 /* Canonical text (RFC 8785, JCS): sorted members, shortest numbers; equal values give equal bytes.
  * Numbers that a double cannot hold keep all their digits, so different values differ. */
 void json_canonical(const struct json_doc *doc, uint32_t i, struct bytes *out);
+/* Of a whole text; what does not parse is appended as it is. */
+void json_text_canonical(struct slice text, const struct json_limits *limits, struct bytes *out);
 
 #endif

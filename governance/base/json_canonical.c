@@ -138,3 +138,13 @@ void json_canonical(const struct json_doc *doc, uint32_t i, struct bytes *out)
     mem_free(c.frames);
     arena_free(&a);
 }
+
+void json_text_canonical(struct slice text, const struct json_limits *limits, struct bytes *out)
+{
+    struct json_doc doc = {0};
+    if (json_parse(&doc, text, limits, NULL) == 0)
+        json_canonical(&doc, 0, out);
+    else
+        bytes_add_slice(out, text);
+    json_free(&doc);
+}

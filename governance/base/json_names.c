@@ -98,6 +98,15 @@ uint32_t json_names_duplicate(struct json_names *names, const struct json_doc *d
     uint32_t n = names->n - first;
     if (n > PAIRWISE_MAX)
         return duplicate_hashed(names, doc, list, n);
+    uint64_t seen = 0;
+    bool clash = false;
+    for (uint32_t i = 0; i < n; i++) {
+        uint64_t bit = UINT64_C(1) << (list[i].hash & 63);
+        clash |= (seen & bit) != 0;
+        seen |= bit;
+    }
+    if (!clash)
+        return JSON_NONE;
     for (uint32_t i = 1; i < n; i++)
         for (uint32_t j = 0; j < i; j++)
             if (list[i].hash == list[j].hash && same_name(names, doc, list[i].node, list[j].node))

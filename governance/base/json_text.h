@@ -15,6 +15,9 @@ int json_member_cmp(const void *a, const void *b); /* for qsort: by bytes, then 
 /* Four hexadecimal digits. */
 bool json_hex4(const uint8_t *p, uint32_t *out);
 
+/* The byte behind the escape at p, which is a backslash; or NULL, and the rule that it breaks. */
+const uint8_t *json_check_escape(const uint8_t *p, const uint8_t *end, const char **rule);
+
 /* Unescapes the inside of a string that the reader has accepted; out has room for raw.n bytes.
  * Returns the number of bytes written. */
 size_t json_unescape(struct slice raw, uint8_t *out);

@@ -73,7 +73,7 @@ static void add_escaped(struct bytes *out, uint8_t c)
 static void add_string(struct bytes *out, struct slice s)
 {
     const uint8_t *p = s.p;
-    const uint8_t *stop = p + s.n;
+    const uint8_t *stop = slice_end(s);
     bytes_reserve(out, s.n + 2);
     bytes_add_u8(out, '"');
     while (p < stop) {
@@ -199,4 +199,19 @@ void json_put_raw(struct json_writer *w, struct slice json)
 {
     before_value(w);
     bytes_add_slice(w->out, json);
+}
+
+void json_squeeze(struct slice json, struct bytes *out)
+{
+    bool in_string = false;
+    bytes_reserve(out, json.n);
+    for (size_t i = 0; i < json.n; i++) {
+        uint8_t c = json.p[i];
+        if (c == '"')
+            in_string = !in_string;
+        if (in_string && c == '\\' && i + 1 < json.n)
+            out->p[out->n++] = json.p[i++];
+        if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t'))
+            out->p[out->n++] = json.p[i];
+    }
 }

@@ -17,7 +17,17 @@ struct schema_reference {
 };
 
 struct schema_options {
-    bool check_formats; /* JSON Schema "format" asserts; default: annotation only */
+    bool check_formats;  /* JSON Schema "format" asserts; default: annotation only */
+    struct slice type;   /* the contract's: where a schema has several messages, it names one */
+    bool unknown_fields; /* Protobuf: fields that the schema does not know are taken, not refused */
+    bool brief;          /* nobody vouches for it: what would take long is refused (ERR_LIMIT) */
+    bool no_values;      /* it is only there for others: of Protobuf it needs no message */
+};
+
+/* Forms of a schema text that some registries' clients ask for. */
+enum schema_form {
+    SCHEMA_AS_TEXT,
+    SCHEMA_AS_SERIALIZED, /* Protobuf: the base64 of a FileDescriptorProto */
 };
 
 /* Where a schema or a payload is wrong. path is a JSON Pointer into what was judged ("" is the
@@ -27,6 +37,26 @@ struct schema_problem {
     char path[256];
     char rule[48];
     char message[256];
+};
+
+/* One way in which two schemas do not go together. A place is a JSON Pointer into the schema's text
+ * ("" is the whole); where schemas are no JSON, the names on the way to it ("/Order/lines"). */
+struct schema_conflict {
+    char rule[48];
+    char path[256], other_path[256]; /* in the reader (the newer one); in the writer (the older) */
+    char text[160], other_text[160]; /* what stands there, cut; "": nothing does */
+    char message[256];               /* "is not written, and has no default" */
+    char remedy[160];                /* "give the field a default": for the newer schema */
+    bool forward;                    /* the newer schema is the writer's */
+};
+
+/* What a comparison finds, in the reader's order. item has room for cap of them and is the
+ * caller's; n counts all, also those that have no room. */
+struct schema_conflicts {
+    struct schema_conflict *item;
+    size_t cap, n;
+    bool forward; /* by the caller: the newer schema, to which remedies go, is the writer's */
+    bool unknown; /* it takes too much work to compare: the answer is no, and says nothing */
 };
 
 enum schema_verdict {
@@ -52,12 +82,32 @@ struct record_format {
     const char *(*needs)(const void *compiled);
     /* Do two schema texts mean the same, though their bytes differ? */
     bool (*same_text)(struct slice a, struct slice b);
-    /* Can everything that is valid under `writer` be read with `reader`? If not, *problem has the
-     * first reason and its place in the reader's text. May be missing. */
-    bool (*reads)(const void *reader, const void *writer, struct schema_problem *problem);
+    /* Appends the text in the form in which schemas that mean the same are the same bytes: what a
+     * schema is known by in the registry. It compiled before. */
+    void (*normal)(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                   struct bytes *out);
+    /* Appends the text in another form. May be missing: there is one. */
+    bool (*convert)(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                    enum schema_form form, struct bytes *out);
+    /* Can everything that is valid under `writer` be read with `reader`? `found`, which may be
+     * NULL, gets every reason. May be missing: the format cannot tell. */
+    bool (*reads)(const void *reader, const void *writer, struct schema_conflicts *found);
     /* Does a payload that is valid under `older` stay so under `newer`, as it stands, and mean the
      * same? As above. */
-    bool (*takes)(const void *newer, const void *older, struct schema_problem *problem);
+    bool (*takes)(const void *newer, const void *older, struct schema_conflicts *found);
+
+    /* Serializers that use a registry write which of the schema's messages a value is. Takes that
+     * off the front of *index, and gives what the value is to be judged and printed by: a part of
+     * `compiled`, or NULL with the reason. May be missing: nothing is written. */
+    const void *(*indexed)(const void *compiled, struct slice *index,
+                           struct schema_problem *problem);
+
+    /* The message that a contract with this type means, of a schema that was compiled without it;
+     * NULL: it has none of that name. Missing as well. */
+    const void *(*typed)(const void *compiled, struct slice type);
+
+    /* Appends that for the message that values are judged by. Missing as well. */
+    void (*put_index)(const void *compiled, struct bytes *out);
 
     void *(*scratch_new)(void);
     void (*scratch_free)(void *scratch);

@@ -26,6 +26,18 @@ static inline struct slice slice_str(const char *s)
     return (struct slice){(const uint8_t *)s, s ? strlen(s) : 0};
 }
 
+/* Where it ends. Not s.p + s.n: C11 has no arithmetic on NULL, not even NULL + 0. */
+static inline const uint8_t *slice_end(struct slice s)
+{
+    return s.n > 0 ? s.p + s.n : s.p;
+}
+
+/* The first such byte; NULL: there is none. */
+static inline const uint8_t *slice_find(struct slice s, char c)
+{
+    return s.n > 0 ? (const uint8_t *)memchr(s.p, c, s.n) : NULL;
+}
+
 static inline bool slice_eq(struct slice a, struct slice b)
 {
     return a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);

@@ -58,6 +58,20 @@ static struct slice program_string(struct compiler *c, const struct place *at, u
     return at->doc->node[node].length == 0 ? SLICE_LIT("") : arena_copy(&c->program->arena, s);
 }
 
+/* What readers that judge at once compare a name by. */
+static void set_head(struct property *p)
+{
+    static const uint8_t ones[8] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    size_t n = p->name.n < 8 ? p->name.n : 8;
+    bool as_it_is = true; /* in JSON: not escaped */
+    for (size_t i = 0; i < p->name.n; i++)
+        as_it_is &= p->name.p[i] >= 0x20 && p->name.p[i] != '"' && p->name.p[i] != '\\';
+    if (n > 0)
+        memcpy(&p->head, p->name.p, n);
+    memcpy(&p->mask, ones, n);
+    p->room = !as_it_is ? UINT32_MAX : p->name.n < 8 ? 8 : (uint32_t)p->name.n + 1;
+}
+
 /* Finds or adds the property in the table of o, which has room. */
 static struct property *property_slot(struct rule_object *o, uint32_t *table, struct slice name)
 {
@@ -69,8 +83,10 @@ static struct property *property_slot(struct rule_object *o, uint32_t *table, st
             return p;
     }
     table[slot] = o->properties_n + 1;
-    struct property *p = &o->properties[o->properties_n++];
-    *p = (struct property){.name = name, .hash = hash, .rule = RULE_NONE};
+    struct property *p = &o->properties[o->properties_n];
+    *p = (struct property){
+        .name = name, .hash = hash, .rule = RULE_NONE, .bit = (uint16_t)o->properties_n++};
+    set_head(p);
     return p;
 }
 
@@ -88,7 +104,7 @@ static bool fill_properties(struct compiler *c, const struct place *at, uint32_t
     uint32_t *table = arena_zalloc(&c->program->arena, slots, sizeof *table);
     o->table = table;
     o->mask = slots - 1;
-    o->properties = arena_zalloc(&c->program->arena, n, sizeof *o->properties);
+    o->properties = arena_zalloc(&c->program->arena, n + 1, sizeof *o->properties);
     if (properties != JSON_NONE) {
         for (uint32_t i = json_first(at->doc, properties); i != JSON_NONE;
              i = json_sibling(at->doc, properties, i + 1)) {
@@ -103,8 +119,10 @@ static bool fill_properties(struct compiler *c, const struct place *at, uint32_t
          i != JSON_NONE; i = json_sibling(at->doc, required, i)) {
         struct property *p = property_slot(o, table, program_string(c, at, i));
         o->required_n += !p->required;
+        o->required |= UINT64_C(1) << p->bit % 64;
         p->required = 1;
     }
+    o->properties[o->properties_n].room = UINT32_MAX;
     return true;
 }
 

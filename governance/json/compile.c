@@ -21,7 +21,7 @@ static bool check_guess(struct compiler *c, const struct place *at)
 static bool compile_schema(struct compiler *c, const struct work *w)
 {
     const struct document *d = &c->documents[w->document];
-    struct rule r = {.types = TYPE_ANY};
+    struct rule r = {.types = TYPE_ANY, .document = w->document, .node = w->node};
     struct place at = {w->document, w->node, &d->doc, NULL};
     uint32_t resource = d->resource_of[w->node];
     if (resource == RULE_NONE)
@@ -276,6 +276,17 @@ static bool load_documents(struct compiler *c, struct slice text,
     return load_metaschemas(c, c->documents_n);
 }
 
+static void keep_sources(struct compiler *c)
+{
+    struct json_program *p = c->program;
+    p->sources = arena_zalloc(&p->arena, c->documents_n, sizeof *p->sources);
+    for (; p->sources_n < c->documents_n; p->sources_n++) {
+        const struct document *d = &c->documents[p->sources_n];
+        struct slice name = d->name.n > 0 ? arena_copy(&p->arena, d->name) : SLICE_LIT("");
+        p->sources[p->sources_n] = (struct source){name, arena_copy(&p->arena, d->doc.text)};
+    }
+}
+
 static void free_compiler(struct compiler *c)
 {
     for (uint32_t i = 0; i < c->documents_n; i++) {
@@ -320,8 +331,11 @@ int json_program_compile(struct slice text, const struct schema_reference *refs,
     bool ok = load_documents(&c, text, refs, refs_n) && rule_for(&c, 0, 0, &root_rule) &&
               compile_all(&c) && compile_dynamic(&c) && check_loops(&c) && finish_constants(&c);
     p->root = root_rule;
-    if (ok)
+    if (ok) {
+        keep_sources(&c);
         program_optimise(p);
+        program_find_plain(p);
+    }
     free_compiler(&c);
     if (!ok) {
         json_program_free(p);

@@ -62,7 +62,8 @@ struct compiler {
     uint32_t values_n, values_cap;
     struct map patterns; /* source -> struct pattern */
     uint32_t patterns_cap;
-    struct bytes text; /* scratch */
+    size_t patterns_bytes; /* compiled: what they take grows with it */
+    struct bytes text;     /* scratch */
     struct schema_problem *problem;
     struct err *err;
     int rc;

@@ -100,6 +100,14 @@ bool pattern_for(struct compiler *c, const struct place *at, uint32_t node, stru
         pcre2_code *code = regex_compile(source, &err);
         if (code == NULL)
             return compile_fail(c, err.code, at->document, node, "pattern", "%s", err.msg);
+        size_t bytes = 0;
+        (void)pcre2_pattern_info(code, PCRE2_INFO_SIZE, &bytes);
+        c->patterns_bytes += bytes;
+        if (c->options->brief && c->patterns_bytes > JSON_PATTERNS_BRIEF_BYTES) {
+            pcre2_code_free(code);
+            return compile_fail(c, ERR_LIMIT, at->document, node, "pattern",
+                                "the patterns together would take too long");
+        }
         pattern = arena_zalloc(&p->arena, 1, sizeof *pattern);
         pattern->source = source.n ? arena_copy(&p->arena, source) : SLICE_LIT("");
         pattern->code = code;

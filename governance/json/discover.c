@@ -255,7 +255,7 @@ static bool read_anchor(struct compiler *c, uint32_t document, uint32_t node, ui
     if (value == JSON_NONE)
         return true;
     struct slice text = json_string(doc, value, &c->arena);
-    if (text.n == 0 || memchr(text.p, '#', text.n) || text.p[0] == '/')
+    if (text.n == 0 || slice_find(text, '#') || text.p[0] == '/')
         return compile_fail(c, ERR_INVALID, document, value, name, "must be a plain name");
     return add_anchor(c, resource, node, text, dynamic);
 }

@@ -114,7 +114,7 @@ static bool is_duration(struct slice s)
     if (s.n < 3 || s.p[0] != 'P')
         return false;
     const uint8_t *p = s.p + 1;
-    const uint8_t *end = s.p + s.n;
+    const uint8_t *end = slice_end(s);
     if (end[-1] == 'W')
         return duration_parts(&p, end, "W") == 1 && p == end;
     int days = duration_parts(&p, end, "YMD");

@@ -64,7 +64,7 @@ bool format_is_hostname(struct slice s)
 
 bool format_is_email(struct slice s)
 {
-    const uint8_t *at = s.n ? memchr(s.p, '@', s.n) : NULL;
+    const uint8_t *at = slice_find(s, '@');
     if (at == NULL)
         return false;
     const uint8_t *dot = s.p; /* the byte after the last dot */
@@ -77,7 +77,7 @@ bool format_is_email(struct slice s)
             return false;
         }
     }
-    const uint8_t *end = s.p + s.n;
+    const uint8_t *end = slice_end(s);
     size_t labels = 0;
     for (const uint8_t *p = at + 1;; p++) {
         size_t n = label_length(p, end, SIZE_MAX);
@@ -241,14 +241,14 @@ static bool is_uri_rest(const uint8_t *p, const uint8_t *end, bool need_path)
 
 bool format_is_uri(struct slice s)
 {
-    const uint8_t *end = s.p + s.n;
+    const uint8_t *end = slice_end(s);
     const uint8_t *p = skip_scheme(s.p, end);
     return p != NULL && is_uri_rest(p, end, true);
 }
 
 bool format_is_uri_reference(struct slice s)
 {
-    const uint8_t *end = s.p + s.n;
+    const uint8_t *end = slice_end(s);
     const uint8_t *p = skip_scheme(s.p, end);
     return is_uri_rest(p ? p : s.p, end, false);
 }

@@ -5,26 +5,14 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 
 #include "base/arena.h"
-#include "base/decimal.h"
 #include "base/json.h"
 #include "base/json_text.h"
+#include "base/uri.h"
 #include "json/limits.h"
 #include "json/program.h"
+#include "json/rules.h"
 
 #include <pcre2.h>
-
-#define RULE_NONE UINT32_MAX
-
-enum type_bit {
-    TYPE_NULL = 1,
-    TYPE_BOOLEAN = 2,
-    TYPE_INTEGER = 4,
-    TYPE_NUMBER = 8, /* includes integers */
-    TYPE_STRING = 16,
-    TYPE_ARRAY = 32,
-    TYPE_OBJECT = 64,
-    TYPE_ANY = 127,
-};
 
 /* What was violated; each has its keyword and its message in problem.c. */
 enum kind {
@@ -63,127 +51,9 @@ enum kind {
     KIND_COUNT,
 };
 
-/* A set of constants. Values are nodes of program->constants. */
-struct constant {
-    uint64_t hash;
-    uint32_t node;
-    struct slice text; /* unescaped, when it is a string */
-};
-
-struct rule_values {
-    uint32_t n;
-    uint32_t slots; /* 0: search in order; else a power of two */
-    uint8_t types;  /* type bits that occur; numbers as TYPE_NUMBER */
-    struct constant *list;
-    const uint32_t *table; /* slot -> index + 1 */
-};
-
-struct bound {
-    bool present;
-    bool small; /* an integer that fits in 64 bits */
-    int64_t small_value;
-    struct decimal value;
-};
-
-struct rule_number {
-    struct bound minimum, maximum, exclusive_minimum, exclusive_maximum;
-    bool has_divisor;
-    struct decimal divisor;
-    uint64_t divisor_digits; /* the divisor is divisor_digits * 10^divisor_power */
-    int64_t divisor_power;
-};
-
-typedef bool (*format_check)(struct slice s);
-
 struct pattern {
     struct slice source;
     pcre2_code *code;
-};
-
-struct rule_string {
-    uint64_t min_length; /* code points */
-    uint64_t max_length; /* UINT64_MAX: none */
-    const struct pattern *pattern;
-    format_check format;
-    const char *format_name;
-};
-
-struct property {
-    struct slice name;
-    uint32_t hash;
-    uint32_t rule;     /* RULE_NONE: only required */
-    uint32_t required; /* 1 or 0 */
-};
-
-struct pattern_property {
-    const struct pattern *pattern;
-    uint32_t rule;
-};
-
-struct dependent_required {
-    struct slice name;
-    struct slice *required;
-    uint32_t n;
-};
-
-struct rule_object {
-    struct property *properties; /* of "properties" and "required" */
-    uint32_t properties_n;
-    uint32_t mask;         /* slots - 1 */
-    const uint32_t *table; /* slot -> index + 1 */
-    uint32_t required_n;
-    struct pattern_property *patterns;
-    uint32_t patterns_n;
-    uint32_t additional; /* RULE_NONE: anything */
-    uint32_t names;      /* propertyNames */
-    uint32_t unevaluated;
-    uint32_t min, max;
-    struct dependent_required *dependents;
-    uint32_t dependents_n;
-};
-
-struct rule_array {
-    uint32_t *prefix;
-    uint32_t prefix_n;
-    uint32_t items; /* for what follows the prefix */
-    uint32_t contains;
-    uint32_t min_contains, max_contains;
-    uint32_t unevaluated;
-    uint32_t min, max;
-    bool unique;
-    bool contains_evaluates; /* 2020-12: what contains accepts counts as evaluated */
-    bool closed_by_items;    /* "items" follows "prefixItems", else "additionalItems" */
-};
-
-enum op_kind { OP_MUST, OP_ANY, OP_ONE, OP_NOT, OP_IF, OP_DEPENDENT, OP_DYNAMIC };
-
-/* A subschema that applies to the same value. */
-struct rule_op {
-    uint8_t kind;
-    uint32_t rule; /* MUST, NOT, IF, DEPENDENT; DYNAMIC: where the reference points at first */
-    uint32_t then_rule, else_rule; /* IF; RULE_NONE when missing */
-    uint32_t *branches;            /* ANY, ONE */
-    uint32_t branches_n;
-    uint32_t anchor;   /* DYNAMIC: number of the anchor's name */
-    struct slice name; /* DEPENDENT: the property */
-};
-
-struct rule {
-    uint8_t types;  /* that are allowed */
-    uint8_t leaf;   /* types for which values, number or string say something */
-    uint8_t frames; /* types for which array, object or ops say something */
-    bool never;     /* the schema false */
-    bool unevaluated;
-    bool draft4_integer; /* 1.0 is no integer */
-    uint32_t resource;
-    uint32_t ops_n;
-    const struct rule_op *ops;
-    const struct rule_values *values;   /* enum */
-    const struct rule_values *constant; /* const */
-    const struct rule_number *number;
-    const struct rule_string *string;
-    const struct rule_array *array;
-    const struct rule_object *object;
 };
 
 /* A place that $dynamicRef and $recursiveRef look for among the resources being evaluated. */
@@ -191,6 +61,12 @@ struct dynamic_anchor {
     uint32_t resource;
     uint32_t anchor;
     uint32_t rule;
+};
+
+/* A text that the program was made of, for who asks where a rule stands. */
+struct source {
+    struct slice name; /* how references call it; empty for the schema itself */
+    struct slice text;
 };
 
 struct json_program {
@@ -207,13 +83,11 @@ struct json_program {
     uint64_t *constant_hashes; /* of constants.node */
     struct json_warning *warnings;
     uint32_t warnings_n;
+    bool plain;       /* plain.h */
     bool metaschemas; /* some of the drafts' own are part of it */
+    struct source *sources;
+    uint32_t sources_n;
 };
-
-/* uri.c: RFC 3986. Results live in the arena, without a fragment unless it is said. */
-struct slice uri_resolve(struct slice base, struct slice reference, struct arena *a);
-void uri_split(struct slice uri, struct slice *without_fragment, struct slice *fragment);
-bool uri_decode(struct slice in, struct arena *a, struct slice *out); /* %XX */
 
 /* regex.c: ECMA-262 patterns as PCRE2 understands them. */
 pcre2_code *regex_compile(struct slice source, struct err *err);
@@ -244,12 +118,49 @@ uint64_t hash_string(struct slice text);
 void hash_nodes(const struct json_doc *doc, uint64_t *hashes, struct bytes *text);
 uint64_t hash_scalar(const struct json_doc *doc, uint32_t i, struct bytes *text);
 
+/* leaf.c */
+bool values_have_text(const struct rule_values *values, struct slice text);
+/* KIND_MIN_LENGTH, KIND_MAX_LENGTH, or KIND_COUNT: neither is broken. */
+enum kind string_length_kind(const struct rule_string *r, struct slice text);
+/* Does the first and cheapest try find the pattern? */
+bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *pattern,
+                        struct slice subject);
+
+/* quick.c: true: the payload is valid. False says nothing. */
+bool quick_is_valid_json(const struct json_program *program, struct slice payload,
+                         struct json_scratch_run *scratch);
+
+/* plain.c: makes the program ready for readers that judge at once, if it is plain. */
+void program_find_plain(struct json_program *p);
+
 /* optimise.c: removes rules that only point at another one. */
 void program_optimise(struct json_program *p);
 
-/* number.c */
-bool number_in_bounds(const struct rule_number *r, const struct json_doc *doc, uint32_t i,
+/* number.c: a number as JSON writes it; integer: without fraction and exponent. */
+bool number_in_bounds(const struct rule_number *r, struct slice text, bool integer,
                       enum kind *broken);
+bool number_is_multiple(const struct decimal *value, const struct rule_number *r);
+
+/* slice_eq for texts that are mostly short: a call of memcmp takes longer than these. */
+static inline bool text_eq(struct slice a, struct slice b)
+{
+    uint64_t x[2], y[2];
+    uint32_t v[2], w[2];
+    if (a.n != b.n || a.n > 16 || a.n < 4)
+        return slice_eq(a, b);
+    if (a.n < 8) { /* the two halves overlap */
+        memcpy(&v[0], a.p, 4);
+        memcpy(&v[1], a.p + a.n - 4, 4);
+        memcpy(&w[0], b.p, 4);
+        memcpy(&w[1], b.p + b.n - 4, 4);
+        return v[0] == w[0] && v[1] == w[1];
+    }
+    memcpy(&x[0], a.p, 8);
+    memcpy(&x[1], a.p + a.n - 8, 8);
+    memcpy(&y[0], b.p, 8);
+    memcpy(&y[1], b.p + b.n - 8, 8);
+    return x[0] == y[0] && x[1] == y[1];
+}
 
 /* The unescaped text of string node i, in text when it has escapes. */
 static inline struct slice node_string(const struct json_doc *doc, uint32_t i, struct bytes *text)

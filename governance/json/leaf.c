@@ -23,11 +23,11 @@ static uint64_t node_hash(struct run *v, uint32_t i)
     return s->hashes[i];
 }
 
-static bool string_in_values(const struct rule_values *values, struct slice text)
+bool values_have_text(const struct rule_values *values, struct slice text)
 {
     if (values->slots == 0) {
         for (uint32_t k = 0; k < values->n; k++)
-            if (values->list[k].text.p && slice_eq(values->list[k].text, text))
+            if (values->list[k].text.p && text_eq(values->list[k].text, text))
                 return true;
         return false;
     }
@@ -36,7 +36,7 @@ static bool string_in_values(const struct rule_values *values, struct slice text
     for (uint32_t slot = (uint32_t)hash & mask; values->table[slot] != 0;
          slot = (slot + 1) & mask) {
         const struct constant *k = &values->list[values->table[slot] - 1];
-        if (k->hash == hash && k->text.p && slice_eq(k->text, text))
+        if (k->hash == hash && k->text.p && text_eq(k->text, text))
             return true;
     }
     return false;
@@ -56,7 +56,7 @@ static bool in_values(struct run *v, const struct rule_values *values, uint32_t 
     if (!(values->types & node_type_bit(node)))
         return false;
     if (node->type == JSON_STRING)
-        return string_in_values(values, node_string(v->doc, i, &v->s->text));
+        return values_have_text(values, node_string(v->doc, i, &v->s->text));
     uint64_t hash = node_hash(v, i);
     if (values->slots == 0) {
         for (uint32_t k = 0; k < values->n; k++)
@@ -92,6 +92,25 @@ static enum regex_result match_linear(struct run *v, const struct pattern *patte
     return result;
 }
 
+/* What a match of an honest pattern takes. */
+static uint64_t fair_limit(struct slice subject)
+{
+    return JSON_PATTERN_STEPS_FIRST + (uint64_t)subject.n * JSON_PATTERN_STEPS_PER_BYTE;
+}
+
+static uint64_t first_limit(struct slice subject)
+{
+    uint64_t fair = fair_limit(subject);
+    return fair < JSON_PATTERN_STEPS_TRY ? fair : JSON_PATTERN_STEPS_TRY;
+}
+
+bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *pattern,
+                        struct slice subject)
+{
+    return regex_match(pattern->code, subject, (uint32_t)first_limit(subject), s->match,
+                       s->context) == REGEX_YES;
+}
+
 /* PCRE2 does not say how much work a match was, only that it was more than a limit. So the limit is
  * low at first. What passes it is matched without backtracking; where the pattern does not allow
  * that, the limit grows, and each try that was cut is paid from the payload's budget: an honest
@@ -99,8 +118,8 @@ static enum regex_result match_linear(struct run *v, const struct pattern *patte
 bool leaf_pattern(struct run *v, const struct pattern *pattern, struct slice subject)
 {
     struct json_scratch_run *s = v->s;
-    uint64_t fair = JSON_PATTERN_STEPS_FIRST + (uint64_t)subject.n * JSON_PATTERN_STEPS_PER_BYTE;
-    uint64_t limit = fair < JSON_PATTERN_STEPS_TRY ? fair : JSON_PATTERN_STEPS_TRY;
+    uint64_t fair = fair_limit(subject);
+    uint64_t limit = first_limit(subject);
     run_charge(v, 8 + (int64_t)subject.n / 32);
     enum regex_result result =
         regex_match(pattern->code, subject, (uint32_t)limit, s->match, s->context);
@@ -141,17 +160,21 @@ static struct fault string_fault(const struct rule_string *r, enum kind kind, ui
     return f;
 }
 
+enum kind string_length_kind(const struct rule_string *r, struct slice text)
+{
+    /* Each character takes one to four bytes: mostly their number is enough. */
+    if (r->max_length >= text.n && r->min_length <= (text.n + 3) / 4)
+        return KIND_COUNT;
+    uint64_t length = utf8_length(text);
+    if (length < r->min_length)
+        return KIND_MIN_LENGTH;
+    return length > r->max_length ? KIND_MAX_LENGTH : KIND_COUNT;
+}
+
 static bool check_string(struct run *v, const struct rule_string *r, uint32_t i, bool explain)
 {
     struct slice text = node_string(v->doc, i, &v->s->text);
-    enum kind kind = KIND_COUNT;
-    if (r->min_length > 0 || r->max_length < text.n) {
-        uint64_t length = utf8_length(text);
-        if (length < r->min_length)
-            kind = KIND_MIN_LENGTH;
-        else if (length > r->max_length)
-            kind = KIND_MAX_LENGTH;
-    }
+    enum kind kind = string_length_kind(r, text);
     if (kind == KIND_COUNT && r->pattern && !leaf_pattern(v, r->pattern, text))
         kind = KIND_PATTERN;
     if (kind == KIND_COUNT && r->format && !r->format(text))
@@ -164,7 +187,7 @@ static bool check_string(struct run *v, const struct rule_string *r, uint32_t i,
 static bool check_number(struct run *v, const struct rule_number *r, uint32_t i, bool explain)
 {
     enum kind kind;
-    if (number_in_bounds(r, v->doc, i, &kind))
+    if (number_in_bounds(r, json_raw(v->doc, i), v->nodes[i].integer, &kind))
         return true;
     if (explain) {
         const struct decimal *d = kind == KIND_MINIMUM             ? &r->minimum.value

@@ -10,10 +10,11 @@ enum {
     JSON_WARNINGS_MAX = 20,                 /* that one program keeps */
     JSON_PATTERN_SIZE_MAX = 4096,           /* bytes of one regular expression */
     JSON_PATTERNS_MAX = 4096,               /* regular expressions of one program */
-    JSON_PATTERN_STEPS_FIRST = 1000,        /* PCRE2's steps of a first try, ... */
-    JSON_PATTERN_STEPS_PER_BYTE = 16,       /* ... and these for each byte of the subject, ... */
-    JSON_PATTERN_STEPS_TRY = 200 * 1000,    /* ... up to this; then without backtracking; */
-    JSON_PATTERN_STEPS_GROWTH = 16,         /* each further try may take so many times more, ... */
+    JSON_PATTERNS_BRIEF_BYTES = 4 * 1024 * 1024, /* compiled, where a schema must not take long */
+    JSON_PATTERN_STEPS_FIRST = 1000,             /* PCRE2's steps of a first try, ... */
+    JSON_PATTERN_STEPS_PER_BYTE = 16,    /* ... and these for each byte of the subject, ... */
+    JSON_PATTERN_STEPS_TRY = 200 * 1000, /* ... up to this; then without backtracking; */
+    JSON_PATTERN_STEPS_GROWTH = 16,      /* each further try may take so many times more, ... */
     JSON_PATTERN_STEPS_MAX = 4 * 1000 * 1000, /* ... up to this */
     JSON_PATTERN_STEPS_PRICE = 4,      /* so many of them cost one step of the budget below */
     JSON_PATTERN_HEAP_KIB = 16 * 1024, /* PCRE2: memory of one match */
@@ -27,6 +28,9 @@ enum {
     JSON_STEPS_PER_NODE = 1000,          /* ... and this much for each value in it ... */
     JSON_STEPS_MAX = 20 * 1000 * 1000,   /* ... but never more than this, ... */
     JSON_STEPS_PER_BYTE = 1,             /* ... and these for each byte */
+
+    JSON_COMPARE_STEPS = 3 * 1000 * 1000,        /* work for comparing two schemas, after ... */
+    JSON_COMPARE_CLASS_STEPS = 40 * 1000 * 1000, /* ... that for finding what they share */
 };
 
 #endif

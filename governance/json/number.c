@@ -1,18 +1,18 @@
 #include "json/internal.h"
 
 /* Integers of up to 18 digits, most numbers of most payloads, need no decimal. */
-static bool small_integer(const struct json_doc *doc, uint32_t i, int64_t *out)
+static bool small_integer(struct slice text, bool integer, int64_t *out)
 {
-    const struct json_node *node = &doc->node[i];
-    if (!node->integer || node->length > 18)
+    if (!integer || text.n > 18)
         return false;
-    const uint8_t *p = doc->text.p + node->start;
-    const uint8_t *end = p + node->length;
-    p += node->negative;
+    const uint8_t *p = text.p;
+    const uint8_t *end = p + text.n;
+    bool negative = *p == '-';
+    p += negative;
     int64_t v = 0;
     for (; p < end; p++)
         v = v * 10 + (*p - '0');
-    *out = node->negative ? -v : v;
+    *out = negative ? -v : v;
     return true;
 }
 
@@ -35,7 +35,7 @@ static uint64_t power_of_ten_mod(int64_t exponent, uint64_t m)
 
 /* value = V * 10^v, divisor = D * 10^d, neither V nor D ends in 0. The quotient is whole iff D
  * divides V * 10^(v - d); with v < d it never is, since then 10 would divide V. */
-static bool is_multiple(const struct decimal *value, const struct rule_number *r)
+bool number_is_multiple(const struct decimal *value, const struct rule_number *r)
 {
     if (value->n == 0)
         return true;
@@ -50,37 +50,42 @@ static bool is_multiple(const struct decimal *value, const struct rule_number *r
     return mul_mod(rest, power_of_ten_mod(power, m), m) == 0;
 }
 
-static int compare(const struct bound *b, const struct decimal *value, const int64_t *small)
+static int compare(const struct bound *b, struct slice text, const int64_t *small)
 {
     if (small && b->small)
         return (*small > b->small_value) - (*small < b->small_value);
-    return decimal_cmp(value, &b->value);
+    struct decimal d = decimal_of(text);
+    return decimal_cmp(&d, &b->value);
 }
 
-bool number_in_bounds(const struct rule_number *r, const struct json_doc *doc, uint32_t i,
+static bool is_multiple(struct slice text, const struct rule_number *r)
+{
+    struct decimal d = decimal_of(text);
+    return number_is_multiple(&d, r);
+}
+
+bool number_in_bounds(const struct rule_number *r, struct slice text, bool integer,
                       enum kind *broken)
 {
     int64_t v;
-    bool small = small_integer(doc, i, &v);
-    struct decimal d = decimal_of(json_raw(doc, i));
-    const int64_t *pv = small ? &v : NULL;
-    if (r->minimum.present && compare(&r->minimum, &d, pv) < 0) {
+    const int64_t *pv = small_integer(text, integer, &v) ? &v : NULL;
+    if (r->minimum.present && compare(&r->minimum, text, pv) < 0) {
         *broken = KIND_MINIMUM;
         return false;
     }
-    if (r->maximum.present && compare(&r->maximum, &d, pv) > 0) {
+    if (r->maximum.present && compare(&r->maximum, text, pv) > 0) {
         *broken = KIND_MAXIMUM;
         return false;
     }
-    if (r->exclusive_minimum.present && compare(&r->exclusive_minimum, &d, pv) <= 0) {
+    if (r->exclusive_minimum.present && compare(&r->exclusive_minimum, text, pv) <= 0) {
         *broken = KIND_EXCLUSIVE_MINIMUM;
         return false;
     }
-    if (r->exclusive_maximum.present && compare(&r->exclusive_maximum, &d, pv) >= 0) {
+    if (r->exclusive_maximum.present && compare(&r->exclusive_maximum, text, pv) >= 0) {
         *broken = KIND_EXCLUSIVE_MAXIMUM;
         return false;
     }
-    if (r->has_divisor && !is_multiple(&d, r)) {
+    if (r->has_divisor && !is_multiple(text, r)) {
         *broken = KIND_MULTIPLE_OF;
         return false;
     }

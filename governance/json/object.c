@@ -10,7 +10,7 @@ static inline const struct property *find_property(const struct run *v, const st
         if (p->hash != node->count)
             continue;
         if (node->escaped ? json_string_is(v->doc, name, p->name)
-                          : slice_eq(p->name, json_raw(v->doc, name)))
+                          : text_eq(p->name, json_raw(v->doc, name)))
             return p;
     }
     return NULL;

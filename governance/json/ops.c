@@ -21,6 +21,8 @@ static uint32_t dynamic_target(struct run *v, const struct rule_op *op)
 
 static bool has_member(struct run *v, uint32_t i, struct slice name)
 {
+    if (v->nodes[i].type != JSON_OBJECT) /* the count of a name is its hash */
+        return false;
     run_charge(v, v->nodes[i].count / 8);
     return json_get_slice(v->doc, i, name) != JSON_NONE;
 }

@@ -23,6 +23,7 @@ enum json_dialect {
 
 struct json_compile_options {
     bool check_formats;        /* "format" asserts */
+    bool brief;                /* its patterns may have JSON_PATTERNS_BRIEF_BYTES */
     enum json_dialect dialect; /* of texts without $schema */
 };
 
@@ -59,5 +60,19 @@ void json_scratch_free(struct json_scratch_run *scratch);
 enum schema_verdict json_program_run(const struct json_program *program, struct slice payload,
                                      struct json_scratch_run *scratch,
                                      struct schema_problem *problems, size_t max, size_t *found);
+
+/* A value of another format, which its reader has put here as the JSON that it stands for. What the
+ * tape refers to must outlive the run. */
+struct json_doc *json_scratch_tape(struct json_scratch_run *scratch);
+enum schema_verdict json_program_run_tape(const struct json_program *program,
+                                          struct json_scratch_run *scratch,
+                                          struct schema_problem *problems, size_t max,
+                                          size_t *found);
+
+/* Is every value that is valid under `writer` valid under `reader`? If not, or if that cannot be
+ * shown, *found, which may be NULL, gets the reasons. A member that the writer's schema neither
+ * names nor closes out is taken for one that nobody writes, unless `strict`. */
+bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
+                        bool strict, struct schema_conflicts *found);
 
 #endif

@@ -7,7 +7,8 @@ static int compile(struct slice text, const struct schema_reference *refs, size_
                    const struct schema_options *options, void **compiled,
                    struct schema_problem *problem, struct err *err)
 {
-    struct json_compile_options own = {.check_formats = options && options->check_formats};
+    struct json_compile_options own = {.check_formats = options && options->check_formats,
+                                       .brief = options && options->brief};
     struct json_program *program = NULL;
     int rc = json_program_compile(text, refs, refs_n, &own, &program, problem, err);
     *compiled = program;
@@ -45,6 +46,21 @@ static bool same_text(struct slice a, struct slice b)
     return json_texts_equal(a, b, &limits);
 }
 
+static void normal(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                   struct bytes *out)
+{
+    (void)refs;
+    (void)refs_n;
+    static const struct json_limits limits = {.max_depth = JSON_SCHEMA_DEPTH_MAX};
+    json_text_canonical(text, &limits, out);
+}
+
+/* What is read is what was written: there is one question, not two. */
+static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
+{
+    return json_program_takes(newer, older, false, found);
+}
+
 static void *scratch_new(void)
 {
     return json_scratch_new();
@@ -68,6 +84,9 @@ const struct record_format json_record_format = {
     .warning = warning,
     .needs = needs,
     .same_text = same_text,
+    .normal = normal,
+    .reads = takes,
+    .takes = takes,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

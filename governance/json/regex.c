@@ -143,7 +143,7 @@ static bool property_escape(struct translation *t, uint8_t letter)
         return refuse(t, "\\p without {...}");
     struct slice name = slice_of(t->p + 1, (size_t)(close - t->p - 1));
     t->p = close + 1;
-    const uint8_t *equals = name.n ? memchr(name.p, '=', name.n) : NULL;
+    const uint8_t *equals = slice_find(name, '=');
     if (equals) /* Script=Greek, General_Category=Lu: PCRE2 takes the value alone */
         name = slice_of(equals + 1, name.n - (size_t)(equals - name.p) - 1);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
@@ -402,7 +402,7 @@ pcre2_code *regex_compile(struct slice source, struct err *err)
         err_set(err, ERR_LIMIT, "the pattern is longer than %d bytes", JSON_PATTERN_SIZE_MAX);
         return NULL;
     }
-    struct translation t = {.p = source.p, .end = source.p + source.n};
+    struct translation t = {.p = source.p, .end = slice_end(source)};
     pcre2_code *code = NULL;
     if (!translate(&t)) {
         err_set(err, ERR_INVALID, "the pattern has %s", t.error);
@@ -450,7 +450,7 @@ enum regex_result regex_linear(struct slice source, struct slice subject, size_t
     enum { INTS_PER_STATE = 6 }; /* each in the present list and the next one */
     static const uint8_t empty[1];
     int work[REGEX_STATES_MAX * INTS_PER_STATE];
-    struct translation t = {.p = source.p, .end = source.p + source.n, .linear = true};
+    struct translation t = {.p = source.p, .end = slice_end(source), .linear = true};
     enum regex_result result = REGEX_LIMIT;
     /* It looks for a match from one place only, so what may stand before one is in the pattern. */
     bytes_add_str(&t.out, "(?s:.*)(?:");

@@ -123,20 +123,19 @@ static void set_budget(struct run *v)
     v->limit = false;
 }
 
-static size_t malformed(struct run *v, struct schema_problem *problems, size_t max)
+static size_t malformed(const struct json_doc *doc, struct schema_problem *problems, size_t max)
 {
     char text[160];
     if (max == 0)
         return 0;
     struct schema_problem *p = &problems[0];
-    const char *what = malformed_as(v->doc->text, text);
+    const char *what = malformed_as(doc->text, text);
     p->path[0] = '\0';
     snprintf(p->rule, sizeof p->rule, "malformed");
     if (what != NULL)
         snprintf(p->message, sizeof p->message, "%s", what);
     else
-        snprintf(p->message, sizeof p->message, "%s at byte %u", v->doc->error,
-                 v->doc->error_offset);
+        snprintf(p->message, sizeof p->message, "%s at byte %u", doc->error, doc->error_offset);
     return 1;
 }
 
@@ -175,28 +174,52 @@ static void let_go(struct json_scratch_run *s)
     s->table_cap = 0;
 }
 
+const struct rule *json_program_rules(const struct json_program *program, uint32_t *n,
+                                      uint32_t *root)
+{
+    *n = program->rules_n;
+    *root = program->root;
+    return program->rules;
+}
+
+enum schema_verdict json_program_run_tape(const struct json_program *program,
+                                          struct json_scratch_run *s,
+                                          struct schema_problem *problems, size_t max,
+                                          size_t *found)
+{
+    struct run v = {
+        .program = program, .rules = program->rules, .s = s, .doc = &s->doc, .nodes = s->doc.node};
+    size_t n = 0;
+    set_budget(&v);
+    int64_t budget = v.steps;
+    bool valid = run_all(&v, false);
+    s->spent = budget - v.steps;
+    if (!valid)
+        n = explain(&v, problems, max);
+    if (s->doc.cap > JSON_SCRATCH_NODES_KEEP)
+        let_go(s);
+    if (found)
+        *found = n;
+    return valid ? SCHEMA_VALID : SCHEMA_INVALID;
+}
+
 enum schema_verdict json_program_run(const struct json_program *program, struct slice payload,
                                      struct json_scratch_run *s, struct schema_problem *problems,
                                      size_t max, size_t *found)
 {
     static const struct json_limits limits = {.max_depth = JSON_PAYLOAD_DEPTH_MAX};
-    struct run v = {.program = program, .rules = program->rules, .s = s, .doc = &s->doc};
-    size_t n = 0;
-    enum schema_verdict verdict = SCHEMA_VALID;
-    if (json_parse(&s->doc, payload, &limits, NULL) != 0) {
-        n = malformed(&v, problems, max);
-        verdict = SCHEMA_MALFORMED;
-    } else {
-        v.nodes = s->doc.node;
-        set_budget(&v);
-        if (!run_all(&v, false)) {
-            n = explain(&v, problems, max);
-            verdict = SCHEMA_INVALID;
-        }
+    if (quick_is_valid_json(program, payload, s)) {
+        s->spent = 0;
+        if (found)
+            *found = 0;
+        return SCHEMA_VALID;
     }
+    if (json_parse(&s->doc, payload, &limits, NULL) == 0)
+        return json_program_run_tape(program, s, problems, max, found);
+    size_t n = malformed(&s->doc, problems, max);
     if (s->doc.cap > JSON_SCRATCH_NODES_KEEP)
         let_go(s);
     if (found)
         *found = n;
-    return verdict;
+    return SCHEMA_MALFORMED;
 }

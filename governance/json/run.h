@@ -83,6 +83,7 @@ struct json_scratch_run {
     uint32_t unions_n, unions_cap;
     struct slice alternatives[64]; /* names for KIND_REQUIRED_ANY; borrowed from the program */
     uint32_t alternatives_n;
+    int64_t spent; /* steps that the last verdict took */
     struct bytes text;
     pcre2_match_data *match;
     pcre2_match_context *context;

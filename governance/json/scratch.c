@@ -23,6 +23,11 @@ struct json_scratch_run *json_scratch_new(void)
     return s;
 }
 
+struct json_doc *json_scratch_tape(struct json_scratch_run *s)
+{
+    return &s->doc;
+}
+
 void json_scratch_free(struct json_scratch_run *s)
 {
     if (s == NULL)

@@ -1,9 +1,9 @@
 writ_room(NAME policy PURE
-          SOURCES access.c compile.c describe.c errors.c fields.c judge.c later.c parse.c pattern.c policy.c value.c
-                  verdict.c write.c
+          SOURCES access.c caller.c compile.c describe.c errors.c fields.c grant.c grant_check.c judge.c later.c mapping.c parse.c pattern.c policy.c quarantine.c
+                  value.c verdict.c write.c
           USES base schema sign LIBS libpcre2-8)
 
-add_executable(policy_docs policy_docs.c fields.c verdict.c)
+add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c)
 target_link_libraries(policy_docs PRIVATE writ_base)
 writ_document(docs/contracts.md policy_docs contracts)
 writ_document(docs/verdicts.md policy_docs verdicts)

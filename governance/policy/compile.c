@@ -1,44 +1,98 @@
+/* A contract's schemas compiled, and its examples judged by them. */
 #include "policy/contract.h"
 
 #include <stdio.h>
 
-int document_compile(const struct document *d, struct schema **out, struct document_errors *errors)
+/* A value or a key: what its document says, and where. */
+struct schema_part {
+    enum schema_format format;
+    struct slice text;
+    const struct name_list *examples;
+    const char *pointer; /* "/value" */
+};
+
+static bool judge_examples(const struct schema_part *part, const struct schema *schema,
+                           struct document_errors *errors)
 {
-    *out = NULL;
-    if (d->kind != DOCUMENT_TOPIC || d->topic.value.format == SCHEMA_BYTES)
-        return 0;
-    const struct contract *c = &d->topic;
-    struct schema_options options = {.check_formats = c->value.check_formats};
+    size_t before = errors->n;
+    struct schema_scratch *scratch = part->examples->n ? schema_scratch_new() : NULL;
+    for (size_t i = 0; i < part->examples->n; i++) {
+        struct schema_problem problem = {0};
+        enum schema_verdict v =
+            schema_judge_example(schema, part->examples->item[i], scratch, &problem);
+        char pointer[64];
+        (void)snprintf(pointer, sizeof pointer, "%s/examples/%zu", part->pointer, i);
+        if (v == SCHEMA_MALFORMED)
+            document_errors_add(errors, "example.invalid", pointer, "the example is not JSON: %s",
+                                problem.message);
+        else if (v != SCHEMA_VALID)
+            document_errors_add(errors, "example.invalid", pointer,
+                                "the example is not valid under the schema: %s%s%s", problem.path,
+                                problem.path[0] ? " " : "", problem.message);
+    }
+    schema_scratch_free(scratch);
+    return errors->n == before;
+}
+
+static int compile_part(const struct schema_part *part, const struct contract *c,
+                        struct schema **out, struct document_errors *errors)
+{
+    bool is_key = part->examples == &c->key.examples;
+    struct schema_options options = contract_schema_options(c, is_key);
     struct schema_problem problem = {0};
     struct err err = {0};
     struct schema *schema = NULL;
-    if (schema_compile(c->value.format, c->value.schema_text, NULL, 0, &options, &schema, &problem,
-                       &err) != 0) {
-        if (problem.message[0] != '\0')
-            document_errors_add(errors, "schema.invalid", "/value/schema", "%s: %s (at %s)",
-                                problem.rule, problem.message,
-                                problem.path[0] != '\0' ? problem.path : "the root");
-        else
-            document_errors_add(errors, "schema.invalid", "/value/schema", "%s", err.msg);
+    *out = NULL;
+    if (part->format == SCHEMA_BYTES)
+        return 0;
+    if (schema_compile(part->format, part->text, NULL, 0, &options, &schema, &problem, &err) != 0) {
+        char pointer[64];
+        (void)snprintf(pointer, sizeof pointer, "%s/schema", part->pointer);
+        document_errors_add(errors, "schema.refused", pointer, "%s", err.msg);
         return ERR_INVALID;
     }
-    struct schema_scratch *scratch = schema_scratch_new();
-    bool valid = true;
-    for (size_t i = 0; i < c->value.examples.n; i++) {
-        if (schema_judge_example(schema, c->value.examples.item[i], scratch, &problem) ==
-            SCHEMA_VALID)
-            continue;
-        char pointer[48];
-        (void)snprintf(pointer, sizeof pointer, "/value/examples/%zu", i);
-        document_errors_add(errors, "example.invalid", pointer, "breaks the schema at %s: %s",
-                            problem.path[0] != '\0' ? problem.path : "its root", problem.message);
-        valid = false;
-    }
-    schema_scratch_free(scratch);
-    if (!valid) {
+    if (!judge_examples(part, schema, errors)) {
         schema_unref(schema);
         return ERR_INVALID;
     }
     *out = schema;
     return 0;
+}
+
+int document_compile(const struct document *d, struct schema **out, struct document_errors *errors)
+{
+    const struct contract *c = &d->topic;
+    *out = NULL;
+    if (d->kind != DOCUMENT_TOPIC)
+        return 0;
+    struct schema_part part = {c->value.format, c->value.schema_text, &c->value.examples, "/value"};
+    return compile_part(&part, c, out, errors);
+}
+
+enum schema_format contract_key_schema(const struct contract *c)
+{
+    switch (c->key.format) {
+    case KEY_JSON:
+        return SCHEMA_JSON;
+    case KEY_AVRO:
+        return SCHEMA_AVRO;
+    case KEY_PROTOBUF:
+        return SCHEMA_PROTOBUF;
+    case KEY_MSGPACK:
+        return SCHEMA_MSGPACK;
+    default:
+        return SCHEMA_BYTES;
+    }
+}
+
+int document_compile_key(const struct document *d, struct schema **out,
+                         struct document_errors *errors)
+{
+    const struct contract *c = &d->topic;
+    *out = NULL;
+    if (d->kind != DOCUMENT_TOPIC)
+        return 0;
+    struct schema_part part = {contract_key_schema(c), c->key.schema_text, &c->key.examples,
+                               "/key"};
+    return compile_part(&part, c, out, errors);
 }

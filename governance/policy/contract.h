@@ -7,14 +7,34 @@
 
 #include "base/arena.h"
 #include "base/json.h"
+#include "policy/access.h"
+#include "schema/frame.h"
 #include "schema/schema.h"
 
-enum document_kind { DOCUMENT_TOPIC, DOCUMENT_TEAM, DOCUMENT_PRODUCER, DOCUMENT_POLICY };
+enum document_kind {
+    DOCUMENT_TOPIC,
+    DOCUMENT_TEAM,
+    DOCUMENT_PRODUCER,
+    DOCUMENT_POLICY,
+    /* Nodes of the first release do not know these. */
+    DOCUMENT_GRANT,
+    DOCUMENT_QUOTA,
+    DOCUMENT_KINDS,
+};
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
 enum contract_mode { MODE_ENFORCE, MODE_QUARANTINE, MODE_SHADOW, MODE_OFF };
-enum contract_framing { FRAMING_NONE, FRAMING_CONFLUENT, FRAMING_HEADER };
+enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE }; /* of a schema's versions */
 enum contract_cleanup { CLEANUP_DELETE, CLEANUP_COMPACT, CLEANUP_COMPACT_DELETE };
-enum contract_key_format { KEY_ANY, KEY_STRING, KEY_BYTES };
+/* The later ones have a schema, as values have. */
+enum contract_key_format {
+    KEY_ANY,
+    KEY_STRING,
+    KEY_BYTES,
+    KEY_JSON,
+    KEY_AVRO,
+    KEY_PROTOBUF,
+    KEY_MSGPACK,
+};
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 /* Whose time a record has: its producer's (also when unset), or that of the node that appends it.
  */
@@ -27,6 +47,13 @@ enum governance {
     GOVERNANCE_OFF,
     GOVERNANCE_OPTIONAL,
 };
+
+/* What becomes of a schema that a client of the registry wants for a contract: its team decides, or
+ * one that is compatible is accepted by itself. */
+enum proposals { PROPOSALS_UNSET, PROPOSALS_REVIEW, PROPOSALS_COMPATIBLE };
+
+/* What a value has that a Protobuf schema does not know. */
+enum contract_unknown { UNKNOWN_REFUSE, UNKNOWN_ACCEPT };
 
 struct name_list {
     struct slice *item;
@@ -44,13 +71,21 @@ struct contract {
         enum schema_format format;
         struct slice schema_text; /* empty for bytes */
         bool check_formats;       /* value.formats: assert */
-        enum contract_framing framing;
-        struct slice compatibility; /* "NONE" only, for now */
+        enum contract_unknown unknown_fields;
+        enum framing framing;
+        enum contract_accept accept;
+        /* Other subjects' schemas: what the schema calls them, and "subject@version". The API puts
+         * them into schema_text: a stored contract has none. */
+        struct name_list reference_names, references;
+        struct slice compatibility; /* what schema_level_parse takes */
         struct name_list examples;  /* texts, each must be valid */
     } value;
     struct {
         enum contract_key_format format;
         bool required;
+        struct slice schema_text; /* of a format that has one */
+        struct name_list examples;
+        enum framing framing;
     } key;
     struct name_list headers_required;
     struct {
@@ -109,12 +144,40 @@ struct policy {
     struct slice naming_pattern;
     struct name_list required_fields; /* JSON pointers into the contract document */
     struct name_list allowed_formats;
+    struct slice compatibility; /* that schemas keep, whatever their contracts say */
     int64_t retention_min_ms, retention_max_ms;
     int32_t replicas_min;
     int32_t min_insync_min;   /* of min_insync_replicas */
     int32_t signing_required; /* -1 unset, 0, 1 */
     struct name_list modes_allowed;
     int64_t record_limit_max_bytes;
+    enum proposals proposals;
+    int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
+    int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
+};
+
+/* Who may do what: a role, or Kafka's operations, on names. */
+struct grant {
+    struct slice name, description;
+    struct name_list principals; /* also "*" and "team:name" */
+    enum access_role role;
+    struct name_list operation_names;
+    uint32_t operations; /* the same as bits (1 << enum access_operation) */
+    struct name_list topics, groups, transactional_ids; /* exact, or beginnings that end in '*' */
+    bool cluster;
+    struct name_list hosts; /* addresses; empty: any */
+    bool deny;
+};
+
+/* How much somebody may use. -1: as much as it wants. */
+struct quota {
+    struct slice name, description;
+    /* Whom it is for. Empty: it does not matter; "*": each one that has no quota of its own. */
+    struct slice principal, client_id, address;
+    int64_t produce, fetch; /* bytes a second on each node */
+    int32_t requests;       /* percent of one processor */
+    int32_t connections;    /* new ones a second */
+    int32_t mutations;      /* partitions made or deleted a second */
 };
 
 struct document {
@@ -126,6 +189,8 @@ struct document {
         struct team team;
         struct producer producer;
         struct policy policy;
+        struct grant grant;
+        struct quota quota;
     };
 };
 
@@ -166,6 +231,9 @@ void document_write(const struct document *d, struct bytes *out);
 bool document_write_stored(const struct document *d, struct bytes *out);
 /* Is a text of the catalogue other than document_write has it? */
 bool document_is_stored_form(struct slice text);
+/* Does a JSON Pointer into documents name a field, or a group of fields, that the first release did
+ * not have? */
+bool document_field_is_later(struct slice pointer);
 /* Its JSON Schema: what document_parse takes, but for what hangs on other documents. in_path: kind
  * and name stand in the path of a request; the document need not repeat them. */
 void document_describe(enum document_kind kind, bool in_path, struct json_writer *w);
@@ -180,5 +248,18 @@ bool document_kind_parse(struct slice name, enum document_kind *out);
  * for format bytes and for other kinds), or ERR_INVALID with at least one error at /value/schema or
  * /value/examples/<i>. Costly: run it on a worker. */
 int document_compile(const struct document *d, struct schema **out, struct document_errors *errors);
+
+/* The format of a key's schema; SCHEMA_BYTES: keys have none. */
+enum schema_format contract_key_schema(const struct contract *c);
+/* How the schema of the contract's values, or keys, is compiled. The type is borrowed. */
+static inline struct schema_options contract_schema_options(const struct contract *c, bool is_key)
+{
+    return (struct schema_options){.check_formats = c->value.check_formats,
+                                   .type = is_key ? SLICE_NULL : c->type,
+                                   .unknown_fields = c->value.unknown_fields == UNKNOWN_ACCEPT};
+}
+/* The same for its key: errors at /key/schema or /key/examples/<i>. */
+int document_compile_key(const struct document *d, struct schema **out,
+                         struct document_errors *errors);
 
 #endif

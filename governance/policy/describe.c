@@ -238,6 +238,20 @@ static void put_value_rule(struct json_writer *w)
                               "[\"object\",\"array\",\"boolean\",\"string\"],\"minLength\":1}}}"));
 }
 
+/* parse.c's check_key. */
+static void put_key_rule(struct json_writer *w)
+{
+    json_name(w, "if");
+    json_put_raw(w, SLICE_LIT("{\"required\":[\"format\"],\"properties\":{\"format\":{\"enum\":"
+                              "[\"json\",\"avro\",\"protobuf\",\"msgpack\"]}}}"));
+    json_name(w, "then");
+    json_put_raw(w, SLICE_LIT("{\"required\":[\"schema\"],\"properties\":{\"schema\":{\"type\":"
+                              "[\"object\",\"array\",\"boolean\",\"string\"],\"minLength\":1}}}"));
+    json_name(w, "else");
+    json_put_raw(w, SLICE_LIT("{\"properties\":{\"schema\":{\"enum\":[null,\"\"]},"
+                              "\"examples\":{\"maxItems\":0}}}"));
+}
+
 /* One group from its first field on; returns the index after its last. */
 static size_t put_group(struct json_writer *w, const struct field_table *t, size_t i)
 {
@@ -260,6 +274,8 @@ static size_t put_group(struct json_writer *w, const struct field_table *t, size
     json_member_bool(w, "additionalProperties", false);
     if (t == field_table_of(DOCUMENT_TOPIC) && slice_eq_str(group, "value"))
         put_value_rule(w);
+    if (t == field_table_of(DOCUMENT_TOPIC) && slice_eq_str(group, "key"))
+        put_key_rule(w);
     json_end_object(w);
     return i;
 }

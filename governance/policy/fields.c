@@ -20,9 +20,9 @@ static const struct field_choice events[] = {
 static const struct field_choice formats[] = {
     {"json", SCHEMA_JSON, true, "JSON text (RFC 8259) under a JSON Schema, draft 7 or 2020-12"},
     {"avro", SCHEMA_AVRO, true, "one value in Avro's binary encoding, under an Avro schema"},
+    {"protobuf", SCHEMA_PROTOBUF, true, "one message of a `.proto` file, proto2 or proto3"},
     {"bytes", SCHEMA_BYTES, true, "any bytes, without a schema"},
-    {"protobuf", SCHEMA_PROTOBUF, false, NULL},
-    {"msgpack", SCHEMA_MSGPACK, false, NULL},
+    {"msgpack", SCHEMA_MSGPACK, true, "one MessagePack value, under a JSON Schema"},
     END_OF_CHOICES,
 };
 
@@ -32,29 +32,45 @@ static const struct field_choice format_asserts[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice unknown_fields[] = {
+    {"refuse", UNKNOWN_REFUSE, true, "a value that has one is refused"},
+    {"accept", UNKNOWN_ACCEPT, true,
+     "they are taken, and so are symbols that a closed enum does not have"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice framings[] = {
-    {"none", FRAMING_NONE, true, "the value is the payload; the contract's own schema applies"},
-    {"confluent", FRAMING_CONFLUENT, false, NULL},
-    {"header", FRAMING_HEADER, false, NULL},
+    {"none", FRAMING_NONE, true, "it does not; the contract's own schema applies"},
+    {"confluent", FRAMING_CONFLUENT, true,
+     "0x00 and the schema's id stand in front of it, as serializers for schema registries write"},
+    {"header", FRAMING_HEADER, true,
+     "the header `__value_schema_id` (of keys `__key_schema_id`) has the schema's GUID"},
+    END_OF_CHOICES,
+};
+
+static const struct field_choice accepts[] = {
+    {"latest", ACCEPT_LATEST, true, "the newest one only"},
+    {"compatible", ACCEPT_COMPATIBLE, true,
+     "also the older ones, back to the last change that broke something"},
     END_OF_CHOICES,
 };
 
 static const struct field_choice compatibilities[] = {
     {"NONE", 0, true, "a new schema version may differ in any way"},
-    {"BACKWARD", 0, false, NULL},
-    {"BACKWARD_TRANSITIVE", 0, false, NULL},
-    {"FORWARD", 0, false, NULL},
-    {"FORWARD_TRANSITIVE", 0, false, NULL},
-    {"FULL", 0, false, NULL},
-    {"FULL_TRANSITIVE", 0, false, NULL},
+    {"BACKWARD", 0, true, "it takes all that was valid under the one before"},
+    {"BACKWARD_TRANSITIVE", 0, true, "the same, for any before"},
+    {"FORWARD", 0, true, "the one before takes all that is valid under it"},
+    {"FORWARD_TRANSITIVE", 0, true, "the same, for any before"},
+    {"FULL", 0, true, "BACKWARD and FORWARD"},
+    {"FULL_TRANSITIVE", 0, true, "both, for any before"},
     END_OF_CHOICES,
 };
 
 static const struct field_choice key_formats[] = {
-    {"any", KEY_ANY, true, "nothing is asked"},
-    {"string", KEY_STRING, true, "UTF-8 text"},
-    {"bytes", KEY_BYTES, true, "any bytes"},
-    END_OF_CHOICES,
+    {"any", KEY_ANY, true, "nothing is asked"},  {"string", KEY_STRING, true, "UTF-8 text"},
+    {"bytes", KEY_BYTES, true, "any bytes"},     {"json", KEY_JSON, true, "as values"},
+    {"avro", KEY_AVRO, true, "as values"},       {"protobuf", KEY_PROTOBUF, true, "as values"},
+    {"msgpack", KEY_MSGPACK, true, "as values"}, END_OF_CHOICES,
 };
 
 static const struct field_choice cleanups[] = {
@@ -79,9 +95,12 @@ static const struct field_choice flushes[] = {
 
 static const struct field_choice modes[] = {
     {"enforce", MODE_ENFORCE, true, "a record that breaks the contract is refused"},
+    {"shadow", MODE_SHADOW, true,
+     "everything is stored; what would be refused is counted, and stands in the ledger"},
+    {"quarantine", MODE_QUARANTINE, true,
+     "what would be refused goes to the topic `<name>.quarantine`, with the reasons; the rest is "
+     "stored"},
     {"off", MODE_OFF, true, "records are not looked at"},
-    {"quarantine", MODE_QUARANTINE, false, NULL},
-    {"shadow", MODE_SHADOW, false, NULL},
     END_OF_CHOICES,
 };
 
@@ -114,34 +133,51 @@ static const struct field topic_fields[] = {
     {"event", FIELD_CHOICE, AT(contract, event), .choices = events, .standard = "event",
      .about = "What kind of message it is."},
     {"type", FIELD_TEXT, AT(contract, type), .most = POLICY_TYPE_MAX, .standard = "",
-     .about = "The one message type of the topic, e.g. `com.example.shop.OrderPlaced`."},
+     .about = "The one message type of the topic, e.g. `com.example.shop.OrderPlaced`. Of a "
+              "protobuf schema it names the message that values are."},
     {"value.format", FIELD_CHOICE, AT(contract, value.format), .choices = formats,
      .about = "What a record's value is."},
     {"value.schema", FIELD_SOURCE, AT(contract, value.schema_text), .most = POLICY_SCHEMA_MAX_BYTES,
      .standard = "null",
      .about = "The schema: its text, or JSON in place. In a file read by the CLI, a text that "
-              "begins with `./`, `../` or `/` is a path relative to the file. Required for json "
-              "and avro, refused for bytes."},
+              "begins with `./`, `../` or `/` is a path relative to the file. Refused for "
+              "bytes, required for the others."},
     {"value.formats", FIELD_CHOICE_BOOL, AT(contract, value.check_formats),
      .choices = format_asserts, .standard = "annotate",
      .about = "Whether JSON Schema's keyword `format` is checked."},
+    {"value.unknown_fields", FIELD_CHOICE, AT(contract, value.unknown_fields),
+     .choices = unknown_fields, .standard = "refuse", .later = true,
+     .about = "Of protobuf: fields that the schema does not know."},
     {"value.framing", FIELD_CHOICE, AT(contract, value.framing), .choices = framings,
      .standard = "none", .about = "How a value names its schema."},
     {"value.compatibility", FIELD_CHOICE_TEXT, AT(contract, value.compatibility),
      .choices = compatibilities, .standard = "NONE",
-     .about = "What a new schema version must keep."},
+     .about = "What a new schema version must keep. What breaks it is refused, unless "
+              "`breaks-schema` is accepted."},
     {"value.examples", FIELD_SOURCES, AT(contract, value.examples), .most = POLICY_EXAMPLES_MAX,
      .item_most = POLICY_EXAMPLE_MAX_BYTES, .standard = "",
-     .about = "Payloads that must be valid: texts, JSON in place, or paths as for the schema. For "
-              "avro too they are JSON."},
-    {"value.accept", FIELD_NOT_BUILT,
-     .about = "Which schema versions a value may have. Without it: the newest."},
-    {"value.references", FIELD_NOT_BUILT, .about = "Schemas of other subjects."},
+     .about = "Payloads that must be valid: texts, JSON in place, or paths as for the schema. They "
+              "are JSON whatever the format."},
+    {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = accepts,
+     .standard = "latest", .later = true,
+     .about = "Which versions of its schema a value, or key, may have."},
+    {"value.references", FIELD_TAGS, AT(contract, value.reference_names),
+     AT2(contract, value.references), .most = POLICY_HEADERS_MAX,
+     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
+     .about = "Schemas of other subjects: what this one calls them, and `subject@version`, or the "
+              "subject alone for its latest. They are put into the schema when it is applied."},
     {"key.format", FIELD_CHOICE, AT(contract, key.format), .choices = key_formats,
      .standard = "any", .about = "What a record's key is."},
     {"key.required", FIELD_BOOL, AT(contract, key.required), .standard = "false",
      .about = "Whether a record without a key is refused."},
-    {"key.schema", FIELD_NOT_BUILT, .about = "A schema for keys."},
+    {"key.schema", FIELD_SOURCE, AT(contract, key.schema_text), .most = POLICY_KEY_SCHEMA_MAX_BYTES,
+     .standard = "null", .later = true,
+     .about = "The schema of keys, as for values. Required for formats that have one."},
+    {"key.examples", FIELD_SOURCES, AT(contract, key.examples), .most = POLICY_EXAMPLES_MAX,
+     .item_most = POLICY_KEY_EXAMPLE_MAX_BYTES, .standard = "", .later = true,
+     .about = "Keys that must be valid, as for values."},
+    {"key.framing", FIELD_CHOICE, AT(contract, key.framing), .choices = framings,
+     .standard = "none", .later = true, .about = "How a key names its schema, as for values."},
     {"headers.required", FIELD_LIST, AT(contract, headers_required), .most = POLICY_HEADERS_MAX,
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that each record must carry, with a value."},
@@ -239,6 +275,11 @@ static const struct field key_fields[] = {
      .about = "Why it was revoked."},
 };
 
+static const struct field_choice proposals[] = {
+    {"review", PROPOSALS_REVIEW, true, "the topic's team decides"},
+    {"compatible", PROPOSALS_COMPATIBLE, true, "what is compatible is applied at once"},
+    END_OF_CHOICES,
+};
 static const struct field policy_fields[] = {
     {"name", FIELD_NAME, AT(policy, name), .least = 1, .most = POLICY_NAME_MAX,
      .about = "The policy's name."},
@@ -257,7 +298,9 @@ static const struct field policy_fields[] = {
               "not be empty."},
     {"formats", FIELD_CHOICES, AT(policy, allowed_formats), .choices = formats,
      .most = POLICY_LIST_MAX, .standard = "", .about = "Allowed values of `value.format`."},
-    {"compatibility", FIELD_NOT_BUILT, .about = "The least compatibility of schemas."},
+    {"compatibility", FIELD_CHOICE_TEXT, AT(policy, compatibility), .choices = compatibilities,
+     .standard = "null", .later = true,
+     .about = "What new schema versions keep at least, whatever `value.compatibility` says."},
     {"retention.min", FIELD_DURATION, AT(policy, retention_min_ms), .least = 0, .most = INT64_MAX,
      .standard = "null", .about = "Shortest `retention.time`."},
     {"retention.max", FIELD_DURATION, AT(policy, retention_max_ms), .least = 0, .most = INT64_MAX,
@@ -274,9 +317,25 @@ static const struct field policy_fields[] = {
     {"limits.record", FIELD_SIZE, AT(policy, record_limit_max_bytes), .least = 1,
      .most = POLICY_RECORD_MAX_BYTES, .standard = "null",
      .about = "Largest `limits.record` that a contract may ask for."},
+    {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
+     .later = true,
+     .about =
+         "What becomes of an unknown schema that a serializer registers for a contract. "
+         "`review`, also when unset: the team decides. `compatible`: one that is compatible is "
+         "applied at once ([the registry](registry.md#topics-with-a-contract))."},
+    {"deletion.grace", FIELD_DURATION, AT(policy, deletion_grace_ms), .least = 0,
+
+     .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
+     .about = "How long a deleted topic can be brought back, with all that it held "
+              "([deleting](governance.md#a-deletion-that-can-be-undone)). `0s`, also when unset: "
+              "it is gone at once."},
+    {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
+     .later = true,
+     .about = "true: what may lose records waits until a second person agrees "
+              "([a second person](governance.md#a-second-person))."},
 };
 
-static const struct field_table tables[DOCUMENT_KINDS] = {
+static const struct field_table tables[] = {
     [DOCUMENT_TOPIC] = {"Topic", "The contract of one topic.", topic_fields, COUNT(topic_fields)},
     [DOCUMENT_TEAM] = {"Team", "Who answers for something.", team_fields, COUNT(team_fields)},
     [DOCUMENT_PRODUCER] = {"Producer", "An application that writes.", producer_fields,
@@ -295,7 +354,9 @@ _Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "a set of fields is one 64-bit
 const struct field_table *field_table_of(enum document_kind kind)
 {
     ASSERT((unsigned)kind < DOCUMENT_KINDS);
-    return &tables[kind];
+    return kind == DOCUMENT_GRANT   ? &grant_table
+           : kind == DOCUMENT_QUOTA ? &quota_table
+                                    : &tables[kind];
 }
 
 const struct field_table *field_table_keys(void)

@@ -83,6 +83,11 @@ static enum outcome rule_size(struct judge *j)
                 "is %zu bytes; at most %s", j->rec->size_bytes, most);
 }
 
+static int64_t came_ms(const struct judge *j)
+{
+    return j->ctx->came_ms ? j->ctx->came_ms : j->ctx->now_ms;
+}
+
 /* Seconds where milliseconds are meant lie in January 1970. */
 static bool looks_like_seconds(int64_t time_ms, int64_t now_ms)
 {
@@ -93,7 +98,7 @@ static bool looks_like_seconds(int64_t time_ms, int64_t now_ms)
 static enum outcome rule_time(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
-    int64_t time = j->rec->timestamp_ms, now = j->ctx->now_ms;
+    int64_t time = j->rec->timestamp_ms, now = came_ms(j);
     if (c->timestamp.source == TIMESTAMP_APPEND)
         return skip(j, "the broker gives the time");
     if (c->timestamp.past_ms < 0 || (time >= 0 && now - time <= c->timestamp.past_ms))
@@ -120,6 +125,123 @@ static enum outcome rule_tombstone(struct judge *j)
                 "null values delete by key only where cleanup is compact");
 }
 
+/* ---- a value or key under a schema ---- */
+
+struct slice judge_frame_header(const struct judge_record *rec, bool is_key)
+{
+    const char *name = is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER;
+    for (size_t i = 0; i < rec->headers_n; i++)
+        if (rec->headers[i].value.p != NULL && slice_eq_str(rec->headers[i].name, name))
+            return rec->headers[i].value;
+    return SLICE_NULL;
+}
+
+/* The schema that it names. */
+static enum outcome named_schema(struct judge *j, bool is_key, enum framing framing,
+                                 struct slice data, struct frame *frame, struct schema **schema)
+{
+    const struct judge_context *ctx = j->ctx;
+    const char *rule = is_key ? "key.framing" : "value.framing";
+    struct judge_named named;
+    if (!frame_read(framing, is_key, judge_frame_header(j->rec, is_key), data, frame, named.detail,
+                    sizeof named.detail))
+        return fail(j, VERDICT_SCHEMA_MISSING, rule, SLICE_NULL, "%s", named.detail);
+    struct judge_seen *seen = ctx->seen;
+    if (seen->schema[is_key] == NULL ||
+        memcmp(&seen->name[is_key], &frame->name, sizeof frame->name) != 0) {
+        ctx->find_schema(ctx->find_schema_arg, is_key, &frame->name, &named);
+        if (named.code != VERDICT_ACCEPTED)
+            return fail(j, named.code, rule, SLICE_NULL, "%s", named.detail);
+        seen->name[is_key] = frame->name;
+        seen->schema[is_key] = named.schema;
+    }
+    *schema = seen->schema[is_key];
+    return PASS;
+}
+
+/* Older versions are compiled as the registry has them, for whatever contract. */
+static struct slice type_beside(const struct judge *j, bool is_key, const struct schema *schema)
+{
+    return is_key || schema == j->ctx->schema ? SLICE_NULL : j->ctx->contract->type;
+}
+
+/* Where `accept` lets older versions count, one of these may take a value without a name. */
+static bool older_takes(struct judge *j, bool is_key, struct slice payload)
+{
+    const struct judge_context *ctx = j->ctx;
+    if (ctx->contract->value.accept != ACCEPT_COMPATIBLE || ctx->older_schema == NULL)
+        return false;
+    struct schema *older;
+    for (size_t i = 0; (older = ctx->older_schema(ctx->find_schema_arg, is_key, i)) != NULL; i++)
+        if (schema_validate_indexed(older, type_beside(j, is_key, older), NULL, &payload,
+                                    j->scratch->schema, NULL) == SCHEMA_VALID)
+            return true;
+    return false;
+}
+
+/* A serializer for schema registries has written what the contract takes for the bare payload. */
+static bool is_framed(struct judge *j, const struct schema *schema, struct slice data, int32_t *id)
+{
+    struct slice rest = data;
+    if (data.n > FRAME_PREFIX_BYTES)
+        rest = slice_of(data.p + FRAME_PREFIX_BYTES, data.n - FRAME_PREFIX_BYTES);
+    return frame_has_prefix(data, id) &&
+           schema_validate_indexed(schema, SLICE_NULL, &rest, &rest, j->scratch->schema, NULL) ==
+               SCHEMA_VALID;
+}
+
+static enum schema_verdict validate(struct judge *j, bool is_key, const struct schema *schema,
+                                    struct frame *frame, bool bare, struct schema_problem *problem)
+{
+    return schema_validate_indexed(schema, type_beside(j, is_key, schema),
+                                   bare ? NULL : frame_index(frame), &frame->payload,
+                                   j->scratch->schema, problem);
+}
+
+/* It broke its schema: where, and why that may be. */
+static enum outcome tell_invalid(struct judge *j, bool is_key, const struct schema *schema,
+                                 struct frame *frame, bool bare)
+{
+    struct schema_problem problem = {0};
+    const char *what = is_key ? "key" : "value";
+    char rule[sizeof j->verdict->rule];
+    int32_t id;
+    struct slice payload = frame->payload;
+    enum schema_verdict v = validate(j, is_key, schema, frame, bare, &problem);
+    bool malformed = v == SCHEMA_MALFORMED;
+    enum verdict_code code = malformed ? VERDICT_PAYLOAD_MALFORMED : VERDICT_PAYLOAD_INVALID;
+    if (is_key)
+        code = VERDICT_KEY_INVALID;
+    if (bare && is_framed(j, schema, payload, &id))
+        return fail(j, code, is_key ? "key.framing" : "value.framing", SLICE_NULL,
+                    "the %s begins with a schema's id (%d), as serializers for schema registries "
+                    "write it: set %s.framing: confluent in the contract, or use a plain "
+                    "serializer",
+                    what, id, what);
+    (void)snprintf(rule, sizeof rule, "%s.%s%s", what, malformed ? "format" : "schema#",
+                   malformed ? "" : problem.rule);
+    return fail(j, code, rule, slice_str(problem.path), "%s%s", is_key ? "the key: " : "",
+                problem.message);
+}
+
+static enum outcome by_schema(struct judge *j, bool is_key, struct slice data)
+{
+    const struct contract *c = j->ctx->contract;
+    enum framing framing = is_key ? c->key.framing : c->value.framing;
+    struct schema *schema = is_key ? j->ctx->key_schema : j->ctx->schema;
+    bool bare = framing == FRAMING_NONE;
+    struct frame frame = {.payload = data};
+    if (!bare && named_schema(j, is_key, framing, data, &frame, &schema) != PASS)
+        return FAIL;
+    struct frame again = frame;
+    if (validate(j, is_key, schema, &frame, bare, NULL) == SCHEMA_VALID ||
+        (bare && older_takes(j, is_key, data)))
+        return PASS;
+    return tell_invalid(j, is_key, schema, &again, bare);
+}
+
+/* ---- the rules ---- */
+
 static enum outcome rule_key(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
@@ -131,7 +253,7 @@ static enum outcome rule_key(struct judge *j)
     }
     if (c->key.format == KEY_STRING && !utf8_valid(j->rec->key))
         return fail(j, VERDICT_KEY_INVALID, "key.format", SLICE_NULL, "the key is not UTF-8 text");
-    return PASS;
+    return j->ctx->key_schema ? by_schema(j, true, j->rec->key) : PASS;
 }
 
 static enum outcome rule_headers(struct judge *j)
@@ -280,7 +402,7 @@ static enum outcome rule_window(struct judge *j)
 {
     if (!j->decoded)
         return skip(j, "no readable signature");
-    enum outcome o = compare_times(j, j->ctx->now_ms, "the broker's");
+    enum outcome o = compare_times(j, came_ms(j), "the broker's");
     if (o != PASS || j->ctx->contract->timestamp.source == TIMESTAMP_APPEND)
         return o; /* the record's own time is not kept */
     return compare_times(j, j->rec->timestamp_ms, "the record's");
@@ -319,16 +441,7 @@ static enum outcome rule_schema(struct judge *j)
         return skip(j, "the format is bytes");
     if (j->rec->value.p == NULL)
         return skip(j, "the value is null");
-    struct schema_problem problem = {0};
-    char rule[sizeof j->verdict->rule];
-    enum schema_verdict v =
-        schema_validate(j->ctx->schema, j->rec->value, j->scratch->schema, &problem);
-    if (v == SCHEMA_VALID)
-        return PASS;
-    (void)snprintf(rule, sizeof rule, "value.schema#%s", problem.rule);
-    return fail(j, v == SCHEMA_MALFORMED ? VERDICT_PAYLOAD_MALFORMED : VERDICT_PAYLOAD_INVALID,
-                v == SCHEMA_MALFORMED ? "value.format" : rule, slice_str(problem.path), "%s",
-                problem.message);
+    return by_schema(j, false, j->rec->value);
 }
 
 static enum outcome rule_verify(struct judge *j)

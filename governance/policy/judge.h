@@ -19,23 +19,49 @@ struct judge_record {
     size_t size_bytes;    /* as limits.record counts: key + value + headers' names and values */
 };
 
+/* The header that names the schema of its value or key; SLICE_NULL: there is none. */
+struct slice judge_frame_header(const struct judge_record *rec, bool is_key);
+
 struct judge_key {
     const struct producer *producer;
     const struct producer_key *key;
+};
+
+/* The schema that a frame names. */
+struct judge_named {
+    enum verdict_code code; /* ACCEPTED, or the SCHEMA_* that says why not */
+    struct schema *schema;  /* when accepted; lives as long as the context */
+    char detail[224];       /* when not */
+};
+
+/* What the last frame of a value, and of a key, named: records of a batch mostly name the same.
+ * Zero to begin with, the judge's own from then on. */
+struct judge_seen {
+    struct frame_name name[2];
+    struct schema *schema[2];
 };
 
 struct judge_context {
     struct slice topic;
     const struct contract *contract;
     uint64_t contract_version;
-    struct schema *schema; /* NULL for bytes */
+    struct schema *schema;     /* NULL for bytes */
+    struct schema *key_schema; /* NULL: keys have none */
     int64_t now_ms;
+    int64_t came_ms; /* by which times are judged, of a record that came before; 0: now_ms */
     /* Does the connection's principal belong to a granted producer? For unsigned records. */
     bool principal_granted;
     struct slice principal;
     /* Looks up a key id; returns false when no producer has it. */
     bool (*find_key)(void *arg, struct slice kid, struct judge_key *out);
     void *find_key_arg;
+    /* Looks up what a frame names; needed where the contract's framing is not none. */
+    void (*find_schema)(void *arg, bool is_key, const struct frame_name *name,
+                        struct judge_named *out);
+    /* With accept: compatible, the i-th older schema that counts; NULL: no more. May be NULL. */
+    struct schema *(*older_schema)(void *arg, bool is_key, size_t i);
+    void *find_schema_arg;
+    struct judge_seen *seen;
 };
 
 /* What the replay memory needs of an accepted signed record. */

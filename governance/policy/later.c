@@ -113,3 +113,27 @@ bool document_write_stored(const struct document *d, struct bytes *out)
     document_write(&stored, out);
     return true;
 }
+
+static bool ends_in(struct slice pointer, const char *path, size_t n)
+{
+    if (pointer.n <= n || pointer.p[pointer.n - n - 1] != '/')
+        return false;
+    for (size_t i = 0; i < n; i++)
+        if (pointer.p[pointer.n - n + i] != (path[i] == '.' ? '/' : path[i]))
+            return false;
+    return true;
+}
+
+bool document_field_is_later(struct slice pointer)
+{
+    for (int k = 0; k < DOCUMENT_KINDS; k++) {
+        const struct field_table *t = field_table_of((enum document_kind)k);
+        for (size_t i = 0; i < t->n; i++) {
+            const char *path = t->field[i].path;
+            if (t->field[i].later && (ends_in(pointer, path, strlen(path)) ||
+                                      ends_in(pointer, path, strcspn(path, "."))))
+                return true;
+        }
+    }
+    return false;
+}

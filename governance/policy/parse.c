@@ -94,9 +94,8 @@ static void parse_members(struct parse *p, const struct field_table *t, void *ba
         if (group[0] == '\0' && slice_eq_str(name, "kind") && t != field_table_keys())
             continue;
         /* A NUL inside the name would end the comparison early. */
-        int found = memchr(name.p, 0, name.n) != NULL || name.n == 0
-                        ? NOT_A_FIELD
-                        : field_find(t, group, name, next);
+        int found = slice_find(name, 0) != NULL || name.n == 0 ? NOT_A_FIELD
+                                                               : field_find(t, group, name, next);
         if (found == NOT_A_FIELD) {
             unknown_field(p, t, group, at, name);
         } else if (found != IS_A_GROUP) {
@@ -145,12 +144,28 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
     }
 }
 
+static void check_key(struct parse *p, const struct contract *c)
+{
+    enum schema_format format = contract_key_schema(c);
+    if (format != SCHEMA_BYTES && c->key.schema_text.n == 0)
+        document_errors_add(p->errors, "field.missing", "/key/schema", "format %s needs a schema",
+                            schema_format_name(format));
+    if (format == SCHEMA_BYTES && c->key.schema_text.n > 0)
+        parse_invalid(p, "/key/schema",
+                      "needs a key.format that has schemas, such as json or avro");
+    if (format == SCHEMA_BYTES && c->key.framing != FRAMING_NONE)
+        parse_invalid(p, "/key/framing", "names a schema; give key.schema, or leave it out");
+    if (format == SCHEMA_BYTES && c->key.examples.n > 0)
+        parse_invalid(p, "/key/examples", "are judged by key.schema, and there is none");
+}
+
 static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
     if (c->timestamp.source == TIMESTAMP_APPEND && c->timestamp.past_ms >= 0)
         parse_invalid(p, "/timestamp/past",
                       "has no meaning with source append: the records' own times are not kept");
+    check_key(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)
         document_errors_add(p->errors, "field.missing", "/value/schema", "format %s needs a schema",
@@ -158,6 +173,9 @@ static void check_topic(struct parse *p, struct contract *c)
     if (c->value.format == SCHEMA_BYTES && has_schema)
         parse_invalid(p, "/value/schema",
                       "format bytes has no schema; leave it out or use format json");
+    if (c->value.format == SCHEMA_BYTES && c->value.framing != FRAMING_NONE)
+        parse_invalid(p, "/value/framing",
+                      "names a schema, and format bytes has none; leave it out");
     if (c->min_insync_replicas > c->replicas)
         document_errors_add(p->errors, "value.invalid", "/min_insync_replicas",
                             "is %d, more than the %d replicas", c->min_insync_replicas,
@@ -204,6 +222,8 @@ bool document_kind_parse(struct slice name, enum document_kind *out)
     return false;
 }
 
+#define KINDS "Topic, Team, Producer, Policy, Grant or Quota"
+
 static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
 {
     if (json_type(p->doc, node) != JSON_OBJECT) {
@@ -212,12 +232,11 @@ static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
     }
     uint32_t member = json_get(p->doc, node, "kind");
     if (member == JSON_NONE) {
-        document_errors_add(p->errors, "field.missing", "/kind",
-                            "\"kind\" is required: Topic, Team, Producer or Policy");
+        document_errors_add(p->errors, "field.missing", "/kind", "\"kind\" is required: " KINDS);
         return false;
     }
     if (json_type(p->doc, member) != JSON_STRING) {
-        parse_invalid(p, "/kind", "must be Topic, Team, Producer or Policy");
+        parse_invalid(p, "/kind", "must be " KINDS);
         return false;
     }
     struct slice name = json_string(p->doc, member, p->arena);
@@ -234,7 +253,7 @@ static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
         }
     }
     document_errors_add(p->errors, "kind.unknown", "/kind",
-                        "no kind \"%.*s\"; did you mean \"%s\"? (Topic, Team, Producer, Policy)",
+                        "no kind \"%.*s\"; did you mean \"%s\"? (" KINDS ")",
                         (int)(name.n < 60 ? name.n : 60), (const char *)name.p, nearest);
     return false;
 }
@@ -256,6 +275,16 @@ static void check_document(struct parse *p, struct document *d)
     case DOCUMENT_POLICY:
         d->name = d->policy.name;
         check_policy(p, &d->policy);
+        break;
+    case DOCUMENT_GRANT:
+        d->name = d->grant.name;
+        check_grant(p, &d->grant);
+        break;
+    case DOCUMENT_QUOTA:
+        d->name = d->quota.name;
+        check_quota(p, &d->quota);
+        break;
+    case DOCUMENT_KINDS:
         break;
     }
 }

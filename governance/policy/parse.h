@@ -30,6 +30,10 @@ struct slice parse_source(struct parse *p, uint32_t node);
 void parse_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
                   const char *pointer);
 
+/* grant_check.c */
+void check_grant(struct parse *p, struct grant *g); /* sets operations */
+void check_quota(struct parse *p, const struct quota *q);
+
 /* The contract's fields that travel as a tag. */
 void later_read(struct parse *p, struct contract *c);
 

@@ -23,9 +23,11 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .replicas_min = -1,
                        .min_insync_min = -1,
                        .signing_required = -1,
-                       .record_limit_max_bytes = -1};
+                       .record_limit_max_bytes = -1,
+                       .deletion_grace_ms = -1,
+                       .deletion_approval = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[11] = {NULL};
+    const struct policy *of[15] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && better(p, of[slot])) {                                                     \
@@ -49,6 +51,10 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(9, p->record_limit_max_bytes >= 0,
             r.record_limit_max_bytes = p->record_limit_max_bytes);
         LAY(10, p->min_insync_min >= 0, r.min_insync_min = p->min_insync_min);
+        LAY(11, p->compatibility.n > 0, r.compatibility = p->compatibility);
+        LAY(12, p->proposals != PROPOSALS_UNSET, r.proposals = p->proposals);
+        LAY(13, p->deletion_grace_ms >= 0, r.deletion_grace_ms = p->deletion_grace_ms);
+        LAY(14, p->deletion_approval >= 0, r.deletion_approval = p->deletion_approval);
     }
 #undef LAY
     return r;

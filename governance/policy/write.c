@@ -158,8 +158,18 @@ static bool is_unwritten(const struct field *f, const void *base)
 {
     if (!f->later)
         return false;
-    return f->type == FIELD_CHOICE ? GET(int, base, f->offset) == 0
-                                   : GET(int64_t, base, f->offset) == -1;
+    switch (f->type) {
+    case FIELD_CHOICE:
+        return GET(int, base, f->offset) == 0;
+    case FIELD_SOURCE:
+    case FIELD_CHOICE_TEXT:
+        return GET(struct slice, base, f->offset).n == 0;
+    case FIELD_SOURCES:
+    case FIELD_TAGS:
+        return GET(struct name_list, base, f->offset).n == 0;
+    default:
+        return GET(int64_t, base, f->offset) == -1;
+    }
 }
 
 static void write_fields(struct json_writer *w, const struct field_table *t, const void *base)

@@ -3,6 +3,8 @@
 #include "avro/avro.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "msgpack/msgpack.h"
+#include "protobuf/protobuf.h"
 #include "json/program.h"
 
 #include <stdatomic.h>
@@ -18,8 +20,8 @@ static const struct {
     [SCHEMA_BYTES] = {"bytes", NULL},
     [SCHEMA_JSON] = {"json", &json_record_format},
     [SCHEMA_AVRO] = {"avro", &avro_record_format},
-    [SCHEMA_PROTOBUF] = {"protobuf", NULL},
-    [SCHEMA_MSGPACK] = {"msgpack", NULL},
+    [SCHEMA_PROTOBUF] = {"protobuf", &proto_record_format},
+    [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format},
 };
 
 struct schema {
@@ -132,18 +134,36 @@ bool schema_same_text(enum schema_format format, struct slice a, struct slice b)
     return slice_eq(a, b) || (formats[format].room && formats[format].room->same_text(a, b));
 }
 
+void schema_normal(enum schema_format format, struct slice text,
+                   const struct schema_reference *refs, size_t refs_n, struct bytes *out)
+{
+    if (formats[format].room)
+        formats[format].room->normal(text, refs, refs_n, out);
+}
+
+bool schema_convert(enum schema_format format, struct slice text,
+                    const struct schema_reference *refs, size_t refs_n, enum schema_form form,
+                    struct bytes *out)
+{
+    const struct record_format *room = formats[format].room;
+    if (room && room->convert)
+        return room->convert(text, refs, refs_n, form, out);
+    bytes_add_slice(out, text);
+    return true;
+}
+
 bool schema_reads(const struct schema *reader, const struct schema *writer,
-                  struct schema_problem *problem)
+                  struct schema_conflicts *found)
 {
     return reader->room != writer->room || !reader->room || !reader->room->reads ||
-           reader->room->reads(reader->compiled, writer->compiled, problem);
+           reader->room->reads(reader->compiled, writer->compiled, found);
 }
 
 bool schema_takes(const struct schema *newer, const struct schema *older,
-                  struct schema_problem *problem)
+                  struct schema_conflicts *found)
 {
     return newer->room != older->room || !newer->room || !newer->room->takes ||
-           newer->room->takes(newer->compiled, older->compiled, problem);
+           newer->room->takes(newer->compiled, older->compiled, found);
 }
 
 size_t schema_memory_bytes(const struct schema *s)
@@ -192,6 +212,53 @@ bool schema_print(const struct schema *s, struct slice payload, struct schema_sc
 {
     return s->room && s->room->print &&
            s->room->print(s->compiled, payload, scratch->of[s->format], out);
+}
+
+/* What to judge a value by, or NULL. */
+static const void *indexed(const struct schema *s, struct slice *index,
+                           struct schema_problem *problem)
+{
+    return s->room && s->room->indexed ? s->room->indexed(s->compiled, index, problem)
+                                       : s->compiled;
+}
+
+enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice type,
+                                            struct slice *index, struct slice *payload,
+                                            struct schema_scratch *scratch,
+                                            struct schema_problem *problem)
+{
+    if (!s->room)
+        return SCHEMA_VALID;
+    const void *only = type.n > 0 && s->room->typed ? s->room->typed(s->compiled, type) : NULL;
+    const void *compiled = index ? indexed(s, index, problem) : only ? only : s->compiled;
+    if (compiled && only && compiled != only) {
+        if (problem)
+            *problem = (struct schema_problem){
+                .rule = "message", .message = "is another message than the contract's type"};
+        return SCHEMA_INVALID;
+    }
+    return compiled ? s->room->judge(compiled, *payload, scratch->of[s->format], problem,
+                                     problem ? 1 : 0, NULL)
+                    : SCHEMA_INVALID;
+}
+
+bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
+                          struct schema_scratch *scratch, struct bytes *out)
+{
+    const void *compiled = indexed(s, index, NULL);
+    return compiled && s->room->print &&
+           s->room->print(compiled, *payload, scratch->of[s->format], out);
+}
+
+void schema_put_index(const struct schema *s, struct bytes *out)
+{
+    if (s->room && s->room->put_index)
+        s->room->put_index(s->compiled, out);
+}
+
+bool schema_skip_index(const struct schema *s, struct slice *index)
+{
+    return indexed(s, index, NULL) == s->compiled;
 }
 
 enum schema_verdict schema_encode(const struct schema *s, struct slice json, struct bytes *out,

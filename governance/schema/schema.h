@@ -37,14 +37,23 @@ bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct
 const char *schema_needs(const struct schema *s);
 /* Do two texts of the format mean the same schema, though their bytes differ? */
 bool schema_same_text(enum schema_format format, struct slice a, struct slice b);
+/* Appends the text in the form in which schemas that mean the same are the same bytes. It compiled
+ * before. */
+void schema_normal(enum schema_format format, struct slice text,
+                   const struct schema_reference *refs, size_t refs_n, struct bytes *out);
+/* Appends the text in the form that is asked for; a format that has one form gives it as it is.
+ * False: what it refers to is missing. */
+bool schema_convert(enum schema_format format, struct slice text,
+                    const struct schema_reference *refs, size_t refs_n, enum schema_form form,
+                    struct bytes *out);
 /* Can everything that is valid under `writer` be read with `reader`? True as well where the format
- * cannot tell. If not, *problem has the first reason and its place in the reader's text. */
+ * cannot tell. If not, *found, which may be NULL, has the reasons. */
 bool schema_reads(const struct schema *reader, const struct schema *writer,
-                  struct schema_problem *problem);
+                  struct schema_conflicts *found);
 /* Does a payload that is valid under `older` stay so under `newer`, and mean the same? As above:
  * where the two differ in this, producers have to change with the schema. */
 bool schema_takes(const struct schema *newer, const struct schema *older,
-                  struct schema_problem *problem);
+                  struct schema_conflicts *found);
 size_t schema_memory_bytes(const struct schema *s);
 
 /* Reusable working memory of one thread. */
@@ -65,6 +74,20 @@ enum schema_verdict schema_validate_all(const struct schema *s, struct slice pay
  * JSON text stands for; what it cannot stand for is no valid value. */
 bool schema_print(const struct schema *s, struct slice payload, struct schema_scratch *scratch,
                   struct bytes *out);
+/* The same for values of serializers that use a schema registry. Some of them write which of the
+ * schema's messages a value is, in front of it or elsewhere: *index begins with that, and goes on
+ * behind it. It may be *payload itself; NULL: nothing is written. `type` is the contract's, for a
+ * schema that was compiled without it. */
+enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice type,
+                                            struct slice *index, struct slice *payload,
+                                            struct schema_scratch *scratch,
+                                            struct schema_problem *problem);
+bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
+                          struct schema_scratch *scratch, struct bytes *out);
+/* What such a serializer writes there, for the message that values are judged by. */
+void schema_put_index(const struct schema *s, struct bytes *out);
+/* Takes it off the front of *index; false: it names another message. */
+bool schema_skip_index(const struct schema *s, struct slice *index);
 enum schema_verdict schema_encode(const struct schema *s, struct slice json, struct bytes *out,
                                   struct schema_problem *problem);
 enum schema_verdict schema_judge_example(const struct schema *s, struct slice json,

@@ -158,7 +158,7 @@ enum sign_status sign_decode(struct slice header_value, struct sign_envelope *e,
         return malformed(detail, "the signature header is empty");
     if (header_value.n > SIGN_HEADER_MAX_BYTES)
         return malformed(detail, "the signature header is longer than 1024 bytes");
-    const uint8_t *dot = memchr(header_value.p, '.', header_value.n);
+    const uint8_t *dot = slice_find(header_value, '.');
     if (dot == NULL)
         return malformed(detail, "not a detached JWS: protected..signature");
     e->protected_b64 = slice_of(header_value.p, (size_t)(dot - header_value.p));

@@ -6,23 +6,36 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "records/refusals.h"
 #include "runtime/thread.h"
 
+#include <openssl/crypto.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 enum {
     BODY_MAX_BYTES = 64 << 20,     /* 20,000 documents of 3 KB */
     BODIES_MAX_BYTES = 160 << 20,  /* of all connections together */
     STRANGE_BODY_BYTES = 16 << 10, /* without the token: a node that joins sends some 2 KB */
+    STRANGE_LARGE_BYTES = 1 << 20, /* and a schema is rarely larger than this */
     CONNECTIONS_MAX = 1000,
     HEAD_TIMEOUT_MS = 10000,
     BODY_MIN_BYTES_PER_S = 1024,
     IDLE_TIMEOUT_MS = 60000,
     WRITE_TIMEOUT_MS = 30000,
     FLIGHTS_MAX = 2000, /* calls that wait for another thread */
+    MOVED_MAX = 20,     /* times that a call begins anew because of others */
 };
+
+static void copy_text(char *out, size_t cap, struct slice s)
+{
+    size_t n = s.n < cap - 1 ? s.n : cap - 1;
+    if (n)
+        memcpy(out, s.p, n);
+    out[n] = 0;
+}
 
 /* ---- Views ---- */
 
@@ -46,10 +59,40 @@ const struct view *admin_view(struct admin *a)
 
 /* ---- Answers ---- */
 
+/* Refused changes and failed logins. What is read in vain is in the log of calls. */
+static void keep_refusal(struct admin *a, const struct flight *f, const struct api_response *r)
+{
+    struct slice code, detail;
+    struct arena arena;
+    if (r->status < 400 || r->status >= 500 ||
+        (!f->attempt.action && r->status != 401 && r->status != 429))
+        return;
+    arena_init(&arena, 0);
+    bool problem = api_problem_read(r, &arena, &code, &detail);
+    bool login = slice_starts(code, SLICE_LIT("password.")) ||
+                 (r->status == 401 && !slice_eq_str(code, "token.required"));
+    a->logins_failed += login;
+    if (problem && (login || f->attempt.action))
+        refusals_add(ledger_refusals(a->config.ledger),
+                     &(struct refusal){.time_ms = thread_time_ms(),
+                                       .principal = caller_principal(&f->caller),
+                                       .via = slice_str(caller_via_name(f->caller.via)),
+                                       .address = access_host(slice_str(f->caller.address)),
+                                       .action = slice_str(login ? "login" : f->attempt.action),
+                                       .target = slice_str(login ? "" : f->attempt.target),
+                                       .code = code,
+                                       .detail = detail,
+                                       .reason = slice_str(f->reason),
+                                       .correlation_id = slice_str(f->correlation_id)});
+    arena_free(&arena);
+}
+
 static void answer(struct admin *a, const struct flight *f, struct api_response *r)
 {
     struct http_field field[8];
     size_t n = 0;
+    keep_refusal(a, f, r);
+    api_shape(slice_str(f->path), r);
     for (size_t i = 0; i < r->fields_n; i++)
         if (strcmp(r->field[i].name, "X-Request-Id") != 0)
             field[n++] =
@@ -95,13 +138,48 @@ void flight_finish(struct flight *f, struct api_response *r)
     mem_free(f);
 }
 
-/* A client's call was decided by nobody, because this node is not the controller: as when it has
- * won an election and is not ready, or has lost one. */
-static bool not_controller(const struct flight *f)
+/* The call begins anew: a client's when it was decided by nobody, because this node is not the
+ * controller (it has won an election and is not ready, or has lost one); and one of the registry
+ * when somebody else changed the subject, or the contract, since it was judged. */
+static bool begins_anew(struct flight *f)
 {
-    return f->relay.call.n && !f->admin->ended && !f->admin->stopping &&
-           f->result->code == ERR_UNAVAILABLE &&
-           slice_starts(slice_str(f->result->reason), SLICE_LIT("controller."));
+    const struct result *r = f->result;
+    if (!f->relay.call.n || f->admin->ended || f->admin->stopping)
+        return false;
+    if (strcmp(r->reason, "subject.moved") == 0)
+        return ++f->moved <= MOVED_MAX;
+    return !f->to && r->code == ERR_UNAVAILABLE &&
+           slice_starts(slice_str(r->reason), SLICE_LIT("controller."));
+}
+
+static void forget_result(struct flight *f)
+{
+    result_free(f->result);
+    mem_free(f->result);
+    f->result = NULL;
+}
+
+static void on_result(void *arg, struct result *result)
+{
+    struct flight *f = arg;
+    f->result = result;
+    flight_post(f->admin, MESSAGE_RESULT, f);
+}
+
+/* The call has a second request for the catalogue. */
+static void ask_next(struct flight *f, struct request *next)
+{
+    struct api_response r;
+    if (!f->admin->ended) {
+        forget_result(f);
+        f->request = next;
+        control_ask(f->admin->control, next, on_result, f);
+        return;
+    }
+    request_free(next);
+    api_pending_free(f->pending);
+    api_refuse(503, "unavailable", "the node is stopping", &r);
+    flight_finish(f, &r);
 }
 
 static void go_on(struct flight *f, enum admin_message kind)
@@ -109,22 +187,23 @@ static void go_on(struct flight *f, enum admin_message kind)
     struct admin *a = f->admin;
     const struct view *v = admin_view(a);
     struct api_response r = {0};
-    bool again = kind == MESSAGE_RESULT && not_controller(f);
+    struct request *next = NULL;
+    bool again = kind == MESSAGE_RESULT && begins_anew(f);
     if (kind == MESSAGE_RESULT)
-        api_result(a->api, v, f->pending, f->result, &r);
+        next = api_result(a->api, v, f->pending, f->result, &r);
     else
         api_reply(a->api, v, f->pending, &f->reply, &r);
     view_unref(v);
-    if (again) {
+    if (next) {
+        ask_next(f, next);
+    } else if (again) {
         api_response_free(&r);
-        result_free(f->result);
-        mem_free(f->result);
-        f->result = NULL;
+        forget_result(f);
         f->pending = NULL;
         relay_again(f);
-        return;
+    } else {
+        flight_finish(f, &r);
     }
-    flight_finish(f, &r);
 }
 
 static void on_http_stopped(void *arg)
@@ -132,6 +211,65 @@ static void on_http_stopped(void *arg)
     struct admin *a = arg;
     a->http = NULL;
     uv_stop(&a->loop);
+}
+
+/* Who has come in elsewhere, on the way to this thread. */
+struct guest {
+    int fd;
+    char peer[ADDRESS_TEXT_BYTES];
+    char principal[CALLER_PRINCIPAL_MAX + 1];
+};
+
+void admin_take(struct admin *a, int fd, struct slice peer, struct slice principal)
+{
+    struct guest *g = MEM_NEW(struct guest);
+    g->fd = fd;
+    copy_text(g->peer, sizeof g->peer, peer);
+    copy_text(g->principal, sizeof g->principal, principal);
+    inbox_send(&a->inbox, MESSAGE_GUEST, 0, g);
+}
+
+static void receive_guest(struct admin *a, struct guest *g)
+{
+    if (a->http && !a->ended && !a->stopping)
+        http_server_take(a->http, g->fd, slice_str(g->peer), slice_str(g->principal));
+    else
+        close(g->fd);
+    mem_free(g);
+}
+
+/* By which tokens to join name the cluster, and whom the node trusts. */
+static void set_authorities(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
+{
+    uint8_t digest[16];
+    struct bytes text = {0};
+    link_token_ca_digest(ca_cert_pem, digest);
+    base64url_add(&text, slice_of(digest, sizeof digest));
+    api_set_ca_digest(a->api, bytes_cstr(&text));
+    bytes_free(&text);
+    struct api_authorities all = {.own = link_identity_signer(ca_cert_pem, cert_pem)};
+    all.n = link_authorities(ca_cert_pem, all.trusted);
+    api_set_authorities(a->api, &all);
+}
+
+struct renewed {
+    char *ca_cert_pem, *cert_pem; /* owned */
+};
+
+void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
+{
+    struct renewed *r = MEM_NEW(struct renewed);
+    r->ca_cert_pem = mem_strndup(ca_cert_pem, strlen(ca_cert_pem));
+    r->cert_pem = mem_strndup(cert_pem, strlen(cert_pem));
+    inbox_send(&a->inbox, MESSAGE_RENEWED, 0, r);
+}
+
+static void receive_renewed(struct admin *a, struct renewed *r)
+{
+    set_authorities(a, r->ca_cert_pem, r->cert_pem);
+    mem_free(r->ca_cert_pem);
+    mem_free(r->cert_pem);
+    mem_free(r);
 }
 
 static void receive(void *arg, const struct inbox_message *m)
@@ -148,6 +286,12 @@ static void receive(void *arg, const struct inbox_message *m)
     case MESSAGE_RECEIVED:
         relay_received(a, m->p);
         break;
+    case MESSAGE_GUEST:
+        receive_guest(a, m->p);
+        break;
+    case MESSAGE_RENEWED:
+        receive_renewed(a, m->p);
+        break;
     case MESSAGE_STOP:
         if (!a->stopping)
             http_server_stop(a->http, (unsigned)m->id, on_http_stopped, a);
@@ -157,13 +301,6 @@ static void receive(void *arg, const struct inbox_message *m)
 }
 
 /* ---- Calls ---- */
-
-static void on_result(void *arg, struct result *result)
-{
-    struct flight *f = arg;
-    f->result = result;
-    flight_post(f->admin, MESSAGE_RESULT, f);
-}
 
 /* On the control thread: the node's old Raft id has gone, or could not. */
 static void on_forgotten(void *arg, const struct err *err, struct slice text)
@@ -179,6 +316,22 @@ static void on_forgotten(void *arg, const struct err *err, struct slice text)
     f->result->code = err->code;
     snprintf(f->result->message, sizeof f->result->message, "%s", err->msg);
     flight_post(f->admin, MESSAGE_RESULT, f);
+}
+
+/* The API decides that there shall be another authority; random numbers are the shell's. */
+static void make_authority(struct request *r, struct slice cluster_id)
+{
+    char cluster[64], id[2][25];
+    char cert[LINK_PEM_MAX], key[LINK_PEM_MAX];
+    struct err err;
+    snprintf(cluster, sizeof cluster, "%.*s", SLICE_FMT(cluster_id));
+    if (r->kind != REQUEST_AUTHORITY || r->count != AUTHORITY_TRUSTED ||
+        link_authority_make(cluster, cert, key, &err) || !link_authorities(cert, id))
+        return; /* the catalogue refuses what lacks them */
+    r->ca_cert_pem = arena_copy(&r->arena, slice_str(cert));
+    r->ca_key_pem = arena_copy(&r->arena, slice_str(key));
+    r->name = arena_copy(&r->arena, slice_str(id[0]));
+    OPENSSL_cleanse(key, sizeof key);
 }
 
 static bool good_id(struct slice id)
@@ -216,13 +369,6 @@ static void set_correlation(struct flight *f, const struct http_request *req)
     flight_correlate(f, id);
 }
 
-static void copy_text(char *out, size_t cap, struct slice s)
-{
-    size_t n = s.n < cap - 1 ? s.n : cap - 1;
-    memcpy(out, s.p, n);
-    out[n] = 0;
-}
-
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path)
 {
     struct flight *f = MEM_NEW(struct flight);
@@ -246,17 +392,22 @@ void flight_begin(struct flight *f, struct api_call *call)
     ASSERT(got == sizeof call->random);
     const struct view *v = admin_view(a);
     api_call(a->api, v, call, &out);
+    if (out.next == API_CATALOGUE)
+        make_authority(out.request, v->cluster_id);
     view_unref(v);
     f->pending = out.pending;
     f->question = out.question;
+    f->caller = out.caller;
+    if (!call->passed_on)
+        f->attempt = out.attempt;
     switch (out.next) {
     case API_ANSWERED:
         flight_finish(f, &out.response);
         break;
     case API_CATALOGUE:
         f->request = out.request;
-        if (!f->to)
-            relay_keep(f, call, out.principal);
+        if (!f->to || out.request->kind == REQUEST_SUBJECT || out.request->made_of)
+            relay_keep(f, call);
         if (out.forget > 0)
             control_forget(a->control, out.forget, on_forgotten, f);
         else
@@ -266,10 +417,10 @@ void flight_begin(struct flight *f, struct api_call *call)
         flight_ask(f);
         break;
     case API_FORWARD:
-        relay_forward(f, call, out.principal);
+        relay_forward(f, call);
         break;
     case API_GATHER:
-        relay_gather(f, out.part, out.parts_n, out.principal);
+        relay_gather(f, out.part, out.parts_n);
         break;
     }
 }
@@ -294,12 +445,28 @@ static struct api_field *fields_of(const struct http_request *req)
     return field;
 }
 
+/* Who is known before the API looks at the call: by a token that somebody else made. */
+static void take_bearer(const struct admin *a, const struct http_request *req, struct caller *c)
+{
+    struct slice field = http_field_get(req, "authorization"), scheme = SLICE_LIT("bearer ");
+    if (!a->config.hooks.bearer || field.n <= scheme.n ||
+        !slice_eq_nocase(slice_of(field.p, scheme.n), scheme))
+        return;
+    size_t from = scheme.n;
+    while (from < field.n && field.p[from] == ' ')
+        from++;
+    a->config.hooks.bearer(a->config.hooks.arg, slice_of(field.p + from, field.n - from), c);
+}
+
 static bool knows_token(void *arg, const struct http_request *head)
 {
     struct admin *a = arg;
     struct api_field *field = fields_of(head);
     struct api_call call = {.field = field, .fields_n = head->fields_n};
-    bool known = api_knows_token(a->api, &call);
+    take_bearer(a, head, &call.caller);
+    const struct view *v = admin_view(a);
+    bool known = api_knows_caller(a->api, v, &call);
+    view_unref(v);
     mem_free(field);
     return known;
 }
@@ -316,6 +483,11 @@ static void on_request(void *arg, const struct http_request *req)
                             .field = field,
                             .fields_n = req->fields_n};
     f->http_id = req->id;
+    caller_set_address(&call.caller, req->peer);
+    if (req->principal.n)
+        (void)caller_enter(&call.caller, CALLER_CERTIFICATE, req->principal);
+    take_bearer(a, req, &call.caller);
+    copy_text(f->reason, sizeof f->reason, http_field_get(req, "x-writ-reason"));
     set_correlation(f, req);
     if (!may_answer(a, req->path)) {
         struct api_response starting;
@@ -323,7 +495,10 @@ static void on_request(void *arg, const struct http_request *req)
                    &starting);
         flight_finish(f, &starting);
     } else if (a->flights <= FLIGHTS_MAX && a->running) {
-        flight_begin(f, &call);
+        const struct view *v = admin_view(a);
+        if (!basic_check(f, &call, v))
+            flight_begin(f, &call);
+        view_unref(v);
     } else {
         struct api_response busy;
         api_refuse(503, "busy", "too many calls are under way", &busy);
@@ -340,30 +515,23 @@ static int listen_http(struct admin *a, struct err *err)
                                  .max_bodies_bytes = BODIES_MAX_BYTES,
                                  .knows = knows_token,
                                  .strange_body_bytes = STRANGE_BODY_BYTES,
+                                 .strange_large_bytes = STRANGE_LARGE_BYTES,
                                  .max_connections = CONNECTIONS_MAX,
                                  .head_timeout_ms = HEAD_TIMEOUT_MS,
                                  .body_min_bytes_per_s = BODY_MIN_BYTES_PER_S,
                                  .idle_timeout_ms = IDLE_TIMEOUT_MS,
                                  .write_timeout_ms = WRITE_TIMEOUT_MS};
+    const char *listen = a->config.listen;
     char host[256];
-    int port;
-    bool ok = address_split(a->config.listen, host, &port);
+    int port = 0;
+    bool ok = !listen || address_split(listen, host, &port);
     ASSERT(ok); /* checked with the configuration */
-    int rc = http_server_start(&a->http, &a->loop, host, port, &limits, on_request, a, err);
+    int rc = http_server_start(&a->http, &a->loop, listen ? host : NULL, port, &limits, on_request,
+                               a, err);
     if (rc)
         return err_wrap(err, "admin-listen %s", a->config.listen);
     a->port = http_server_port(a->http);
     return 0;
-}
-
-static void set_ca_digest(struct admin *a)
-{
-    uint8_t digest[16];
-    struct bytes text = {0};
-    link_token_ca_digest(a->config.ca_cert_pem, digest);
-    base64url_add(&text, slice_of(digest, sizeof digest));
-    api_set_ca_digest(a->api, bytes_cstr(&text));
-    bytes_free(&text);
 }
 
 int admin_open(struct admin **out, const struct admin_config *config, struct err *err)
@@ -378,7 +546,8 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     struct api_config api = {.token_required = true, .node_id = folder->node_id};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
-    set_ca_digest(a);
+    a->basic = basic_new();
+    set_authorities(a, config->ca_cert_pem, config->cert_pem);
     int rc = listen_http(a, err);
     if (!rc)
         rc = sock_open(&a->sock, &a->loop, folder->dir_fd, config->hooks.status, config->hooks.arg,
@@ -431,6 +600,7 @@ void admin_free(struct admin *a)
     inbox_drain(&a->inbox);
     relay_close(a);
     inbox_end(&a->inbox);
+    basic_free(a->basic);
     api_free(a->api);
     if (a->view)
         view_unref(a->view);
@@ -442,5 +612,6 @@ void admin_facts(const struct admin *a, struct admin_facts *out)
 {
     out->connections = a->http ? http_server_connections(a->http) : 0;
     memcpy(out->answers, a->answers, sizeof out->answers);
+    out->logins_failed = a->logins_failed;
     out->latency = &a->latency;
 }

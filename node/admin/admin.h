@@ -6,6 +6,7 @@
 
 #include "control/control.h"
 #include "identity/identity.h"
+#include "policy/caller.h"
 #include "records/ledger.h"
 #include "runtime/folder.h"
 #include "runtime/histogram.h"
@@ -20,13 +21,15 @@ struct admin_hooks {
     void (*reasons)(void *arg, struct bytes *out); /* why not ready; nothing: ready */
     void (*note)(void *arg, char out[IDENTITY_NOTE_BYTES]);
     void (*metrics)(void *arg, struct bytes *out);
+    /* Has the call a bearer token of somebody else than the cluster? *c says whose then. */
+    void (*bearer)(void *arg, struct slice token, struct caller *c);
 };
 
 /* All borrowed for the API thread's life. */
 struct admin_config {
-    const char *listen; /* "host:port" */
+    const char *listen; /* "host:port"; NULL: it serves who is handed to it */
     const struct folder *folder;
-    const char *ca_cert_pem;
+    const char *ca_cert_pem, *cert_pem;
     struct runtime *runtime;
     struct ledger *ledger;
     struct admin_hooks hooks;
@@ -38,6 +41,10 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
 void admin_set_control(struct admin *a, struct control *control);
 int admin_port(const struct admin *a);
 int admin_run(struct admin *a, struct err *err);
+/* Serves who has come in elsewhere; from any thread. The socket is taken, the texts are copied. */
+void admin_take(struct admin *a, int fd, struct slice peer, struct slice principal);
+/* The node has another certificate, or trusts other authorities; from any thread, copied. */
+void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem);
 /* A new view, from any thread; takes the reference. Calls that begin after it see it. */
 void admin_set_view(struct admin *a, const struct view *v);
 /* A call that another node passes on, on the control thread; it is answered by control_http_answer.
@@ -52,6 +59,7 @@ enum { ADMIN_STATUS_CLASSES = 5 };
 struct admin_facts {
     unsigned connections;
     uint64_t answers[ADMIN_STATUS_CLASSES]; /* 1xx .. 5xx */
+    uint64_t logins_failed;
     const struct histogram *latency;
 };
 void admin_facts(const struct admin *a, struct admin_facts *out);

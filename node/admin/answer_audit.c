@@ -3,11 +3,13 @@
 
 #include "base/check.h"
 #include "records/auditlog.h"
+#include "records/refusals.h"
 
 int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
 {
     const struct api_question *q = a->question;
     struct ledger_query query = {.topic = q->name,
+                                 .topics = q->topics,
                                  .code = q->code,
                                  .principal = q->principal,
                                  .key_id = q->key_id,
@@ -32,8 +34,24 @@ int answer_audit(struct ask *a, struct ledger *l, struct err *err)
                                    .until_ms = q->until_ms,
                                    .after = q->after,
                                    .ascending = q->ascending,
+                                   .by_people = q->by_people,
                                    .limit = q->limit};
     return auditlog_find(a->config->folder->dir_fd, &query, &a->reply->body, &a->reply->next, err);
+}
+
+int answer_refusals(struct ask *a, struct ledger *l, struct err *err)
+{
+    const struct api_question *q = a->question;
+    struct refusals_query query = {.principal = q->principal,
+                                   .action = q->action,
+                                   .target = q->target,
+                                   .correlation_id = q->correlation_id,
+                                   .since_ms = q->since_ms,
+                                   .until_ms = q->until_ms,
+                                   .after = q->after,
+                                   .ascending = q->ascending,
+                                   .limit = q->limit};
+    return refusals_find(ledger_refusals(l), &query, &a->reply->body, &a->reply->next, err);
 }
 
 static int check(struct ask *a, struct ledger *l, struct err *err)

@@ -1,5 +1,7 @@
 /* The cluster's nodes as the controller sees them, its jobs, and changes of who belongs to it. */
 #include "admin/ask.h"
+#include "catalogue/tokens.h"
+#include "runtime/thread.h"
 
 static void put_node(struct json_writer *w, const struct controller_node *n)
 {
@@ -96,4 +98,11 @@ void answer_promote(struct ask *a)
 void answer_join(struct ask *a)
 {
     control_join(a->control, a->question->body, on_done, a);
+}
+
+int answer_join_tokens(struct ask *a, struct catalogue *c, struct err *err)
+{
+    (void)err;
+    catalogue_join_tokens(c, thread_time_ms(), &a->reply->body);
+    return 0;
 }

@@ -36,7 +36,7 @@ void answer_metrics(struct ask *a)
         ask_done(a, NULL); /* a node that waits for others is watched, too */
 }
 
-/* The client's socket goes to the data thread. */
+/* The client's socket goes to the data thread. Administrators are asked no rules there. */
 int answer_kafka(struct ask *a, struct err *err)
 {
     struct flight *f = a->flight;
@@ -46,6 +46,13 @@ int answer_kafka(struct ask *a, struct err *err)
             err, ERR_UNAVAILABLE,
             "the connection cannot go on with Kafka's protocol: open a new one, and send nothing "
             "before the answer");
-    runtime_take_operator(a->config->runtime, fd);
+    struct broker_visitor visitor = {.principal = caller_principal(&f->caller),
+                                     .by_api = true,
+                                     .backs_up = slice_eq_str(a->question->item, API_KAFKA_BACKUP),
+                                     .token = slice_str(f->caller.token)};
+    if (slice_eq_str(a->question->item, API_KAFKA_ADMINISTRATOR))
+        runtime_take_operator(a->config->runtime, fd, visitor.principal);
+    else
+        runtime_take_client(a->config->runtime, fd, slice_str(f->caller.address), &visitor);
     return 0;
 }

@@ -29,16 +29,21 @@ struct relay {
 
 /* A call that waits for another thread or another node. Its answer goes to the client (http_id), to
  * the node that passed it on (to), or into a gathering of this node (gather). */
+enum { AUDIT_REASON_MAX = 400 };
 struct flight {
     struct admin *admin;
     uint64_t http_id;
     struct link_answer *to;
     struct gather *gather;
     size_t part;
+    struct caller caller;       /* who asks, once api_call has said it */
+    struct api_attempt attempt; /* and what it wants to change */
+    char reason[AUDIT_REASON_MAX + 1];
     struct relay relay;           /* in the list when call.n > 0 */
     struct api_pending *pending;  /* freed by api_result, api_reply or api_gathered */
     struct api_question question; /* borrows from pending */
     struct request *request;      /* gone to the control thread */
+    unsigned moved;               /* how often the subject had changed meanwhile */
     struct result *result;        /* owned; of the catalogue */
     struct api_reply reply;       /* body owned */
     struct ask ask;               /* while another thread has the question */
@@ -46,6 +51,8 @@ struct flight {
     char method[16], path[256]; /* for the log */
     uint64_t start_ns;
 };
+
+struct basic;
 
 struct admin {
     struct admin_config config;
@@ -58,13 +65,14 @@ struct admin {
     int port;
     struct sock *sock;
     struct api *api;
+    struct basic *basic;
     pthread_mutex_t lock; /* of view */
     const struct view *view;
     unsigned flights;
     struct flight *relay_first;
     uint64_t relay_id;
     uv_timer_t relay_timer; /* runs while there are relays */
-    uint64_t answers[ADMIN_STATUS_CLASSES];
+    uint64_t answers[ADMIN_STATUS_CLASSES], logins_failed;
     struct histogram latency;
 };
 
@@ -73,6 +81,8 @@ enum admin_message {
     MESSAGE_REPLY,
     MESSAGE_PASSED,
     MESSAGE_RECEIVED,
+    MESSAGE_GUEST,
+    MESSAGE_RENEWED,
     MESSAGE_STOP
 };
 
@@ -88,6 +98,13 @@ void flight_correlate(struct flight *f, struct slice id); /* one of our own if i
 /* answers.c: takes f->question to whoever knows; MESSAGE_REPLY comes back. */
 void flight_ask(struct flight *f);
 
+/* basic.c: users with passwords */
+struct basic *basic_new(void);
+void basic_free(struct basic *b);
+/* Who shows a password is entered into the call, if it is known to be right. True: the call waits
+ * until it has been checked, and goes on by itself; or it is refused and the flight has ended. */
+bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
+
 /* ask.c */
 void flight_post(struct admin *a, enum admin_message kind, struct flight *f); /* from any thread */
 /* For one whose answer will never come: the API thread has ended. */
@@ -98,13 +115,13 @@ void relay_open(struct admin *a);
 int32_t relay_controller(struct admin *a); /* node id, -1: none is known */
 void relay_close(struct admin *a);         /* ends what is left; closes the timer */
 /* API_FORWARD: to the controller, whoever that is or becomes. */
-void relay_forward(struct flight *f, const struct api_call *call, struct slice principal);
+void relay_forward(struct flight *f, const struct api_call *call);
 /* Keeps the call for relay_again, which looks for the controller after the one here (or what was
  * taken for it) turned out not to be one. */
-void relay_keep(struct flight *f, const struct api_call *call, struct slice principal);
+void relay_keep(struct flight *f, const struct api_call *call);
 void relay_again(struct flight *f);
 /* API_GATHER: f->pending waits for the parts. */
-void relay_gather(struct flight *f, struct api_part *part, size_t n, struct slice principal);
+void relay_gather(struct flight *f, struct api_part *part, size_t n);
 /* The answer of this node's own part. Takes the response. */
 void relay_part(struct gather *g, size_t part, struct api_response *r);
 /* The answer to a node that passed the call on. Takes the response. */

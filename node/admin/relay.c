@@ -81,6 +81,7 @@ static void begin_again(struct flight *f, struct bytes *text)
     struct api_call call;
     bool ok = squeeze_undo(text) && api_call_decode(bytes_slice(text), &call, field);
     ASSERT(ok);
+    call.own = !f->to;
     flight_begin(f, &call);
     bytes_free(text);
 }
@@ -111,7 +112,7 @@ void relay_part(struct gather *g, size_t part, struct api_response *r)
     part_done(g);
 }
 
-static void gather_own(struct gather *g, size_t i, struct slice principal)
+static void gather_own(struct gather *g, size_t i)
 {
     const struct api_part *part = &g->part[i];
     struct slice method = part->remove ? SLICE_LIT("DELETE") : SLICE_LIT("GET");
@@ -120,14 +121,14 @@ static void gather_own(struct gather *g, size_t i, struct slice principal)
                             .path = part->path,
                             .query = part->query,
                             .passed_on = true,
-                            .principal = principal};
+                            .caller = g->flight->caller};
     memcpy(f->correlation_id, g->flight->correlation_id, sizeof f->correlation_id);
     f->gather = g;
     f->part = i;
     flight_begin(f, &call);
 }
 
-static void gather_other(struct gather *g, size_t i, struct slice principal)
+static void gather_other(struct gather *g, size_t i)
 {
     const struct api_part *part = &g->part[i];
     struct api_call call = {.method = part->remove ? SLICE_LIT("DELETE") : SLICE_LIT("GET"),
@@ -135,21 +136,21 @@ static void gather_other(struct gather *g, size_t i, struct slice principal)
                             .query = part->query,
                             .correlation_id = slice_str(g->flight->correlation_id)};
     struct bytes text = {0};
-    api_call_encode(&call, principal, SLICE_NULL, &text);
+    api_call_encode(&call, &g->flight->caller, SLICE_NULL, &text);
     pass(g->flight->admin, part->node, bytes_slice(&text), part->timeout_ms,
          &(struct passed){.gather = g, .part = i});
     bytes_free(&text);
 }
 
-void relay_gather(struct flight *f, struct api_part *part, size_t n, struct slice principal)
+void relay_gather(struct flight *f, struct api_part *part, size_t n)
 {
     struct gather *g = MEM_NEW(struct gather);
     *g = (struct gather){.flight = f, .part = part, .waiting = n + 1};
     for (size_t i = 0; i < n; i++) {
         if (part[i].node == f->admin->config.folder->node_id)
-            gather_own(g, i, principal);
+            gather_own(g, i);
         else
-            gather_other(g, i, principal);
+            gather_other(g, i);
     }
     part_done(g); /* the one that held it open until all were asked */
 }
@@ -227,7 +228,7 @@ static void on_tick(uv_timer_t *timer)
     }
 }
 
-void relay_keep(struct flight *f, const struct api_call *call, struct slice principal)
+void relay_keep(struct flight *f, const struct api_call *call)
 {
     struct bytes once = {0};
     uint8_t random[16];
@@ -236,7 +237,7 @@ void relay_keep(struct flight *f, const struct api_call *call, struct slice prin
     bytes_add_str(&once, "passed-");
     hex_add(&once, slice_of(random, sizeof random));
     bytes_clear(&f->relay.call);
-    api_call_encode(call, principal, bytes_slice(&once), &f->relay.call);
+    api_call_encode(call, &f->caller, bytes_slice(&once), &f->relay.call);
     bytes_free(&once);
 }
 
@@ -264,10 +265,10 @@ void relay_again(struct flight *f)
     link_relay(f, now);
 }
 
-void relay_forward(struct flight *f, const struct api_call *call, struct slice principal)
+void relay_forward(struct flight *f, const struct api_call *call)
 {
     struct relay *r = &f->relay;
-    relay_keep(f, call, principal);
+    relay_keep(f, call);
     if (r->call.n > API_PASSED_MAX && !squeeze(&r->call)) {
         struct api_response too_large;
         api_refuse(413, "body.too-large",
@@ -318,6 +319,7 @@ static void relay_answered(struct admin *a, const struct passed *p)
     bool refused =
         whole && r.status == 503 && (moved(&r) || relay_controller(a) != f->relay.target);
     if (whole && !refused) {
+        api_explain_older(&r, f->relay.target);
         unlink_relay(f);
         flight_finish(f, &r);
         return;

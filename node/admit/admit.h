@@ -17,6 +17,8 @@
 enum {
     /* Refused records of one batch that are described; judging stops at the last of them. */
     ADMIT_REFUSALS_MAX = 100,
+    /* Kinds of faults of one batch that are described where nothing is refused for them. */
+    ADMIT_SPARED_MAX = 8,
     /* Decompressed records of one batch. */
     ADMIT_RECORDS_MAX_BYTES = 64 << 20,
     ADMIT_SCRATCH_KEEP_BYTES = 4 << 20, /* of decompressed records, between batches */
@@ -31,6 +33,13 @@ struct admit_refusal {
     char correlation_id[64]; /* from the record's traceparent or correlation-id header */
 };
 
+/* What the contract's mode lets pass although it breaks the contract: records of one batch with the
+ * same code, rule and place. The first of them is described. */
+struct admit_spared {
+    struct admit_refusal first;
+    uint32_t count;
+};
+
 /* A batch on its way through the pool. Owned by whoever holds it; carries all it needs. */
 struct admit_job {
     uint64_t id;
@@ -38,6 +47,10 @@ struct admit_job {
     const struct view_topic *topic;
     struct slice principal; /* borrowed from the connection's row: copied into the job */
     char principal_text[128];
+    char client_text[64]; /* its id; for the quarantine, as are: */
+    int32_t partition;
+    size_t away_max_bytes;
+    bool redrives;          /* the records come back from the quarantine */
     bool principal_granted; /* found by admit_judge */
     struct buf *buf;        /* owned reference */
     struct slice batch;
@@ -47,6 +60,9 @@ struct admit_job {
     /* One for each record: it is stored already, and admit_judge is to leave it out and judge the
      * others, which are then the job's buf and batch. Owned; NULL: none. */
     bool *stored;
+    /* One for each record: 0, or the code for which the replay memory refuses it
+     * (signature.replayed or .expired), so that it goes to the quarantine. Owned; NULL: none. */
+    uint8_t *seen;
     int32_t *place; /* of what was left: where it stood in the batch as it came. Owned; NULL: all */
 
     /* Results of admit_judge. */
@@ -55,6 +71,15 @@ struct admit_job {
     char message[256];        /* one sentence when the batch as a whole is refused; else "" */
     struct admit_refusal *refusal; /* owned */
     size_t refusals_n;
+    struct admit_spared
+        *spared; /* owned; in mode shadow. Kinds beyond the first are only counted */
+    size_t spared_n;
+    uint32_t spared_code[VERDICT_CODE_COUNT]; /* records, by what they break */
+    uint32_t spared_twice;                    /* so many of them stand under two codes */
+    /* Mode quarantine, when records break the contract: those, and the batch without them. Owned; a
+     * batch each. away_set: which ones they are, never 0. */
+    struct buf *away, *kept;
+    uint64_t away_set;
     struct judge_signature *signature; /* one per record, when the topic is governed; owned */
     size_t signatures_n;
     size_t signed_n; /* records whose signature was found good */
@@ -94,9 +119,15 @@ void admit_judge(struct admit_job *job, struct admit_scratch *scratch);
 /* Fills digest, key id and correlation id of a refusal from the record. */
 void admit_describe(struct admit_refusal *r, const struct wire_record *record);
 
+/* What is said of a record that the replay memory refuses. */
+void admit_seen_verdict(enum verdict_code code, struct verdict *out);
+/* The record breaks the contract, and is not refused for it. */
+void admit_spare(struct admit_job *job, const struct wire_record *record,
+                 const struct verdict *verdict);
+
 /* Visits the records of a stored batch that carry a readable signature header, to rebuild the
  * replay memory after a start. */
-typedef void (*admit_signature_seen)(void *arg, int32_t batch_index,
+typedef void (*admit_signature_seen)(void *arg, int32_t offset_delta,
                                      const struct judge_signature *signature);
 int admit_signatures(struct slice batch, struct admit_scratch *scratch, admit_signature_seen seen,
                      void *arg, struct err *err);
@@ -113,7 +144,7 @@ struct admit_cursor {
 };
 bool admit_cursor_open(struct admit_cursor *c, struct admit_scratch *scratch, int slot,
                        struct slice batch);
-bool admit_cursor_at(struct admit_cursor *c, int32_t index);
+bool admit_cursor_at(struct admit_cursor *c, int32_t delta); /* by offset */
 /* Key, value and headers equal, byte for byte. */
 bool admit_records_equal(const struct wire_record *a, const struct wire_record *b);
 

@@ -11,8 +11,17 @@ void admit_job_again(struct admit_job *job)
 {
     mem_free(job->refusal);
     mem_free(job->signature);
+    mem_free(job->spared);
+    buf_unref(job->away);
+    buf_unref(job->kept);
+    job->away = job->kept = NULL;
+    job->away_set = 0;
     job->refusal = NULL;
     job->signature = NULL;
+    job->spared = NULL;
+    job->spared_n = 0;
+    memset(job->spared_code, 0, sizeof job->spared_code);
+    job->spared_twice = 0;
     job->refusals_n = job->signatures_n = job->signed_n = 0;
     job->error = 0;
     job->max_timestamp_ms = -1;
@@ -28,6 +37,7 @@ void admit_job_free(struct admit_job *job)
         view_unref(job->view);
     buf_unref(job->buf);
     mem_free(job->stored);
+    mem_free(job->seen);
     mem_free(job->place);
     mem_free(job);
 }

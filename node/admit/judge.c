@@ -9,15 +9,6 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 
-static bool judge_find_key(void *arg, struct slice kid, struct judge_key *out)
-{
-    const struct view_key *k = view_key_by_id(arg, kid);
-    if (!k)
-        return false;
-    *out = (struct judge_key){.producer = k->producer, .key = k->key};
-    return true;
-}
-
 static void judge_fail(struct admit_job *job, int16_t error, const char *message)
 {
     job->error = error;
@@ -150,51 +141,118 @@ static int16_t judge_batch_error(const struct admit_job *job, int32_t records_n)
     return ahead ? WIRE_E_INVALID_TIMESTAMP : WIRE_E_INVALID_RECORD;
 }
 
+/* A record that was quarantined is judged as it came first: by its time then, and by who sent it.
+ */
+static void judge_as_it_came(const struct admit_job *job, const struct admit_returned *was,
+                             struct judge_context *ctx)
+{
+    struct slice principal = was->said[QUARANTINE_PRINCIPAL];
+    ctx->came_ms = was->came_ms;
+    if (!slice_eq(principal, ctx->principal))
+        ctx->principal_granted = view_principal_may_write(job->view, principal, ctx->topic);
+    ctx->principal = principal;
+}
+
+static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
+                          const struct admit_returned *was, const struct judge_context *ctx,
+                          struct admit_scratch *scratch, struct verdict *verdict)
+{
+    const struct wire_record *record = &was->record;
+    struct judge_record rec;
+    struct judge_signature *signature = &job->signature[record->index];
+    judge_read(batch, record, scratch, &rec);
+    judge_time(job, rec.timestamp_ms);
+    if (job->seen && job->seen[record->index]) {
+        admit_seen_verdict((enum verdict_code)job->seen[record->index], verdict);
+        return false;
+    }
+    /* The window has passed since, and with it the memory: the signature stays used. */
+    if (job->redrives &&
+        slice_eq_str(was->said[QUARANTINE_CODE], verdict_code_name(VERDICT_SIGNATURE_REPLAYED))) {
+        admit_seen_verdict(VERDICT_SIGNATURE_REPLAYED, verdict);
+        return false;
+    }
+    if (judge_is_ahead(job, batch, record, verdict) ||
+        judge_record(ctx, &rec, scratch->judge, verdict, signature) != VERDICT_ACCEPTED)
+        return false;
+    job->signed_n += signature->present;
+    return true;
+}
+
+/* Mode shadow is there to find all that is wrong: a grant that is missing hides nothing else. */
+static void judge_as_granted(struct admit_job *job, const struct wire_batch *batch,
+                             const struct wire_record *record, const struct judge_context *ctx,
+                             struct admit_scratch *scratch)
+{
+    struct judge_context granted = *ctx;
+    struct judge_signature unused;
+    struct judge_record rec;
+    struct verdict verdict;
+    granted.principal_granted = true;
+    judge_read(batch, record, scratch, &rec);
+    enum verdict_code code = judge_record(&granted, &rec, scratch->judge, &verdict, &unused);
+    if (code == VERDICT_ACCEPTED || code == VERDICT_WRITE_NOT_GRANTED)
+        return;
+    admit_spare(job, record, &verdict);
+    job->spared_twice++;
+}
+
+/* What becomes of a record that breaks the contract. False: enough of them are described. */
+static bool judge_refused(struct admit_job *job, struct admit_split *split,
+                          const struct admit_returned *was, const struct verdict *verdict)
+{
+    if (split) {
+        admit_spare(job, &was->record, verdict);
+        admit_split_off(split, &was->record, verdict, job->redrives ? was : NULL);
+        return true;
+    }
+    if (job->topic->contract->mode == MODE_SHADOW && verdict->code != VERDICT_TIMESTAMP_FUTURE) {
+        admit_spare(job, &was->record, verdict);
+        return true;
+    }
+    judge_refuse(job, &was->record, verdict);
+    return job->refusals_n < ADMIT_REFUSALS_MAX;
+}
+
 static void judge_records(struct admit_job *job, const struct wire_batch *batch,
                           struct slice records, struct admit_scratch *scratch)
 {
     const struct view_topic *t = job->topic;
-    struct schema *schema;
-    if (!view_topic_schema(t, &schema)) {
+    struct view_judging judging;
+    if (!view_judging_begin(&judging, job->view, t, job->principal, job->now_ms)) {
         judge_fail(job, WIRE_E_UNKNOWN_SERVER_ERROR,
                    "the contract's schema does not compile on this node, so no record can be "
                    "accepted: apply the contract with a schema that writ plan accepts");
         return;
     }
-    job->principal_granted = view_principal_may_write(job->view, job->principal, t->name);
-    struct judge_context ctx = {
-        .topic = t->name,
-        .contract = t->contract,
-        .contract_version = t->version,
-        .schema = schema,
-        .now_ms = job->now_ms,
-        .principal_granted = job->principal_granted,
-        .principal = job->principal,
-        .find_key = judge_find_key,
-        .find_key_arg = (void *)job->view,
-    };
+    job->principal_granted = judging.ctx.principal_granted;
     job->signatures_n = (size_t)batch->records_count;
     job->signature = mem_zalloc(job->signatures_n, sizeof *job->signature);
     struct wire_record_iter it;
-    struct wire_record record;
+    struct admit_split split, *splits = NULL;
+    struct admit_returned was;
+    struct verdict verdict;
     struct err err = {0};
     int more;
+    if (job->redrives || t->contract->mode == MODE_QUARANTINE)
+        admit_split_begin(splits = &split, job, batch);
     wire_record_iter_init(&it, records, batch, true);
-    while ((more = wire_record_next(&it, &record, &err)) == 1) {
-        struct judge_record rec;
-        struct verdict verdict;
-        judge_read(batch, &record, scratch, &rec);
-        judge_time(job, rec.timestamp_ms);
-        struct judge_signature *signature = &job->signature[record.index];
-        if (!judge_is_ahead(job, batch, &record, &verdict) &&
-            judge_record(&ctx, &rec, scratch->judge, &verdict, signature) == VERDICT_ACCEPTED) {
-            job->signed_n += signature->present;
-            continue;
-        }
-        judge_refuse(job, &record, &verdict);
-        if (job->refusals_n == ADMIT_REFUSALS_MAX)
+    while ((more = wire_record_next(&it, &was.record, &err)) == 1) {
+        if (job->redrives && !admit_returned(&was, &err)) {
+            more = -1;
             break;
+        }
+        if (job->redrives)
+            judge_as_it_came(job, &was, &judging.ctx);
+        if (!judge_accepts(job, batch, &was, &judging.ctx, scratch, &verdict) &&
+            !judge_refused(job, splits, &was, &verdict))
+            break;
+        if (!splits && t->contract->mode == MODE_SHADOW &&
+            verdict.code == VERDICT_WRITE_NOT_GRANTED)
+            judge_as_granted(job, batch, &was.record, &judging.ctx, scratch);
     }
+    if (splits)
+        admit_split_end(splits, more < 0 ? SLICE_NULL : records);
     if (more < 0)
         judge_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)
@@ -250,7 +308,9 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
         judge_fail(job, judge_error_of(code), err.msg);
         return;
     }
-    if (job->topic->governed)
+    if (job->redrives && !job->topic->contract)
+        judge_fail(job, WIRE_E_INVALID_RECORD, "the topic has no contract to judge them by");
+    else if (job->topic->governed || job->redrives)
         judge_records(job, &batch, records, scratch);
     else
         judge_structure(job, &batch, records);

@@ -23,8 +23,10 @@ static size_t rest_collect(struct admit_job *job, const struct wire_batch *batch
     while (wire_record_next(&it, &record, NULL) == 1) {
         if (job->stored[record.index])
             continue;
+        if (job->seen)
+            job->seen[n] = job->seen[record.index];
         place[n++] = admit_place(job, record.index);
-        wire_batch_builder_copy(bb, batch, &record);
+        wire_batch_builder_copy(bb, batch, &record, NULL, 0);
     }
     return n;
 }

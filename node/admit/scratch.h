@@ -3,6 +3,7 @@
 #define ADMIT_SCRATCH_H
 
 #include "admit/admit.h"
+#include "policy/quarantine.h"
 
 struct admit_scratch {
     struct judge_scratch *judge;
@@ -15,5 +16,33 @@ struct admit_scratch {
 
 /* Makes the job's batch anew without the records that job->stored names. */
 int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct err *err);
+
+/* A record that was in the quarantine. False: it was not. */
+struct admit_returned {
+    struct wire_record record; /* as it was sent first */
+    struct slice said[QUARANTINE_HEADERS];
+    int64_t came_ms;
+};
+/* r->record as it lies there becomes what it was. */
+bool admit_returned(struct admit_returned *r, struct err *err);
+
+/* A batch of which records go to the quarantine (split.c). */
+struct admit_split {
+    struct admit_job *job;
+    const struct wire_batch *batch;
+    struct wire_batch_builder away;
+    bool *gone; /* by index */
+    /* Says which records these are. The quarantine knows a batch that is sent again by it, in place
+     * of the sequence: under another contract, others of the same batch may be refused. */
+    uint64_t set;
+    bool too_large;
+};
+void admit_split_begin(struct admit_split *s, struct admit_job *job,
+                       const struct wire_batch *batch);
+/* returned: NULL, or it was there before. */
+void admit_split_off(struct admit_split *s, const struct wire_record *record,
+                     const struct verdict *verdict, const struct admit_returned *returned);
+/* Makes the job's `kept` and `away`, or its error; records NULL: only frees. */
+void admit_split_end(struct admit_split *s, struct slice records);
 
 #endif

@@ -30,7 +30,7 @@ int admit_signatures(struct slice bytes, struct admit_scratch *scratch, admit_si
         struct judge_signature s = {.present = true, .iat_ms = e.iat_ms};
         s.kid_hash = judge_kid_hash(e.kid);
         memcpy(s.jti, e.jti, sizeof s.jti);
-        seen(arg, record.index, &s);
+        seen(arg, record.offset_delta, &s);
     }
     return code;
 }
@@ -38,23 +38,23 @@ int admit_signatures(struct slice bytes, struct admit_scratch *scratch, admit_si
 bool admit_cursor_open(struct admit_cursor *c, struct admit_scratch *scratch, int slot,
                        struct slice batch)
 {
-    *c = (struct admit_cursor){.scratch = scratch, .slot = slot, .record.index = -1};
+    *c = (struct admit_cursor){.scratch = scratch, .slot = slot, .record.offset_delta = -1};
     if (stored_open(batch, scratch, slot, &c->batch, &c->records, NULL))
         return false;
     wire_record_iter_init(&c->it, c->records, &c->batch, false);
     return true;
 }
 
-bool admit_cursor_at(struct admit_cursor *c, int32_t index)
+bool admit_cursor_at(struct admit_cursor *c, int32_t delta)
 {
-    if (index < c->record.index) {
+    if (delta < c->record.offset_delta) {
         wire_record_iter_init(&c->it, c->records, &c->batch, false);
-        c->record.index = -1;
+        c->record.offset_delta = -1;
     }
-    while (c->record.index < index)
+    while (c->record.offset_delta < delta)
         if (wire_record_next(&c->it, &c->record, NULL) != 1)
             return false;
-    return c->record.index == index;
+    return c->record.offset_delta == delta;
 }
 
 static bool stored_same(struct slice a, struct slice b)

@@ -8,5 +8,6 @@
 
 int backup_run(struct cli *c);
 int restore_run(struct cli *c);
+int registry_import_run(struct cli *c); /* registry.c */
 
 #endif

@@ -12,47 +12,13 @@ struct place_in {
     int32_t partition;
 };
 
-static int produce(struct kafka *k, const struct place_in *at, struct slice records,
-                   struct err *err)
-{
-    enum { VERSION = 8 };
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request req = wire_produce_request_default;
-    void *response = NULL;
-    int32_t node;
-    int rc = kafka_leader(k, at->topic, at->partition, &node, err);
-    p.index = at->partition;
-    p.records = records;
-    t.name = at->topic;
-    t.partition_data = &p;
-    t.partition_data_n = 1;
-    req.acks = -1;
-    req.timeout_ms = TIMEOUT_MS;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    if (rc == 0)
-        rc = kafka_call(k, node, WIRE_PRODUCE, VERSION, &req, &response, err);
-    const struct wire_produce_response *r = response;
-    if (rc != 0)
-        return rc;
-    if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d answers another question", node);
-    const struct wire_produce_response_partition *o = &r->responses[0].partition_responses[0];
-    rc = kafka_error(o->error_code, "topic", at->topic, at->partition, err);
-    if (rc == ERR_CONFLICT && o->error_message.n > 0)
-        return err_set(err, rc, "%.*s/%d: %.*s", SLICE_FMT(at->topic), at->partition,
-                       SLICE_FMT(o->error_message));
-    return rc;
-}
-
 static int produce_surely(struct load *l, const struct place_in *at, struct slice records,
                           struct err *err)
 {
     int64_t since_ms = 0;
     int rc;
     do
-        rc = produce(&l->k, at, records, err);
+        rc = records_produce(&l->k, at->topic, at->partition, records, NULL, err);
     while (kafka_again(&l->k, rc, &since_ms));
     return rc;
 }
@@ -81,6 +47,7 @@ static int send_batches(struct load *l, const struct place_in *at, int64_t next,
         }
         p = after;
         l->done += (uint64_t)b.records_count;
+        l->sent += (uint64_t)b.records_count;
         progress_step(&l->progress, l->done, l->total);
     }
     return rc == 0 && p > run ? produce_surely(l, at, slice_of(run, (size_t)(p - run)), err) : rc;

@@ -10,6 +10,7 @@ struct load {
     struct bytes data; /* of one file */
     struct progress progress;
     uint64_t done, total; /* records */
+    uint64_t sent;        /* those that were not there */
 };
 
 /* One partition as it was: its records at their offsets, with their times, and where its log

@@ -2,14 +2,13 @@
 #ifndef BACKUP_PARTS_H
 #define BACKUP_PARTS_H
 
-#include "backup/kafka.h"
 #include "backup/manifest.h"
+#include "operator/records.h"
 
 enum {
     CHUNK_BYTES = 32 << 20,      /* of records in one file, and in memory */
     CHUNK_SMALL_BYTES = 4 << 20, /* the next run writes one like that anew, with what has come */
-    FETCH_BYTES = 8 << 20,
-    SAVE_EVERY_MS = 10000, /* how much work a kill costs at most */
+    SAVE_EVERY_MS = 10000,       /* how much work a kill costs at most */
 };
 
 /* An error as the command's end. */
@@ -18,11 +17,6 @@ int parts_fail(const struct err *err);
 /* One of the manifest's own files, as JSON. */
 int parts_json(struct place *p, const struct manifest_file *f, struct bytes *text,
                struct json_doc *doc, struct err *err);
-
-/* save.c: whole batches from the one that holds `offset` on; valid until the next call. ERR_LIMIT:
- * the log does not have it (any more). */
-int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
-                  struct slice *records, struct err *err);
 
 /* same.c: not where the partition holds other records than the backup. */
 int records_compare(struct kafka *k, struct place *place, const struct manifest_topic *t,

@@ -1,10 +1,10 @@
 /* A backup in a bucket: objects are replaced whole by the store itself. */
-#include "backup/https.h"
 #include "backup/place.h"
 #include "backup/sigv4.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "cli/tool.h"
+#include "web/https.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -136,14 +136,14 @@ static int find_store(struct bucket *b, const char *bucket, const char *prefix, 
     char own[400];
     if (url != NULL && url[0] != '\0') {
         (void)snprintf(b->before, sizeof b->before, "/%s%s%s/", bucket, slash, prefix);
-        return https_new(url, &b->https, err);
+        return https_new(url, NULL, &b->https, err);
     }
     bool dots = strchr(bucket, '.') != NULL; /* no certificate is of such a host */
     (void)snprintf(own, sizeof own, "https://%.63s%ss3.%.60s.amazonaws.com", dots ? "" : bucket,
                    dots ? "" : ".", b->region);
     (void)snprintf(b->before, sizeof b->before, "/%s%s%s%s", dots ? bucket : "", dots ? "/" : "",
                    prefix, slash);
-    return https_new(own, &b->https, err);
+    return https_new(own, NULL, &b->https, err);
 }
 
 int place_open_s3(const char *where, struct place **out, struct err *err)

@@ -1,7 +1,9 @@
 /* writ restore: documents, topics, records, groups, in this order; each step may be repeated, so a
  * restore that was killed is simply run again. Clients are let in at the end. */
 #include "backup/backup.h"
+
 #include "backup/load.h"
+#include "base/codec.h"
 
 #include "base/json.h"
 
@@ -19,6 +21,7 @@ struct restore {
     struct bytes now_text; /* the catalogue as it is */
     struct json_doc now;
     size_t documents, topics, groups;
+    size_t left; /* subjects that are not restored */
 };
 
 /* ---- documents ---- */
@@ -80,7 +83,7 @@ static int apply_kind(struct restore *r, const char *kind)
 
 static int restore_documents(struct restore *r)
 {
-    static const char *const kinds[] = {"Team", "Topic", "Producer", "Policy"};
+    static const char *const kinds[] = {"Team", "Topic", "Producer", "Policy", "Grant", "Quota"};
     struct answer now = {0};
     struct err err;
     int exit = answer_get(r->c, "GET", "/v1/catalogue", NULL, &now);
@@ -90,6 +93,154 @@ static int restore_documents(struct restore *r)
         exit = parts_fail(&err);
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds && exit == 0; i++)
         exit = apply_kind(r, kinds[i]);
+    return exit;
+}
+
+/* ---- the schema registry ---- */
+
+enum { REGISTRY_VERSIONS = 300 /* in one piece */ };
+
+static int send_registry(struct restore *r, const char *member, struct bytes *list, size_t *n)
+{
+    struct bytes body = {0};
+    struct answer a = {0};
+    if (*n == 0)
+        return 0;
+    bytes_printf(&body, "{\"%s\":[%.*s]}", member, (int)list->n, (const char *)list->p);
+    int exit = answer_get(r->c, "POST", "/v1/restore/registry", &body, &a);
+    const cJSON *left = cJSON_GetObjectItemCaseSensitive(a.json, "left");
+    r->left += exit == 0 && cJSON_IsNumber(left) ? (size_t)left->valueint : 0;
+    *n = 0;
+    bytes_clear(list);
+    answer_free(&a);
+    bytes_free(&body);
+    return exit;
+}
+
+/* Before the contracts, which then find their schemas under the numbers that records name. */
+static int restore_registry(struct restore *r)
+{
+    static const char *const members[] = {"schema_numbers", "subjects", "proposals"};
+    const struct json_doc *d = &r->doc;
+    struct bytes list = {0};
+    int exit = 0;
+    for (size_t k = 0; k < sizeof members / sizeof *members && exit == 0; k++) {
+        uint32_t all = json_get(d, 0, members[k]);
+        size_t n = 0;
+        for (uint32_t i = json_type(d, all) == JSON_ARRAY ? json_first(d, all) : JSON_NONE;
+             i != JSON_NONE && exit == 0; i = json_sibling(d, all, i)) {
+            uint32_t versions = json_get(d, i, "versions");
+            size_t more = versions == JSON_NONE ? 1 : d->node[versions].count + 1;
+            if (n > 0 && (n + more > REGISTRY_VERSIONS || list.n + json_raw(d, i).n > APPLY_BYTES))
+                exit = send_registry(r, members[k], &list, &n);
+            if (n > 0)
+                bytes_add_u8(&list, ',');
+            n += more;
+            bytes_add_slice(&list, json_raw(d, i));
+        }
+        if (exit == 0)
+            exit = send_registry(r, members[k], &list, &n);
+    }
+    bytes_free(&list);
+    if (r->left > 0)
+        (void)fprintf(
+            stderr,
+            "Left out: %zu subjects of the schema registry, whose numbers belong to other "
+            "schemas here.\n",
+            r->left);
+    return exit;
+}
+
+/* ---- users ---- */
+
+static int restore_users(struct restore *r)
+{
+    enum { AT_ONCE = 500 };
+    const struct json_doc *d = &r->doc;
+    uint32_t all = json_get(d, 0, "users");
+    uint32_t i = json_type(d, all) == JSON_ARRAY ? json_first(d, all) : JSON_NONE;
+    bool some = i != JSON_NONE;
+    char when[TIME_TEXT_SIZE];
+    int exit = 0;
+    while (i != JSON_NONE && exit == 0) {
+        struct bytes body = {0};
+        struct answer a = {0};
+        bytes_add_str(&body, "{\"users\":[");
+        for (size_t n = 0; n < AT_ONCE && i != JSON_NONE; n++, i = json_sibling(d, all, i)) {
+            if (n)
+                bytes_add_u8(&body, ',');
+            bytes_add_slice(&body, json_raw(d, i));
+        }
+        bytes_add_str(&body, "]}");
+        exit = answer_get(r->c, "POST", "/v1/restore/users", &body, &a);
+        answer_free(&a);
+        bytes_free(&body);
+    }
+    time_text(r->m.began_ms, when);
+    if (some && exit == 0)
+        (void)fprintf(stderr,
+                      "Users that were removed after %s are back, with their passwords: look at "
+                      "writ user list, and remove them again (writ user remove NAME).\n",
+                      when);
+    return exit;
+}
+
+/* Named tokens, so that programs go on. Those that are there, or were revoked here, stay as they
+ * are. What was revoked after the backup, in a cluster that is lost, only people know: they are
+ * told. */
+static int restore_tokens(struct restore *r)
+{
+    const struct json_doc *d = &r->doc;
+    uint32_t all = json_get(d, 0, "tokens");
+    struct bytes back = {0}, gone = {0};
+    char when[TIME_TEXT_SIZE];
+    int exit = 0;
+    for (uint32_t i = json_type(d, all) == JSON_ARRAY ? json_first(d, all) : JSON_NONE;
+         i != JSON_NONE && exit == 0; i = json_sibling(d, all, i)) {
+        struct bytes body = {0};
+        struct answer a = {0};
+        bytes_add_slice(&body, json_raw(d, i));
+        exit = answer_any(r->c, "POST", "/v1/restore/tokens", &body, &a);
+        bool there = strcmp(answer_text(a.json, "code"), "token.exists") == 0;
+        struct bytes *list = a.status == 204 ? &back : &gone;
+        struct slice name = json_raw(d, json_get(d, i, "name"));
+        if (exit == 0 && a.status >= 300 && a.status != 409)
+            exit = answer_tell(&a);
+        else if (exit == 0 && !there)
+            bytes_printf(list, "%s%.*s", list->n > 0 ? ", " : "", SLICE_FMT(name));
+        answer_free(&a);
+        bytes_free(&body);
+    }
+    time_text(r->m.began_ms, when);
+    if (back.n > 0)
+        (void)fprintf(
+            stderr,
+            "Named tokens are back as they were on %s: %s. If one was revoked after that, "
+            "revoke it again (writ token revoke NAME).\n",
+            when, bytes_cstr(&back));
+    if (gone.n > 0)
+        (void)fprintf(
+            stderr, "Named tokens that are not back, since they have ended or were revoked: %s.\n",
+            bytes_cstr(&gone));
+    bytes_free(&back);
+    bytes_free(&gone);
+    return exit;
+}
+
+/* Rights count again before clients are let in. A cluster that is in use keeps what it has. */
+static int restore_rights(struct restore *r)
+{
+    const struct json_doc *d = &r->doc;
+    uint32_t rights = json_get(d, 0, "rights");
+    if (cli_flag(r->c, "beside") || json_type(d, rights) != JSON_OBJECT ||
+        !json_string_is(d, json_get(d, rights, "access"), SLICE_LIT("on")))
+        return 0;
+    struct bytes body = {0};
+    struct answer a = {0};
+    bytes_add_str(&body, "{\"access\":\"on\",\"accept\":[\"no-administrator\"]}");
+    int exit = answer_get(r->c, "PUT", "/v1/access", &body, &a);
+    answer_free(&a);
+    bytes_free(&body);
     return exit;
 }
 
@@ -256,7 +407,15 @@ static int restore_all(struct restore *r)
     if (exit == 0)
         exit = begin(r);
     if (exit == 0)
+        exit = restore_registry(r);
+    if (exit == 0)
         exit = restore_documents(r);
+    if (exit == 0)
+        exit = restore_users(r);
+    if (exit == 0)
+        exit = restore_tokens(r);
+    if (exit == 0)
+        exit = restore_rights(r);
     if (exit != 0)
         return exit;
     progress_start(&r->l.progress, "restoring records");
@@ -268,9 +427,10 @@ static int restore_all(struct restore *r)
         return parts_fail(&err);
     exit = end(r);
     if (exit == 0)
-        (void)printf("Restored: %zu documents, %zu topics with %llu records, the offsets of %zu "
-                     "groups.\n",
-                     r->documents, r->topics, (unsigned long long)r->l.done, r->groups);
+        (void)printf(
+            "Restored: %zu documents, %zu topics with %llu new records, the offsets of %zu "
+            "groups.\n",
+            r->documents, r->topics, (unsigned long long)r->l.sent, r->groups);
     return exit;
 }
 

@@ -20,7 +20,8 @@ struct save {
     struct bytes text;    /* the catalogue as JSON */
     struct bytes records; /* of the file being filled */
     struct progress progress;
-    uint64_t done, total; /* records */
+    uint64_t done, total; /* offsets; some have no record */
+    uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t saved_ms;
     size_t others; /* topics that are not the ones that the backup has */
@@ -70,45 +71,10 @@ static int take_batches(struct save *s, struct slice records, int64_t *first, in
             *first = b.base_offset;
         bytes_add_slice(&s->records, b.bytes);
         *next = wire_batch_last_offset(&b) + 1;
+        s->saved += (uint64_t)b.records_count;
         records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
     }
     return 0;
-}
-
-int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
-                  struct slice *records, struct err *err)
-{
-    enum { VERSION = 11 };
-    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
-    struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
-    struct wire_fetch_request req = wire_fetch_request_default;
-    void *response;
-    int32_t node;
-    int rc = kafka_leader(k, topic, partition, &node, err);
-    if (rc != 0)
-        return rc;
-    p.partition = partition;
-    p.fetch_offset = offset;
-    p.partition_max_bytes = FETCH_BYTES;
-    t.topic = topic;
-    t.partitions = &p;
-    t.partitions_n = 1;
-    req.topics = &t;
-    req.topics_n = 1;
-    req.max_wait_ms = 500;
-    req.min_bytes = 1;
-    req.max_bytes = FETCH_BYTES;
-    rc = kafka_call(k, node, WIRE_FETCH, VERSION, &req, &response, err);
-    const struct wire_fetch_response *r = rc == 0 ? response : NULL;
-    if (rc != 0)
-        return rc;
-    if (r->error_code != 0 || r->responses_n != 1 || r->responses[0].partitions_n != 1)
-        return err_set(err, ERR_UNAVAILABLE, "node %d gives no records: %s", node,
-                       wire_error_name(r->error_code));
-    *records = r->responses[0].partitions[0].records;
-    if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
-        return err_set(err, ERR_LIMIT, "offset %lld is not there", (long long)offset);
-    return kafka_error(r->responses[0].partitions[0].error_code, "topic", topic, partition, err);
 }
 
 /* The last file, when it is small, is written anew with what has come since. */
@@ -543,11 +509,44 @@ static void tell_done(const struct save *s, const char *where)
 {
     double mib = (double)s->bytes / (1 << 20);
     (void)printf("Saved to %s: %zu topics; ", where, s->m.topics_n);
-    if (s->done == 0)
+    if (s->saved == 0)
         (void)printf("no new records.\n");
     else
-        (void)printf("%llu new records, %.*f MiB written.\n", (unsigned long long)s->done,
+        (void)printf("%llu new records, %.*f MiB written.\n", (unsigned long long)s->saved,
                      mib < 10 ? 1 : 0, mib);
+}
+
+/* Users are part of the catalogue in a backup, and in no other export. Older nodes have none. */
+static int add_users(struct save *s)
+{
+    struct answer a = {0};
+    int exit = answer_any(s->c, "GET", "/v1/restore/users", NULL, &a);
+    if (exit == 0 && a.status == 200 && a.body.n > 2 && s->text.n > 2) {
+        s->text.n = (size_t)((const uint8_t *)memrchr(s->text.p, '}', s->text.n) - s->text.p);
+        bytes_add_u8(&s->text, ',');
+        bytes_add(&s->text, a.body.p + 1, a.body.n - 1);
+    } else if (exit == 0 && a.status != 404) {
+        exit = answer_tell(&a);
+    }
+    answer_free(&a);
+    return exit;
+}
+
+/* Whether rights count: a restored cluster must not be open where this one is not. */
+static int add_rights(struct save *s)
+{
+    struct answer a = {0};
+    int exit = answer_any(s->c, "GET", "/v1/access", NULL, &a);
+    if (exit == 0 && a.status == 200 && s->text.n > 2) {
+        s->text.n = (size_t)((const uint8_t *)memrchr(s->text.p, '}', s->text.n) - s->text.p);
+        bytes_add_str(&s->text, ",\"rights\":");
+        bytes_add_slice(&s->text, bytes_slice(&a.body));
+        bytes_add_u8(&s->text, '}');
+    } else if (exit == 0 && a.status != 404) {
+        exit = answer_tell(&a);
+    }
+    answer_free(&a);
+    return exit;
 }
 
 static int save_run(struct save *s, const char *where)
@@ -558,8 +557,14 @@ static int save_run(struct save *s, const char *where)
     int exit = answer_get(s->c, "GET", "/v1/catalogue", NULL, &catalogue);
     if (exit == 0)
         exit = kafka_open(&s->k, s->c);
+    s->k.backs_up = true;
     if (exit == 0) {
         bytes_add_slice(&s->text, bytes_slice(&catalogue.body));
+        exit = add_users(s);
+    }
+    if (exit == 0)
+        exit = add_rights(s);
+    if (exit == 0) {
         int rc = json_parse(&doc, bytes_slice(&s->text), NULL, &err);
         const char *id =
             cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(catalogue.json, "cluster_id"));

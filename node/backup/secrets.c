@@ -125,6 +125,9 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     uint8_t key[crypto_secretbox_KEYBYTES];
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
+    if (strchr(token, ':') != NULL || strncmp(token, "writ_", 5) == 0)
+        return cli_fail(CLI_USAGE,
+                        "--secrets seals the cluster's own token, and needs it: --data DIR");
     int rc = passphrase(c, true, text);
     randombytes_buf(s.salt, sizeof s.salt);
     randombytes_buf(s.nonce, sizeof s.nonce);

@@ -3,8 +3,11 @@
 #include "broker/fetcher.h"
 #include "broker/groups.h"
 #include "broker/isr.h"
-#include "broker/produce.h"
+#include "broker/login.h"
+#include "broker/quarantine.h"
+#include "broker/quotas.h"
 #include "broker/rebuild.h"
+#include "broker/rights.h"
 #include "broker/role.h"
 #include "broker/sequence.h"
 #include "broker/start.h"
@@ -27,8 +30,6 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         return code;
     }
     b->config = *config;
-    if (!b->config.access)
-        b->config.access = access_allows;
     size_t n =
         config->advertised_host.n < sizeof b->host ? config->advertised_host.n : sizeof b->host;
     memcpy(b->host, config->advertised_host.p, n);
@@ -41,8 +42,11 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->group_time.now_ms = now_ms;
     b->rng = config->seed;
     map_init(&b->topics_by_name, broker_random(b));
+    b->seen = access_seen_new(broker_random(b));
+    rights_begin(b);
     map_init(&b->topics_by_id, broker_random(b));
     txn_ids_init(&b->ids);
+    b->quotas = quota_book_new(broker_random(b));
     arena_init(&b->replica_arena, 0);
     b->broker_epoch = config->broker_epoch;
     b->lease_until_ms = INT64_MIN;
@@ -57,6 +61,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         b->config.groups = group_config_default();
     if (b->config.groups_partitions <= 0)
         b->config.groups_partitions = BROKER_GROUPS_PARTITIONS;
+    b->logins = logins_new(config, broker_random(b));
     b->replay = txn_replay_new(config->replay_memory_bytes, broker_random(b));
     *out = b;
     return 0;
@@ -76,16 +81,24 @@ void broker_free(struct broker *b)
     groups_free_all(b);
     catalogue_free_all(b);
     topics_free_all(b);
+    logins_free(b->logins);
     fetchers_free(b);
     mem_free(b->isr_wish);
     arena_free(&b->replica_arena);
     txn_replay_free(b->replay);
     admit_scratch_free(b->scratch);
     idmap_free(&b->conns);
+    access_seen_free(b->seen);
     idmap_free(&b->rows);
     idmap_free(&b->judging);
+    idmap_free(&b->away);
+    while (b->own_answers_n > 0)
+        buf_unref(b->own_answer[--b->own_answers_n]);
+    mem_free(b->own_answer);
     idmap_free(&b->reads);
     deadlines_free(&b->deadlines);
+    deadlines_free(&b->rests);
+    quota_book_free(b->quotas);
     disk_ops_free(&b->ops);
     bytes_free(&b->out);
     view_unref(b->view);
@@ -132,6 +145,9 @@ static void broker_tick(struct broker *b)
             (struct request_row *)((char *)d - offsetof(struct request_row, deadline));
         row->handler->expire(b, row);
     }
+    quotas_tick(b);
+    login_tick(b);
+    rights_tick(b);
     if (b->now_ms >= store_deadline_ms(b->store)) {
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
@@ -187,7 +203,7 @@ static void broker_route(struct broker *b, const struct event *ev)
     case EVENT_TICK:
         break; /* every step looks at the clock */
     case EVENT_CONN_OPEN:
-        conn_open(b, ev->conn, ev->peer, ev->node);
+        conn_open(b, ev);
         break;
     case EVENT_REQUEST:
         conn_request(b, ev->conn, ev->frame);
@@ -202,10 +218,15 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_room(b);
         break;
     case EVENT_JUDGED:
+        broker_conn_took(b, ev->job->conn_id, ev->job->took_ns);
         produce_judged(b, ev->job);
+        break;
+    case EVENT_WORKED:
+        login_worked(b, ev->work);
         break;
     case EVENT_VIEW:
         topics_switch_view(b, ev->view);
+        quotas_view_moved(b);
         waiters_tell_view(b);
         break;
     case EVENT_CATALOGUE:
@@ -222,10 +243,12 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_room(b);
         break;
     case EVENT_PEER_RESPONSE:
-        fetcher_response(b, ev->node, ev->frame);
+        if (!quarantine_response(b, ev->frame))
+            fetcher_response(b, ev->node, ev->frame);
         break;
     case EVENT_PEER_CLOSED:
         fetcher_closed(b, ev->node);
+        quarantine_closed(b, ev->node);
         break;
     case EVENT_GROUP_DELETE:
         groups_delete(b, ev->id, ev->group);
@@ -278,7 +301,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     do {
         fetch_look_again(b);
         waiters_tell(b);
-    } while (b->dirty);
+    } while (quarantine_take_own(b) || b->dirty);
     isr_flush(b);
     broker_look_at_times(b);
     if (b->fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
@@ -291,14 +314,17 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
 
 int64_t broker_deadline_ms(const struct broker *b)
 {
-    int64_t rows = deadlines_next_ms(&b->deadlines);
+    int64_t rows = deadlines_next_ms(&b->deadlines), rests = deadlines_next_ms(&b->rests);
     int64_t store = store_deadline_ms(b->store);
     int64_t fetch = fetchers_deadline_ms(b);
     int64_t groups = groups_deadline_ms(b);
+    int64_t logins = login_deadline_ms(b);
     int64_t least = rows < store ? rows : store;
+    least = rests < least ? rests : least;
     int64_t times = store_times_deadline_ms(b->store);
     least = times < least ? times : least;
     least = groups < least ? groups : least;
+    least = logins < least ? logins : least;
     least = fetch < least ? fetch : least;
     if (b->led_replicated > 0 && b->isr_sweep_ms < least)
         least = b->isr_sweep_ms;

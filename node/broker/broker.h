@@ -6,6 +6,8 @@
 
 #include "admit/admit.h"
 #include "base/buf.h"
+#include "broker/listener.h"
+#include "broker/work.h"
 #include "catalogue/report.h"
 #include "catalogue/request.h"
 #include "catalogue/view.h"
@@ -16,10 +18,20 @@
 struct broker;
 struct handler;
 
+/* Tokens of OAUTHBEARER. check: called on any thread; true, and whom the token is of, and until
+ * when (of the day, 0: for ever). NULL: that mechanism is not offered. */
+struct broker_tokens {
+    bool (*check)(const void *arg, struct slice token, int64_t now_ms, char user[128],
+                  int64_t *expires_ms);
+    const void *arg;
+};
+
 struct broker_config {
     int32_t node_id;
     struct slice advertised_host; /* copied */
     int32_t advertised_port;
+    const struct broker_listener *listener; /* further ones, borrowed while the broker lives */
+    size_t listeners_n;
     struct slice log_dir;    /* path of the data folder, for DescribeLogDirs; copied */
     bool auto_create_topics; /* only where governance is off */
     int32_t default_partitions;
@@ -40,7 +52,10 @@ struct broker_config {
     uint64_t seed;
     /* Who answers Kafka's requests: by API key, WIRE_API_KEYS places (kafka/handlers.h). */
     const struct handler *const *handlers;
-    access_function *access; /* who may do what; NULL: access_allows */
+    access_function *access;  /* who may do what; NULL: the view's rules */
+    uint8_t login_secret[32]; /* random, of this process: for nonces and what is remembered */
+    int64_t login_session_ms; /* who has logged in does it again within this time; 0: never */
+    struct broker_tokens tokens;
 };
 
 enum event_kind {
@@ -50,6 +65,7 @@ enum event_kind {
     EVENT_CONN_CLOSED,
     EVENT_DISK_DONE,
     EVENT_JUDGED,
+    EVENT_WORKED,
     EVENT_VIEW,
     EVENT_CATALOGUE,
     EVENT_READ_DONE,
@@ -78,12 +94,14 @@ static inline bool peer_is_node(int32_t node)
 
 struct event {
     enum event_kind kind;
-    uint64_t conn;           /* CONN_*, REQUEST: never reused */
-    struct slice peer;       /* CONN_OPEN: "127.0.0.1:5000" */
+    uint64_t conn;                 /* CONN_*, REQUEST: never reused */
+    struct slice peer;             /* CONN_OPEN: "127.0.0.1:5000" */
+    struct broker_visitor visitor; /* CONN_OPEN: of clients; borrowed during the step */
     struct buf *frame;       /* REQUEST: one frame without its length; the reference is taken */
     uint64_t id;             /* DISK_DONE, JUDGED, READ_DONE: the effect's id */
     int status;              /* DISK_DONE, READ_DONE: 0 or -errno */
     struct admit_job *job;   /* JUDGED: comes back */
+    struct work *work;       /* WORKED: likewise */
     const struct view *view; /* VIEW: the reference is taken */
     struct result *result;   /* CATALOGUE: taken */
     struct slice group;      /* GROUP_DELETE: borrowed during the step */
@@ -107,8 +125,10 @@ enum effect_kind {
     EFFECT_CLOSE,     /* after what was sent before has gone */
     EFFECT_DISK,      /* op */
     EFFECT_JUDGE,     /* job to the pool; comes back as EVENT_JUDGED */
+    EFFECT_ADMIT,     /* conn has logged in, as its listener wants */
+    EFFECT_WORK,      /* work to the pool; comes back as EVENT_WORKED */
     EFFECT_CATALOGUE, /* request to the catalogue; comes back as EVENT_CATALOGUE */
-    EFFECT_READ,      /* bring `range` into the page cache (a reader thread reads and discards it);
+    EFFECT_READ,      /* bring `range` into the page cache (a reader thread, at its own pace);
                        * READ_DONE with read_id. The broker then checks its CRCs: a cold disk never
                        * holds the loop */
     EFFECT_REJECTION, /* an entry for the ledger */
@@ -120,6 +140,7 @@ enum effect_kind {
     EFFECT_GROUP_DONE, /* id of the event; error: 0, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND,
                         * NOT_COORDINATOR (not here), or one that asks to try again */
     EFFECT_PEER_CLOSE, /* the connection to `node`: it broke the protocol, or is not needed */
+    EFFECT_RESUME,     /* conn: its pause is over, it may be read from again */
 };
 
 /* A piece of a response: bytes, or a range of a segment file for sendfile. */
@@ -129,17 +150,27 @@ struct send_part {
     struct plog_range range;
 };
 
+/* What became of a record that broke its contract: by the contract's mode. */
+enum rejection_outcome {
+    REJECTION_REFUSED,
+    REJECTION_SHADOW,      /* stored all the same */
+    REJECTION_QUARANTINED, /* stored in the topic's quarantine */
+};
+
 struct rejection {
     int64_t time_ms;
     struct slice topic;
     int32_t partition;
     int32_t batch_index;
+    enum rejection_outcome outcome;
     enum verdict_code code;
     struct slice path, rule, detail;
     struct slice key_id, principal, client_id, correlation_id;
     uint64_t contract_version;
     uint8_t digest[32]; /* SHA-256 of the value */
-    uint32_t count;     /* 1; more when identical refusals of a batch are folded */
+    uint32_t count;     /* 1; more when like ones of a batch are folded */
+    bool login; /* no record: a login that failed. principal, client_id; detail: why; path: from
+                 * which address; rule: by which mechanism */
 };
 
 struct effect {
@@ -149,10 +180,12 @@ struct effect {
     size_t parts_n;
     struct disk_op op;          /* DISK: taken */
     struct admit_job *job;      /* JUDGE: taken until it comes back */
+    struct work *work;          /* WORK: the same */
     struct request *request;    /* CATALOGUE: taken */
     struct rejection rejection; /* REJECTION: slices in the effects' arena */
     uint64_t version;           /* VIEW_ENFORCED */
     uint64_t read_id;           /* READ */
+    bool read_first;            /* READ: others of this node's readers may wait for it */
     struct plog_range range;    /* READ */
     uint64_t id;                /* GROUP_DONE */
     int16_t error;              /* GROUP_DONE: Kafka's code */
@@ -169,8 +202,8 @@ struct effects {
     struct arena arena; /* reset by effects_clear */
 };
 /* Zero-initialise. The shell takes a thing by clearing its place: part[i].buf = NULL, op.part =
- * NULL with parts_n = 0, job = NULL, request = NULL. effects_clear releases what was not taken and
- * empties the list; memory is kept for the next step. effects_free gives it back. */
+ * NULL with parts_n = 0, job = NULL, work = NULL, request = NULL. effects_clear releases what was
+ * not taken and empties the list; memory is kept for the next step. effects_free gives it back. */
 void effects_clear(struct effects *fx);
 void effects_free(struct effects *fx);
 
@@ -186,8 +219,16 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
 int64_t broker_deadline_ms(const struct broker *b); /* when the next EVENT_TICK is needed */
 void broker_check_invariants(const struct broker *b);
 
-/* Requests of a connection that are not answered yet: the shell reads no further beyond a limit. */
+/* Requests of a connection that are not answered yet: the shell reads no further beyond a limit.
+ * UINT32_MAX: it has used up its quota and is not read from at all, until EFFECT_RESUME. */
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn);
+/* A request of it has held the thread for so long (of its quota). Between steps. */
+void broker_conn_took(struct broker *b, uint64_t conn, uint64_t took_ns);
+
+/* What clients have done lately (access/seen.h). */
+const struct access_seen *broker_seen(struct broker *b);
+/* At an orderly end: writes it, for the next start. */
+void broker_keep_seen(struct broker *b);
 
 /* Facts for report, status and metrics; called on the broker's thread. time_ms: of the day. */
 void broker_report(const struct broker *b, int64_t time_ms, struct arena *a, struct report *out);
@@ -218,7 +259,8 @@ bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partit
                       uint8_t topic_id[16], int32_t *leader);
 struct broker_lag {
     bool known;         /* this node leads it, and knows how far it is */
-    int64_t start, end; /* of what consumers can read: log start, high watermark */
+    int64_t start, end; /* of what consumers can read: log start, high watermark (or `first`, when
+                         * no record is left below that) */
     int64_t first;      /* the first offset that is not read: `offset`, or the start */
     int64_t time_ms;    /* of that record (plog_time_at); -1: not known, or nothing is left */
 };

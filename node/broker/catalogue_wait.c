@@ -33,6 +33,10 @@ bool catalogue_ask(struct broker *b, struct request *r, struct request_row *row,
     w->done = done;
     r->now_ms = b->time_ms;
     r->principal = arena_copy(&r->arena, slice_str(c ? c->principal : "node"));
+    if (c)
+        caller_set_address(&r->caller, c->peer);
+    if (c && c->node == PEER_OPERATOR)
+        caller_enter(&r->caller, CALLER_TOKEN, r->principal);
     idmap_put(&b->catalogue, w->id, w);
     broker_effect(b, EFFECT_CATALOGUE)->request = r;
     return true;
@@ -114,6 +118,7 @@ static const struct {
     {"topic.unknown", WIRE_E_UNKNOWN_TOPIC_OR_PARTITION},
     {"topic.governed", WIRE_E_POLICY_VIOLATION},
     {"topic.internal", WIRE_E_POLICY_VIOLATION},
+    {"quarantine.in-use", WIRE_E_POLICY_VIOLATION},
     {"topic.ungoverned", WIRE_E_POLICY_VIOLATION},
     {"name.invalid", WIRE_E_INVALID_TOPIC_EXCEPTION},
     {"name.collision", WIRE_E_INVALID_TOPIC_EXCEPTION},

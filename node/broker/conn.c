@@ -2,8 +2,12 @@
  * which they came, whatever each of them waits for. */
 #include "broker/catalogue_wait.h"
 #include "broker/fetch_session.h"
+#include "broker/login.h"
+#include "broker/quotas.h"
+#include "broker/rights.h"
 
 #include "base/log.h"
+#include "wire/describe.h"
 
 #include <inttypes.h>
 
@@ -77,6 +81,7 @@ static void conn_send(struct broker *b, struct conn *c, struct request_row *row)
     e->part = arena_alloc(&b->fx->arena, row->send_n * sizeof *e->part);
     memcpy(e->part, row->send, row->send_n * sizeof *e->part);
     row->send_n = 0; /* the references went into the effect */
+    quotas_rest(b, c);
     b->metrics.bytes_out += row->send_bytes;
     metric_observe(&b->metrics.api[row->header.api_key].latency, b->now_ms - row->received_ms);
 }
@@ -135,6 +140,35 @@ void row_answer_parts(struct broker *b, struct request_row *row, struct send_par
         row_free(b, row);
 }
 
+/* The response with the pause that its client is told of. */
+static const void *row_tell_pause(struct request_row *row, const void *response, int32_t pause_ms)
+{
+    const struct wire_struct *s = wire_describe(row->header.api_key, true);
+    size_t i = 0;
+    while (i < s->fields_n && strcmp(s->field[i].name, "throttle_time_ms") != 0)
+        i++;
+    if (i == s->fields_n)
+        return response;
+    uint8_t *copy = arena_alloc(&row->arena, s->size_bytes);
+    memcpy(copy, response, s->size_bytes);
+    memcpy(copy + s->field[i].offset, &pause_ms, sizeof pause_ms);
+    return copy;
+}
+
+/* With its length. */
+static struct buf *row_encode(struct broker *b, struct request_row *row, const void *response)
+{
+    int32_t pause_ms = row->conn ? quotas_pause_ms(b, row->conn) : 0;
+    if (pause_ms)
+        response = row_tell_pause(row, response, pause_ms);
+    row_begin_answer(b, row);
+    int code =
+        wire_encode_response(row->header.api_key, row->header.api_version, response, &b->out);
+    ASSERT(code == 0); /* versions were checked at the door, texts are bounded */
+    wire_end_frame(&b->out, 0, 0);
+    return buf_from(b->out.p, b->out.n);
+}
+
 void row_answer(struct broker *b, struct request_row *row, const void *response)
 {
     if (!row->conn) { /* nobody waits for it any more */
@@ -142,18 +176,42 @@ void row_answer(struct broker *b, struct request_row *row, const void *response)
         row_free(b, row);
         return;
     }
-    row_begin_answer(b, row);
-    int code =
-        wire_encode_response(row->header.api_key, row->header.api_version, response, &b->out);
-    ASSERT(code == 0); /* versions were checked at the door, texts are bounded */
-    wire_end_frame(&b->out, 0, 0);
     struct send_part *part = arena_zalloc(&row->arena, 1, sizeof *part);
-    part->buf = buf_from(b->out.p, b->out.n);
+    part->buf = row_encode(b, row, response);
     part->bytes = buf_bytes(part->buf);
     row_answer_parts(b, row, part, 1, part->bytes.n);
 }
 
+void row_answer_aside(struct broker *b, struct request_row *row, const void *response)
+{
+    const struct conn *c = row->conn_id ? idmap_get(&b->conns, row->conn_id) : NULL;
+    struct buf *answer = row_encode(b, row, response);
+    if (!row->conn_id) {
+        MEM_ROOM(b->own_answer, b->own_answers_n, b->own_answers_cap, 8);
+        b->own_answer[b->own_answers_n++] = buf_from(answer->data + 4, answer->n - 4);
+    } else if (c && !c->closing) {
+        struct effect *e = broker_effect(b, EFFECT_SEND);
+        e->conn = c->id;
+        e->parts_n = 1;
+        e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
+        e->part->buf = buf_ref(answer);
+        e->part->bytes = buf_bytes(answer);
+        b->metrics.bytes_out += answer->n;
+    }
+    buf_unref(answer);
+    row_free(b, row);
+}
+
 /* ---- connections ---- */
+
+void conn_end(struct broker *b, struct conn *c, const char *why)
+{
+    c->closing = true;
+    b->metrics.conns_refused++;
+    struct effect *e = broker_effect(b, EFFECT_CLOSE);
+    e->conn = c->id;
+    e->message = why;
+}
 
 /* While a backup is restored into an empty cluster clients find it as if it were not there yet:
  * they try again until it has its topics, records and offsets. */
@@ -161,11 +219,7 @@ static bool conn_turn_away(struct broker *b, struct conn *c)
 {
     if (c->node != PEER_CLIENT || c->closing || !b->view || b->view->restore != RESTORE_ALONE)
         return false;
-    c->closing = true;
-    b->metrics.conns_refused++;
-    struct effect *e = broker_effect(b, EFFECT_CLOSE);
-    e->conn = c->id;
-    e->message = "a backup is being restored";
+    conn_end(b, c, "a backup is being restored");
     return true;
 }
 
@@ -173,6 +227,7 @@ void conn_view_moved(struct broker *b)
 {
     size_t at = 0, n = 0;
     struct conn *c;
+    login_view_moved(b);
     if (b->view->restore != RESTORE_ALONE)
         return;
     while ((c = idmap_next(&b->conns, &at)))
@@ -182,17 +237,34 @@ void conn_view_moved(struct broker *b)
                   LOG_I("connections", n));
 }
 
-void conn_open(struct broker *b, uint64_t id, struct slice peer, int32_t node)
+void conn_open(struct broker *b, const struct event *ev)
 {
+    const struct broker_visitor *who = &ev->visitor;
+    struct slice principal = who->principal.n ? who->principal : SLICE_LIT("anonymous");
     struct conn *c = MEM_NEW(struct conn);
-    c->id = id;
-    c->node = node;
-    c->peer = slice_of(mem_strndup((const char *)peer.p, peer.n), peer.n);
-    memcpy(c->principal, "anonymous", sizeof "anonymous");
-    c->principal_n = strlen(c->principal);
-    idmap_put(&b->conns, id, c);
+    ASSERT(principal.n < sizeof c->principal && who->listener <= b->config.listeners_n);
+    c->id = ev->conn;
+    c->node = ev->node;
+    c->peer = slice_of(mem_strndup((const char *)ev->peer.p, ev->peer.n), ev->peer.n);
+    c->listener = who->listener;
+    c->login_needed = who->login_needed;
+    c->by_api = who->by_api;
+    c->backs_up = who->backs_up;
+    c->token = who->token.n ? mem_strndup((const char *)who->token.p, who->token.n) : NULL;
+    memcpy(c->principal, principal.p, principal.n);
+    c->principal_n = principal.n;
+    idmap_put(&b->conns, c->id, c);
     b->metrics.conns_opened++;
-    conn_turn_away(b, c);
+    login_opened(b, c);
+    if (!conn_turn_away(b, c)) {
+        quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
+        quotas_rest(b, c);
+    }
+}
+
+const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c)
+{
+    return c->listener ? &b->config.listener[c->listener - 1] : NULL;
 }
 
 static void conn_release_rows(struct broker *b, struct conn *c)
@@ -218,9 +290,13 @@ static void conn_release_rows(struct broker *b, struct conn *c)
 static void conn_free(struct broker *b, struct conn *c)
 {
     conn_release_rows(b, c);
+    quotas_conn_gone(b, c);
+    login_closed(b, c);
     fetch_session_free(c->session);
+    rights_free(b, c);
     idmap_remove(&b->conns, c->id);
     mem_free((void *)c->peer.p);
+    mem_free(c->token);
     mem_free(c);
 }
 
@@ -237,13 +313,9 @@ void conn_close(struct broker *b, struct conn *c, const char *why)
 {
     if (c->closing)
         return;
-    c->closing = true;
-    b->metrics.conns_refused++;
     log_event(LOG_INFO, "broker", "connection closed", LOG_I("conn", c->id), LOG_S("peer", c->peer),
               LOG_T("why", why));
-    struct effect *e = broker_effect(b, EFFECT_CLOSE);
-    e->conn = c->id;
-    e->message = arena_strdup(&b->fx->arena, slice_str(why));
+    conn_end(b, c, arena_strdup(&b->fx->arena, slice_str(why)));
 }
 
 void conn_free_all(struct broker *b)
@@ -274,6 +346,8 @@ void conn_free_all(struct broker *b)
 static void conn_remember_client(struct conn *c, struct slice client_id)
 {
     size_t n = client_id.n < sizeof c->client_id - 1 ? client_id.n : sizeof c->client_id - 1;
+    if (!slice_eq(slice_str(c->client_id), slice_of(client_id.p, n)))
+        c->payer.edition = 0; /* another purse, perhaps */
     if (n)
         memcpy(c->client_id, client_id.p, n);
     c->client_id[n] = 0;
@@ -315,8 +389,25 @@ static bool conn_serves(const struct conn *c, const struct wire_request_header *
     if (!peer_is_node(c->node))
         return h->api_version <= api->last;
     return h->api_version <= api->codec_last &&
-           (h->api_key == WIRE_FETCH || h->api_key == WIRE_API_VERSIONS ||
-            h->api_key == WIRE_OFFSET_FOR_LEADER_EPOCH);
+           (h->api_key == WIRE_FETCH || h->api_key == WIRE_PRODUCE ||
+            h->api_key == WIRE_API_VERSIONS || h->api_key == WIRE_OFFSET_FOR_LEADER_EPOCH);
+}
+
+/* A message of the login without Kafka's header stands for a SaslAuthenticate. */
+static bool conn_read_bare(struct broker *b, struct conn *c, struct request_row *row)
+{
+    struct wire_sasl_authenticate_request *req = arena_zalloc(&row->arena, 1, sizeof *req);
+    const char *refused = login_refuses(b, c, WIRE_SASL_AUTHENTICATE, row->frame->n);
+    if (refused) {
+        conn_close(b, c, refused);
+        return false;
+    }
+    req->auth_bytes = buf_bytes(row->frame);
+    row->header.api_key = WIRE_SASL_AUTHENTICATE;
+    row->request = req;
+    row->handler = b->config.handlers[WIRE_SASL_AUTHENTICATE];
+    b->metrics.api[WIRE_SASL_AUTHENTICATE].requests++;
+    return true;
 }
 
 /* Its header, who answers it, and its body. *known: of a version that is served; else there is no
@@ -325,8 +416,15 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
 {
     struct err err = {0};
     const struct wire_request_header *h = &row->header;
+    if (login_is_bare(c))
+        return *known = conn_read_bare(b, c, row);
     if (wire_decode_request_header(buf_bytes(row->frame), &row->header, &row->body, &err)) {
         conn_close(b, c, err.msg);
+        return false;
+    }
+    const char *refused = login_refuses(b, c, h->api_key, row->frame->n);
+    if (refused) {
+        conn_close(b, c, refused);
         return false;
     }
     if (h->api_key >= 0 && h->api_key < WIRE_API_KEYS)
@@ -387,6 +485,20 @@ void conn_request(struct broker *b, uint64_t id, struct buf *frame)
     }
 }
 
+void row_begin_own(struct broker *b, struct buf *frame)
+{
+    struct request_row *row = row_new(b);
+    row->frame = frame;
+    row->no_answer = true;
+    int code = wire_decode_request_header(buf_bytes(frame), &row->header, &row->body, NULL);
+    ASSERT(code == 0);
+    row->handler = b->config.handlers[row->header.api_key];
+    code = wire_decode_request(row->header.api_key, row->header.api_version, row->body, &row->arena,
+                               &row->request, NULL);
+    ASSERT(code == 0);
+    row_begin(b, row);
+}
+
 int16_t conn_check_replica(const struct request_row *row, int32_t replica_id)
 {
     bool node = row->conn && peer_is_node(row->conn->node);
@@ -396,5 +508,11 @@ int16_t conn_check_replica(const struct request_row *row, int32_t replica_id)
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn)
 {
     const struct conn *c = idmap_get(&b->conns, conn);
-    return c ? c->pending : 0;
+    return !c ? 0 : c->rest.place ? UINT32_MAX : c->pending;
+}
+
+void broker_conn_took(struct broker *b, uint64_t conn, uint64_t took_ns)
+{
+    if (!quota_is_empty(b->quotas))
+        quotas_charge(b, idmap_get(&b->conns, conn), QUOTA_REQUESTS, took_ns / 1000);
 }

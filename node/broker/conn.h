@@ -5,6 +5,7 @@
 #include "broker/state.h"
 
 struct fetch_session;
+struct login;
 
 struct conn {
     uint64_t id;
@@ -12,11 +13,22 @@ struct conn {
     struct slice peer;   /* owned text */
     char principal[128]; /* "anonymous" on listeners without authentication */
     size_t principal_n;
-    char client_id[64];                              /* of the last request, cut */
+    uint32_t listener;     /* by which it came: broker_visitor.listener */
+    bool login_needed;     /* until then it is served what a login takes, and nothing else */
+    bool by_api, backs_up; /* as in broker_visitor */
+    char *token;           /* owned; NULL: it has shown no named token */
+    struct login *login;   /* owned; NULL: it has not begun to log in */
+    struct deadline login_by;
+    int64_t login_until_ms;  /* then it must have logged in again; 0: never */
+    uint32_t login_requests; /* before it had logged in */
+    char client_id[64];      /* of the last request, cut */
     char software[BROKER_SOFTWARE_NAME_MAX * 2 + 2]; /* "name/version" from ApiVersions v3+ */
     struct request_row *first, *last; /* requests whose answers are not sent, in order */
     uint32_t pending;
     struct fetch_session *session; /* owned; of a follower, NULL: none */
+    struct quota_payer payer;      /* quotas.h */
+    struct deadline rest;          /* until then it is not read from */
+    struct rights *rights;         /* owned; NULL: nothing was asked for yet (rights.c) */
     bool closing;                  /* EFFECT_CLOSE was given: nothing more is sent */
     bool pumping;
 };
@@ -28,8 +40,8 @@ enum row_state {
 };
 
 struct request_row {
-    uint64_t id; /* never reused */
-    uint64_t conn_id;
+    uint64_t id;       /* never reused */
+    uint64_t conn_id;  /* 0: this node itself asks */
     struct conn *conn; /* in its list; NULL: the connection is gone, or no answer is wanted */
     struct request_row *next; /* in the connection's list, or in the free list */
     const struct handler *handler;
@@ -76,11 +88,15 @@ struct handler {
     void (*unknown_version)(struct broker *b, struct request_row *row);
 };
 
-void conn_open(struct broker *b, uint64_t id, struct slice peer, int32_t node);
+void conn_open(struct broker *b, const struct event *ev);
+/* By which it came; NULL: the first one, or it is a node. */
+const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c);
 void conn_view_moved(struct broker *b); /* clients may have to go, or may come again */
 void conn_gone(struct broker *b, uint64_t id);
 void conn_request(struct broker *b, uint64_t id, struct buf *frame);
 void conn_close(struct broker *b, struct conn *c, const char *why); /* EFFECT_CLOSE, once */
+/* The same where nobody broke the protocol: the log is the caller's. `why` outlives the step. */
+void conn_end(struct broker *b, struct conn *c, const char *why);
 void conn_free_all(struct broker *b);
 /* Error 31 when a client names itself a replica: only nodes do, on the replica port. */
 int16_t conn_check_replica(const struct request_row *row, int32_t replica_id);
@@ -91,6 +107,10 @@ void row_answer(struct broker *b, struct request_row *row, const void *response)
 /* The same, already encoded: parts in the row's arena, with the length prefix. */
 void row_answer_parts(struct broker *b, struct request_row *row, struct send_part *part, size_t n,
                       uint64_t size_bytes);
+/* Answers one that stands in no line: to the node that asked, or to this one itself. Frees it. */
+void row_answer_aside(struct broker *b, struct request_row *row, const void *response);
+/* A request of this node to itself. The frame, without its length, is taken. */
+void row_begin_own(struct broker *b, struct buf *frame);
 /* Frees a row without an answer (acks=0, or its connection is gone). */
 void row_drop(struct broker *b, struct request_row *row);
 void row_set_deadline(struct broker *b, struct request_row *row, int64_t wait_ms);

@@ -181,6 +181,7 @@ static void load_more(struct broker *b, struct coordinator *c, int64_t until)
     c->read_id = ++b->next_read_id;
     struct effect *e = broker_effect(b, EFFECT_READ);
     e->read_id = c->read_id;
+    e->read_first = true;
     e->range = c->range;
 }
 
@@ -209,7 +210,7 @@ static void gone_offset(void *arg, const struct group_offset_fact *o)
 {
     struct gone_topics *g = arg;
     const struct view_topic *t = view_topic_by_name(g->b->view, o->topic);
-    if (t && t->deleted && !map_get(&g->names, o->topic))
+    if (t && t->deleted && !view_topic_kept(g->b->view, o->topic) && !map_get(&g->names, o->topic))
         map_put(&g->names, arena_copy(&g->arena, o->topic), g);
 }
 
@@ -271,6 +272,12 @@ void groups_add_stats(struct group_stats *to, const struct group_stats *from)
     to->rewrites += from->rewrites;
 }
 
+static bool keeps_topic(const void *arg, struct slice topic)
+{
+    const struct broker *b = arg;
+    return view_topic_kept(b->view, topic) != NULL;
+}
+
 void coordinator_begin(struct broker *b, struct coordinator *c)
 {
     struct group_config config = b->config.groups;
@@ -280,6 +287,8 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
         room < GROUP_BATCH_MAX_BYTES ? (uint32_t)room : (uint32_t)GROUP_BATCH_MAX_BYTES;
     config.seed = broker_random(b);
     config.time = &b->group_time;
+    config.keeps = keeps_topic;
+    config.keeps_arg = b;
     c->shard = group_shard_new(&config, p->index, b->now_ms);
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;

@@ -18,6 +18,8 @@ static void effect_release(struct effect *e)
     disk_op_release(&e->op);
     if (e->job)
         admit_job_free(e->job);
+    if (e->work)
+        e->work->free(e->work);
     if (e->request)
         request_free(e->request);
 }

@@ -127,6 +127,7 @@ void fetch_ask_read(struct broker *b, struct fetch_part *part)
     idmap_put(&b->reads, part->read_id, part);
     struct effect *e = broker_effect(b, EFFECT_READ);
     e->read_id = part->read_id;
+    e->read_first = part->row->work && ((const struct fetch_work *)part->row->work)->follower >= 0;
     e->range = part->range;
 }
 

@@ -123,8 +123,8 @@ static void fetched_reset(struct broker *b, struct partition *p, int64_t offset)
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
               LOG_I("from", plog_end_offset(p->log)), LOG_I("to", offset));
     plog_reset(b->store, p->log, offset);
+    rebuild_reset(b, p);
     p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
-    rebuild_truncated(b, p, false);
     fetcher_bar(b, p);
 }
 

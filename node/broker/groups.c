@@ -157,6 +157,16 @@ void groups_topic_gone(struct broker *b, struct slice topic)
     }
 }
 
+void groups_topic_back(struct broker *b, struct slice topic)
+{
+    for (struct coordinator *c = b->coordinators; c; c = c->next) {
+        if (c->state != COORDINATOR_SERVES)
+            continue;
+        group_topic_back(c->shard, topic, b->now_ms);
+        coordinator_mark(b, c);
+    }
+}
+
 /* ---- a cluster that has grown ---- */
 
 /* The controller has given the topic more replicas; two of them must be in sync from now on. The

@@ -56,6 +56,7 @@ void groups_moved(struct broker *b, struct partition *p);  /* offsets or the ISR
 void groups_room(struct broker *b);                        /* the store may have room again */
 bool groups_read_done(struct broker *b, uint64_t id, int status); /* false: not a coordinator's */
 void groups_topic_gone(struct broker *b, struct slice topic);
+void groups_topic_back(struct broker *b, struct slice topic);
 void groups_view_moved(struct broker *b);
 void groups_tick(struct broker *b);
 void groups_step(struct broker *b); /* before the end of each step */

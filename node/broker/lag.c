@@ -1,6 +1,7 @@
 /* What is told of groups and of how far they are behind: steps of a walk over those that are
  * coordinated here, and how far the partitions are that are led here. */
 #include "broker/groups.h"
+#include "broker/quarantine.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -58,6 +59,45 @@ bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partit
     return true;
 }
 
+/* ---- offsets without a record ---- */
+
+/* So many batches without any are passed over; behind them nothing is known. */
+enum { EMPTY_MAX = 10000 };
+
+struct lag_search {
+    struct broker *b;
+    int64_t from;
+    uint32_t passed;
+    bool found;
+};
+
+static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct lag_search *s = arg;
+    struct wire_batch batch;
+    struct admit_cursor c;
+    (void)base_offset;
+    if (!s->b->scratch)
+        s->b->scratch = admit_scratch_new();
+    s->found = wire_batch_parse(bytes, &batch, NULL) != 0 || ++s->passed > EMPTY_MAX ||
+               wire_batch_offsets(&batch) == batch.records_count;
+    if (s->found || batch.records_count == 0)
+        return !s->found;
+    s->found = !admit_cursor_open(&c, s->b->scratch, 0, bytes);
+    while (!s->found && wire_record_next(&c.it, &c.record, NULL) == 1)
+        s->found = wire_record_offset(&c.batch, &c.record) >= s->from;
+    return !s->found;
+}
+
+/* Where refused records went to the quarantine, nothing may be left to read below the end; many
+ * clients commit the place behind the last record that they got. */
+static bool lag_is_none(struct broker *b, struct partition *p, int64_t from)
+{
+    struct lag_search s = {.b = b, .from = from};
+    return quarantine_exists(b, p->topic) &&
+           plog_scan(b->store, p->log, from, lag_visit, &s, NULL) == 0 && !s.found;
+}
+
 bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t partition,
                      int64_t offset, int64_t time_of, bool may_look, struct broker_lag *out)
 {
@@ -77,5 +117,9 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
         return false;
     if (plog_time_at(b->store, p->log, out->first, &out->time_ms, &err))
         out->time_ms = -1;
+    if (lag_is_none(b, p, out->first)) {
+        out->end = out->first;
+        out->time_ms = -1;
+    }
     return true;
 }

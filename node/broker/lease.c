@@ -9,5 +9,10 @@ bool lease_confirmed(const struct broker *b)
 
 bool lease_holds(const struct broker *b, const struct partition *p)
 {
-    return !p->topic->view->governed || lease_confirmed(b);
+    return (!p->topic->view->governed && !b->view->access) || lease_confirmed(b);
+}
+
+bool lease_lets_read(const struct broker *b, const struct conn *c)
+{
+    return !b->view->access || c->node != PEER_CLIENT || lease_confirmed(b);
 }

@@ -13,6 +13,20 @@ enum {
     BROKER_CATALOGUE_MAX = 1024,
     /* Refused records of one batch that are described one by one; the rest is counted. */
     BROKER_REFUSALS_MAX = 100,
+    /* Entries that the ledger gets of a topic within a minute for records that are not refused:
+     * when each record is bad, refusals of other topics stay findable. */
+    BROKER_SPARED_A_MINUTE = 60,
+    /* Refused records wait so long for the leader of their quarantine; then the batch comes again.
+     */
+    BROKER_QUARANTINE_WAIT_MS = 5000,
+    /* Before a login that the listener needs: how long a client may take, how much it may send. */
+    BROKER_LOGIN_MS = 10000,
+    BROKER_LOGIN_FRAME_MAX = 64 << 10,
+    BROKER_LOGIN_REQUESTS_MAX = 16,
+    /* Who has failed is told after so long; then the connection ends. */
+    BROKER_LOGIN_FAILURE_MS = 200,
+    /* Passwords and tokens that are being checked at one time: the pool has records to judge. */
+    BROKER_LOGIN_CHECKS = 2,
     /* Topics named by one CreateTopics, DeleteTopics, Metadata with auto-creation, ... */
     BROKER_ADMIN_TOPICS_MAX = 1000,
     /* Refused topics of one such request that stand in the log. */

@@ -27,6 +27,8 @@ struct topic_counters {
     uint64_t fetched_bytes;
     uint64_t duplicates;                  /* batches answered from memory */
     uint64_t verdict[VERDICT_CODE_COUNT]; /* records; accepted ones included */
+    uint64_t shadow[VERDICT_CODE_COUNT];  /* records that were stored although they broke it */
+    uint64_t quarantined[VERDICT_CODE_COUNT];
 };
 
 enum { METRIC_ERRORS = 128 };
@@ -35,6 +37,8 @@ struct metrics {
     uint64_t produce_error[METRIC_ERRORS]; /* answers by Kafka error code */
     uint64_t fetch_error[METRIC_ERRORS];
     uint64_t conns_opened, conns_closed, conns_refused;
+    uint64_t throttled, throttled_ms; /* pauses of clients that had used up their quota */
+    uint64_t logins, logins_failed;
     uint64_t bytes_in, bytes_out;
     uint64_t judged_batches, judged_again;
     uint64_t long_polls;

@@ -22,29 +22,62 @@ static bool left_lately(const struct broker *b, int32_t id)
     return false;
 }
 
-size_t nodes_told(const struct broker *b, struct arena *a, bool left_too, struct node_address **out)
+/* This node, by the listener; NULL: the first one. */
+static struct node_address own_address(const struct broker *b, const struct broker_listener *l)
+{
+    const struct broker_config *c = &b->config;
+    return (struct node_address){.id = c->node_id,
+                                 .host = l ? l->host : c->advertised_host,
+                                 .port = l ? l->port : c->advertised_port};
+}
+
+/* Of another node: by view_node.listeners. False: it has no such listener. */
+static bool find_address(const struct view_node *node, const struct broker_listener *l,
+                         struct node_address *out)
+{
+    *out =
+        (struct node_address){.id = node->id, .host = node->kafka_host, .port = node->kafka_port};
+    for (struct slice rest = node->listeners; l;) {
+        const uint8_t *end = slice_find(rest, '\n');
+        if (!end)
+            return false;
+        struct slice line = slice_of(rest.p, (size_t)(end - rest.p));
+        rest = slice_of(end + 1, rest.n - line.n - 1);
+        if (line.n <= l->name.n || line.p[l->name.n] != ' ' || !slice_starts(line, l->name))
+            continue;
+        size_t at = l->name.n + 1;
+        for (out->port = 0; at < line.n && line.p[at] != ' '; at++)
+            out->port = 10 * out->port + (line.p[at] - '0');
+        out->host = at < line.n ? slice_of(line.p + at + 1, line.n - at - 1) : SLICE_NULL;
+        return true;
+    }
+    return true;
+}
+
+size_t nodes_told(const struct broker *b, struct request_row *row, bool left_too,
+                  struct node_address **out)
 {
     const struct view *v = b->view;
-    const struct broker_config *c = &b->config;
+    /* What asks for no answer stands in no line. */
+    const struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
+    const struct broker_listener *l = c ? conn_listener(b, c) : NULL;
     size_t n = 0;
-    *out = arena_alloc(a, (v->nodes_n + 1) * sizeof **out);
+    *out = arena_alloc(&row->arena, (v->nodes_n + 1) * sizeof **out);
     bool self = false;
     for (size_t i = 0; i < v->nodes_n; i++) {
         const struct view_node *node = &v->node[i];
-        bool me = node->id == c->node_id;
+        bool me = node->id == b->config.node_id;
         if (node->fenced && !me && !(left_too && left_lately(b, node->id)))
             continue;
         self |= me;
-        (*out)[n++] = (struct node_address){
-            .id = node->id,
-            .host = me ? c->advertised_host : node->kafka_host,
-            .port = me ? c->advertised_port : node->kafka_port,
-            .rack = node->rack.n ? node->rack : SLICE_NULL,
-        };
+        if (me)
+            (*out)[n] = own_address(b, l);
+        else if (!find_address(node, l, &(*out)[n]))
+            continue;
+        (*out)[n++].rack = node->rack.n ? node->rack : SLICE_NULL;
     }
     if (!self) /* this node's registration is not in the view yet */
-        (*out)[n++] = (struct node_address){
-            .id = c->node_id, .host = c->advertised_host, .port = c->advertised_port};
+        (*out)[n++] = own_address(b, l);
     return n;
 }
 

@@ -4,13 +4,14 @@
 
 #include "broker/state.h"
 
-/* The nodes that clients are told of: those that serve, this one, and with left_too those that
- * stopped serving a moment ago (BROKER_LEFT_TOLD_MS); in the arena. Returns their number. */
+/* The nodes that whoever sent the request is told of, with their addresses of the listener by which
+ * it came: those that have it and serve, this one, and with left_too those that stopped serving a
+ * moment ago (BROKER_LEFT_TOLD_MS); in the row's arena. Returns their number. */
 struct node_address {
     int32_t id, port;
     struct slice host, rack;
 };
-size_t nodes_told(const struct broker *b, struct arena *a, bool left_too,
+size_t nodes_told(const struct broker *b, struct request_row *row, bool left_too,
                   struct node_address **out);
 /* There is a new view: who served under the old one, and does not now? */
 void nodes_note_left(struct broker *b, const struct view *old);

@@ -11,6 +11,12 @@ struct topic_row *topic_by_id(const struct broker *b, const uint8_t id[16])
     return map_get(&b->topics_by_id, slice_of(id, 16));
 }
 
+struct topic_row *topic_by_id_live(const struct broker *b, const uint8_t id[16])
+{
+    struct topic_row *t = topic_by_id(b, id);
+    return t && !t->view->kept_until_ms ? t : NULL;
+}
+
 struct partition *partition_find(const struct broker *b, struct topic_row *t, int32_t index,
                                  int16_t *error)
 {

@@ -12,6 +12,8 @@ struct topic_row {
     struct partition **partition; /* owned array of owned rows, by partition number */
     int32_t partitions_n;
     struct topic_counters counters;
+    int64_t spared_from_ms; /* the minute for which spared_told counts (BROKER_SPARED_A_MINUTE) */
+    uint32_t spared_told;
     uint64_t described_in; /* row that describes it already: named twice, answered once */
 };
 
@@ -101,6 +103,8 @@ static inline void partition_note(struct broker *b, struct partition *p,
 
 struct topic_row *topic_by_name(const struct broker *b, struct slice name);
 struct topic_row *topic_by_id(const struct broker *b, const uint8_t id[16]);
+/* As clients may find it: not when it is deleted, and only kept. */
+struct topic_row *topic_by_id_live(const struct broker *b, const uint8_t id[16]);
 /* The partition if this node leads it; NULL with the Kafka error in *error. */
 struct partition *partition_find(const struct broker *b, struct topic_row *t, int32_t index,
                                  int16_t *error);

@@ -8,6 +8,7 @@
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
 #include "broker/produce_queue.h"
+#include "broker/quarantine.h"
 #include "broker/rebuild.h"
 #include "broker/replays.h"
 #include "broker/restore.h"
@@ -30,20 +31,33 @@ static bool part_is_rest(const struct produce_part *part)
     return part->job && part->job->place;
 }
 
+/* What there is to store: the batch as it came, or what is left of it. *buf holds it. */
+static struct slice part_bytes(const struct produce_part *part, struct buf **buf)
+{
+    const struct admit_job *job = part->job;
+    *buf = job && job->kept ? job->kept : part_is_rest(part) ? job->buf : part->row->frame;
+    return job && job->kept     ? buf_bytes(job->kept)
+           : part_is_rest(part) ? job->batch
+                                : part->batch.bytes;
+}
+
 static size_t part_size_bytes(const struct produce_part *part)
 {
-    return part_is_rest(part) ? part->job->batch.n : part->batch.bytes.n;
+    struct buf *buf;
+    return part_bytes(part, &buf).n;
 }
 
 static void part_append(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     struct topic_row *t = p->topic;
-    struct wire_batch rest, *batch = &part->batch;
-    if (part_is_rest(part)) {
-        int code = wire_batch_parse(part->job->batch, &rest, NULL);
+    struct wire_batch left, *batch = &part->batch;
+    struct buf *buf;
+    struct slice bytes = part_bytes(part, &buf);
+    if (bytes.p != batch->bytes.p) {
+        int code = wire_batch_parse(bytes, &left, NULL);
         ASSERT(code == 0);
-        batch = &rest;
+        batch = &left;
     }
     if (t->view->log_append_time) {
         part->append_time_ms = batch->max_timestamp = b->time_ms;
@@ -53,23 +67,23 @@ static void part_append(struct broker *b, struct produce_part *part)
                                      batch->max_timestamp);
     }
     struct store_batch in = {
-        .buf = part_is_rest(part) ? part->job->buf : part->row->frame,
+        .buf = buf,
         .bytes = batch->bytes,
-        .records_n = batch->records_count,
+        .records_n = wire_batch_offsets(batch),
         .max_timestamp_ms = batch->max_timestamp,
         .producer_id = batch->producer_id,
         .producer_epoch = batch->producer_epoch,
         .base_sequence = batch->base_sequence,
     };
     part->base_offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
-    part->needed_offset = part->base_offset + batch->records_count;
+    part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
     rebuild_appended(b, p, batch->bytes.n);
     t->counters.batches_in++;
     t->counters.records_in += (uint64_t)batch->records_count;
     t->counters.bytes_in += batch->bytes.n;
     if (t->view->governed)
-        t->counters.verdict[VERDICT_ACCEPTED] += (uint64_t)batch->records_count;
+        produce_count_records(b, part, batch->records_count);
     if (part_is_rest(
             part)) { /* clients count from it, and the first new record's offset is right */
         t->counters.duplicates++;
@@ -95,11 +109,20 @@ static void part_is_duplicate(struct broker *b, struct produce_part *part, int64
     produce_wait(b, part);
 }
 
+static bool part_is_shadow(const struct produce_part *part)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    return t->governed && t->contract->mode == MODE_SHADOW;
+}
+
 /* Signatures of the window are checked and remembered; false: not yet, the part keeps its turn. */
 static bool part_check_replay(struct broker *b, struct produce_part *part, bool *append)
 {
+    enum replay_result found = replays_check(b, part);
     *append = false;
-    switch (replays_check(b, part)) {
+    if (part_is_shadow(part) && (found == REPLAY_REFUSED || found == REPLAY_FULL))
+        found = REPLAY_NONE; /* what was found is told when it is stored */
+    switch (found) {
     case REPLAY_NONE:
         *append = true;
         return true;
@@ -114,6 +137,9 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
     case REPLAY_FULL:
         part_put_off(b, part, "the memory of signatures has no room now; try again");
         return true;
+    case REPLAY_AWAY:
+        produce_judge(b, part);
+        return false;
     case REPLAY_WAIT:
         if (part->job->stored)
             produce_judge(b, part); /* without these */
@@ -175,14 +201,44 @@ static void part_refuse_large(struct broker *b, struct produce_part *part)
     produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, why);
 }
 
+/* All that stands in the way of storing it has been asked, but for its signatures. False: it keeps
+ * its turn. */
+static bool part_store(struct broker *b, struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    bool append;
+    if (!part_check_replay(b, part, &append))
+        return false;
+    if (append && job && job->away && part->away_set != job->away_set) {
+        replays_forget(b, part); /* they are looked at again when it is stored */
+        const char *why = quarantine_send(b, part);
+        if (why)
+            part_put_off(b, part, why);
+        return why != NULL;
+    }
+    if (append)
+        part_append(b, part);
+    return true;
+}
+
+static int16_t part_sequence(struct broker *b, struct produce_part *part, struct txn_stored *stored,
+                             const char **message)
+{
+    if (!part->redrives)
+        return sequence_check(b, part->partition, &part->batch, stored, message);
+    if (!part->job->error)
+        produce_tell_returned(part);
+    return sequence_returned(b, part->partition, &part->batch, stored, message);
+}
+
 /* The verdict is known and it is this batch's turn. In order: was it stored already (by sequence),
  * was it refused, is its sequence next, may this node still decide, are enough replicas in sync, is
  * there room, were its signatures seen. False: not yet. */
 static bool part_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
-    if (part->restores) {
-        bool decided = restore_decide(b, part);
+    if (part->restores || part->quarantined) {
+        bool decided = part->restores ? restore_decide(b, part) : quarantine_decide(b, part);
         if (!decided)
             partition_wait_room(b, p);
         return decided;
@@ -190,11 +246,12 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     const struct admit_job *job = part->job;
     struct txn_stored stored;
     const char *message = NULL;
-    bool append;
-    int16_t sequence = sequence_check(b, p, &part->batch, &stored, &message);
-    if (sequence < 0) {
+    int16_t sequence = part_sequence(b, part, &stored, &message);
+    if (part->redrives == 2 && !job->error) { /* only a question */
+        produce_answer(b, part, 0);
+    } else if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
-    } else if (job && job->error && produce_may_be_in_time(b, job)) {
+    } else if (job && (job->error || job->away) && produce_may_be_in_time(b, job)) {
         part_put_off(b, part, clock_doubted);
     } else if (job && job->error) {
         sequence_refused(p, &part->batch);
@@ -216,10 +273,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
         partition_wait_room(b, p);
         return false;
     } else {
-        if (!part_check_replay(b, part, &append))
-            return false;
-        if (append)
-            part_append(b, part);
+        return part_store(b, part);
     }
     return true;
 }
@@ -229,7 +283,7 @@ static void produce_kick(struct broker *b, struct partition *p)
 {
     while (p->admission.first && p->admission.first->state == PART_JUDGED) {
         struct produce_part *part = p->admission.first;
-        if (!part->restores && part_needs_judging(b, part)) {
+        if (!part->restores && !part->quarantined && part_needs_judging(b, part)) {
             produce_judge(b, part); /* keeps its place */
             return;
         }
@@ -280,7 +334,7 @@ static int16_t part_check_topic(struct broker *b, struct produce_part *part,
         *code = VERDICT_TOPIC_UNGOVERNED;
         return WIRE_E_POLICY_VIOLATION;
     }
-    if (t->view->governed && part->acks == 0) {
+    if (t->view->governed && t->view->contract->mode == MODE_ENFORCE && part->acks == 0) {
         *code = VERDICT_ACKS_REQUIRED;
         return WIRE_E_POLICY_VIOLATION;
     }
@@ -308,9 +362,10 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     int16_t malformed =
         admit_begin(records, part->row->header.api_version, max, &part->batch, &why);
     /* A retry of what is stored is answered from memory, before anything is asked that may have
-     * changed since: contract, grants, signatures, replicas, room. */
+     * changed since: contract, grants, signatures, replicas, room. An operator who puts records
+     * back hears again which of them are still refused, so they are judged first. */
     struct txn_stored stored;
-    if (!malformed && sequence_is_stored(b, p, &part->batch, &stored)) {
+    if (!malformed && !part->redrives && sequence_is_stored(b, p, &part->batch, &stored)) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
     }
@@ -326,7 +381,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         return;
     }
     error = malformed;
-    bool plain = !t->governed && t->cleanup == CLEANUP_DELETE &&
+    bool plain = !t->governed && !part->redrives && t->cleanup == CLEANUP_DELETE &&
                  wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, t, b->late_ms, &why);
@@ -359,13 +414,40 @@ void produce_restore(struct broker *b, struct produce_part *part, struct slice r
     produce_kick(b, p);
 }
 
+void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records)
+{
+    struct partition *p = part->partition;
+    part->quarantined = true;
+    part->batch.bytes = records;
+    part->state = PART_JUDGED;
+    queue_push(&p->admission, part);
+    produce_kick(b, p);
+}
+
+void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error)
+{
+    struct partition *p = part->partition;
+    ASSERT(part->state == PART_QUARANTINING && p->admission.first == part);
+    idmap_remove(&b->away, part->away_id);
+    part->away_id = 0;
+    part->state = PART_JUDGED;
+    if (error) {
+        queue_pop(&p->admission);
+        part_put_off(b, part, "the quarantine does not take the refused records now; try again");
+    } else {
+        part->away_set = part->job->away_set;
+    }
+    produce_kick(b, p);
+}
+
 void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
 {
     produce_leave_pool(b, p);
     while (p->admission.first) {
         struct produce_part *part = queue_pop(&p->admission);
         idmap_remove(&b->judging, part->job_id); /* the pool's job comes back to nobody */
-        part->job_id = 0;
+        idmap_remove(&b->away, part->away_id);
+        part->job_id = part->away_id = 0;
         produce_answer(b, part, error);
     }
     while (p->ack_local.first)

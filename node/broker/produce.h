@@ -10,8 +10,10 @@ enum part_state {
     PART_ARRIVED,
     PART_WAIT_POOL, /* wants judging, the pool is full */
     PART_JUDGING,
-    PART_JUDGED,   /* waits for those before it in its partition */
-    PART_APPENDED, /* waits for the disk (acks=1) or the high watermark (acks=all) */
+    PART_JUDGED,       /* waits for those before it in its partition */
+    PART_QUARANTINING, /* its refused records are on their way to the quarantine; it keeps its turn
+                        */
+    PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
 };
 
@@ -27,8 +29,14 @@ struct produce_part {
     uint64_t job_id;         /* while it is the pool's; 0: not there */
     uint64_t judged_version; /* of the view it was judged under; 0: not judged */
     bool judged_governed;
-    bool restores;   /* batch.bytes are stored batches of a backup, one or more (restore.c) */
-    bool other_time; /* the clock is in doubt, and it was in vain by the first of the two times */
+    uint64_t away_id;  /* while refused records of it are on their way; 0: none are */
+    int32_t away_node; /* to whom */
+    uint64_t away_set; /* which ones are stored in the quarantine: admit_job's; 0: none */
+    int16_t redrives;  /* 1: from the topic's quarantine; 2: would they be taken? */
+    int64_t until_ms;  /* for so long it waits for other nodes */
+    bool quarantined;  /* batch.bytes are what another topic has refused (quarantine.c) */
+    bool restores;     /* batch.bytes are stored batches of a backup, one or more (restore.c) */
+    bool other_time;   /* the clock is in doubt, and it was in vain by the first of the two times */
     /* The answer. */
     int16_t error;
     int64_t base_offset;
@@ -46,6 +54,10 @@ struct produce_part {
 void produce_admit(struct broker *b, struct produce_part *part, struct slice records);
 /* The same for batches of a backup: restore.c decides when it is their turn. */
 void produce_restore(struct broker *b, struct produce_part *part, struct slice records);
+/* The same for what another topic has refused. */
+void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records);
+/* Its refused records are stored in the quarantine, or (error) are not for now. */
+void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error);
 void produce_judged(struct broker *b, struct admit_job *job);
 void produce_moved(struct broker *b, struct partition *p); /* stable or high watermark moved */
 void produce_room(struct broker *b);                       /* the store may have room again */
@@ -65,6 +77,8 @@ void produce_leave_pool(struct broker *b, const struct partition *p);
 
 /* ---- produce_ack.c: appended batches, until they are acknowledged ---- */
 
+/* It waits for other nodes, for so long; each part of a request has a time of its own. */
+void produce_set_time(struct broker *b, struct produce_part *part, int64_t wait_ms);
 /* Answers when needed_offset is reached. */
 void produce_wait(struct broker *b, struct produce_part *part);
 void produce_acknowledge(struct broker *b, struct partition *p); /* those that have been reached */
@@ -84,6 +98,11 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
 /* The batch, naming each refused record. */
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n);
+/* An operator sent them from the quarantine: which are still refused, and why. */
+void produce_tell_returned(struct produce_part *part);
+/* So many records were stored under a contract: those that meet it are counted, and those that
+ * break it, where its mode lets them pass, counted and told. */
+void produce_count_records(struct broker *b, const struct produce_part *part, int32_t n);
 /* Settles a part whose topic this node does not know: 3, or 44 for one that was deleted. */
 void produce_explain_unknown(struct broker *b, struct produce_part *part, struct slice topic,
                              int32_t partition);

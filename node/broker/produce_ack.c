@@ -25,6 +25,14 @@ static void part_acknowledge(struct broker *b, struct produce_part *part)
                    "could be acknowledged; send it again");
 }
 
+void produce_set_time(struct broker *b, struct produce_part *part, int64_t wait_ms)
+{
+    const struct deadline *first = &part->row->deadline;
+    part->until_ms = b->now_ms + wait_ms;
+    if (first->place == 0 || first->at_ms > part->until_ms)
+        row_set_deadline(b, part->row, wait_ms);
+}
+
 void produce_wait(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
@@ -34,8 +42,9 @@ void produce_wait(struct broker *b, struct produce_part *part)
         return;
     }
     /* Others may never answer; the own disk does, or the process ends. */
-    if (part->acks == -1 && p->replicated && part->row->deadline.place == 0)
-        row_set_deadline(b, part->row, req->timeout_ms > 0 ? req->timeout_ms : 0);
+    part->until_ms = INT64_MAX;
+    if (part->acks == -1 && p->replicated)
+        produce_set_time(b, part, req->timeout_ms > 0 ? req->timeout_ms : 0);
     admit_job_free(part->job); /* its view and its copy of the reference are not needed any more */
     part->job = NULL;
     part->state = PART_APPENDED;

@@ -45,8 +45,8 @@ static struct rejection part_rejection(struct broker *b, const struct produce_pa
     };
 }
 
-static void part_reject_record(struct broker *b, struct produce_part *part,
-                               const struct admit_refusal *r)
+static struct rejection record_rejection(struct broker *b, const struct produce_part *part,
+                                         const struct admit_refusal *r)
 {
     struct arena *a = &b->fx->arena;
     struct rejection j =
@@ -59,8 +59,100 @@ static void part_reject_record(struct broker *b, struct produce_part *part,
     j.key_id = arena_copy(a, slice_str(r->key_id));
     j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
     memcpy(j.digest, r->digest, sizeof j.digest);
-    part->partition->topic->counters.verdict[j.code]++;
+    return j;
+}
+
+static void part_reject_record(struct broker *b, const struct produce_part *part,
+                               const struct admit_refusal *r)
+{
+    part->partition->topic->counters.verdict[r->verdict.code]++;
+    broker_effect(b, EFFECT_REJECTION)->rejection = record_rejection(b, part, r);
+}
+
+static bool spared_may_be_told(struct broker *b, struct topic_row *t)
+{
+    if (b->now_ms - t->spared_from_ms >= 60000 || t->spared_told == 0) {
+        t->spared_from_ms = b->now_ms;
+        t->spared_told = 0;
+    }
+    return t->spared_told++ < BROKER_SPARED_A_MINUTE;
+}
+
+static void spared_tell(struct broker *b, const struct produce_part *part, struct rejection j,
+                        uint32_t count)
+{
+    struct topic_row *t = part->partition->topic;
+    bool away = part->job && part->job->away && j.code != VERDICT_ACKS_REQUIRED;
+    (away ? t->counters.quarantined : t->counters.shadow)[j.code] += count;
+    if (!spared_may_be_told(b, t))
+        return;
+    j.outcome = away ? REJECTION_QUARANTINED : REJECTION_SHADOW;
+    j.count = count;
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+/* How many of its records broke the contract; told, and counted by what they broke. */
+static uint64_t spared_count(struct broker *b, const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    struct topic_counters *c = &part->partition->topic->counters;
+    uint64_t n = 0, told[VERDICT_CODE_COUNT] = {0};
+    for (size_t i = 0; i < job->refusals_n; i++) /* signatures that were stored before */
+        spared_tell(b, part, record_rejection(b, part, &job->refusal[i]), 1);
+    for (size_t i = 0; i < job->spared_n; i++) {
+        told[job->spared[i].first.verdict.code] += job->spared[i].count;
+        spared_tell(b, part, record_rejection(b, part, &job->spared[i].first),
+                    job->spared[i].count);
+    }
+    for (int i = 0; i < VERDICT_CODE_COUNT; i++) { /* those of further kinds */
+        (job->away ? c->quarantined : c->shadow)[i] += job->spared_code[i] - told[i];
+        n += job->spared_code[i];
+    }
+    return n + job->refusals_n - job->spared_twice;
+}
+
+void produce_count_records(struct broker *b, const struct produce_part *part, int32_t n)
+{
+    struct topic_row *t = part->partition->topic;
+    uint64_t spared = part->job ? spared_count(b, part) : 0;
+    uint64_t accepted = (uint64_t)n - (part->job && part->job->away ? 0 : spared);
+    if (part->acks == 0 && accepted) { /* enforced, the whole batch would be refused for it */
+        struct rejection j = part_rejection(b, part, t->view, part->partition->index);
+        j.code = VERDICT_ACKS_REQUIRED;
+        j.detail = slice_str(verdict_cause(j.code));
+        spared_tell(b, part, j, (uint32_t)accepted);
+        accepted = 0;
+    }
+    t->counters.verdict[VERDICT_ACCEPTED] += accepted;
+}
+
+/* One entry for each kind; its index is how many there are. */
+void produce_tell_returned(struct produce_part *part)
+{
+    struct arena *a = &part->row->arena;
+    const struct admit_job *job = part->job;
+    uint32_t more[VERDICT_CODE_COUNT];
+    memcpy(more, job->spared_code, sizeof more);
+    part->record_errors_n = 0;
+    part->record_error =
+        arena_alloc(a, (job->spared_n + VERDICT_CODE_COUNT) * sizeof *part->record_error);
+    for (size_t i = 0; i < job->spared_n + VERDICT_CODE_COUNT; i++) {
+        struct wire_produce_response_record_error *o = &part->record_error[part->record_errors_n];
+        const struct admit_spared *s = i < job->spared_n ? &job->spared[i] : NULL;
+        enum verdict_code code = s ? s->first.verdict.code : (enum verdict_code)(i - job->spared_n);
+        uint32_t n = s ? s->count : more[code];
+        more[code] -= n;
+        if (n == 0)
+            continue;
+        *o = wire_produce_response_record_error_default;
+        o->batch_index = (int32_t)n;
+        o->batch_index_error_message =
+            slice_str(s ? arena_printf(a, "%s%s%s: %s", verdict_code_name(code),
+                                       s->first.verdict.path[0] ? " at " : "",
+                                       s->first.verdict.path, s->first.verdict.detail)
+                        : verdict_code_name(code));
+        part->record_errors_n++;
+    }
 }
 
 /* A batch refused as a whole, before any record was looked at. */

@@ -1,5 +1,5 @@
 /* Judging: batches go to the pool and come back in any order. */
-#include "broker/produce.h"
+#include "broker/quarantine.h"
 
 #include <stdio.h>
 
@@ -28,6 +28,11 @@ void produce_judge(struct broker *b, struct produce_part *part)
         snprintf(part->job->principal_text, sizeof part->job->principal_text, "%s",
                  c ? c->principal : "anonymous");
         part->job->principal = slice_str(part->job->principal_text);
+        snprintf(part->job->client_text, sizeof part->job->client_text, "%.*s",
+                 SLICE_FMT(part->row->header.client_id));
+        part->job->partition = p->index;
+        part->job->redrives = part->redrives != 0;
+        part->job->away_max_bytes = quarantine_max_bytes(b);
     } else {
         admit_job_again(part->job);
         view_unref(part->job->view);
@@ -48,18 +53,27 @@ void produce_judge(struct broker *b, struct produce_part *part)
     b->pool_last = part;
 }
 
-/* By the clock alone is the batch refused, and that is in doubt, or was set since it was judged. */
+static bool is_by_time(enum verdict_code code)
+{
+    return code == VERDICT_TIMESTAMP_FUTURE || code == VERDICT_TIMESTAMP_PAST ||
+           code == VERDICT_SIGNATURE_FUTURE || code == VERDICT_SIGNATURE_EXPIRED ||
+           code == VERDICT_SIGNATURE_KEY_INACTIVE;
+}
+
+/* By the clock alone is the batch refused, or a record of it to be quarantined, and that is in
+ * doubt, or was set since it was judged. */
 bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
 {
     int64_t set_ms = b->time_ms - job->now_ms;
     bool was_set = set_ms > GROUP_TIME_SET_MS || set_ms < -GROUP_TIME_SET_MS;
-    bool doubted = (b->group_time.doubted || was_set) && job->refusals_n > 0;
-    for (size_t i = 0; i < job->refusals_n && doubted; i++) {
-        enum verdict_code code = job->refusal[i].verdict.code;
-        doubted = code == VERDICT_TIMESTAMP_FUTURE || code == VERDICT_TIMESTAMP_PAST ||
-                  code == VERDICT_SIGNATURE_FUTURE || code == VERDICT_SIGNATURE_EXPIRED ||
-                  code == VERDICT_SIGNATURE_KEY_INACTIVE;
-    }
+    if (!b->group_time.doubted && !was_set)
+        return false;
+    for (int i = 0; job->away && i < VERDICT_CODE_COUNT; i++)
+        if (job->spared_code[i] > 0 && is_by_time((enum verdict_code)i))
+            return true;
+    bool doubted = job->refusals_n > 0;
+    for (size_t i = 0; i < job->refusals_n && doubted; i++)
+        doubted = is_by_time(job->refusal[i].verdict.code);
     return doubted;
 }
 

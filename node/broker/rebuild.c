@@ -6,6 +6,7 @@
 #include "broker/sequence.h"
 
 #include "base/log.h"
+#include "policy/quarantine.h"
 
 /* ---- producers ---- */
 
@@ -117,16 +118,22 @@ struct rebuild_replay {
     struct broker *b;
     struct partition *p;
     int64_t base_offset;
+    bool returned; /* from the quarantine: late, and another copy may still lie there */
     int64_t blind_until_ms;
     size_t records;
 };
 
-static void rebuild_signature(void *arg, int32_t batch_index, const struct judge_signature *s)
+static bool is_returned(const struct wire_batch *batch)
+{
+    return batch->producer_id >= QUARANTINE_PRODUCER_ID;
+}
+
+static void rebuild_signature(void *arg, int32_t offset_delta, const struct judge_signature *s)
 {
     struct rebuild_replay *r = arg;
     struct txn_replay_key key = {.partition = r->p->replay_id, .kid_hash = s->kid_hash};
-    int64_t offset = r->base_offset + batch_index, end = plog_end_offset(r->p->log), seen;
-    int64_t expires = s->iat_ms + r->p->replay_window_ms;
+    int64_t offset = r->base_offset + offset_delta, end = plog_end_offset(r->p->log), seen;
+    int64_t expires = (r->returned ? r->b->early_ms : s->iat_ms) + r->p->replay_window_ms;
     memcpy(key.jti, s->jti, sizeof key.jti);
     if (expires <= r->b->early_ms)
         return;
@@ -141,7 +148,9 @@ static void rebuild_signature(void *arg, int32_t batch_index, const struct judge
 static bool rebuild_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct rebuild_replay *r = arg;
+    struct wire_batch batch;
     r->base_offset = base_offset;
+    r->returned = wire_batch_parse(bytes, &batch, NULL) == 0 && is_returned(&batch);
     r->b->metrics.rebuilt_batches++;
     admit_signatures(bytes, r->b->scratch, rebuild_signature, r, NULL);
     return true;
@@ -154,7 +163,8 @@ void rebuild_replicated(struct broker *b, struct partition *p, const struct wire
         txn_record(p->producers, &t, batch->base_offset, -1, b->now_ms);
     }
     if (p->replay_window_ms > 0) {
-        struct rebuild_replay r = {.b = b, .p = p, .base_offset = batch->base_offset};
+        struct rebuild_replay r = {
+            .b = b, .p = p, .base_offset = batch->base_offset, .returned = is_returned(batch)};
         if (!b->scratch)
             b->scratch = admit_scratch_new();
         admit_signatures(batch->bytes, b->scratch, rebuild_signature, &r, NULL);
@@ -164,9 +174,9 @@ void rebuild_replicated(struct broker *b, struct partition *p, const struct wire
     rebuild_appended(b, p, batch->bytes.n);
 }
 
-static void forget_signature(void *arg, int32_t batch_index, const struct judge_signature *s)
+static void forget_signature(void *arg, int32_t offset_delta, const struct judge_signature *s)
 {
-    (void)batch_index;
+    (void)offset_delta;
     const struct rebuild_replay *r = arg;
     struct txn_replay_key key = {.partition = r->p->replay_id, .kid_hash = s->kid_hash};
     memcpy(key.jti, s->jti, sizeof key.jti);
@@ -208,6 +218,15 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
     p->replay_id = ++b->next_replay_id;
     p->replay_window_ms = 0;
     rebuild_replay(b, p);
+}
+
+/* Of producers that wrote what was missed only the leader knows the sequences. Who is unknown here
+ * is told so, and begins anew; by what was known before, its next batch would look like a gap. */
+void rebuild_reset(struct broker *b, struct partition *p)
+{
+    txn_producers_free(p->producers);
+    p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+    rebuild_truncated(b, p, false);
 }
 
 /* The view has set the partition's window: fills the memory from the tail of the log when the

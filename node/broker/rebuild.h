@@ -16,6 +16,8 @@ void rebuild_replicated(struct broker *b, struct partition *p, const struct wire
 bool rebuild_before_truncation(struct broker *b, struct partition *p, int64_t to);
 /* They were: both memories are as if they had never been there. */
 void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_gone);
+/* The log begins anew, later: there were records that this node has never had. */
+void rebuild_reset(struct broker *b, struct partition *p);
 void rebuild_note(struct broker *b, struct partition *p);
 void rebuild_appended(struct broker *b, struct partition *p, size_t n);
 /* Once a second: notes what is quiet now, so that a restart has nothing to scan. */

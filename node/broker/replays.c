@@ -36,6 +36,7 @@ struct replay_compare {
     struct admit_cursor mine, other;
     struct buf *buf;    /* the stored batch that `other` reads; NULL: none */
     int64_t base, last; /* offsets of what `other` reads; last < base: nothing yet */
+    bool away;          /* job->seen names more than before */
 };
 
 /* Lets `other` read the batch that has this offset: a stored one or, from the log's end on, the
@@ -71,10 +72,22 @@ static bool replay_equal(struct replay_compare *rc, int32_t index, int64_t offse
 
 /* ---- refusing ---- */
 
+static bool replay_quarantines(const struct admit_job *job)
+{
+    return job->redrives || job->topic->contract->mode == MODE_QUARANTINE;
+}
+
 static void replay_refuse(struct replay_compare *rc, struct produce_part *part, size_t index,
                           enum verdict_code code)
 {
     struct admit_job *job = part->job;
+    if (replay_quarantines(job)) {
+        if (!job->seen)
+            job->seen = mem_zalloc(job->signatures_n, sizeof *job->seen);
+        job->seen[index] = (uint8_t)code;
+        rc->away = true;
+        return;
+    }
     if (job->refusals_n == ADMIT_REFUSALS_MAX)
         return;
     if (!job->refusal)
@@ -82,13 +95,7 @@ static void replay_refuse(struct replay_compare *rc, struct produce_part *part, 
     struct admit_refusal *r = &job->refusal[job->refusals_n++];
     memset(r, 0, sizeof *r);
     r->batch_index = admit_place(job, (int32_t)index);
-    r->verdict.code = code;
-    snprintf(r->verdict.rule, sizeof r->verdict.rule, "signing.window");
-    snprintf(r->verdict.path, sizeof r->verdict.path, SIGN_HEADER_NAME);
-    snprintf(r->verdict.detail, sizeof r->verdict.detail, "%s",
-             code == VERDICT_SIGNATURE_REPLAYED
-                 ? "another record with this key id and jti is stored in this partition"
-                 : "the window passed before the record could be stored");
+    admit_seen_verdict(code, &r->verdict);
     if (admit_cursor_at(&rc->mine, (int32_t)index))
         admit_describe(r, &rc->mine.record);
 }
@@ -117,8 +124,10 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
             continue;
         struct txn_replay_key key = replay_key(p, s);
         int64_t seen = -1;
-        switch (txn_replay_insert(b->replay, &key, base + (int64_t)i,
-                                  s->iat_ms + p->replay_window_ms, end, b->early_ms, &seen)) {
+        /* One that comes back is late, and may lie in the quarantine twice. */
+        int64_t from_ms = part->redrives ? b->early_ms : s->iat_ms;
+        switch (txn_replay_insert(b->replay, &key, base + (int64_t)i, from_ms + p->replay_window_ms,
+                                  end, b->early_ms, &seen)) {
         case TXN_REPLAY_NEW:
             offset[i] = REPLAY_INSERTED;
             break;
@@ -183,6 +192,11 @@ static enum replay_result replay_judge(struct broker *b, struct produce_part *pa
     ASSERT(readable); /* it was judged */
     replay_compare_all(&rc, part, offset);
     buf_unref(rc.buf);
+    if (rc.away) {
+        mem_free(job->stored); /* they are found again among those that stay */
+        job->stored = NULL;
+        return REPLAY_AWAY;
+    }
     bool rest = job->refusals_n == 0 && f->seen < job->signatures_n;
     if (rest)
         return REPLAY_WAIT; /* for the pool: job->stored says what it is to leave out */
@@ -193,6 +207,17 @@ static enum replay_result replay_judge(struct broker *b, struct produce_part *pa
     part->base_offset = offset[0] - admit_place(job, 0);
     part->needed_offset = f->most + 1;
     return REPLAY_RETRY;
+}
+
+void replays_forget(struct broker *b, const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    for (size_t i = 0; job->topic->governed && i < job->signatures_n; i++) {
+        if (!job->signature[i].present)
+            continue;
+        struct txn_replay_key key = replay_key(part->partition, &job->signature[i]);
+        txn_replay_remove(b->replay, &key);
+    }
 }
 
 enum replay_result replays_check(struct broker *b, struct produce_part *part)

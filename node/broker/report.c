@@ -159,20 +159,42 @@ static void metrics_topics(const struct broker *b, struct bytes *out)
             metric_line(out, metrics[m].name, bytes_cstr(&label), v);
         }
     }
-    metric_head(out, "writ_verdicts_total", "counter", "Records judged, by topic and verdict.");
+    bytes_free(&label);
+}
+
+/* One number for each code; those that are 0 are left out. */
+static void metrics_codes(const struct broker *b, struct bytes *out, const char *name,
+                          const char *help, size_t at)
+{
+    struct bytes label = {0};
     struct map_iter it = {0};
+    metric_head(out, name, "counter", help);
     while (map_next(&b->topics_by_id, &it)) {
         const struct topic_row *t = it.value;
+        uint64_t n[VERDICT_CODE_COUNT];
+        memcpy(n, (const char *)&t->counters + at, sizeof n);
         for (int c = 0; c < VERDICT_CODE_COUNT; c++) {
-            if (t->counters.verdict[c] == 0)
+            if (n[c] == 0)
                 continue;
             bytes_clear(&label);
             metric_label(&label, "topic", t->name);
             bytes_printf(&label, ",code=\"%s\"", verdict_code_name((enum verdict_code)c));
-            metric_line(out, "writ_verdicts_total", bytes_cstr(&label), t->counters.verdict[c]);
+            metric_line(out, name, bytes_cstr(&label), n[c]);
         }
     }
     bytes_free(&label);
+}
+
+static void metrics_verdicts(const struct broker *b, struct bytes *out)
+{
+    metrics_codes(b, out, "writ_verdicts_total", "Records judged, by topic and verdict.",
+                  offsetof(struct topic_counters, verdict));
+    metrics_codes(b, out, "writ_shadow_verdicts_total",
+                  "Records that broke their contract and were stored all the same, in mode shadow.",
+                  offsetof(struct topic_counters, shadow));
+    metrics_codes(b, out, "writ_quarantined_total",
+                  "Records that broke their contract and went to the topic's quarantine.",
+                  offsetof(struct topic_counters, quarantined));
 }
 
 static void metric_one(struct bytes *out, const char *name, const char *type, const char *help,
@@ -190,6 +212,10 @@ static void metrics_store(const struct broker *b, struct bytes *out)
                s.groups);
     metric_one(out, "writ_journal_bytes_total", "counter", "Bytes of journal groups.",
                s.group_bytes);
+    metric_one(
+        out, "writ_journal_referred_bytes_total", "counter",
+        "Bytes of large groups: written to their segments alone, the journal refers to them.",
+        s.stored_bytes);
     metric_one(out, "writ_journal_used_bytes", "gauge",
                "Journal bytes that a restart would replay.", s.journal_used_bytes);
     metric_one(out, "writ_journal_checkpoints_total", "counter", "Checkpoints of the segments.",
@@ -287,11 +313,20 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metrics_errors(out, "writ_fetch_answers_total", "Partitions answered in Fetch, by error.",
                    m->fetch_error);
     metrics_topics(b, out);
+    metrics_verdicts(b, out);
     metric_one(out, "writ_kafka_connections", "gauge", "Kafka connections.", b->conns.n);
     metric_one(out, "writ_kafka_connections_opened_total", "counter", "Connections opened.",
                m->conns_opened);
     metric_one(out, "writ_kafka_connections_refused_total", "counter",
                "Connections closed by the broker for what they sent.", m->conns_refused);
+    metric_one(out, "writ_quota_pauses_total", "counter",
+               "Pauses of clients that had used up their quota.", m->throttled);
+    metric_one(out, "writ_quota_pause_milliseconds_total", "counter", "How long they were.",
+               m->throttled_ms);
+    metric_one(out, "writ_kafka_logins_total", "counter", "Logins of clients that succeeded.",
+               m->logins);
+    metric_one(out, "writ_kafka_logins_failed_total", "counter", "Logins of clients that failed.",
+               m->logins_failed);
     metric_one(out, "writ_kafka_received_bytes_total", "counter", "Bytes of requests.",
                m->bytes_in);
     metric_one(out, "writ_kafka_sent_bytes_total", "counter", "Bytes of answers.", m->bytes_out);
@@ -364,7 +399,9 @@ static void check_partition(const struct broker *b, const struct partition *p)
     for (const struct produce_part *part = p->admission.first; part; part = part->next) {
         ASSERT(part->partition == p);
         ASSERT(part->state == PART_JUDGING || part->state == PART_JUDGED ||
-               part->state == PART_WAIT_POOL);
+               part->state == PART_WAIT_POOL ||
+               (part->state == PART_QUARANTINING && part == p->admission.first));
+        ASSERT((part->state == PART_QUARANTINING) == (idmap_get(&b->away, part->away_id) == part));
         ASSERT((part->state == PART_JUDGING) == (idmap_get(&b->judging, part->job_id) == part));
     }
     for (const struct produce_part *part = p->ack.first; part; part = part->next) {

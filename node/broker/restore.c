@@ -31,7 +31,7 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
         struct wire_batch batch;
         if (wire_batch_parse(records, &batch, why) || wire_batch_check(&batch, why))
             return false;
-        if (batch.base_offset < 0 || batch.base_offset > INT64_MAX - batch.records_count ||
+        if (batch.base_offset < 0 || batch.base_offset > INT64_MAX - wire_batch_offsets(&batch) ||
             (*end >= 0 && batch.base_offset != *end)) {
             err_set(why, ERR_INVALID, "offset %lld follows %lld", (long long)batch.base_offset,
                     (long long)*end - 1);
@@ -43,7 +43,7 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
             return false;
         }
         *first = *first < 0 ? batch.base_offset : *first;
-        *end = batch.base_offset + batch.records_count;
+        *end = batch.base_offset + wire_batch_offsets(&batch);
         records = slice_of(records.p + batch.bytes.n, records.n - batch.bytes.n);
     }
     if (*first < 0)
@@ -91,7 +91,7 @@ static void append_run(struct broker *b, struct produce_part *part)
         struct store_batch in = {
             .buf = part->row->frame,
             .bytes = batch.bytes,
-            .records_n = batch.records_count,
+            .records_n = wire_batch_offsets(&batch),
             .max_timestamp_ms = batch.max_timestamp,
             .producer_id = -1,
             .producer_epoch = -1,

@@ -18,7 +18,7 @@ struct txn_batch sequence_batch(const struct wire_batch *batch)
         .producer_id = batch->producer_id,
         .epoch = batch->producer_epoch,
         .base_sequence = batch->base_sequence,
-        .records_n = batch->records_count,
+        .records_n = wire_batch_offsets(batch),
     };
 }
 
@@ -120,6 +120,30 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
     UNREACHABLE();
+}
+
+int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                          struct txn_stored *stored, const char **message)
+{
+    struct txn_batch t = sequence_batch(batch);
+    switch (txn_check(p->producers, &t, b->now_ms, stored)) {
+    case TXN_DUPLICATE:
+        return -1;
+    case TXN_NEXT:
+    case TXN_UNKNOWN_PRODUCER:
+        return 0;
+    case TXN_OUT_OF_ORDER:
+        if (txn_is_ahead(p->producers, &t))
+            return 0;
+        break;
+    case TXN_INVALID_EPOCH:
+        break;
+    case TXN_FULL:
+        *message = "too many producers write to this partition; try again";
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    *message = "these records came back before: another redrive is at work";
+    return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
 }
 
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,

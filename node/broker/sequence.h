@@ -13,6 +13,10 @@ bool sequence_is_stored(const struct broker *b, struct partition *p, const struc
  * Kafka error. */
 int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        struct txn_stored *stored, const char **message);
+/* The same of a batch that comes back from the quarantine: there may be others between, and none
+ * comes a second time. */
+int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                          struct txn_stored *stored, const char **message);
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        int64_t base_offset);
 void sequence_tick(struct broker *b);

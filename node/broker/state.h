@@ -8,6 +8,7 @@
 #ifndef BROKER_STATE_H
 #define BROKER_STATE_H
 
+#include "access/seen.h"
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "base/check.h"
@@ -19,6 +20,7 @@
 #include "broker/limits.h"
 #include "broker/metrics.h"
 #include "group/group.h"
+#include "quota/quota.h"
 #include "replica/follower.h"
 #include "replica/leader.h"
 #include "timer/deadline.h"
@@ -36,6 +38,7 @@ struct catalogue_wait;
 struct coordinator;
 struct fetcher;
 struct isr_wish;
+struct logins;
 struct partition;
 struct produce_part;
 struct request_row;
@@ -88,11 +91,21 @@ struct broker {
 
     /* Connections and requests. */
     struct idmap conns;
+    struct access_seen *seen; /* owned: what they did */
+    uint64_t seen_kept;       /* access_seen_moves when it was written last, and when that was */
+    int64_t seen_kept_ms;
     struct idmap rows; /* active requests by id */
     struct request_row *free_rows;
     size_t free_rows_n;
     uint64_t next_row_id;
+    struct logins *logins; /* owned */
+    const void
+        *credentials; /* view_credentials_id of the view by which connections were looked at */
     struct deadlines deadlines;
+    struct quota_book *quotas; /* owned; made of so many documents, the newest of this version: */
+    size_t quotas_n;
+    uint64_t quotas_newest;
+    struct deadlines rests;            /* of connections that have used up their quota */
     struct idmap catalogue;            /* request id -> struct catalogue_wait */
     struct catalogue_wait *view_waits; /* answered, waiting for the view */
     uint64_t next_catalogue_id;
@@ -109,6 +122,10 @@ struct broker {
     struct idmap judging;                        /* job id -> struct produce_part */
     struct produce_part *pool_first, *pool_last; /* wait for room in the pool */
     uint64_t next_job_id;
+    struct idmap away;       /* id -> struct produce_part: refused records on their way */
+    uint64_t next_away_id;   /* 31 bits */
+    struct buf **own_answer; /* owned: of this node to itself, until the step looks at them */
+    size_t own_answers_n, own_answers_cap;
     struct admit_scratch *scratch; /* for looking into stored batches; made when first needed */
     struct txn_replay *replay;     /* owned; one for all partitions */
     uint64_t next_replay_id;

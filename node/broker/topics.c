@@ -104,13 +104,31 @@ static struct topic_row *topic_new(struct broker *b, const struct view_topic *v)
     t->id = v->id;
     t->name = slice_of(mem_strndup((const char *)v->name.p, v->name.n), v->name.n);
     map_put(&b->topics_by_id, slice_of(t->id.bytes, sizeof t->id.bytes), t);
-    map_put(&b->topics_by_name, t->name, t);
+    if (!v->kept_until_ms)
+        map_put(&b->topics_by_name, t->name, t);
     return t;
+}
+
+/* Deleted, but kept: its partitions go on, and no client finds it. Or it is back. Who waits for
+ * something of it gets that still, or its time passes. */
+static void topic_rename(struct broker *b, struct topic_row *t, const struct view_topic *v)
+{
+    struct slice old = t->name;
+    log_event(LOG_INFO, "broker", v->kept_until_ms ? "topic deleted, and kept" : "topic is back",
+              LOG_S("topic", view_topic_name(v)));
+    if (map_get(&b->topics_by_name, old) == t)
+        map_remove(&b->topics_by_name, old);
+    t->name = slice_of(mem_strndup((const char *)v->name.p, v->name.n), v->name.n);
+    mem_free((void *)old.p);
+    if (v->kept_until_ms)
+        return;
+    map_put(&b->topics_by_name, t->name, t);
+    waiters_topic_back(b, t->name);
 }
 
 static void topic_remove(struct broker *b, struct topic_row *t)
 {
-    log_event(LOG_INFO, "broker", "topic removed", LOG_S("topic", t->name));
+    log_event(LOG_INFO, "broker", "topic removed", LOG_S("topic", view_topic_name(t->view)));
     /* First of all nobody finds it any more: a request that waited behind one that is answered here
      * begins at once. */
     map_remove(&b->topics_by_id, slice_of(t->id.bytes, sizeof t->id.bytes));
@@ -119,7 +137,7 @@ static void topic_remove(struct broker *b, struct topic_row *t)
     for (int32_t i = 0; i < t->partitions_n; i++)
         if (t->partition[i])
             partition_remove(b, t->partition[i], WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
-    waiters_topic_gone(b, t->name);
+    waiters_topic_gone(b, view_topic_name(t->view));
     mem_free(t->partition);
     mem_free((void *)t->name.p);
     mem_free(t);
@@ -150,8 +168,10 @@ void topics_remove_orphans(struct broker *b)
         memcpy(id.bytes, plog_id(log)->topic, sizeof id.bytes);
         const struct view_topic *t = view_topic_by_id(b->view, &id);
         if (t && (t->deleted || topics_moved_away(b, t, plog_id(log)->partition))) {
-            log_event(LOG_INFO, "broker", "replica of an earlier life removed",
-                      LOG_S("topic", t->name), LOG_I("partition", plog_id(log)->partition));
+            log_event(LOG_INFO, "broker",
+                      t->deleted ? "topic removed" : "replica of an earlier life removed",
+                      LOG_S("topic", view_topic_name(t)),
+                      LOG_I("partition", plog_id(log)->partition));
             store_delete(b->store, log, &b->ops);
         } else {
             b->orphan_replicas++;
@@ -165,6 +185,8 @@ static void topics_take(struct broker *b, const struct view *old)
     const struct view_topic *was, *is;
     while (view_diff_next(&changed, &was, &is)) {
         struct topic_row *t = is ? topic_by_id(b, is->id.bytes) : NULL;
+        if (t && !slice_eq(t->name, is->name))
+            topic_rename(b, t, is);
         if (is)
             topic_apply(b, t ? t : topic_new(b, is), is);
     }

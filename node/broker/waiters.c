@@ -97,3 +97,8 @@ void waiters_topic_gone(struct broker *b, struct slice topic)
 {
     groups_topic_gone(b, topic);
 }
+
+void waiters_topic_back(struct broker *b, struct slice topic)
+{
+    groups_topic_back(b, topic);
+}

@@ -14,5 +14,7 @@ void waiters_end(struct broker *b, struct partition *p, int16_t error);
 void waiters_dismiss(struct broker *b, struct partition *p, int16_t error);
 /* A topic is removed: groups forget what they have committed of it. */
 void waiters_topic_gone(struct broker *b, struct slice topic);
+/* It was deleted, but kept, and is back. */
+void waiters_topic_back(struct broker *b, struct slice topic);
 
 #endif

@@ -60,6 +60,7 @@ void begin_core(struct control *c)
                  .kafka_host = slice_str(k->kafka_host),
                  .kafka_port = k->kafka_port,
                  .admin_url = slice_str(k->admin_url),
+                 .listeners = slice_str(k->listeners),
                  .rack = slice_str(k->rack),
                  .raft_id = b->raft_id,
                  .incarnation = b->identity.incarnation,

@@ -310,7 +310,7 @@ int control_open(struct control **out, const struct control_config *config, stru
     renew_open(c);
     int rc = audit_open(c, err);
     if (!rc)
-        rc = doors_open(c, err);
+        rc = link_begin(c, err);
     if (!rc) {
         begin_core(c);
         peers_open(c);

@@ -43,6 +43,9 @@ struct control_hooks {
     void (*with_broker)(void *arg, void (*call)(void *call_arg, struct broker *b), void *call_arg);
     /* Runs task(task_arg) on a thread that may wait for files. false: too much waits. */
     bool (*background)(void *arg, void (*task)(void *task_arg), void *task_arg);
+    /* The node's certificate, or whom it trusts, is another one from now on, and its file has it.
+     * Borrowed; on the thread of `background`. NULL: nobody wants to know. */
+    void (*renewed)(void *arg, const struct link_identity *id);
     /* An admin API call that another node passes on. `call` is borrowed; give `to` to
      * control_http_answer, exactly once, from any thread. */
     void (*http)(void *arg, int32_t from, struct slice call, struct link_answer *to);
@@ -71,6 +74,7 @@ struct control_config {
     const char *replica_host;
     int replica_port;
     const char *admin_url, *rack;
+    const char *listeners; /* view_node.listeners */
     int64_t liveness_ms, lease_ms, election_ms;
     int64_t rebalance_ms;    /* placement/controller.h; 0: never */
     int64_t group_lag_ms;    /* between two looks at how far groups are behind; 0: none */
@@ -213,7 +217,7 @@ struct control_facts {
     struct controller_node node[LINK_PEERS_MAX]; /* on the controller */
     size_t nodes_n;
     /* Ends of validity, milliseconds since the epoch: of the certificate in use, of the
-     * authority's, and of the one that is in force from the next start on (0: none). */
+     * authority's, and of the one that the node got since its start (0: none). */
     int64_t cert_expires_ms, authority_expires_ms, cert_renewed_ms;
     bool linked; /* there is a link */
     struct link_stats link;

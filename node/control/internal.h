@@ -170,7 +170,7 @@ bool control_free_some(struct control *c); /* requests that were answered; false
 void begin_core(struct control *c);
 
 /* link.c */
-int doors_open(struct control *c, struct err *err);
+int link_begin(struct control *c, struct err *err);
 
 /* peers.c */
 void peers_open(struct control *c); /* those known from before */

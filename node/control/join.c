@@ -74,6 +74,7 @@ static int make_answer(struct join *j, int32_t node, struct bytes *out, struct e
         snprintf(a->cluster_id, sizeof a->cluster_id, "%.*s",
                  SLICE_FMT(member_view(c->member)->cluster_id));
         memcpy(a->secret, own->secret, sizeof a->secret);
+        catalogue_admin_secret(member_catalogue(c->member), a->secret);
         memcpy(a->nonce, j->question.nonce, sizeof a->nonce);
         all_peers(c, node, &a->peers);
         join_answer_write(&j->token, a, out);

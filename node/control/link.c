@@ -136,7 +136,7 @@ static void on_refused(void *arg, int32_t peer, enum link_refusal why)
 
 /* ---- Open ---- */
 
-int doors_open(struct control *c, struct err *err)
+int link_begin(struct control *c, struct err *err)
 {
     const struct link_bundle *b = c->config.bundle;
     snprintf(c->raft_address, sizeof c->raft_address, "%d@", control_self(c));

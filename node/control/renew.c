@@ -1,9 +1,11 @@
-/* The node's certificate: how long it is valid, and a new one in time. The node asks the controller
- * over the link, which has proven who it is; the key stays the same, so nothing secret travels. The
- * new certificate is written into cluster.json and is in force from the next start on: there are
- * years for that. */
+/* What the node's files have of the cluster's secrets, and how that follows the catalogue: the
+ * authorities that it trusts, the admin token, and its own certificate, which is made anew in time,
+ * and when another authority signs. For that the node asks the controller over the link, which has
+ * proven who it is; the key stays the same, so nothing secret travels. Connections that begin when
+ * the file has a certificate go by it. */
 #include "control/internal.h"
 
+#include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
 
@@ -13,11 +15,14 @@
 enum {
     RENEW_BEFORE_DAYS = 5 * 365, /* of the twenty years that a certificate is valid */
     LOOK_MS = 3600 * 1000,
-    AGAIN_MS = 60 * 1000, /* after a controller that did not answer */
+    FOLLOW_MS = 1000,
+    AGAIN_MS = 10 * 1000, /* after a controller that did not answer */
     ANSWER_MS = 10000,
 };
 
 struct renewing {
+    struct link_bundle kept; /* what cluster.json has by now */
+    uint64_t looked;         /* at this version of the catalogue */
     bool asking;
     int64_t look_ms, renewed_ms, expires_ms, authority_expires_ms;
 };
@@ -27,48 +32,123 @@ static const struct link_identity *own(const struct control *c)
     return &c->config.bundle->identity;
 }
 
-/* ---- The file ---- */
+/* ---- The files ---- */
 
 struct store {
     struct link_bundle bundle;
     int dir_fd;
+    bool token; /* the admin token is another one, too */
+    bool shown; /* certificates are others */
+    struct control_hooks hooks;
 };
+
+static int store_token(const struct store *s, struct err *err)
+{
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(s->bundle.secret, sizeof s->bundle.secret));
+    bytes_add_u8(&text, '\n');
+    int rc = small_file_store(s->dir_fd, "token", 0600, bytes_slice(&text), err);
+    sodium_memzero(text.p, text.n);
+    bytes_free(&text);
+    return rc;
+}
 
 static void task_store(void *arg)
 {
     struct store *s = arg;
     struct err err;
-    if (cluster_file_store(s->dir_fd, &s->bundle, &err))
-        log_event(LOG_ERROR, "main", "the new certificate cannot be written",
+    if (cluster_file_store(s->dir_fd, &s->bundle, &err) || (s->token && store_token(s, &err)))
+        log_event(LOG_ERROR, "main", "the cluster's secrets cannot be written",
                   LOG_T("why", err.msg));
+    else if (s->shown && !link_renewed(&s->bundle.identity))
+        log_event(LOG_ERROR, "main", "the node's new certificate cannot be used");
+    else if (s->shown && s->hooks.renewed)
+        s->hooks.renewed(s->hooks.arg, &s->bundle.identity);
     sodium_memzero(s, sizeof *s);
     mem_free(s);
+}
+
+/* False: too much waits to be written. */
+static bool keep(struct control *c, const struct link_bundle *b, bool token)
+{
+    struct store *s = mem_alloc(sizeof *s);
+    const struct link_identity *had = &c->renewing->kept.identity;
+    *s = (struct store){.bundle = *b,
+                        .dir_fd = c->config.dir_fd,
+                        .token = token,
+                        .shown = strcmp(had->cert_pem, b->identity.cert_pem) != 0 ||
+                                 strcmp(had->ca_cert_pem, b->identity.ca_cert_pem) != 0,
+                        .hooks = c->config.hooks};
+    if (c->config.hooks.background(c->config.hooks.arg, task_store, s)) {
+        c->renewing->kept = *b;
+        return true;
+    }
+    sodium_memzero(s, sizeof *s);
+    mem_free(s);
+    return false;
 }
 
 /* The certificate as it came: checked, kept. */
 static int take(struct control *c, struct slice pem, struct err *err)
 {
-    struct store *s = mem_alloc(sizeof *s);
-    s->bundle = *c->config.bundle;
-    s->dir_fd = c->config.dir_fd;
+    struct link_bundle *b = mem_alloc(sizeof *b);
+    *b = c->renewing->kept;
     int rc = pem.n && pem.n < LINK_PEM_MAX ? 0 : err_set(err, ERR_INVALID, "no certificate came");
     if (!rc) {
-        memcpy(s->bundle.identity.cert_pem, pem.p, pem.n);
-        s->bundle.identity.cert_pem[pem.n] = 0;
-        rc = link_identity_check(&s->bundle.identity, err);
+        memcpy(b->identity.cert_pem, pem.p, pem.n);
+        b->identity.cert_pem[pem.n] = 0;
+        rc = link_identity_check(&b->identity, err);
     }
-    int64_t until_ms = rc ? 0 : link_identity_expires_ms(s->bundle.identity.cert_pem);
-    if (!rc && !c->config.hooks.background(c->config.hooks.arg, task_store, s))
+    int64_t until_ms = rc ? 0 : link_identity_expires_ms(b->identity.cert_pem);
+    if (!rc && !keep(c, b, false))
         rc = err_set(err, ERR_UNAVAILABLE, "too much waits to be written");
-    if (rc) {
-        sodium_memzero(s, sizeof *s);
-        mem_free(s);
+    sodium_memzero(b, sizeof *b);
+    mem_free(b);
+    if (rc)
         return rc;
-    }
-    c->renewing->renewed_ms = until_ms;
-    log_event(LOG_INFO, "main",
-              "the node's certificate was renewed: in force from the next start on");
+    c->renewing->renewed_ms = c->renewing->expires_ms = until_ms;
+    log_event(LOG_INFO, "main", "the node's certificate was renewed");
     return 0;
+}
+
+/* What the catalogue has by now goes into the files. */
+static void follow(struct control *c)
+{
+    struct catalogue *cat = member_catalogue(c->member);
+    struct link_bundle *b = mem_alloc(sizeof *b);
+    struct bytes trusted = {0};
+    *b = c->renewing->kept;
+    bool token = catalogue_admin_secret(cat, b->secret) &&
+                 memcmp(b->secret, c->renewing->kept.secret, sizeof b->secret) != 0;
+    bool other = catalogue_trusted(cat, &trusted) && trusted.n < LINK_PEM_MAX &&
+                 !slice_eq_str(bytes_slice(&trusted), b->identity.ca_cert_pem);
+    if (other)
+        snprintf(b->identity.ca_cert_pem, LINK_PEM_MAX, "%s", bytes_cstr(&trusted));
+    if (other)
+        c->renewing->authority_expires_ms = link_identity_expires_ms(b->identity.ca_cert_pem);
+    if ((!token && !other) || keep(c, b, token))
+        c->renewing->looked = catalogue_version(cat);
+    if (other)
+        log_event(LOG_INFO, "main", "the authorities of the nodes have changed");
+    if (token)
+        log_event(LOG_INFO, "main", "the admin token has changed: the data folder has the new one");
+    sodium_memzero(b, sizeof *b);
+    mem_free(b);
+    bytes_free(&trusted);
+}
+
+/* Has another authority signed the node's certificate than the one that signs now? */
+static bool is_of_other(struct control *c)
+{
+    struct bytes ca = {0}, key = {0};
+    bool other = member_view(c->member)->secrets.authority_step >= AUTHORITY_SIGNS &&
+                 catalogue_authority(member_catalogue(c->member), &ca, &key) &&
+                 link_identity_signer(bytes_cstr(&ca), c->renewing->kept.identity.cert_pem) < 0;
+    if (key.n)
+        sodium_memzero(key.p, key.n);
+    bytes_free(&ca);
+    bytes_free(&key);
+    return other;
 }
 
 /* ---- Asking ---- */
@@ -76,7 +156,7 @@ static int take(struct control *c, struct slice pem, struct err *err)
 static void end(struct control *c, const struct err *err)
 {
     c->renewing->asking = false;
-    c->renewing->look_ms = thread_boot_ms() + (err ? AGAIN_MS : LOOK_MS);
+    c->renewing->look_ms = thread_boot_ms() + (err ? AGAIN_MS : FOLLOW_MS);
     if (err)
         log_event(LOG_WARN, "main", "the node's certificate was not renewed",
                   LOG_T("why", err->msg));
@@ -136,12 +216,15 @@ static void ask(struct control *c)
 void renew_open(struct control *c)
 {
     c->renewing = MEM_NEW(struct renewing);
+    c->renewing->kept = *c->config.bundle;
     c->renewing->expires_ms = link_identity_expires_ms(own(c)->cert_pem);
     c->renewing->authority_expires_ms = link_identity_expires_ms(own(c)->ca_cert_pem);
 }
 
 void renew_free(struct control *c)
 {
+    if (c->renewing)
+        sodium_memzero(c->renewing, sizeof *c->renewing);
     mem_free(c->renewing);
 }
 
@@ -157,11 +240,17 @@ void renew_tick(struct control *c, int64_t now_ms)
     int64_t before_ms = c->config.renew_before_ms;
     if (!before_ms)
         before_ms = (int64_t)RENEW_BEFORE_DAYS * 86400000;
-    if (!c->link || !c->serving || c->renewing->asking || c->renewing->renewed_ms ||
+    if (!c->serving || member_is_applying(c->member))
+        return;
+    if (c->renewing->looked != member_view(c->member)->version)
+        follow(c);
+    if ((!c->link && !member_clockwork(c->member)) || c->renewing->asking ||
         now_ms < c->renewing->look_ms || member_controller(c->member) < 0)
         return;
-    c->renewing->look_ms = now_ms + LOOK_MS;
-    if (c->renewing->expires_ms - thread_time_ms() < before_ms)
+    bool ends = !c->renewing->renewed_ms && c->link &&
+                c->renewing->expires_ms - thread_time_ms() < before_ms;
+    c->renewing->look_ms = now_ms + (ends ? LOOK_MS : FOLLOW_MS);
+    if (ends || is_of_other(c))
         ask(c);
 }
 

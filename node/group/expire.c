@@ -53,9 +53,30 @@ void expire_look_at_clock(struct group_shard *s)
     group_shard_rewrite(s);
 }
 
+void group_topic_back(struct group_shard *s, struct slice topic, int64_t now_ms)
+{
+    bool any = false;
+    s->now_ms = now_ms;
+    for (struct group *g = s->first; g; g = g->next) {
+        struct topic_row *t = topic_row_find(g, topic);
+        for (struct offset_row *row = t ? t->first : NULL; row; row = row->topic_next) {
+            int64_t now = group_time_ms(s);
+            if (!row->has_committed || row->committed.time_ms >= now)
+                continue;
+            row_set_younger(row, now - row->committed.time_ms, now);
+            any = true;
+        }
+    }
+    if (any)
+        group_shard_rewrite(s);
+}
+
 static bool row_may_expire(const struct offset_row *row)
 {
     const struct group *g = row->group;
+    const struct group_config *config = &g->shard->config;
+    if (config->keeps && config->keeps(config->keeps_arg, row->topic->name))
+        return false;
     if (g->state == GROUP_EMPTY)
         return true;
     return g->state == GROUP_STABLE && slice_eq_str(g->protocol_type, "consumer") &&

@@ -50,6 +50,10 @@ struct group_config {
     uint32_t batch_max_bytes;      /* of a batch of several records; 0: GROUP_BATCH_MAX_BYTES */
     uint64_t seed;                 /* of maps, and of member ids */
     const struct group_time *time; /* borrowed; NULL: the calls' now_ms */
+    /* Has the topic been deleted in a way that can be undone? Its offsets do not expire meanwhile.
+     * NULL: none has. */
+    bool (*keeps)(const void *arg, struct slice topic);
+    const void *keeps_arg;
 };
 struct group_config group_config_default(void);
 
@@ -175,6 +179,8 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
                          int64_t now_ms, struct group_out *out);
 /* The topic is deleted: so are the offsets committed for it. Also while the shard is loading. */
 void group_topic_gone(struct group_shard *s, struct slice topic, int64_t now_ms);
+/* It was deleted, and is back: what was read of it counts as committed now. */
+void group_topic_back(struct group_shard *s, struct slice topic, int64_t now_ms);
 
 /* ---- whole groups ---- */
 

@@ -268,8 +268,10 @@ void identity_note(const struct link_bundle *b, int64_t now_ms, char out[IDENTIT
 {
     char time[TIME_TEXT_SIZE];
     int64_t made_ms = link_identity_made_ms(b->identity.ca_cert_pem);
+    /* An authority that came later has signed later than it was made. */
+    bool changed = link_identity_made_ms(b->identity.cert_pem) - made_ms > 5000;
     *out = 0;
-    if (b->voters_n != 1 || b->voter[0].node_id != b->identity.node_id || made_ms < 0 ||
+    if (b->voters_n != 1 || b->voter[0].node_id != b->identity.node_id || made_ms < 0 || changed ||
         now_ms - made_ms > NOTE_MS)
         return;
     time_text(made_ms, time);

@@ -2,6 +2,8 @@
 #include "kafka/access.h"
 
 #include "broker/groups.h"
+#include "broker/rights.h"
+#include "catalogue/tokens.h"
 
 /* What each request declares, up to an empty place. */
 enum { NEEDS_MAX = 4 };
@@ -26,16 +28,45 @@ static bool is_declared(int16_t api_key, struct access_need need)
     return false;
 }
 
+/* Of a connection that came by the admin port: a named token that has ended or was revoked opens
+ * nothing more. */
+static bool token_holds(const struct broker *b, const struct conn *c,
+                        const struct access_bounds **bounds)
+{
+    const struct view_token *t = view_token_by_name(b->view, slice_str(c->token));
+    *bounds = t ? &t->bounds : NULL;
+    return t && view_token_is_good(t, b->time_ms);
+}
+
+static bool only_reads(struct access_need need)
+{
+    return need.operation == ACCESS_READ || need.operation == ACCESS_DESCRIBE ||
+           need.operation == ACCESS_DESCRIBE_CONFIGS;
+}
+
 /* Inline: it is in the way of every Produce and Fetch. */
 static inline bool may(const struct broker *b, const struct request_row *row,
                        struct access_need need, struct slice name)
 {
     /* Produce with acks=0 stands in no connection's line. */
-    const struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
-    if (c && peer_is_node(c->node))
-        return true;
-    struct slice principal = c ? slice_of(c->principal, c->principal_n) : SLICE_LIT("anonymous");
-    return b->config.access(&(struct access_question){principal, need, name});
+    struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
+    if (row->conn_id == 0 || (c && peer_is_node(c->node)))
+        return true; /* this node itself asks, or another one */
+    struct access_question q = {
+        .principal = c ? slice_of(c->principal, c->principal_n) : SLICE_LIT("anonymous"),
+        .need = need,
+        .name = name,
+        .root = c && c->node == PEER_OPERATOR,
+        .rules = b->view->access,
+        .view = b->view,
+    };
+    if (c && c->token && !token_holds(b, c, &q.bounds))
+        return false;
+    if (c && c->backs_up && only_reads(need)) {
+        q.need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
+        q.name = SLICE_NULL;
+    }
+    return b->config.access ? b->config.access(&q) : rights_may(b, c, &q);
 }
 
 int16_t access_refused(const struct broker *b, const struct request_row *row,
@@ -67,6 +98,19 @@ int16_t access_refused_text(const struct broker *b, const struct request_row *ro
     return refused;
 }
 
+bool access_is_administrator(const struct broker *b, const struct request_row *row)
+{
+    return may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
+}
+
+bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic)
+{
+    const struct conn *c = row->conn;
+    return c &&
+           (c->node == PEER_OPERATOR ||
+            (c->by_api && may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, topic)));
+}
+
 int16_t access_group(struct broker *b, const struct request_row *row,
                      enum access_operation operation, struct slice group, bool may_be_empty,
                      struct coordinator **out)
@@ -79,9 +123,9 @@ int16_t access_group(struct broker *b, const struct request_row *row,
 int16_t access_create_refused(const struct broker *b, const struct request_row *row,
                               struct slice topic)
 {
-    return access_refused(b, row, ACCESS_CREATE, ACCESS_CLUSTER, SLICE_NULL)
-               ? access_refused(b, row, ACCESS_CREATE, ACCESS_TOPIC, topic)
-               : 0;
+    int16_t refused = access_refused(b, row, ACCESS_CREATE, ACCESS_TOPIC, topic);
+    return refused && access_refused(b, row, ACCESS_CREATE, ACCESS_CLUSTER, SLICE_NULL) ? refused
+                                                                                        : 0;
 }
 
 /* ---- what Kafka tells of rights ---- */

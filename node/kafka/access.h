@@ -24,6 +24,10 @@ static inline int16_t access_cluster_refused(const struct broker *b, const struc
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
                             struct slice name, const char **message);
+/* May it change rights as it likes, and not only those over what its teams own? */
+bool access_is_administrator(const struct broker *b, const struct request_row *row);
+/* May it put back what the topic has refused? Only by the admin port: writ redrive. */
+bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic);
 /* groups_find for a client that needs this right on the group. */
 int16_t access_group(struct broker *b, const struct request_row *row,
                      enum access_operation operation, struct slice group, bool may_be_empty,

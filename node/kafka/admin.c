@@ -1,6 +1,8 @@
 /* What the admin requests share: a list of items, each settled at once (refused, or nothing to do)
  * or by the catalogue; the answer goes out when all are settled or the client's time is over. */
 #include "kafka/admin.h"
+#include "broker/partition.h"
+#include "broker/quotas.h"
 
 #include "base/log.h"
 
@@ -75,8 +77,23 @@ static void admin_answered(struct broker *b, struct request_row *row, uint32_t i
         admin_finish(b, row);
 }
 
+/* Partitions that the request makes or deletes: work for all nodes. */
+static uint64_t mutations(const struct broker *b, const struct request *r)
+{
+    const struct topic_row *t = topic_by_name(b, r->name);
+    int32_t there = t ? t->partitions_n : 0;
+    if (r->kind == REQUEST_TOPIC_CREATE)
+        return r->partitions > 0 ? (uint64_t)r->partitions : 1;
+    if (r->kind == REQUEST_TOPIC_DELETE)
+        return (uint64_t)there;
+    bool adds = r->kind == REQUEST_PARTITIONS_ADD && r->partitions > there;
+    return adds ? (uint64_t)(r->partitions - there) : 0;
+}
+
 void admin_ask(struct broker *b, struct request_row *row, uint32_t i, struct request *r)
 {
+    if (!r->dry_run)
+        quotas_charge(b, row->conn, QUOTA_MUTATIONS, mutations(b, r));
     if (!catalogue_ask(b, r, row, i, admin_answered))
         admin_settle(row, i, WIRE_E_REQUEST_TIMED_OUT, "too many changes are under way; try again");
 }

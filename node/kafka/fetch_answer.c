@@ -1,5 +1,6 @@
 /* Fetch: the answer. Records go out as ranges of segment files between pieces of encoded text. */
 #include "broker/fetch_session.h"
+#include "broker/quotas.h"
 #include "broker/start.h"
 #include "kafka/fetch.h"
 
@@ -58,8 +59,9 @@ static void fetch_send(struct broker *b, struct request_row *row, const struct w
     row_answer_parts(b, row, part, n, size);
 }
 
-static void fetch_count(struct broker *b, const struct fetch_work *work)
+static void fetch_count(struct broker *b, const struct fetch_work *work, struct conn *c)
 {
+    uint64_t bytes = 0;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         const struct fetch_part *part = &work->part[i];
         if (work->follower >= 0) {
@@ -72,14 +74,19 @@ static void fetch_count(struct broker *b, const struct fetch_work *work)
             b->metrics.fetch_error[part->error]++;
         if (part->partition)
             part->partition->topic->counters.fetched_bytes += part->range.size_bytes;
+        bytes += part->range.size_bytes;
     }
+    if (bytes)
+        quotas_charge(b, c, QUOTA_FETCH, bytes);
 }
 
 struct topic_row *fetch_topic(const struct broker *b, const struct request_row *row,
                               const struct wire_fetch_request_topic *in)
 {
-    return row->header.api_version >= FETCH_BY_ID ? topic_by_id(b, in->topic_id)
-                                                  : topic_by_name(b, in->topic);
+    const struct fetch_work *work = row->work;
+    if (row->header.api_version < FETCH_BY_ID)
+        return topic_by_name(b, in->topic);
+    return work->follower >= 0 ? topic_by_id(b, in->topic_id) : topic_by_id_live(b, in->topic_id);
 }
 
 void fetch_answer(struct broker *b, struct request_row *row)
@@ -88,7 +95,8 @@ void fetch_answer(struct broker *b, struct request_row *row)
     struct fetch_work *work = row->work;
     struct wire_fetch_response resp = wire_fetch_response_default;
     fetch_unlink_all(work);
-    fetch_count(b, work);
+    fetch_count(b, work, row->conn);
+    resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn) : 0;
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
     struct fetch_part *part = work->part;

@@ -1,16 +1,83 @@
-/* DescribeClientQuotas, AlterClientQuotas (48, 49): nobody has a quota. To take one away succeeds,
- * to set one does not: it would not hold. */
+/* DescribeClientQuotas, AlterClientQuotas (48, 49): the catalogue's Quotas in Kafka's words. */
+#include "kafka/admin.h"
+#include "kafka/client_quotas.h"
 #include "kafka/handlers.h"
+
+/* ---- what there is ---- */
+
+/* One component of the filter against a document's word for that type of name. */
+static bool quota_matches(const struct wire_describe_client_quotas_request_component *f,
+                          struct slice own)
+{
+    enum { EXACT, DEFAULT, ANY };
+    if (f->match_type == ANY)
+        return own.n > 0;
+    return slice_eq(own, f->match_type == DEFAULT ? SLICE_LIT("*")
+                                                  : client_quotas_own(f->entity_type, f->match));
+}
+
+static bool quota_is_meant(const struct wire_describe_client_quotas_request *req,
+                           const struct quota *q)
+{
+    for (int32_t i = 0; i < req->components_n; i++) {
+        const struct slice *own = client_quotas_name(q, req->components[i].entity_type);
+        if (!own || !quota_matches(&req->components[i], *own))
+            return false;
+    }
+    size_t has = (size_t)(q->principal.n > 0) + (q->client_id.n > 0) + (q->address.n > 0);
+    return !req->strict || (size_t)req->components_n == has;
+}
+
+static void quota_describe(struct arena *a, const struct quota *q,
+                           struct wire_describe_client_quotas_response_entry *o)
+{
+    *o = wire_describe_client_quotas_response_entry_default;
+    o->entity = arena_alloc(a, CLIENT_QUOTAS_ENTITIES * sizeof *o->entity);
+    o->values = arena_alloc(a, CLIENT_QUOTAS_LIMITS * sizeof *o->values);
+    o->entity_n = o->values_n = 0;
+    for (size_t i = 0; i < CLIENT_QUOTAS_ENTITIES; i++) {
+        struct slice own = *client_quotas_name(q, client_quotas_entity(i));
+        if (!own.n)
+            continue;
+        o->entity[o->entity_n] = wire_describe_client_quotas_response_entity_default;
+        o->entity[o->entity_n].entity_type = client_quotas_entity(i);
+        o->entity[o->entity_n++].entity_name = client_quotas_told(client_quotas_entity(i), own);
+    }
+    for (size_t i = 0; i < CLIENT_QUOTAS_LIMITS; i++) {
+        int64_t limit = client_quotas_get(q, i);
+        if (limit < 0)
+            continue;
+        double value = (double)limit;
+        o->values[o->values_n] = wire_describe_client_quotas_response_value_default;
+        o->values[o->values_n].key = client_quotas_key(i);
+        memcpy(&o->values[o->values_n++].value, &value, sizeof value);
+    }
+}
 
 static void describe_client_quotas_begin(struct broker *b, struct request_row *row)
 {
+    const struct wire_describe_client_quotas_request *req = row->request;
     struct wire_describe_client_quotas_response resp = wire_describe_client_quotas_response_default;
     resp.error_message = SLICE_NULL;
     resp.entries_n = 0; /* null would be an error */
     resp.error_code = access_cluster_refused(b, row, ACCESS_DESCRIBE_CONFIGS);
-    if (resp.error_code) {
+    for (int32_t i = 0; i < req->components_n && !resp.error_code; i++)
+        if (!client_quotas_name(&(struct quota){0}, req->components[i].entity_type)) {
+            resp.error_code = WIRE_E_INVALID_REQUEST;
+            resp.error_message = SLICE_LIT("quotas are for user, client-id and ip");
+        }
+    if (resp.error_code == WIRE_E_CLUSTER_AUTHORIZATION_FAILED)
         resp.error_message = SLICE_LIT(ACCESS_REFUSED);
+    if (resp.error_code) {
         resp.entries_n = -1;
+        row_answer(b, row, &resp);
+        return;
+    }
+    resp.entries = arena_alloc(&row->arena, (b->quotas_n + 1) * sizeof *resp.entries);
+    for (size_t i = b->view->documents_n - b->quotas_n; i < b->view->documents_n; i++) {
+        const struct quota *q = &view_document_at(b->view, i)->document->quota;
+        if (quota_is_meant(req, q))
+            quota_describe(&row->arena, q, &resp.entries[resp.entries_n++]);
     }
     row_answer(b, row, &resp);
 }
@@ -19,43 +86,134 @@ const struct handler handler_describe_client_quotas = {
     .begin = describe_client_quotas_begin,
 };
 
-static void quota_entity(struct request_row *row,
-                         const struct wire_alter_client_quotas_request_entry *in,
-                         struct wire_alter_client_quotas_response_entry *o)
+/* ---- changes ---- */
+
+/* Whom the entry is for. NULL: fine, else what is wrong. */
+static const char *quota_entity(const struct wire_alter_client_quotas_request_entry *in,
+                                struct quota *q)
 {
-    o->entity_n = in->entity_n;
-    o->entity = arena_alloc(&row->arena, (size_t)in->entity_n * sizeof *o->entity);
     for (int32_t i = 0; i < in->entity_n; i++) {
-        o->entity[i] = wire_alter_client_quotas_response_entity_default;
-        o->entity[i].entity_type = in->entity[i].entity_type;
-        o->entity[i].entity_name = in->entity[i].entity_name;
+        const struct slice *own = client_quotas_name(q, in->entity[i].entity_type);
+        if (!own)
+            return "quotas are for user, client-id and ip";
+        if (own->n)
+            return "the same type of entity twice";
+        client_quotas_name_set(
+            q, in->entity[i].entity_type,
+            client_quotas_own(in->entity[i].entity_type, in->entity[i].entity_name));
     }
+    return in->entity_n > 0 ? NULL : "whom is it for?";
 }
 
-static void alter_client_quotas_begin(struct broker *b, struct request_row *row)
+/* The document about exactly these names; NULL: there is none. */
+static const struct quota *quota_there(const struct broker *b, const struct quota *q)
+{
+    for (size_t i = b->view->documents_n - b->quotas_n; i < b->view->documents_n; i++) {
+        const struct quota *old = &view_document_at(b->view, i)->document->quota;
+        if (slice_eq(old->principal, q->principal) && slice_eq(old->client_id, q->client_id) &&
+            slice_eq(old->address, q->address))
+            return old;
+    }
+    return NULL;
+}
+
+static const char *quota_change(const struct wire_alter_client_quotas_request_op *op,
+                                struct quota *q)
+{
+    double value;
+    memcpy(&value, &op->value, sizeof value);
+    if (!op->remove && !(value >= 1 && value < 9e15 && value == (double)(int64_t)value))
+        return "a limit is a whole number from 1 on";
+    return client_quotas_set(q, op->key, op->remove ? -1 : (int64_t)value)
+               ? NULL
+               : "there is no limit of this name, or it is too large";
+}
+
+/* What the entry asks for as a document of the catalogue. */
+static const char *quota_request(const struct broker *b, const struct request_row *row,
+                                 const struct wire_alter_client_quotas_request_entry *in,
+                                 struct request *r)
+{
+    struct arena *a = &r->arena;
+    struct document d = {.kind = DOCUMENT_QUOTA, .quota = client_quotas_none()};
+    const char *wrong = quota_entity(in, &d.quota);
+    const struct quota *old = wrong ? NULL : quota_there(b, &d.quota);
+    if (old)
+        d.quota = *old;
+    else
+        d.quota.name = slice_str(client_quotas_document(&d.quota, a));
+    for (int32_t i = 0; i < in->ops_n && !wrong; i++)
+        wrong = quota_change(&in->ops[i], &d.quota);
+    if (wrong)
+        return wrong;
+    bool limits = false;
+    for (size_t i = 0; i < CLIENT_QUOTAS_LIMITS; i++)
+        limits |= client_quotas_get(&d.quota, i) >= 0;
+    struct bytes text = {0};
+    d.name = d.quota.name;
+    document_write(&d, &text);
+    struct view_config *item = arena_zalloc(a, 1, sizeof *item);
+    item->name = arena_copy(a, d.name);
+    item->value = limits ? arena_copy(a, bytes_slice(&text)) : SLICE_NULL;
+    bytes_free(&text);
+    r->target_kind = DOCUMENT_QUOTA;
+    r->config = item;
+    r->config_n = limits || old;
+    r->principal = arena_copy(a, slice_of(row->conn->principal, row->conn->principal_n));
+    r->dry_run = ((const struct wire_alter_client_quotas_request *)row->request)->validate_only;
+    return NULL;
+}
+
+static void alter_client_quotas_finish(struct broker *b, struct request_row *row)
 {
     const struct wire_alter_client_quotas_request *req = row->request;
+    const struct admin_work *work = row->work;
     struct wire_alter_client_quotas_response resp = wire_alter_client_quotas_response_default;
     resp.entries_n = req->entries_n;
-    resp.entries = arena_alloc(&row->arena, (size_t)req->entries_n * sizeof *resp.entries);
-    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER_CONFIGS);
+    resp.entries = arena_alloc(&row->arena, (size_t)(req->entries_n + 1) * sizeof *resp.entries);
     for (int32_t i = 0; i < req->entries_n; i++) {
+        const struct wire_alter_client_quotas_request_entry *in = &req->entries[i];
         struct wire_alter_client_quotas_response_entry *o = &resp.entries[i];
         *o = wire_alter_client_quotas_response_entry_default;
-        o->error_code = refused;
-        o->error_message = refused ? SLICE_LIT(ACCESS_REFUSED) : SLICE_NULL;
-        quota_entity(row, &req->entries[i], o);
-        for (int32_t k = 0; k < req->entries[i].ops_n && !refused; k++) {
-            if (req->entries[i].ops[k].remove)
-                continue;
-            o->error_code = WIRE_E_INVALID_REQUEST;
-            o->error_message = SLICE_LIT("quotas of users and clients are not offered; a node's "
-                                         "limits stand in its configuration file");
+        o->error_code = work->item[i].error;
+        o->error_message = text_or_null(work->item[i].message);
+        o->entity_n = in->entity_n;
+        o->entity = arena_alloc(&row->arena, (size_t)(in->entity_n + 1) * sizeof *o->entity);
+        for (int32_t k = 0; k < in->entity_n; k++) {
+            o->entity[k] = wire_alter_client_quotas_response_entity_default;
+            o->entity[k].entity_type = in->entity[k].entity_type;
+            o->entity[k].entity_name = in->entity[k].entity_name;
         }
     }
     row_answer(b, row, &resp);
 }
 
+static void alter_client_quotas_begin(struct broker *b, struct request_row *row)
+{
+    const struct wire_alter_client_quotas_request *req = row->request;
+    const char *message = ACCESS_REFUSED;
+    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER_CONFIGS);
+    if (!refused)
+        refused = admin_check_number(req->entries_n, &message);
+    admin_begin(row, (uint32_t)req->entries_n, alter_client_quotas_finish);
+    for (uint32_t i = 0; i < (uint32_t)req->entries_n; i++) {
+        struct request *r = request_new(REQUEST_GRANTS);
+        const char *wrong = refused ? message : quota_request(b, row, &req->entries[i], r);
+        if (!wrong && r->config_n) {
+            admin_ask(b, row, i, r);
+            continue;
+        }
+        request_free(r);
+        admin_settle(row, i,
+                     refused ? refused
+                     : wrong ? WIRE_E_INVALID_REQUEST
+                             : (int16_t)0,
+                     wrong);
+    }
+    admin_wait(b, row, 0);
+}
+
 const struct handler handler_alter_client_quotas = {
     .begin = alter_client_quotas_begin,
+    .expire = admin_expire,
 };

@@ -4,6 +4,7 @@
 #include "broker/deletes.h"
 #include "broker/restore.h"
 #include "kafka/handlers.h"
+#include "kafka/permits.h"
 
 static void delete_records_answer(struct broker *b, struct request_row *row)
 {
@@ -49,7 +50,7 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
             part->row = row;
             struct partition *p =
                 refused ? NULL : partition_find(b, t, in->partitions[j].partition_index, &error);
-            if (p && t->view->contract && !restore_by(b, row))
+            if (p && (t->view->contract || topic_needs_second(b, t->name)) && !restore_by(b, row))
                 error = WIRE_E_POLICY_VIOLATION;
             if (p && t->view->internal)
                 error = WIRE_E_INVALID_TOPIC_EXCEPTION;

@@ -56,7 +56,7 @@ static void delete_one(struct broker *b, struct request_row *row, uint32_t i)
     const char *message = NULL;
     bool by_id = row->header.api_version >= 6 && !item->name.p;
     const struct topic_row *t =
-        by_id ? topic_by_id(b, item->id.bytes) : topic_by_name(b, item->name);
+        by_id ? topic_by_id_live(b, item->id.bytes) : topic_by_name(b, item->name);
     int16_t refused = delete_refused(b, row, by_id, t ? t->name : item->name);
     if (refused) {
         admin_settle(row, i, refused, ACCESS_REFUSED);

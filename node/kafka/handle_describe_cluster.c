@@ -17,7 +17,7 @@ static void describe_cluster_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    resp.brokers_n = (int32_t)nodes_told(b, &row->arena, false, &node);
+    resp.brokers_n = (int32_t)nodes_told(b, row, false, &node);
     resp.brokers = arena_alloc(&row->arena, (size_t)resp.brokers_n * sizeof *resp.brokers);
     for (int32_t i = 0; i < resp.brokers_n; i++) {
         resp.brokers[i] = wire_describe_cluster_response_broker_default;

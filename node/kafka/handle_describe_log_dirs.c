@@ -47,7 +47,8 @@ static void describe_log_dirs_begin(struct broker *b, struct request_row *row)
         struct map_iter it = {0};
         while (map_next(&b->topics_by_id, &it)) {
             const struct topic_row *t = it.value;
-            describe_topic(row, t, NULL, t->partitions_n, &dir);
+            if (!t->view->kept_until_ms)
+                describe_topic(row, t, NULL, t->partitions_n, &dir);
         }
     } else {
         for (int32_t i = 0; i < req->topics_n; i++) {

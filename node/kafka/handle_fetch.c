@@ -8,6 +8,8 @@
  * Consumers see nothing above the high watermark. Followers (on the replica port only) get all that
  * is written, also what is not synced yet; their request tells how far they are themselves. */
 #include "broker/fetch_session.h"
+#include "broker/lease.h"
+#include "broker/quotas.h"
 #include "broker/start.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
@@ -98,6 +100,8 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         work->follower >= 0 ? b->config.replica_fetch_max_bytes : b->config.fetch_max_bytes;
     if (room > (uint64_t)most)
         room = (uint64_t)most;
+    uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
+    room = room < quota ? room : quota;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         if (part->partition && !part->error && !fetch_has_parted(part))
@@ -230,6 +234,8 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
         struct slice name = t ? t->name : in->topic; /* "": an id that no topic has */
         int16_t refused =
             name.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, name) : (int16_t)0;
+        if (!refused && !lease_lets_read(b, row->conn))
+            refused = WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client asks who is, and comes again */
         for (int32_t j = 0; j < in->partitions_n; j++, part++) {
             part->row = row;
             part->error = refused;

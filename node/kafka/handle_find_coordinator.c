@@ -4,6 +4,7 @@
 #include "broker/groups.h"
 #include "broker/nodes.h"
 #include "kafka/handlers.h"
+#include "kafka/vain.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { SEVERAL = 4 }; /* the version from which a request names several keys */
@@ -57,6 +58,8 @@ static struct found find_one(const struct broker *b, const struct request_row *r
     int8_t key_type = ((const struct wire_find_coordinator_request *)row->request)->key_type;
     int16_t refused = find_refused(b, row, key);
     if (refused)
+        vain_refused(b, row, key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID, key);
+    if (refused)
         return (struct found){.error = refused, .message = ACCESS_REFUSED, .node = nowhere};
     if (key_type == KEY_GROUP)
         return find_group(b, alive, key);
@@ -73,7 +76,7 @@ static void find_answer(struct broker *b, struct request_row *row)
     const struct wire_find_coordinator_request *req = row->request;
     struct wire_find_coordinator_response resp = wire_find_coordinator_response_default;
     struct alive alive;
-    alive.n = nodes_told(b, &row->arena, false, &alive.node);
+    alive.n = nodes_told(b, row, false, &alive.node);
     if (row->header.api_version < SEVERAL) {
         struct found f = find_one(b, row, &alive, req->key);
         resp.error_code = f.error;

@@ -47,7 +47,7 @@ static void list_config_resources_begin(struct broker *b, struct request_row *ro
     }
     struct arena *a = &row->arena;
     struct node_address *node;
-    size_t nodes = nodes_told(b, a, false, &node), topics = b->view->topics_n;
+    size_t nodes = nodes_told(b, row, false, &node), topics = b->view->topics_n;
     if (!list_knows(row->request)) {
         resp.error_code = WIRE_E_UNSUPPORTED_VERSION;
         row_answer(b, row, &resp);

@@ -22,7 +22,7 @@ static void metadata_brokers(struct broker *b, struct request_row *row,
     struct arena *a = &row->arena;
     struct node_address *node;
     bool left_too = row->header.api_version >= METADATA_WITH_LEFT;
-    resp->brokers_n = (int32_t)nodes_told(b, a, left_too, &node);
+    resp->brokers_n = (int32_t)nodes_told(b, row, left_too, &node);
     resp->brokers = arena_alloc(a, (size_t)resp->brokers_n * sizeof *resp->brokers);
     for (int32_t i = 0; i < resp->brokers_n; i++) {
         resp->brokers[i] = wire_metadata_response_broker_default;
@@ -85,7 +85,8 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     const struct wire_metadata_request *req = row->request;
     const struct wire_metadata_request_topic *in = &req->topics[i];
     const struct metadata_work *work = row->work;
-    struct topic_row *t = in->name.p ? topic_by_name(b, in->name) : topic_by_id(b, in->topic_id);
+    struct topic_row *t =
+        in->name.p ? topic_by_name(b, in->name) : topic_by_id_live(b, in->topic_id);
     int16_t refused = metadata_refused(b, row, t ? t->name : in->name);
     *o = wire_metadata_response_topic_default;
     if (t && !refused) {
@@ -98,6 +99,8 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     o->name = in->name;
     memcpy(o->topic_id, in->topic_id, sizeof o->topic_id);
     o->error_code = refused;
+    if (refused && in->name.p)
+        vain_refused(b, row, ACCESS_TOPIC, in->name);
     if (refused)
         return true;
     if (!in->name.p)
@@ -107,7 +110,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     else
         o->error_code = topic_name_valid(in->name) ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
                                                    : WIRE_E_INVALID_TOPIC_EXCEPTION;
-    if (in->name.p && req->allow_auto_topic_creation)
+    if (in->name.p && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
         vain_tell(b, row, in->name);
     return true;
 }
@@ -183,8 +186,11 @@ static void metadata_begin(struct broker *b, struct request_row *row)
     for (int32_t i = 0; i < req->topics_n && asked < BROKER_ADMIN_TOPICS_MAX; i++) {
         if (!metadata_may_create(b, row, req->topics[i].name))
             continue;
-        work->error[i] = access_create_refused(b, row, req->topics[i].name);
-        if (work->error[i])
+        int16_t refused = access_create_refused(b, row, req->topics[i].name);
+        /* Who used a topic that is deleted has rights on its name: it is told that it is gone. */
+        if (refused && !view_topic_kept(b->view, req->topics[i].name))
+            work->error[i] = refused;
+        if (refused)
             continue;
         if (catalogue_ask(b, metadata_create_request(b, req->topics[i].name), row, (uint32_t)i,
                           metadata_created)) {

@@ -8,7 +8,8 @@ enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };
 typedef struct wire_offset_fetch_request_group asked_group;
 typedef struct wire_offset_fetch_response_group told_group;
 
-/* Topics that the client may not know of: refused when it named them, left out when it did not. */
+/* Topics that the client may not know of: refused when it named them, left out when it did not. Of
+ * one that is deleted, and only kept, there is nothing to tell. */
 static void offsets_hide(const struct broker *b, const struct request_row *row, bool named,
                          told_group *out)
 {
@@ -16,9 +17,10 @@ static void offsets_hide(const struct broker *b, const struct request_row *row, 
     for (int32_t i = 0; i < out->topics_n; i++) {
         struct wire_offset_fetch_response_group_topic t = out->topics[i];
         int16_t refused = access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t.name);
-        if (refused && !named)
+        bool hidden = refused || view_topic_kept(b->view, t.name);
+        if (hidden && !named)
             continue;
-        for (int32_t k = 0; k < t.partitions_n && refused; k++) {
+        for (int32_t k = 0; k < t.partitions_n && hidden; k++) {
             int32_t index = t.partitions[k].partition_index;
             t.partitions[k] = wire_offset_fetch_response_group_partition_default;
             t.partitions[k].partition_index = index;

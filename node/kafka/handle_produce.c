@@ -1,5 +1,7 @@
 /* Produce (0): one part for each partition, gathered into one answer. */
 #include "broker/nodes.h"
+#include "broker/quarantine.h"
+#include "broker/quotas.h"
 #include "broker/restore.h"
 #include "broker/sequence.h"
 #include "kafka/handlers.h"
@@ -29,20 +31,20 @@ static void tell_leader(const struct view_partition *p, const struct node_addres
 
 /* Who leads instead and where (KIP-951): clients go there without asking for metadata. A client
  * that is told a leader without its address may take it for a node that does not exist. */
-static void produce_tell_leaders(const struct broker *b, struct arena *a,
+static void produce_tell_leaders(const struct broker *b, struct request_row *row,
                                  struct wire_produce_response *resp)
 {
     struct node_address *node;
-    size_t n = nodes_told(b, a, false, &node);
-    resp->node_endpoints = arena_alloc(a, n * sizeof *resp->node_endpoints);
+    size_t n = nodes_told(b, row, false, &node);
+    resp->node_endpoints = arena_alloc(&row->arena, n * sizeof *resp->node_endpoints);
     for (int32_t i = 0; i < resp->responses_n; i++) {
         const struct wire_produce_response_topic *t = &resp->responses[i];
-        const struct topic_row *row = topic_by_name(b, t->name);
+        const struct topic_row *topic = topic_by_name(b, t->name);
         for (int32_t j = 0; j < t->partition_responses_n; j++) {
             struct wire_produce_response_partition *o = &t->partition_responses[j];
-            if (o->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && row &&
-                o->index < row->view->partitions_n)
-                tell_leader(&row->view->partition[o->index], node, n, o, resp);
+            if (o->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && topic &&
+                o->index < topic->view->partitions_n)
+                tell_leader(&topic->view->partition[o->index], node, n, o, resp);
         }
     }
 }
@@ -59,8 +61,8 @@ static void produce_finish(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
     const struct produce_work *work = row->work;
-    if (row->no_answer) {
-        /* acks=0 has no answer: a closed connection is all that can be said (as Kafka does). */
+    if (req->acks == 0) {
+        /* It has no answer: a closed connection is all that can be said (as Kafka does). */
         struct conn *c = idmap_get(&b->conns, row->conn_id);
         if (c && produce_any_error(work))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
@@ -96,8 +98,11 @@ static void produce_finish(struct broker *b, struct request_row *row)
         }
     }
     if (moved)
-        produce_tell_leaders(b, &row->arena, resp);
-    row_answer(b, row, resp);
+        produce_tell_leaders(b, row, resp);
+    if (row->no_answer)
+        row_answer_aside(b, row, resp);
+    else
+        row_answer(b, row, resp);
 }
 
 /* An error that concerns the request as a whole; 0: none. */
@@ -116,8 +121,20 @@ static int16_t produce_request_error(const struct request_row *row)
 static bool produce_unanswered(const struct conn *c, const struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
-    (void)c;
-    return req->acks == 0;
+    return req->acks == 0 || peer_is_node(c->node);
+}
+
+/* What the cluster writes itself is closed for clients, and nodes write nothing else. */
+static void produce_check_writer(struct produce_part *part, const struct view_topic *t,
+                                 bool restores, bool quarantines)
+{
+    if (!t->internal && (view_is_quarantine(t) ? restores || quarantines : !quarantines))
+        return;
+    part->error = WIRE_E_INVALID_TOPIC_EXCEPTION;
+    part->error_message = view_is_quarantine(t)
+                              ? "a quarantine takes only what its topic has refused"
+                              : "the topic is the cluster's own";
+    part->partition = NULL;
 }
 
 static void produce_begin(struct broker *b, struct request_row *row)
@@ -130,29 +147,36 @@ static void produce_begin(struct broker *b, struct request_row *row)
     work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
     row->work = work;
     row->left = work->parts_n + 1; /* one for this function */
+    struct conn *c = idmap_get(&b->conns, row->conn_id);
+    quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
+    if (c) /* at once: more may lie in its socket, and acks=0 has no answer */
+        quotas_rest(b, c);
     int16_t whole = produce_request_error(row);
-    bool restores = restore_by(b, row);
+    bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
     struct produce_part *part = work->part;
     for (int32_t i = 0; i < req->topic_data_n; i++) {
         const struct wire_produce_request_topic *in = &req->topic_data[i];
         int16_t refused =
             whole ? whole : access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, in->name);
+        bool redrives = req->redrives && !refused && row->conn &&
+                        (row->conn->by_api || row->conn->node == PEER_OPERATOR);
+        if (redrives && !access_may_redrive(b, row, in->name))
+            refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
         struct topic_row *t = refused ? NULL : topic_by_name(b, in->name);
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
             part->row = row;
             part->acks = req->acks;
+            part->redrives = redrives ? req->redrives : 0;
             part->base_offset = part->start_offset = part->append_time_ms = -1;
             part->error = refused;
             if (!refused)
                 part->partition = partition_find(b, t, in->partition_data[j].index, &part->error);
-            if (part->partition && t->view->internal) {
-                part->error = WIRE_E_INVALID_TOPIC_EXCEPTION;
-                part->error_message = "the topic is the cluster's own";
-                part->partition = NULL;
-            }
+            if (part->partition)
+                produce_check_writer(part, t->view, restores, quarantines);
             if (part->partition) {
-                (restores ? produce_restore : produce_admit)(b, part,
-                                                             in->partition_data[j].records);
+                (quarantines ? produce_quarantine
+                 : restores  ? produce_restore
+                             : produce_admit)(b, part, in->partition_data[j].records);
                 continue;
             }
             if (!refused)
@@ -174,14 +198,24 @@ static void produce_begin(struct broker *b, struct request_row *row)
 static void produce_expire(struct broker *b, struct request_row *row)
 {
     struct produce_work *work = row->work;
+    struct produce_part *next = NULL;
     row->left++; /* the row must outlive the loop */
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct produce_part *part = &work->part[i];
-        if (part->state == PART_APPENDED && part->acks == -1)
+        bool stored = part->state == PART_APPENDED && part->acks == -1;
+        if (!stored && part->state != PART_QUARANTINING)
+            continue;
+        if (part->until_ms > b->now_ms)
+            next = next && next->until_ms <= part->until_ms ? next : part;
+        else if (stored)
             produce_expired(b, part);
+        else
+            produce_quarantined(b, part, WIRE_E_REQUEST_TIMED_OUT);
     }
     if (--row->left == 0)
         produce_finish(b, row);
+    else if (next && next->until_ms < INT64_MAX)
+        produce_set_time(b, next, next->until_ms - b->now_ms);
 }
 
 /* The connection is gone, but batches that are under way go on: what is appended stays. */

@@ -1,15 +1,23 @@
-/* SaslHandshake (17): there are no logins yet, and a client that wants one is told so, as by a
- * listener of Kafka's without them. Without this answer the Java client says nothing but that it
- * could not reach a node. */
+/* SaslHandshake (17): a client wants to log in. A listener that knows no logins says so, as Kafka's
+ * does: without that answer the Java client says nothing but that it could not reach a node. */
+#include "broker/login.h"
 #include "kafka/handlers.h"
 
 static void sasl_handshake_begin(struct broker *b, struct request_row *row)
 {
+    const struct wire_sasl_handshake_request *req = row->request;
     struct wire_sasl_handshake_response resp = wire_sasl_handshake_response_default;
-    resp.error_code = WIRE_E_ILLEGAL_SASL_STATE;
+    struct slice offered[SASL_MECHANISMS];
+    unsigned offers = login_offers(b, row->conn);
+    for (int m = 0; m < SASL_MECHANISMS; m++)
+        if (offers >> m & 1)
+            offered[resp.mechanisms_n++] = slice_str(sasl_mechanism_name((enum sasl_mechanism)m));
+    resp.mechanisms = offered;
+    resp.error_code = login_begin(b, row, req->mechanism);
     row_answer(b, row, &resp);
 }
 
 const struct handler handler_sasl_handshake = {
+    .when_head = true, /* a login before it may still be answered */
     .begin = sasl_handshake_begin,
 };

@@ -1,6 +1,8 @@
 /* Which topics Kafka's requests may make and change. */
 #include "kafka/permits.h"
 
+#include "policy/policy.h"
+
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,
                          struct arena *a, const char **message)
 {
@@ -17,6 +19,11 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
         return false;
     *message = arena_printf(a, "topics named like %.*s need a contract: %s", SLICE_FMT(name), verb);
     return true;
+}
+
+bool topic_needs_second(const struct broker *b, struct slice name)
+{
+    return policy_resolve(b->view->policy, b->view->policies_n, name).deletion_approval == 1;
 }
 
 bool topic_name_valid(struct slice name)

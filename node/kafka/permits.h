@@ -9,6 +9,9 @@
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,
                          struct arena *a, const char **message);
 
+/* A policy lets nobody alone take records away (deletion.approval). */
+bool topic_needs_second(const struct broker *b, struct slice name);
+
 /* Kafka's rule: 1 to 249 of a-z A-Z 0-9 . _ -, and neither "." nor "..". */
 bool topic_name_valid(struct slice name);
 

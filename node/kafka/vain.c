@@ -4,6 +4,7 @@
 #include "kafka/vain.h"
 #include "kafka/permits.h"
 
+#include "access/seen.h"
 #include "base/log.h"
 
 /* False: it was told a moment ago, or too many others were. */
@@ -28,10 +29,14 @@ static bool vain_is_due(struct broker *b, struct slice name)
 
 void vain_tell(struct broker *b, const struct request_row *row, struct slice name)
 {
+    const struct view_topic *t = view_topic_kept(b->view, name);
+    bool deleted = t != NULL;
     if (!topic_name_valid(name) || view_name_internal(name) ||
-        view_name_ungoverned(b->view, name) || !vain_is_due(b, name))
+        (!deleted && view_name_ungoverned(b->view, name)) || !vain_is_due(b, name))
         return;
-    const struct view_topic *t = view_topic_by_name(b->view, name);
+    if (!t)
+        t = view_topic_by_name(b->view, name);
+    deleted |= t && t->deleted;
     const struct conn *c = idmap_get(&b->conns, row->conn_id);
     struct arena *a = &b->fx->arena;
     struct rejection j = {
@@ -39,13 +44,13 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
         .topic = arena_copy(a, name),
         .partition = -1,
         .batch_index = -1,
-        .code = t && t->deleted ? VERDICT_TOPIC_DELETED : VERDICT_TOPIC_UNKNOWN,
+        .code = deleted ? VERDICT_TOPIC_DELETED : VERDICT_TOPIC_UNKNOWN,
         .principal = arena_copy(a, slice_str(c ? c->principal : "anonymous")),
         .client_id = arena_copy(a, row->header.client_id),
         .contract_version = t ? t->version : 0,
         .count = 1,
     };
-    j.detail = t && t->deleted
+    j.detail = deleted
                    ? slice_str(verdict_cause(j.code))
                    : SLICE_LIT("a client asks for it; where names are governed no topic is made by "
                                "using it, it needs a contract");
@@ -53,4 +58,17 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
               LOG_S("topic", name), LOG_S("client", row->header.client_id),
               LOG_S("principal", j.principal));
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void vain_refused(const struct broker *b, const struct request_row *row,
+                  enum access_resource resource, struct slice name)
+{
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    if (!c)
+        return;
+    struct access_question q = {.principal = slice_of(c->principal, c->principal_n),
+                                .need = {ACCESS_DESCRIBE, resource},
+                                .name = name,
+                                .host = access_host(c->peer)};
+    access_seen_add(b->seen, &q, 1, b->time_ms);
 }

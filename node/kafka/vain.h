@@ -3,8 +3,13 @@
 #define KAFKA_VAIN_H
 
 #include "broker/conn.h"
+#include "policy/access.h"
 
 /* A client asks for this topic, which is not there, and would have it made by using it. */
 void vain_tell(struct broker *b, const struct request_row *row, struct slice name);
+/* A client named what it may not even see, and so never comes to read or write it: `writ access
+ * preview` has it. */
+void vain_refused(const struct broker *b, const struct request_row *row,
+                  enum access_resource resource, struct slice name);
 
 #endif

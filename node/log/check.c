@@ -70,7 +70,7 @@ static void check_journal(const struct store *s)
 
 void store_check_invariants(const struct store *s)
 {
-    size_t plogs = 0, failed = 0;
+    size_t plogs = 0, failed = 0, held = 0;
     uint64_t bytes = 0;
     for (const struct plog *p = s->first; p; p = p->next) {
         check_plog(s, p);
@@ -88,7 +88,10 @@ void store_check_invariants(const struct store *s)
     ASSERT(failed == s->rows_failed);
     for (size_t i = 0; i < s->entries_n; i++) {
         const struct log_entry *e = &s->entry[(s->entries_head + i) & (s->entries_cap - 1)];
-        bytes += e->kind == LOG_BATCH ? e->bytes.n : 0;
+        bytes += e->kind == LOG_BATCH && !e->in_run ? e->bytes.n : 0;
+        held += log_entry_is_held(e);
+        ASSERT(!i || s->entry[(s->entries_head + i - 1) & (s->entries_cap - 1)].serial < e->serial);
     }
+    ASSERT(held == s->held_n && s->snapshot_kept < s->snapshot);
     ASSERT(bytes == s->pending_bytes);
 }

@@ -195,12 +195,18 @@ int log_checkpoint_decode(struct store *s, struct slice file, const struct log_c
 
 bool log_checkpoint_due(const struct store *s, int64_t now_ms)
 {
+    return !s->runs_n && log_checkpoint_wanted(s, now_ms);
+}
+
+bool log_checkpoint_wanted(const struct store *s, int64_t now_ms)
+{
     const struct log_checkpoint *c = &s->checkpoint;
     uint64_t used = log_journal_used(s);
     if (c->step != CHECKPOINT_NONE || s->rows_failed || s->failed) {
         return false;
     }
     return used > s->config.journal_total_bytes / 4 || (used && s->inherited) ||
+           (s->names_wanted && used > s->config.journal_total_bytes / LOG_NAMES_PART) ||
            (used && !s->entries_n && now_ms - s->last_append_ms >= LOG_IDLE_CHECKPOINT_MS);
 }
 
@@ -235,8 +241,10 @@ static void items_of(struct log_checkpoint *c, struct plog *p)
 void log_checkpoint_begin(struct store *s, uint64_t lsn)
 {
     struct log_checkpoint *c = &s->checkpoint;
+    ASSERT(!s->runs_n); /* the books speak of them, the journal does not yet */
     c->step = CHECKPOINT_WAIT;
-    s->inherited = false;
+    c->snapshot = s->snapshot++;
+    s->inherited = s->names_wanted = s->runs_pause = false;
     c->lsn = lsn;
     c->rows_below = s->row_serial + 1;
     c->items_n = c->items_issued = c->items_done = 0;
@@ -410,6 +418,7 @@ void log_checkpoint_written(struct store *s, int status, int64_t now_ms, struct 
     }
     c->seq++;
     c->step = CHECKPOINT_NONE;
+    s->snapshot_kept = c->snapshot;
     s->journal.replay_lsn = c->lsn;
     log_journal_recycle(s);
     s->stats.checkpoints++;

@@ -139,7 +139,7 @@ static bool written_advance(struct store *s, struct plog *p)
 }
 
 static void file_done(struct store *s, struct log_row *r, int status, int64_t now_ms,
-                      store_moved moved, void *arg)
+                      struct disk_ops *ops, store_moved moved, void *arg)
 {
     struct plog *p = r->plog;
     bool optional = r->kind == ROW_ALLOCATE && status != -ENOSPC && status != -EDQUOT;
@@ -153,12 +153,19 @@ static void file_done(struct store *s, struct log_row *r, int status, int64_t no
         r->failed = true;
         s->rows_failed++;
         s->retry_ms = now_ms + LOG_RETRY_MS;
+        if (r->run) {
+            r->run = false;
+            log_run_failed(s, p);
+        }
         return;
     }
     if (r->kind != ROW_WRITE) {
         log_row_free(s, r);
         log_plog_release(s, p);
         return;
+    }
+    if (r->run) {
+        log_run_written(s, r, ops);
     }
     r->done = true;
     p->holds++; /* the rows that end now may be the last that hold it */
@@ -172,10 +179,11 @@ static void file_done(struct store *s, struct log_row *r, int status, int64_t no
     }
 }
 
-void log_row_drop(struct store *s, struct log_row *r, store_moved moved, void *arg)
+void log_row_drop(struct store *s, struct log_row *r, struct disk_ops *ops, store_moved moved,
+                  void *arg)
 {
     ASSERT(r->plog->files_removed || log_row_is_void(r));
-    file_done(s, r, 0, 0, moved, arg);
+    file_done(s, r, 0, 0, ops, moved, arg);
 }
 
 void store_done(struct store *s, uint64_t op_id, int status, int64_t now_ms, struct disk_ops *ops,
@@ -189,11 +197,13 @@ void store_done(struct store *s, uint64_t op_id, int status, int64_t now_ms, str
     struct log_row *r = s->row[slot];
     enum log_row_kind kind = r->kind;
     if (kind == ROW_WRITE || kind == ROW_MAKE_DIR || kind == ROW_ALLOCATE) {
-        file_done(s, r, status, now_ms, moved, arg);
+        file_done(s, r, status, now_ms, ops, moved, arg);
         return;
     }
     if (kind == ROW_CHECKPOINT_SYNC) {
         log_checkpoint_synced(s, r, status);
+    } else if (kind == ROW_RUN_SYNC) {
+        log_run_synced(s, r, status);
     }
     log_row_free(s, r);
     if (kind == ROW_JOURNAL) {

@@ -6,7 +6,7 @@
 
 /* What the next group will hold. */
 struct pack {
-    size_t n;       /* entries */
+    size_t n;       /* entries looked at: those that wait for a run stay */
     size_t records; /* of them */
     size_t header_bytes, copied_bytes, body_bytes;
     size_t copy_max; /* batches up to this size are copied into the group's buffer */
@@ -15,9 +15,16 @@ struct pack {
 
 static size_t entry_header_bytes(const struct log_entry *e)
 {
-    return e->kind == LOG_NONE                               ? 0
-           : e->kind == LOG_BATCH || e->kind == LOG_TRUNCATE ? LOG_RECORD_BATCH_BYTES
-                                                             : LOG_RECORD_SMALL_BYTES + e->bytes.n;
+    switch (e->kind) {
+    case LOG_NONE:
+        return 0;
+    case LOG_BATCH:
+    case LOG_STORED:
+    case LOG_TRUNCATE:
+        return LOG_RECORD_BATCH_BYTES;
+    default:
+        return LOG_RECORD_SMALL_BYTES + e->bytes.n;
+    }
 }
 
 static uint64_t pack_total(const struct pack *k)
@@ -49,6 +56,10 @@ static void measure(struct store *s, struct pack *k, uint64_t limit, size_t copy
             break;
         }
         deletes |= e->kind == LOG_DELETE;
+        if (log_entry_is_held(e)) {
+            k->n++;
+            continue;
+        }
         size_t h = entry_header_bytes(e), b = e->kind == LOG_BATCH ? e->bytes.n : 0;
         bool big = b > copy_max;
         if (k->header_bytes + h + k->body_bytes + b > limit ||
@@ -62,6 +73,17 @@ static void measure(struct store *s, struct pack *k, uint64_t limit, size_t copy
         k->records += e->kind != LOG_NONE;
         k->n++;
     }
+}
+
+static const struct log_entry *first_free(struct store *s)
+{
+    for (size_t i = 0; s->held_n < s->entries_n && i < s->entries_n; i++) {
+        const struct log_entry *e = log_entry_at(s, i);
+        if (e->kind != LOG_NONE && !log_entry_is_held(e)) {
+            return e;
+        }
+    }
+    return NULL;
 }
 
 /* All that waits, for a snapshot; more copying keeps the number of parts in bounds. */
@@ -79,6 +101,10 @@ static bool measure_all(struct store *s, struct pack *k)
 /* Decides what the next group holds and where it goes. False: nothing, or it must wait. */
 static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
 {
+    const struct log_entry *first = first_free(s);
+    if (!first) {
+        return false;
+    }
     if (*snapshot) {
         *snapshot = measure_all(s, k);
     }
@@ -86,9 +112,8 @@ static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
         /* One entry larger than the limit still goes, alone. */
         uint64_t limit = s->config.group_max_bytes;
         measure(s, k, limit, LOG_COPY_MAX_BYTES);
-        if (!k->n) {
-            const struct log_entry *e = log_entry_at(s, 0);
-            limit = LOG_GROUP_HEADER_BYTES + LOG_RECORD_BATCH_BYTES + e->bytes.n;
+        if (!k->records) {
+            limit = LOG_GROUP_HEADER_BYTES + LOG_RECORD_BATCH_BYTES + first->bytes.n;
             measure(s, k, limit, LOG_COPY_MAX_BYTES);
         }
     }
@@ -99,6 +124,8 @@ static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
     }
     bool may_snapshot = s->checkpoint.step == CHECKPOINT_NONE && !s->rows_failed;
     if (*slot >= 0 && last && !*snapshot) {
+        s->runs_pause = may_snapshot;
+        may_snapshot = may_snapshot && !s->runs_n;
         struct pack all;
         *snapshot = may_snapshot && measure_all(s, &all);
         if (*snapshot) {
@@ -114,7 +141,7 @@ static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
         measure(s, k, log_journal_left(s), LOG_COPY_MAX_BYTES);
         *slot = s->journal.current;
     }
-    return k->n > 0 && *slot >= 0;
+    return k->records > 0 && *slot >= 0;
 }
 
 /* ---- rows ---- */
@@ -165,6 +192,7 @@ static struct log_row *row_for(struct store *s, const struct log_entry *e)
     ASSERT(g);
     g->dirty = p->dirty = true;
     g->new_file |= e->position == 0;
+    g->began = e->position ? g->began : s->snapshot;
     reserve(s, p, g, e->position + (uint32_t)e->bytes.n);
     return p->row_pack = file_row(s, p, ROW_WRITE, g, e->position);
 }
@@ -202,27 +230,52 @@ static struct log_record entry_record(const struct log_entry *e)
     if (e->kind == LOG_BATCH) {
         r.size_bytes = (uint32_t)e->bytes.n;
         r.crc = be32_get(e->bytes.p + 17);
+    } else if (e->kind == LOG_STORED) {
+        r.size_bytes = e->size_bytes;
+        r.crc = e->crc;
     } else {
         r.inline_bytes = e->bytes;
     }
     return r;
 }
 
-/* The segment's side of one batch, whose bytes now are `bytes` in b. */
-static void pack_segment(struct store *s, const struct log_entry *e, struct buf *b,
-                         struct slice bytes)
+static struct log_mark entry_end(const struct log_entry *e)
 {
-    struct plog *p = e->plog;
-    if (p->deleted) {
-        s->pending_bytes -= bytes.n; /* nobody will read it */
-        return;
-    }
+    uint32_t n = e->kind == LOG_STORED ? e->size_bytes : (uint32_t)e->bytes.n;
+    return (struct log_mark){e->base_offset + e->records_n, e->segment, e->position + n};
+}
+
+void log_pack_segment(struct store *s, const struct log_entry *e, struct buf *b, struct slice bytes)
+{
     struct log_row *r = row_for(s, e);
     log_row_part(r, b, bytes);
     r->bytes += (uint32_t)bytes.n;
-    r->mark = (struct log_mark){e->base_offset + e->records_n, e->segment,
-                                e->position + (uint32_t)bytes.n};
-    touch(s, p)->mark = r->mark;
+    r->mark = entry_end(e);
+    e->plog->waiting_bytes -= bytes.n;
+}
+
+void log_pack_issue(struct store *s, const struct log_row *before, struct disk_ops *ops)
+{
+    for (struct log_row *r = before ? before->next : s->file_first; r; r = r->next) {
+        r->plog->row_pack = NULL;
+        log_row_issue(r, ops);
+    }
+}
+
+/* The segment's side of one batch, whose bytes now are `bytes` in b. */
+static void pack_batch(struct store *s, const struct log_entry *e, struct buf *b,
+                       struct slice bytes)
+{
+    struct plog *p = e->plog;
+    if (p->deleted && !e->in_run) {
+        s->pending_bytes -= bytes.n; /* nobody will read it */
+        p->waiting_bytes -= bytes.n;
+        return;
+    }
+    if (!e->in_run) {
+        log_pack_segment(s, e, b, bytes);
+    }
+    touch(s, p)->mark = entry_end(e);
 }
 
 /* What a record without a body does besides when its group is packed. */
@@ -230,6 +283,10 @@ static void pack_small(struct store *s, struct log_entry *e)
 {
     struct plog *p = e->plog;
     switch (e->kind) {
+    case LOG_STORED:
+        s->stats.stored_bytes += e->size_bytes;
+        touch(s, p)->mark = entry_end(e);
+        break;
     case LOG_START:
         if (e->value > p->start_packed) {
             p->start_packed = e->value;
@@ -265,9 +322,12 @@ static void pack_entries(struct store *s, const struct pack *k, struct buf *g, s
     uint8_t *body = g->data + k->header_bytes;
     uint8_t *run = g->data; /* of bytes in g that are not yet a part */
     for (size_t i = 0; i < k->n; i++) {
-        struct log_entry *e = log_entry_at(s, 0);
+        struct log_entry *e = log_entry_at(s, i);
+        if (log_entry_is_held(e)) {
+            continue;
+        }
         if (e->kind == LOG_NONE) {
-            log_entry_drop(s, e);
+            log_entry_release(s, e);
             continue;
         }
         touch(s, e->plog);
@@ -276,7 +336,7 @@ static void pack_entries(struct store *s, const struct pack *k, struct buf *g, s
         head += log_record_put(head, &r);
         if (e->kind == LOG_BATCH && e->bytes.n <= k->copy_max) {
             memcpy(body, e->bytes.p, e->bytes.n);
-            pack_segment(s, e, g, slice_of(body, e->bytes.n));
+            pack_batch(s, e, g, slice_of(body, e->bytes.n));
             body += e->bytes.n;
         } else if (e->kind == LOG_BATCH) {
             if (body > run) {
@@ -284,10 +344,11 @@ static void pack_entries(struct store *s, const struct pack *k, struct buf *g, s
             }
             run = body;
             disk_op_add_part(op, e->buf, e->bytes);
-            pack_segment(s, e, e->buf, e->bytes);
+            pack_batch(s, e, e->buf, e->bytes);
         }
-        log_entry_drop(s, e);
+        log_entry_release(s, e);
     }
+    log_entries_close(s, k->n);
     if (body > run) {
         disk_op_add_part(op, g, slice_of(run, (size_t)(body - run)));
     }
@@ -302,7 +363,8 @@ static void pack_file_header(struct store *s, struct disk_op *op)
                                 .seq = t->seq,
                                 .start_lsn = t->start_lsn,
                                 .salt = j->salt,
-                                .capacity = t->capacity};
+                                .capacity = t->capacity,
+                                .version = t->stored ? LOG_FORMAT_STORED : 0};
     struct buf *b = buf_new(LOG_FILE_HEADER_BYTES);
     log_file_header_put(b->data, &h);
     b->n = LOG_FILE_HEADER_BYTES;
@@ -357,10 +419,7 @@ static void pack_group(struct store *s, const struct pack *k, int slot, int64_t 
     s->group.end_lsn = j->lsn;
     s->stats.groups++;
     s->stats.group_bytes += total;
-    for (struct log_row *r = before ? before->next : s->file_first; r; r = r->next) {
-        r->plog->row_pack = NULL;
-        log_row_issue(r, ops);
-    }
+    log_pack_issue(s, before, ops);
 }
 
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
@@ -371,6 +430,7 @@ void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
     while (s->entries_n && log_entry_at(s, 0)->kind == LOG_NONE) {
         log_entry_drop(s, log_entry_at(s, 0)); /* what took it back stands behind it */
     }
+    log_runs_begin(s, now_ms, ops);
     if (!s->group.active) {
         bool snapshot = log_checkpoint_due(s, now_ms);
         if (!s->entries_n) {

@@ -25,7 +25,8 @@ static void seal(uint8_t *p, size_t n, uint32_t magic)
 static bool known_version(const uint8_t *p)
 {
     uint32_t version = be32_get(p + 8);
-    return version >= LOG_FORMAT_OLDEST && version <= LOG_FORMAT_VERSION;
+    uint32_t newest = be32_get(p) == file_magic ? LOG_FORMAT_STORED : LOG_FORMAT_VERSION;
+    return version >= LOG_FORMAT_OLDEST && version <= newest;
 }
 
 static bool sealed(const uint8_t *p, size_t n, uint32_t magic)
@@ -46,7 +47,7 @@ void log_file_header_put(uint8_t p[LOG_FILE_HEADER_BYTES], const struct log_file
 
 bool log_file_header_is_newer(const uint8_t p[LOG_FILE_HEADER_BYTES])
 {
-    return be32_get(p) == file_magic && be32_get(p + 8) > LOG_FORMAT_VERSION &&
+    return be32_get(p) == file_magic && be32_get(p + 8) > LOG_FORMAT_STORED &&
            be32_get(p + 4) == crc32c(0, p + 8, LOG_FILE_HEADER_BYTES - 8);
 }
 
@@ -125,7 +126,7 @@ size_t log_record_put(uint8_t *p, const struct log_record *r)
     p[0] = (uint8_t)r->kind;
     memset(p + 1, 0, 3);
     be32_put(p + 4, r->plog_no);
-    if (r->kind == LOG_BATCH) {
+    if (r->kind == LOG_BATCH || r->kind == LOG_STORED) {
         be64_put(p + 8, (uint64_t)r->base_offset);
         be64_put(p + 16, (uint64_t)r->segment);
         be32_put(p + 24, r->position);
@@ -154,12 +155,12 @@ size_t log_record_put(uint8_t *p, const struct log_record *r)
 size_t log_record_get(struct slice s, struct log_record *r)
 {
     *r = (struct log_record){0};
-    if (s.n < LOG_RECORD_SMALL_BYTES || s.p[0] < LOG_CREATE || s.p[0] > LOG_WATERMARK) {
+    if (s.n < LOG_RECORD_SMALL_BYTES || s.p[0] < LOG_CREATE || s.p[0] > LOG_STORED) {
         return 0;
     }
     r->kind = (enum log_record_kind)s.p[0];
     r->plog_no = be32_get(s.p + 4);
-    if (r->kind == LOG_BATCH || r->kind == LOG_TRUNCATE) {
+    if (r->kind == LOG_BATCH || r->kind == LOG_STORED || r->kind == LOG_TRUNCATE) {
         if (s.n < LOG_RECORD_BATCH_BYTES) {
             return 0;
         }

@@ -8,6 +8,8 @@
 
 enum {
     LOG_FORMAT_VERSION = 2,
+    /* Of a journal file that may hold STORED records: an older program must not open it. */
+    LOG_FORMAT_STORED = 3,
     /* The oldest that is read: it lacks generations, truncations, epochs and watermarks. */
     LOG_FORMAT_OLDEST = 1,
     LOG_FILE_HEADER_BYTES = 64, /* written as one page of LOG_ALIGN */
@@ -62,6 +64,7 @@ enum log_record_kind {
     LOG_RESET = 7,     /* value: the empty log's start and end */
     LOG_EPOCH = 8,     /* value: its start offset */
     LOG_WATERMARK = 9, /* value: the high watermark */
+    LOG_STORED = 10,   /* a BATCH without its body: that was synced in its segment before */
 };
 
 struct log_record {
@@ -69,7 +72,7 @@ struct log_record {
     uint32_t plog_no;
     int64_t value;             /* START, NOTE, RESET, EPOCH, WATERMARK; CREATE: time */
     struct slice inline_bytes; /* CREATE, NOTE */
-    /* BATCH; TRUNCATE: the new end, as the place of a batch that is no more */
+    /* BATCH, STORED; TRUNCATE: the new end, as the place of a batch that is no more */
     int64_t base_offset;
     int64_t segment;     /* base offset of its segment */
     uint32_t generation; /* of its segment; RESET: of the new one; EPOCH: none */

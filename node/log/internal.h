@@ -51,8 +51,9 @@ struct log_segment {
     struct log_index *index;       /* owned; NULL: in its file, or to be rebuilt */
     struct log_interval *verified; /* owned; sorted, apart from each other */
     uint8_t verified_n;
-    bool dirty;    /* written to since the last checkpoint's snapshot */
-    bool new_file; /* its folder must be synced before the journal is recycled */
+    bool dirty;     /* written to since the last checkpoint's snapshot */
+    bool new_file;  /* its folder must be synced before the journal is recycled */
+    uint64_t began; /* the snapshot that was next at its first write; UINT64_MAX: none yet */
     /* max_timestamp and the index say what the records say. Else what the headers of their batches
      * say, which clients get wrong (times.c): nothing of it goes because of its age. */
     bool timed;
@@ -120,6 +121,11 @@ struct plog {
     uint32_t touched_at;
     struct log_row *row_first, *row_last; /* segment writes under way, in order */
     struct log_row *row_pack;             /* of the group being packed */
+    /* A run under way (large.c): entries from this serial on wait for it, up to the other they are
+     * its own. 0: none. */
+    uint64_t run_from, run_to;
+    uint64_t waiting_bytes; /* of batches that wait and are in no run */
+    bool large;             /* in the store's list */
 };
 
 /* ---- work under way ---- */
@@ -133,6 +139,7 @@ enum log_row_kind {
     ROW_CHECKPOINT_SYNC,
     ROW_CHECKPOINT_WRITE,
     ROW_PREPARE,
+    ROW_RUN_SYNC, /* of the segment that a run was written to; position: the replica's number */
 };
 
 /* One disk operation that is waited for. */
@@ -151,14 +158,18 @@ struct log_row {
     uint32_t parts_n, parts_cap;
     struct log_row *next, *prev; /* the store's list of file rows; next: free list */
     struct log_row *plog_next;
+    bool run; /* WRITE: what a run waits for */
     uint32_t slot;
 };
 
 /* What waits for the next group. The fields are those of struct log_record. */
 struct log_entry {
     enum log_record_kind kind; /* LOG_NONE: a truncation took it back */
-    struct plog *plog;
-    struct buf *buf; /* BATCH, NOTE: owned reference */
+    struct plog *plog;         /* NULL: packed, and about to leave the queue */
+    uint64_t serial;           /* order of coming */
+    bool in_run;               /* BATCH: its segment's write has been issued */
+    uint32_t size_bytes, crc;  /* STORED, whose bytes are gone */
+    struct buf *buf;           /* BATCH, NOTE: owned reference */
     struct slice bytes;
     int64_t value;
     int64_t base_offset;
@@ -196,6 +207,7 @@ struct log_slot {
     enum log_slot_state state;
     uint64_t seq, start_lsn, end_lsn; /* of a used one; end_lsn moves while it is the current one */
     uint64_t capacity;
+    bool stored; /* may hold STORED records */
 };
 
 struct log_journal {
@@ -210,6 +222,7 @@ struct log_journal {
     uint64_t synced_lsn;
     uint64_t replay_lsn; /* of the newest durable checkpoint */
     bool file_wanted;    /* a group waits for a file */
+    bool stored;         /* files that begin may hold STORED records */
     uint64_t random;     /* state of the generator of salts */
     /* preparation of a slot */
     int prepare_slot; /* -1: none */
@@ -239,6 +252,7 @@ struct log_checkpoint {
     uint64_t seq;               /* of the last one written */
     uint64_t lsn;               /* replay may begin here once it is durable */
     uint64_t rows_below;        /* file rows of a lower serial must be done first */
+    uint64_t snapshot;          /* number */
     struct buf *image;          /* encoded */
     struct log_sync_item *item; /* owned */
     size_t items_n, items_cap, items_issued, items_done;
@@ -279,6 +293,8 @@ struct store {
 
     struct log_entry *entry; /* owned ring */
     size_t entries_head, entries_n, entries_cap;
+    uint64_t entry_serial;
+    size_t held_n;          /* entries that wait for a run */
     uint64_t pending_bytes; /* appended, not yet in its segment */
     uint64_t pending_max_bytes;
 
@@ -289,6 +305,14 @@ struct store {
     uint64_t row_serial;
     size_t rows_failed;
     int64_t retry_ms;
+
+    struct plog **large; /* owned: with enough waiting for a run, perhaps */
+    size_t large_n, large_cap;
+    size_t runs_n;          /* under way */
+    bool runs_pause;        /* a snapshot waits for their end */
+    bool names_wanted;      /* a run could not be: no checkpoint covers its segment's name */
+    uint64_t snapshot;      /* number of the next one, from 1 */
+    uint64_t snapshot_kept; /* of the newest one that is durable */
 
     struct log_group group;
     struct log_journal journal;
@@ -394,7 +418,13 @@ int32_t log_epoch_find(const struct plog *p, int64_t offset, int64_t *until);
 /* ---- work.c: what waits, and what is under way ---- */
 struct log_entry *log_entry_push(struct store *s, enum log_record_kind kind, struct plog *p);
 struct log_entry *log_entry_at(struct store *s, size_t i);
-void log_entry_drop(struct store *s, struct log_entry *e);
+void log_entry_drop(struct store *s, struct log_entry *e); /* the first one */
+void log_entry_release(struct store *s, struct log_entry *e);
+void log_entries_close(struct store *s, size_t n); /* the released ones of the first n go */
+static inline bool log_entry_is_held(const struct log_entry *e)
+{
+    return e->plog->run_from && e->serial >= e->plog->run_from;
+}
 struct log_row *log_row_new(struct store *s, enum log_row_kind kind);
 void log_row_free(struct store *s, struct log_row *r);
 void log_row_part(struct log_row *r, struct buf *b, struct slice bytes);
@@ -514,15 +544,34 @@ struct buf *log_checkpoint_encode(const struct store *s, uint64_t seq, uint64_t 
 int log_checkpoint_decode(struct store *s, struct slice file, const struct log_checkpoint_header *h,
                           struct err *err);
 bool log_checkpoint_due(const struct store *s, int64_t now_ms);
+bool log_checkpoint_wanted(const struct store *s, int64_t now_ms); /* due but for runs under way */
 /* Takes the snapshot: everything appended so far is in groups below lsn. */
 void log_checkpoint_begin(struct store *s, uint64_t lsn);
 void log_checkpoint_step(struct store *s, int64_t now_ms, struct disk_ops *ops);
 void log_checkpoint_synced(struct store *s, const struct log_row *r, int status);
 void log_checkpoint_written(struct store *s, int status, int64_t now_ms, struct disk_ops *ops);
 
+/* ---- flush.c ---- */
+/* The write of one batch to its segment: joined with that of the batch before it if that was packed
+ * in the same go. Its bytes now are `bytes` in b. */
+void log_pack_segment(struct store *s, const struct log_entry *e, struct buf *b,
+                      struct slice bytes);
+/* Issues the rows behind `before`, NULL: all. They were packed in one go. */
+void log_pack_issue(struct store *s, const struct log_row *before, struct disk_ops *ops);
+
+/* ---- large.c: what is written once ---- */
+void log_run_waits(struct store *s, struct plog *p, uint64_t bytes);
+void log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops);
+/* Its bytes are in the file: now they are synced. */
+void log_run_written(struct store *s, const struct log_row *r, struct disk_ops *ops);
+void log_run_synced(struct store *s, const struct log_row *r, int status);
+/* They cannot be written now: the journal takes them. */
+void log_run_failed(struct store *s, struct plog *p);
+
 /* ---- done.c ---- */
 /* A segment write of a replica or segment that is gone for good. */
-void log_row_drop(struct store *s, struct log_row *r, store_moved moved, void *arg);
+void log_row_drop(struct store *s, struct log_row *r, struct disk_ops *ops, store_moved moved,
+                  void *arg);
 
 /* ---- replay.c ---- */
 struct log_replay;

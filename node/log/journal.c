@@ -70,6 +70,7 @@ void log_journal_begin_file(struct store *s, int slot)
     ASSERT(t->state == SLOT_FREE);
     t->state = SLOT_USED;
     t->seq = j->next_seq++;
+    t->stored = j->stored;
     t->start_lsn = t->end_lsn = j->lsn;
     j->salt = log_journal_salt(s);
     j->current = slot;

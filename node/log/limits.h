@@ -9,7 +9,10 @@ enum {
     LOG_FIRST_FILE_BYTES = 4 << 20, /* first lap: enough to start, cheap to make */
     LOG_GROUP_RECORDS_MAX = 960,    /* parts of one write stay below IOV_MAX */
     LOG_COPY_MAX_BYTES = 2048,      /* smaller batches are copied into the group's own buffer */
-    LOG_PENDING_GROUPS = 4,         /* bytes that may wait: this many times group_max_bytes */
+    LOG_RUN_BATCHES_MAX = LOG_GROUP_RECORDS_MAX / 2, /* of one run: its write's parts */
+    LOG_RUNS_MAX = 16,   /* under way: where syncs are dear the journal takes more */
+    LOG_NAMES_PART = 32, /* of the ring: large batches to new files went through it: checkpoint */
+    LOG_PENDING_GROUPS = 4, /* bytes that may wait: this many times group_max_bytes */
     LOG_PLOGS_MAX = 100000,
     LOG_SEGMENTS_MAX = 65536, /* of one plog */
     LOG_EPOCHS_MAX = 65536,   /* of one plog */

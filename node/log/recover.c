@@ -75,6 +75,7 @@ static int read_file_header(struct recovery *r, int slot)
         r->order[i] = r->order[i - 1];
     }
     r->order[i] = slot;
+    r->s->journal.stored |= f->h.version >= LOG_FORMAT_STORED;
     return 0;
 }
 
@@ -482,6 +483,7 @@ int store_open(struct store **out, struct disk *disk, const struct store_config 
     s->disk = disk;
     s->config = sane(config);
     s->last_append_ms = s->last_tick_ms = now_ms;
+    s->snapshot = 1;
     map_init(&s->by_id, config->seed);
     map_init(&s->by_no, config->seed);
     log_journal_init(s, config->seed ^ (uint64_t)now_ms);

@@ -1,8 +1,11 @@
 /* Replaying the journal over the segments. Bytes are gathered per partition, written again even
- * where the file seems to have them (they may exist in the page cache alone), and synced. */
+ * where the file seems to have them (they may exist in the page cache alone), and synced. Those
+ * that the journal only refers to were synced before it did. */
 #include "log/internal.h"
 
 #include "base/mem.h"
+
+#include <errno.h>
 
 struct gathered {
     struct plog *plog;
@@ -175,7 +178,7 @@ static bool rebase(struct log_replay *r, struct plog *p, const struct log_record
 }
 
 static int apply_batch(struct log_replay *r, struct plog *p, const struct log_record *rec,
-                       const uint8_t *bytes, struct err *err)
+                       const uint8_t *bytes /* NULL: in the segment */, struct err *err)
 {
     if (rec->base_offset != p->end.offset && !rebase(r, p, rec)) {
         return disagree(err, rec->plog_no, "offsets are not dense");
@@ -196,9 +199,13 @@ static int apply_batch(struct log_replay *r, struct plog *p, const struct log_re
     g->new_file |= g->size == 0;
     g->dirty = p->dirty = true;
     struct log_batch b;
-    g->belied |= log_batch_parse(bytes, &b) && rec->max_timestamp > b.max_timestamp;
+    g->belied |= bytes && log_batch_parse(bytes, &b) && rec->max_timestamp > b.max_timestamp;
     log_plog_account(r->s, p, g, rec->base_offset, rec->records_n, rec->size_bytes,
                      rec->max_timestamp, rec->epoch, r->group_ms);
+    if (!bytes) {
+        g->verified_n = 0; /* nobody has looked at them in this life */
+        return 0;
+    }
     return gather(r, p, rec, bytes, err);
 }
 
@@ -308,6 +315,8 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
     switch (rec->kind) {
     case LOG_BATCH:
         return apply_batch(r, p, rec, body, err);
+    case LOG_STORED:
+        return apply_batch(r, p, rec, NULL, err);
     case LOG_DELETE:
         apply_delete(r, p);
         return 0;
@@ -364,7 +373,7 @@ int log_replay_group(struct log_replay *r, const uint8_t *p, const struct log_gr
         if (e) {
             return e;
         }
-        body += rec.size_bytes;
+        body += rec.kind == LOG_BATCH ? rec.size_bytes : 0;
     }
     return 0;
 }
@@ -383,6 +392,12 @@ static int syncs_do(struct syncs *x, struct err *err)
     size_t which = 0;
     int e = x->n ? x->disk->sync_all(x->disk, x->v, x->n, &which) : 0;
     x->n = 0;
+    if (e == -ENOENT) { /* nothing was replayed into it: the journal only refers to its bytes */
+        return err_set(err, ERR_CORRUPT,
+                       "%s is missing: restore it from a copy, or move the data folder away and "
+                       "start empty",
+                       x->v[which].path);
+    }
     return e ? log_disk_error(err, "sync", x->v[which].path, e) : 0;
 }
 

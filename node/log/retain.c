@@ -165,7 +165,7 @@ static void retry(struct store *s, struct disk_ops *ops, store_moved moved, void
         r->failed = false;
         s->rows_failed--;
         if (r->plog->files_removed || log_row_is_void(r)) {
-            log_row_drop(s, r, moved, arg);
+            log_row_drop(s, r, ops, moved, arg);
             next = s->file_first; /* others that waited for it have gone too */
         } else {
             log_row_issue(r, ops);
@@ -199,7 +199,7 @@ int64_t store_deadline_ms(const struct store *s)
 {
     int64_t t = s->first ? s->last_tick_ms + LOG_TICK_MS : INT64_MAX;
     /* Only a time at which log_checkpoint_due will say yes: else the caller would spin. */
-    if (log_journal_used(s) && !s->entries_n && !s->rows_failed && !s->group.active &&
+    if (log_journal_used(s) && !s->entries_n && !s->runs_n && !s->rows_failed && !s->group.active &&
         s->checkpoint.step == CHECKPOINT_NONE) {
         int64_t due = s->last_append_ms + LOG_IDLE_CHECKPOINT_MS;
         if (due < t) {

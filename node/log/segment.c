@@ -13,6 +13,7 @@ struct log_segment *log_segment_add(struct plog *p, int64_t base)
                               .generation = p->generation,
                               .max_timestamp = -1,
                               .max_offset = -1,
+                              .began = UINT64_MAX,
                               .timed = true};
     return g;
 }

@@ -14,6 +14,7 @@ struct store_config store_config_default(void)
         .segment_ms = 7 * INT64_C(86400000),
         .index_interval_bytes = 4096,
         .group_max_bytes = 4u << 20,
+        .stored_from_bytes = 512 << 10,
         .seed = 1,
     };
 }
@@ -143,6 +144,7 @@ static void append(struct store *s, struct plog *p, struct buf *buf, struct slic
     log_plog_account(s, p, g, base, records_n, (uint32_t)bytes.n, max_timestamp, epoch,
                      log_time_ms(s, now_ms));
     s->pending_bytes += bytes.n;
+    log_run_waits(s, p, bytes.n);
     s->last_append_ms = now_ms;
 }
 
@@ -255,6 +257,11 @@ void store_close(struct store *s)
         log_entry_drop(s, log_entry_at(s, 0));
         close_release(s, p);
     }
+    for (size_t i = 0; i < s->large_n; i++) {
+        struct plog *p = s->large[i];
+        p->holds--;
+        close_release(s, p);
+    }
     for (size_t i = 0; i < s->group.touched_n; i++) {
         struct plog *p = s->group.touched[i].plog;
         p->holds--;
@@ -280,6 +287,7 @@ void store_close(struct store *s)
     buf_unref(s->checkpoint.image);
     mem_free(s->checkpoint.item);
     mem_free(s->group.touched);
+    mem_free(s->large); /* NOLINT(bugprone-multi-level-implicit-pointer-conversion) */
     mem_free(s->row);
     mem_free(s->entry);
     mem_free(s);

@@ -22,7 +22,10 @@ struct store_config {
     int64_t segment_ms;            /* roll after this age; default 7 days */
     uint64_t index_interval_bytes; /* default 4096 */
     uint64_t group_max_bytes;      /* largest journal group; default 4 MiB */
-    uint64_t seed;                 /* of salts */
+    /* So much waiting of one partition is written to its segment alone, and the journal refers to
+     * it; default 512 KiB, which takes a disk longer than a sync; 0: never. */
+    uint64_t stored_from_bytes;
+    uint64_t seed; /* of salts */
 };
 struct store_config store_config_default(void);
 const struct store_config *store_config_in_force(const struct store *s);
@@ -272,6 +275,7 @@ void plog_set_high_watermark(struct store *s, struct plog *p, int64_t offset);
 int64_t plog_high_watermark(const struct plog *p); /* -1: never set */
 
 struct store_stats {
+    uint64_t stored_bytes; /* of batches that were written to their segments alone */
     uint64_t groups, group_bytes, syncs_failed, checkpoints, replayed_bytes;
     uint64_t journal_used_bytes, pending_bytes;
 };

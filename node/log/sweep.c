@@ -39,6 +39,7 @@ static int cut_tail(struct store *s, const struct plog *p, struct log_segment *g
         }
     }
     g->allocated = 0;
+    g->began = g->size ? 0 : g->began; /* the checkpoint covers its name */
     return 0;
 }
 

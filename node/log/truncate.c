@@ -107,6 +107,7 @@ static bool is_above(const struct log_entry *e, int64_t offset)
 {
     switch (e->kind) {
     case LOG_BATCH:
+    case LOG_STORED:
         return e->base_offset >= offset;
     case LOG_TRUNCATE:
         return e->base_offset > offset;
@@ -128,8 +129,9 @@ static void take_back(struct store *s, struct plog *p, int64_t offset, bool all)
         if (e->plog != p || e->kind == LOG_CREATE || !(all || is_above(e, offset))) {
             continue;
         }
-        if (e->kind == LOG_BATCH) {
+        if (e->kind == LOG_BATCH && !e->in_run) {
             s->pending_bytes -= e->bytes.n;
+            p->waiting_bytes -= e->bytes.n;
         } else if (e->kind == LOG_WATERMARK) {
             p->watermark_waits = false;
         }

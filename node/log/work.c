@@ -27,18 +27,37 @@ struct log_entry *log_entry_push(struct store *s, enum log_record_kind kind, str
         s->entries_cap = cap;
     }
     struct log_entry *e = log_entry_at(s, s->entries_n++);
-    *e = (struct log_entry){.kind = kind, .plog = p};
+    *e = (struct log_entry){.kind = kind, .plog = p, .serial = ++s->entry_serial};
     p->holds++;
+    s->held_n += p->run_from != 0;
     return e;
 }
 
 void log_entry_drop(struct store *s, struct log_entry *e)
 {
     ASSERT(e == log_entry_at(s, 0));
+    log_entry_release(s, e);
+    log_entries_close(s, 1);
+}
+
+void log_entry_release(struct store *s, struct log_entry *e)
+{
+    s->held_n -= log_entry_is_held(e);
     buf_unref(e->buf);
     e->plog->holds--;
-    s->entries_head = (s->entries_head + 1) & (s->entries_cap - 1);
-    s->entries_n--;
+    e->plog = NULL;
+}
+
+void log_entries_close(struct store *s, size_t n)
+{
+    size_t to = n;
+    for (size_t i = n; i--;) {
+        if (log_entry_at(s, i)->plog) {
+            *log_entry_at(s, --to) = *log_entry_at(s, i);
+        }
+    }
+    s->entries_head = (s->entries_head + to) & (s->entries_cap - 1);
+    s->entries_n -= to;
 }
 
 /* ---- what is under way ---- */

@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "main/conf_key.h"
+#include "main/conf_listener.h"
 #include "main/conf_table.h"
+#include "oidc/oidc.h"
 #include "runtime/logger.h"
 
 #include <arpa/inet.h>
@@ -115,6 +117,22 @@ static int set_number(struct config *c, const struct conf_key *k, struct slice v
     return 0;
 }
 
+/* One more of a list; nothing empties it. */
+static int add_text(struct config *c, const struct conf_key *k, struct slice v, struct err *err)
+{
+    char *to = (char *)c + k->offset;
+    size_t n = strlen(to);
+    if (!v.n) {
+        *to = 0;
+        return 0;
+    }
+    if ((int64_t)v.n > k->most || n + v.n + 2 > k->size || memchr(v.p, '\n', v.n))
+        return err_set(err, ERR_INVALID, "%s: the text is too long, or has several lines", k->key);
+    memcpy(to + n, v.p, v.n);
+    memcpy(to + n + v.n, "\n", 2);
+    return 0;
+}
+
 static int set_text(struct config *c, const struct conf_key *k, struct slice v, struct err *err)
 {
     if ((int64_t)v.n < k->least || (int64_t)v.n > k->most || v.n >= k->size)
@@ -125,9 +143,10 @@ static int set_text(struct config *c, const struct conf_key *k, struct slice v, 
     to[v.n] = 0;
     char host[256];
     int port;
-    if (k->type == CONFIG_ADDRESS && *to && !address_split(to, host, &port))
-        return err_set(err, ERR_INVALID, "%s: \"%s\" is not host:port or [address]:port", k->key,
-                       to);
+    bool address = k->type == CONFIG_ADDRESS || (k->type == CONFIG_LISTEN && strcmp(to, "off"));
+    if (address && *to && !address_split(to, host, &port))
+        return err_set(err, ERR_INVALID, "%s: \"%s\" is not host:port or [address]:port%s", k->key,
+                       to, k->type == CONFIG_LISTEN ? ", or off" : "");
     return 0;
 }
 
@@ -137,8 +156,11 @@ int conf_set(struct config *c, struct slice key, struct slice value, struct err 
     if (!k)
         return unknown(key, err);
     switch (k->type) {
+    case CONFIG_LIST:
+        return add_text(c, k, value, err);
     case CONFIG_TEXT:
     case CONFIG_ADDRESS:
+    case CONFIG_LISTEN:
         return set_text(c, k, value, err);
     case CONFIG_GOVERNANCE:
         c->governance_optional = slice_eq_str(value, "optional");
@@ -203,8 +225,19 @@ static int take_flag(int argc, char **argv, int i, struct slice *key, struct sli
     return 2;
 }
 
+/* A list of flags takes the place of the file's. */
+static void begin_list(struct config *c, struct slice key, bool begun[])
+{
+    const struct conf_key *k = find(key);
+    if (k && k->type == CONFIG_LIST && !begun[k - conf_keys])
+        *((char *)c + k->offset) = 0;
+    if (k)
+        begun[k - conf_keys] = true;
+}
+
 int conf_args(struct config *c, int argc, char **argv, struct err *err)
 {
+    bool begun[sizeof conf_keys / sizeof *conf_keys] = {0};
     /* Two passes: a flag beats the file wherever --config stands. */
     for (int pass = 0; pass < 2; pass++) {
         for (int i = 0; i < argc;) {
@@ -214,6 +247,8 @@ int conf_args(struct config *c, int argc, char **argv, struct err *err)
                 return ERR_INVALID;
             bool file = slice_eq_str(key, "config");
             int rc = 0;
+            if (!file && pass == 1)
+                begin_list(c, key, begun);
             if (file && pass == 0)
                 rc = conf_load(c, (const char *)value.p, err);
             else if (!file && pass == 1 && (rc = conf_set(c, key, value, err)))
@@ -339,6 +374,73 @@ static int check_kafka(const struct config *c, struct err *err)
     return check_told("kafka", c->kafka_listen, c->kafka_advertise, err);
 }
 
+static int check_listeners(const struct config *c, struct err *err)
+{
+    struct conf_listener l[CONF_LISTENERS_MAX];
+    size_t n;
+    int rc = conf_listeners(c, l, &n, err);
+    if (!rc && !n && !strcmp(c->kafka_listen, "off"))
+        return err_set(err, ERR_INVALID, "kafka-listen: off needs another listener");
+    for (size_t i = 0; i < n && !rc; i++) {
+        if (l[i].tls && (!*c->tls_certificate || !*c->tls_key))
+            rc = err_set(err, ERR_INVALID, "listener %s: tls=on needs tls-certificate and tls-key",
+                         l[i].name);
+        else if (l[i].certificates != CERTIFICATES_NONE && !*c->tls_client_ca)
+            rc = err_set(err, ERR_INVALID,
+                         "listener %s: certificates of clients need tls-client-ca", l[i].name);
+    }
+    return !rc && *c->tls_client_crl && !*c->tls_client_ca
+               ? err_set(err, ERR_INVALID, "tls-client-crl needs tls-client-ca")
+               : rc;
+}
+
+static int check_oauth(const struct config *c, struct err *err)
+{
+    struct conf_listener l[CONF_LISTENERS_MAX];
+    size_t n = 0;
+    bool asked = false;
+    if (!conf_listeners(c, l, &n, NULL))
+        for (size_t i = 0; i < n; i++)
+            asked |= (l[i].logins & LOGIN_OAUTHBEARER) != 0;
+    if (!*c->oauth_issuer)
+        return asked || *c->oauth_jwks || *c->oauth_audience
+                   ? err_set(err, ERR_INVALID, "oauth-issuer: who makes the tokens must be named")
+                   : 0;
+    if (!*c->oauth_audience)
+        return err_set(err, ERR_INVALID,
+                       "oauth-audience: without it tokens for other services would count here");
+    if (!*c->oauth_jwks && !strstr(c->oauth_issuer, "://"))
+        return err_set(err, ERR_INVALID, "oauth-issuer: %s is no URL; name the keys in oauth-jwks",
+                       c->oauth_issuer);
+    int rc = oidc_check_source(*c->oauth_jwks ? c->oauth_jwks : c->oauth_issuer, err);
+    return rc ? err_wrap(err, *c->oauth_jwks ? "oauth-jwks" : "oauth-issuer") : 0;
+}
+
+static int check_admin(const struct config *c, struct err *err)
+{
+    static const char *const word[] = {"off", "optional", "on"};
+    enum conf_certificates certificates;
+    size_t i = 0;
+    while (i < 3 && strcmp(c->admin_tls, word[i]) != 0)
+        i++;
+    if (i == 3)
+        return err_set(err, ERR_INVALID, "admin-tls: \"%s\" is not on, optional or off",
+                       c->admin_tls);
+    if (!conf_certificates(slice_str(c->admin_certificates), &certificates))
+        return err_set(err, ERR_INVALID,
+                       "admin-certificates: \"%s\" is not none, optional or required",
+                       c->admin_certificates);
+    if (i && (!*c->tls_certificate || !*c->tls_key))
+        return err_set(err, ERR_INVALID, "admin-tls needs tls-certificate and tls-key");
+    if (certificates != CERTIFICATES_NONE && (!i || !*c->tls_client_ca))
+        return err_set(err, ERR_INVALID, "admin-certificates needs admin-tls and tls-client-ca");
+    if (certificates == CERTIFICATES_REQUIRED && strcmp(c->admin_tls, "optional") == 0)
+        return err_set(err, ERR_INVALID,
+                       "admin-certificates: required needs admin-tls: on; with optional, who "
+                       "speaks plain HTTP would come in without a certificate");
+    return 0;
+}
+
 static int check_peer(const struct config *c, struct err *err)
 {
     return check_told("peer", c->peer_listen, c->peer_advertise, err);
@@ -361,6 +463,9 @@ static const struct {
     {check_sessions, "group-max-session-timeout group-min-session-timeout"},
     {check_lease, "catalogue-lease liveness-timeout"},
     {check_kafka, "kafka-listen kafka-advertise"},
+    {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
+    {check_oauth, "oauth-issuer oauth-audience oauth-jwks listener"},
+    {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},
     {check_peer, "peer-listen peer-advertise"},
     {check_replica, "replica-listen replica-advertise"},
     {check_join, "join join-token bundle new-cluster peer-listen peer-advertise"},

@@ -18,9 +18,18 @@ struct config {
     bool governance;
     bool governance_optional; /* governance is false then */
     char kafka_listen[256], kafka_advertise[256], admin_listen[256], admin_advertise[256];
+    char listener[4 * CONFIG_TEXT_MAX]; /* conf_listener.h */
+    char tls_certificate[CONFIG_TEXT_MAX], tls_key[CONFIG_TEXT_MAX], tls_client_ca[CONFIG_TEXT_MAX];
+    char tls_client_crl[CONFIG_TEXT_MAX];
+    char certificate_principal[CONFIG_TEXT_MAX];
+    char admin_tls[16], admin_certificates[16];
+    char oauth_issuer[CONFIG_TEXT_MAX], oauth_audience[256], oauth_jwks[CONFIG_TEXT_MAX];
+    char oauth_principal_claim[128], oauth_scope[256];
+    int64_t oauth_clock_skew_ms;
     char peer_listen[256], peer_advertise[256], replica_listen[256], replica_advertise[256];
     char rack[256];
     bool cluster_tls;
+    int64_t login_lifetime_ms;
     int64_t liveness_ms, lease_ms, replica_lag_ms, election_ms, rebalance_ms;
     int64_t move_rate_bytes;
     char log_file[CONFIG_TEXT_MAX];
@@ -38,6 +47,7 @@ struct config {
     int64_t free_space_min_bytes;
     int64_t journal_file_bytes, journal_bytes, journal_group_bytes;
     bool journal_direct;
+    bool reading_yields;
     int64_t segment_bytes, segment_ms;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;

@@ -65,9 +65,35 @@ static int skip_value(struct reader *r)
     return rc;
 }
 
+static bool is_list(const char *key)
+{
+    for (size_t i = 0; i < conf_keys_n; i++)
+        if (conf_keys[i].key && conf_keys[i].type == CONFIG_LIST && !strcmp(conf_keys[i].key, key))
+            return true;
+    return false;
+}
+
+static int read_value(struct reader *r, struct config *c, const char *key, size_t line);
+
+/* Its texts, one after the other. */
+static int read_list(struct reader *r, struct config *c, const char *key)
+{
+    int rc = next(r);
+    while (!rc && r->event.type != YAML_SEQUENCE_END_EVENT) {
+        rc = r->event.type == YAML_SCALAR_EVENT
+                 ? read_value(r, c, key, r->event.start_mark.line + 1)
+                 : bad(r, "each of the list must be plain text");
+        if (!rc)
+            rc = next(r);
+    }
+    return rc;
+}
+
 static int read_value(struct reader *r, struct config *c, const char *key, size_t line)
 {
     struct err err;
+    if (r->event.type == YAML_SEQUENCE_START_EVENT && is_list(key))
+        return read_list(r, c, key);
     if (r->event.type != YAML_SCALAR_EVENT) {
         int rc = note(r, bad(r, "a value must be plain text, not a list or a mapping"));
         return rc ? rc : skip_value(r);

@@ -7,6 +7,8 @@
 enum conf_type {
     CONFIG_TEXT,
     CONFIG_ADDRESS,
+    CONFIG_LISTEN, /* an ADDRESS, or off */
+    CONFIG_LIST,   /* texts, each on a line of its own in the field */
     CONFIG_BOOL,
     CONFIG_GOVERNANCE, /* a BOOL with a third word */
     CONFIG_NUMBER,

@@ -1,6 +1,6 @@
-/* The table itself: KEY(key, field, type, default, least, most, sample, help). Types: TEXT ADDRESS
- * BOOL GOVERNANCE NUMBER SIZE DURATION. Bounds are in the type's base unit (bytes, milliseconds);
- * for TEXT and ADDRESS they are lengths. */
+/* The table itself: KEY(key, field, type, default, least, most, sample, help). Types: TEXT LIST
+ * ADDRESS LISTEN BOOL GOVERNANCE NUMBER SIZE DURATION. Bounds are in the type's base unit (bytes,
+ * milliseconds); for TEXT, LIST, ADDRESS and LISTEN they are lengths. */
 #ifndef MAIN_CONF_TABLE_H
 #define MAIN_CONF_TABLE_H
 
@@ -26,7 +26,8 @@ KEY("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",             
     "node begins a cluster alone (see new-cluster).")                                              \
 KEY("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                                       \
     "Admin address of any node of a cluster that this node joins at its first start, or several "  \
-    "with commas: the next is asked when one does not answer. It gets its number there.")                                                                               \
+    "with commas: the next is asked when one does not answer. It gets its number there. With https:// the "       \
+    "variable WRIT_CA may name a file with the authority.")                                                                               \
 KEY("join-token", join_token, TEXT, "", 0, 255, NULL,                                              \
     "What writ node add printed: lets one node join.")                                             \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
@@ -42,12 +43,58 @@ KEY("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                     
     "every topic needs a contract. optional: topics may exist without one, and each contract "     \
     "counts. off: contracts are not looked at.")                                                  \
 SECTION("Listeners")                                                                               \
-KEY("kafka-listen", kafka_listen, ADDRESS, "127.0.0.1:9092", 1, 255, NULL,                        \
-    "Address for Kafka clients. Port 0 picks a free one.")                                         \
+KEY("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,                         \
+    "Address for Kafka clients, without TLS and without logins. Port 0 picks a free one. off: "    \
+    "clients come by the other listeners only.")                                                   \
 KEY("kafka-advertise", kafka_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9092",          \
     "What clients are told to connect to. Empty: kafka-listen.")                                   \
+KEY("listener", listener, LIST, "", 0, 1000,                                                       \
+    "outside=0.0.0.0:9093 advertise=broker-1.example.com:9093 tls=on login=scram-sha-512",         \
+    "A further listener for Kafka clients: NAME=HOST:PORT, then what else it has: advertise=HOST:PORT "\
+    "(what clients are told), tls=on, certificates=optional or required (of clients), "            \
+    "login=plain,scram-sha-256,scram-sha-512,oauthbearer (any of them). May stand several times, "  \
+    "as a list in the file. Clients are told the addresses of the listener by which they came, so " \
+    "its name is the same on all nodes.")                                                          \
+KEY("tls-certificate", tls_certificate, TEXT, "", 0, 1000, "/etc/writ/tls.crt",                    \
+    "File with this node's certificate for clients, and those between it and the authority (PEM). " \
+    "Read anew when it changes.")                                                                  \
+KEY("tls-key", tls_key, TEXT, "", 0, 1000, "/etc/writ/tls.key",                                    \
+    "File with its private key (PEM).")                                                            \
+KEY("tls-client-ca", tls_client_ca, TEXT, "", 0, 1000, "/etc/writ/clients-ca.crt",                 \
+    "File with the authorities whose certificates clients may show (PEM). Read anew when it changes.") \
+KEY("tls-client-crl", tls_client_crl, TEXT, "", 0, 1000, "/etc/writ/clients.crl",                  \
+    "File with the lists of certificates that these authorities have revoked (PEM, several after each " \
+    "other). Read anew when it changes; connections by a revoked certificate end.")                \
+KEY("certificate-principal", certificate_principal, TEXT, "DEFAULT", 1, 1000, NULL,                \
+    "What name a client's certificate stands for: rules as in Kafka's "                            \
+    "ssl.principal.mapping.rules (RULE:pattern/replacement/, with L or U at the end for lower or "  \
+    "upper case; DEFAULT: the whole subject), with commas; the first that fits counts.")           \
+KEY("login-lifetime", login_lifetime_ms, DURATION, "0s", 0, DAYS(365), NULL,                       \
+    "Clients that have logged in do it again within this time, which they do by themselves, or their " \
+    "connection ends. 0s: a login lasts as long as the connection. That by a token ends with the token.") \
+KEY("oauth-issuer", oauth_issuer, TEXT, "", 0, 1000, "https://login.example.com/realms/shop",       \
+    "Who makes the tokens with which clients and people log in (OpenID Connect): its URL exactly as " \
+    "tokens have it in \"iss\". Empty: no tokens are taken.")                                       \
+KEY("oauth-audience", oauth_audience, TEXT, "", 0, 255, "writ",                                     \
+    "What tokens must have in \"aud\": the name of this cluster at the issuer. Needed with "         \
+    "oauth-issuer, for tokens that were made for other services do not count here.")               \
+KEY("oauth-jwks", oauth_jwks, TEXT, "", 0, 1000, "/etc/writ/issuer-keys.json",                      \
+    "URL or file of the issuer's public keys (JWK Set). Empty: as the issuer's discovery document " \
+    "says. Read anew every 5 minutes (a file: 10 s), and when a token names a key that is not known.") \
+KEY("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, "preferred_username",      \
+    "The claim of a token that is the principal's name.")                                          \
+KEY("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                                          \
+    "If set, a word that tokens must have in \"scope\" or \"scp\".")                                \
+KEY("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600), NULL,               \
+    "By how much the issuer's clock and this node's may differ.")                                  \
 KEY("admin-listen", admin_listen, ADDRESS, "127.0.0.1:9192", 1, 255, NULL,                        \
     "Address of the admin API, metrics and health checks (HTTP). Port 0 picks a free one.")       \
+KEY("admin-tls", admin_tls, TEXT, "off", 1, 15, NULL,                                              \
+    "on: the admin API speaks HTTPS only. optional: HTTPS, and HTTP with who does not begin with "  \
+    "TLS, for the time in which tools change over. off: HTTP only.")                               \
+KEY("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,                           \
+    "Whether clients of the admin API show certificates: none, optional or required. Those of "    \
+    "tls-client-ca count. required needs admin-tls: on.")                                                                        \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
     "What other nodes and tools are told to connect to. Empty: admin-listen.")                     \
 KEY("peer-listen", peer_listen, ADDRESS, "", 0, 255, "10.0.0.1:9292",                              \
@@ -154,6 +201,9 @@ KEY("journal-group", journal_group_bytes, SIZE, "4MiB", KIB(64), MIB(256), NULL,
 KEY("journal-direct", journal_direct, BOOL, "on", 0, 0, NULL,                                      \
     "Write the journal past the page cache (O_DIRECT) where the file system can: less processor "  \
     "time, steadier latency. Durable either way.")                                                 \
+KEY("reading-yields", reading_yields, BOOL, "on", 0, 0, NULL,                                      \
+    "Consumers that read old records from the disk leave it to producers, as far as these need "   \
+    "it. off: everybody reads as fast as the disk can.")                                           \
 KEY("segment-size", segment_bytes, SIZE, "1GiB", MIB(1), GIB(2), NULL,                             \
     "A partition's segment is closed at this size. A topic may say otherwise.")                    \
 KEY("segment-time", segment_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,                     \

@@ -7,6 +7,7 @@ static const char *type_name(enum conf_type type)
 {
     static const char *const name[] = {
         [CONFIG_TEXT] = "text",        [CONFIG_ADDRESS] = "host:port",
+        [CONFIG_LIST] = "text",        [CONFIG_LISTEN] = "host:port|off",
         [CONFIG_BOOL] = "on|off",      [CONFIG_GOVERNANCE] = "on|optional|off",
         [CONFIG_NUMBER] = "number",    [CONFIG_SIZE] = "size",
         [CONFIG_DURATION] = "duration"};
@@ -83,6 +84,8 @@ void conf_markdown(struct bytes *out)
         bytes_printf(out, "| `%s` | %s | %s%s%s | %s |\n", k->key,
                      k->type == CONFIG_BOOL         ? "on, off"
                      : k->type == CONFIG_GOVERNANCE ? "on, optional, off"
+                     : k->type == CONFIG_LISTEN     ? "host:port, off"
+                     : k->type == CONFIG_LIST       ? "list of texts"
                                                     : type_name(k->type),
                      *k->fallback ? "`" : "", k->fallback, *k->fallback ? "`" : "", k->help);
     }

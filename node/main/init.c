@@ -159,6 +159,13 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
         snprintf(value, sizeof value, "\"%s:%d\"", w->host[i], listeners[k].port);
         conf_line(out, listeners[k].key, value);
     }
+    bytes_printf(out,
+                 "\n# A listener with TLS besides, when the node has a certificate for its clients "
+                 "(docs/tls.md):\n"
+                 "#listener: outside=0.0.0.0:9093 advertise=%s:9093 tls=on\n"
+                 "#tls-certificate: /etc/writ/tls.crt\n"
+                 "#tls-key: /etc/writ/tls.key\n",
+                 w->host[i]);
 }
 
 static int write_conf(int dir_fd, const struct link_bundle *b, const struct link_voter *self,
@@ -171,9 +178,26 @@ static int write_conf(int dir_fd, const struct link_bundle *b, const struct link
         put_all_lines(&text, b, w, i);
     else
         put_first_lines(&text, b, self);
+    if (!w->hosts_n && strcmp(w->governance, "on") != 0)
+        conf_line(&text, "governance", w->governance);
     int rc = small_file_store(dir_fd, name, 0644, bytes_slice(&text), err);
     bytes_free(&text);
     return rc;
+}
+
+/* A first policy to begin with. It is nobody's until somebody applies it. */
+static int write_policy(int dir_fd, struct err *err)
+{
+    static const char text[] =
+        "# What holds for all contracts; a Policy with a longer prefix may say otherwise.\n"
+        "# In force after: writ apply -f policy.yaml\n"
+        "kind: Policy\n"
+        "name: root\n"
+        "# A new version of a schema keeps valid what was valid, so no producer breaks on the day "
+        "it "
+        "comes.\n"
+        "compatibility: BACKWARD\n";
+    return small_file_store(dir_fd, "policy.yaml", 0644, slice_str(text), err);
 }
 
 /* The token of an earlier cluster: the secret that the first voters share is made of it. */
@@ -216,6 +240,8 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
         rc = write_bundle(dir_fd, &b[i], err);
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_conf(dir_fd, &b[i], &voter[i], w, i, err);
+    if (!rc && w->hosts_n && strcmp(w->governance, "off") != 0)
+        rc = write_policy(dir_fd, err);
     for (size_t i = 0; i < n && !rc; i++)
         printf("%s/node-%d.bundle\n", out, b[i].identity.node_id);
     if (!rc && fflush(stdout) == 0 && !w->hosts_n)
@@ -401,6 +427,11 @@ static void tell_next(const struct wish *w)
             "/etc/writ/writ.conf).\n"
             "writ status --data %s tells how it goes. Then delete the bundles: they are secrets.\n",
             w->data);
+    if (strcmp(w->governance, "off") != 0)
+        fprintf(stderr,
+                "%s/policy.yaml is a first policy: no new schema breaks what was valid (writ apply "
+                "-f).\n",
+                w->out);
 }
 
 /* Voters from the hosts, or from --voters. */

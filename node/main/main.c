@@ -3,9 +3,12 @@
 #include "admin/sock.h"
 #include "backup/backup.h"
 #include "base/json.h"
+#include "main/check.h"
 #include "main/conf.h"
 #include "main/init.h"
 #include "main/serve.h"
+#include "read/plan.h"
+#include "read/read.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -99,6 +102,7 @@ static int run_local_status(const char *data)
 int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
+    serve_keep_cores_empty();
     if (!strcmp(command, "serve"))
         return run_serve(argc - 2, argv + 2);
     if (!strcmp(command, "init"))
@@ -111,6 +115,10 @@ int main(int argc, char **argv)
         printf("writ %s\n", WRIT_VERSION);
         return 0;
     }
-    static const struct cli_tool tools[] = {{"backup", backup_run}, {"restore", restore_run}};
+    static const struct cli_tool tools[] = {
+        {"plan", plan_run},       {"check", check_run},
+        {"delete", delete_run},   {"backup", backup_run},
+        {"restore", restore_run}, {"registry import", registry_import_run},
+        {"redrive", redrive_run}, {"read", read_run}};
     return cli_main_with(argc, argv, tools, sizeof tools / sizeof *tools);
 }

@@ -11,6 +11,8 @@
 #include "runtime/runtime.h"
 
 struct admin;
+struct oidc;
+struct doors;
 
 /* What systemd hears (deploy/writ.service): it starts the node again after all but 1 and 2. */
 enum {
@@ -37,6 +39,8 @@ struct node {
     struct control *control;
     struct ledger *ledger;
     struct admin *admin;
+    struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */
+    struct doors *doors; /* owned */
     char kafka_host[256], kafka_address[300], admin_url[300], admin_local[300], peer_address[300];
     char replica_host[256], replica_address[300];
     int kafka_port, replica_port;

@@ -3,6 +3,7 @@
 
 #include "address/address.h"
 #include "admin/admin.h"
+#include "main/doors.h"
 #include "main/node.h"
 
 #include <stdio.h>
@@ -96,11 +97,12 @@ void reach_set_replica(struct node *n, const char *listen)
     address_join(n->replica_host, n->replica_port, n->replica_address, sizeof n->replica_address);
 }
 
-static void write_url(const char *host, int port, char out[300])
+static void write_url(const struct node *n, const char *host, int port, char out[300])
 {
-    static const char scheme[] = "http://";
-    memcpy(out, scheme, sizeof scheme);
-    address_join(host, port, out + sizeof scheme - 1, 300 - sizeof scheme);
+    const char *scheme = strcmp(n->config.admin_tls, "on") == 0 ? "https://" : "http://";
+    size_t length = strlen(scheme);
+    memcpy(out, scheme, length + 1);
+    address_join(host, port, out + length, 300 - length);
 }
 
 /* For others, and for tools on this machine. A listener for all addresses is told to others by the
@@ -112,10 +114,11 @@ void reach_set_admin(struct node *n)
     int port = 0;
     address_split(c->admin_listen, host, &port);
     bool all = conf_is_any_host(host);
-    port = admin_port(n->admin);
-    write_url(!all ? host : strchr(host, ':') ? "::1" : "127.0.0.1", port, n->admin_local);
+    port = n->doors->admin_port ? n->doors->admin_port : admin_port(n->admin);
+    write_url(n, !all ? host : strchr(host, ':') ? "::1" : "127.0.0.1", port, n->admin_local);
     int told = 0;
     if (*c->admin_advertise)
         address_split(c->admin_advertise, host, &told);
-    write_url(all && !*c->admin_advertise ? n->kafka_host : host, told ? told : port, n->admin_url);
+    write_url(n, all && !*c->admin_advertise ? n->kafka_host : host, told ? told : port,
+              n->admin_url);
 }

@@ -4,12 +4,15 @@
 #include "admin/admin.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "main/doors.h"
 #include "main/log_place.h"
 #include "main/node.h"
+#include "oidc/oidc.h"
 #include "runtime/logger.h"
 #include "runtime/thread.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <malloc.h>
 #include <poll.h>
 #include <signal.h>
@@ -44,6 +47,7 @@ void node_fatal(const char *why)
  * messages may still point to it. */
 static void stop(struct node *n)
 {
+    doors_stop(n);
     if (n->admin)
         admin_stop(n->admin, API_GRACE_MS);
     if (n->runtime)
@@ -56,8 +60,10 @@ static void stop(struct node *n)
         control_free(n->control);
     if (n->admin)
         admin_free(n->admin);
+    doors_free(n); /* whose threads still bring guests */
     if (n->runtime)
         runtime_free(n->runtime);
+    oidc_stop(n->oidc);
     folder_close(&n->folder);
     if (n->first_view)
         view_unref(n->first_view);
@@ -134,6 +140,8 @@ static int run(struct node *n, int signal_fd, struct err *err)
         int rc = events & NODE_REGISTERED ? node_run_data(n, err) : 0;
         if (rc)
             return rc;
+        if (events & NODE_REGISTERED)
+            doors_let_in(n);
         if (events & NODE_SERVING) {
             tell_ready(n);
             node_check(n);
@@ -159,6 +167,16 @@ static void leave(struct node *n, int signal_fd)
     }
 }
 
+void serve_keep_cores_empty(void)
+{
+    int fd = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    if (write(fd, "0", 1) != 1)
+        log_event(LOG_WARN, "main", "core files of this process would have its secrets");
+    close(fd);
+}
+
 static int set_process(const struct config *c)
 {
     sigset_t set;
@@ -173,7 +191,7 @@ static int set_process(const struct config *c)
     mallopt(M_MMAP_THRESHOLD, MAP_BYTES);
     /* As many descriptors as the connections need, and some for files; what the system allows. */
     struct rlimit r;
-    rlim_t want = (rlim_t)c->max_connections + 4096;
+    rlim_t want = (rlim_t)c->max_connections * doors_descriptors(c) + 4096;
     if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < want) {
         r.rlim_cur = r.rlim_max < want ? r.rlim_max : want;
         setrlimit(RLIMIT_NOFILE, &r);

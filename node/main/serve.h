@@ -7,4 +7,8 @@
 /* Runs until SIGTERM or SIGINT. The exit status. */
 int serve(const struct config *config);
 
+/* Keys and tokens are all over a process's memory, and a core file may end anywhere: it gets the
+ * threads' registers, and none of the memory that is not a file's. */
+void serve_keep_cores_empty(void);
+
 #endif

@@ -8,6 +8,7 @@
  *
  * Every arrow is a message; nobody waits for anybody. */
 #include "main/node.h"
+#include "records/refusals.h"
 
 #include "address/address.h"
 #include "admin/admin.h"
@@ -16,6 +17,8 @@
 #include "broker/limits.h"
 #include "catalogue/limits.h"
 #include "identity/identity.h"
+#include "main/doors.h"
+#include "main/issuer.h"
 #include "main/log_place.h"
 #include "main/reach.h"
 #include "policy/limits.h"
@@ -54,7 +57,17 @@ static void on_catalogue(void *arg, struct request *r)
 static void on_rejection(void *arg, const struct rejection *r)
 {
     struct node *n = arg;
-    ledger_add(n->ledger, r);
+    if (r->login)
+        refusals_add(ledger_refusals(n->ledger),
+                     &(struct refusal){.time_ms = r->time_ms,
+                                       .principal = r->principal,
+                                       .via = r->rule,
+                                       .address = r->path,
+                                       .action = SLICE_LIT("login"),
+                                       .code = SLICE_LIT("login.failed"),
+                                       .detail = r->detail});
+    else
+        ledger_add(n->ledger, r);
 }
 
 static void on_enforced(void *arg, uint64_t version)
@@ -179,6 +192,14 @@ static void on_with_broker(void *arg, void (*call)(void *call_arg, struct broker
     runtime_ask_broker(n->runtime, call, call_arg);
 }
 
+static void on_renewed(void *arg, const struct link_identity *id)
+{
+    struct node *n = arg;
+    const struct runtime_tls tls = {id->ca_cert_pem, id->cert_pem, id->key_pem};
+    runtime_renew(n->runtime, &tls);
+    admin_renew(n->admin, id->ca_cert_pem, id->cert_pem);
+}
+
 static void on_http(void *arg, int32_t from, struct slice call, struct link_answer *to)
 {
     struct node *n = arg;
@@ -204,6 +225,11 @@ static void on_note(void *arg, char out[IDENTITY_NOTE_BYTES])
 static void on_metrics(void *arg, struct bytes *out)
 {
     status_metrics(arg, out);
+}
+
+static void on_bearer(void *arg, struct slice token, struct caller *c)
+{
+    issuer_enter(arg, token, c);
 }
 
 /* ---- Start ---- */
@@ -245,28 +271,25 @@ static uint32_t connections(const struct config *c)
     uint32_t wanted = (uint32_t)c->max_connections;
     if (getrlimit(RLIMIT_NOFILE, &r) < 0)
         return wanted;
-    struct descriptors share = descriptors_share(r.rlim_cur, wanted);
+    uint32_t each = doors_descriptors(c);
+    struct descriptors share = descriptors_share(r.rlim_cur, wanted * each);
     descriptors_set_files(share.files);
+    share.clients = share.clients < each ? 1 : share.clients / each;
     if (share.clients < wanted)
         log_event(LOG_WARN, "main", "the process may open too few files for max-connections",
                   LOG_I("limit", r.rlim_cur), LOG_I("max_connections", wanted),
                   LOG_I("accepted", share.clients),
                   LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n) to "
-                              "max-connections plus 4096"));
+                              "max-connections (with TLS: three times that) plus 4096"));
     return share.clients;
 }
 
 static int start_runtime(struct node *n, struct err *err)
 {
     const struct config *c = &n->config;
-    char listen[256];
-    int listen_port;
     uint64_t seed[2];
     if (getrandom(seed, sizeof seed, 0) != sizeof seed)
         return err_set(err, ERR_IO, "cannot get random bytes");
-    address_split(c->kafka_listen, listen, &listen_port);
-    bool own = *c->kafka_advertise; /* else host and port are the listener's */
-    address_split(own ? c->kafka_advertise : c->kafka_listen, n->kafka_host, &n->kafka_port);
     char replica[256];
     int replica_port = 0;
     reach_replica_listen(n, replica, &replica_port);
@@ -275,8 +298,6 @@ static int start_runtime(struct node *n, struct err *err)
                               .key_pem = n->bundle->identity.key_pem};
     struct runtime_config config = {
         .broker = {.node_id = n->folder.node_id,
-                   .advertised_host = slice_str(n->kafka_host),
-                   .advertised_port = own ? n->kafka_port : 0,
                    .log_dir = slice_str(n->folder.path),
                    .auto_create_topics = c->auto_create_topics,
                    .default_partitions = (int32_t)c->default_partitions,
@@ -289,11 +310,11 @@ static int start_runtime(struct node *n, struct err *err)
                    .lease_checked = n->linked,
                    .groups = groups_config_of(c),
                    .groups_partitions = (int32_t)c->groups_partitions,
+                   .login_session_ms = c->login_lifetime_ms,
+                   .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n->oidc},
                    .seed = seed[0]},
         .store = store_config_of(c, seed[1]),
         .root = &n->root,
-        .kafka_address = listen,
-        .kafka_port = listen_port,
         .replica_address = n->linked ? replica : NULL,
         .replica_port = replica_port,
         .replica_tls = c->cluster_tls ? &tls : NULL,
@@ -305,6 +326,7 @@ static int start_runtime(struct node *n, struct err *err)
         .memory_bytes = (uint64_t)c->memory_bytes,
         .judge_threads = judge_threads(c),
         .journal_direct = c->journal_direct,
+        .reading_yields = c->reading_yields,
         .watermark_bytes = (uint64_t)c->free_space_min_bytes,
         .hooks = {.arg = n,
                   .catalogue = on_catalogue,
@@ -312,14 +334,14 @@ static int start_runtime(struct node *n, struct err *err)
                   .enforced = on_enforced,
                   .fatal = on_fatal},
     };
-    int rc = runtime_new(&n->runtime, &config, err);
+    int rc = doors_open(n, &config, err);
+    if (!rc)
+        rc = runtime_new(&n->runtime, &config, err);
     if (rc)
         return rc;
-    if (!own || !n->kafka_port)
-        n->kafka_port = runtime_kafka_port(n->runtime);
+    doors_opened(n);
     if (n->linked)
         reach_set_replica(n, replica);
-    address_join(n->kafka_host, n->kafka_port, n->kafka_address, sizeof n->kafka_address);
     return 0;
 }
 
@@ -343,6 +365,7 @@ static int start_control(struct node *n, struct err *err)
         .replica_host = n->replica_host,
         .replica_port = n->replica_port,
         .admin_url = n->admin_url,
+        .listeners = n->doors->others_told,
         .rack = c->rack,
         .liveness_ms = c->liveness_ms,
         .rebalance_ms = c->rebalance_ms,
@@ -359,6 +382,7 @@ static int start_control(struct node *n, struct err *err)
                   .want_report = on_want_report,
                   .with_broker = on_with_broker,
                   .background = on_background,
+                  .renewed = on_renewed,
                   .http = on_http,
                   .left = on_left,
                   .ended = on_ended,
@@ -512,16 +536,18 @@ static int find_identity(struct node *n, struct err *err)
 
 static int start_admin(struct node *n, struct err *err)
 {
-    struct admin_config config = {.listen = n->config.admin_listen,
+    struct admin_config config = {.listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
                                   .folder = &n->folder,
                                   .ca_cert_pem = n->bundle->identity.ca_cert_pem,
+                                  .cert_pem = n->bundle->identity.cert_pem,
                                   .runtime = n->runtime,
                                   .ledger = n->ledger,
                                   .hooks = {.arg = n,
                                             .status = on_status,
                                             .reasons = on_reasons,
                                             .note = on_note,
-                                            .metrics = on_metrics}};
+                                            .metrics = on_metrics,
+                                            .bearer = on_bearer}};
     return admin_open(&n->admin, &config, err);
 }
 
@@ -539,6 +565,8 @@ int node_start(struct node *n, struct err *err)
     rc = reach_check(n, err);
     if (!rc)
         rc = start_ledger(n, err);
+    if (!rc)
+        rc = issuer_start(n, err);
     if (!rc)
         rc = start_runtime(n, err);
     if (!rc)
@@ -558,6 +586,8 @@ int node_start(struct node *n, struct err *err)
     rc = control_run(n->control, err);
     if (!rc)
         rc = admin_run(n->admin, err);
+    if (!rc)
+        doors_let_in_admin(n);
     if (!rc)
         rc = runtime_open(n->runtime, err); /* the control plane finds its cluster meanwhile */
     if (!rc)

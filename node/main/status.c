@@ -1,5 +1,7 @@
 /* What the node says of itself: status, readiness, metrics. On the API thread. */
 #include "admin/admin.h"
+#include "main/doors.h"
+#include "main/issuer.h"
 #include "main/node.h"
 
 #include "base/codec.h"
@@ -363,6 +365,8 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     alarm_clock(w, f, n->folder.node_id);
     alarm_spared(w, n);
     alarm_program(w);
+    issuer_alarm(n, w);
+    doors_alarm(n, w);
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
     if (f->audit_damaged)
@@ -375,10 +379,8 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
         json_put_cstr(w, "an even number of nodes vote, which is no safer than one less: add a "
                          "node (writ node add), it gets a vote by itself");
     if (f->linked && ends_soon(f->cert_expires_ms))
-        json_put_cstr(w, f->cert_renewed_ms
-                             ? "this node's certificate ends soon; a new one is there: restart it"
-                             : "this node's certificate ends soon and could not be renewed: see "
-                               "its log, or join it anew (writ node replace)");
+        json_put_cstr(w, "this node's certificate ends soon and could not be renewed: see its log, "
+                         "or join it anew (writ node replace)");
     if (f->linked && ends_soon(f->authority_expires_ms))
         json_put_cstr(w, "the certificate of the cluster's authority ends soon: the nodes will not "
                          "speak to each other any more");
@@ -419,6 +421,8 @@ void status_write(struct node *n, struct bytes *out)
     json_member_cstr(&w, "role", f.voter ? "voter" : "observer");
     json_member_known(&w, "controller", f.controller);
     json_member_cstr(&w, "kafka", n->kafka_address);
+    if (n->doors->n)
+        doors_status(n, &w);
     json_member_cstr(&w, "admin", n->admin_url);
     json_member_cstr(&w, "admin_local", n->admin_local);
     json_name(&w, "peer");
@@ -589,6 +593,9 @@ static void http_metrics(const struct node *n, struct bytes *out)
     for (int i = 0; i < ADMIN_STATUS_CLASSES; i++)
         bytes_printf(out, "writ_http_responses_total{class=\"%dxx\"} %" PRIu64 "\n", i + 1,
                      a.answers[i]);
+    counter(out, "writ_http_logins_failed_total",
+            "Calls with a wrong password or token, or with too many of them before.",
+            (double)a.logins_failed);
     histogram_write(a.latency, "writ_http_request_seconds", "Time to answer an API call.", "", out);
 }
 
@@ -599,6 +606,7 @@ void status_metrics(struct node *n, struct bytes *out)
     control_facts(n->control, &f);
     ledger_facts(n->ledger, &ledger);
     process_metrics(n, out);
+    doors_metrics(n, out);
     gauge(out, "writ_catalogue_version", "Version of the catalogue.", (double)f.version);
     gauge(out, "writ_catalogue_enforced_version", "Version that every data thread enforces.",
           (double)f.enforced_version);
@@ -619,5 +627,6 @@ void status_metrics(struct node *n, struct bytes *out)
     raft_metrics(&f.raft, out);
     cluster_metrics(&f, out);
     http_metrics(n, out);
+    issuer_metrics(n, out);
     control_lag_metrics(n->control, out);
 }

@@ -358,6 +358,18 @@ static bool in_time(const struct json_doc *doc, const struct auditlog_query *q, 
            (!q->until_ms || ms < q->until_ms);
 }
 
+/* The cluster's own records say so; of earlier releases only their principal does. */
+static bool by_cluster(const struct json_doc *doc)
+{
+    uint32_t detail = json_get(doc, 0, "detail"), who = json_get(doc, 0, "principal");
+    uint32_t by = json_type(doc, detail) == JSON_OBJECT ? json_get(doc, detail, "by") : JSON_NONE;
+    if (json_type(doc, by) == JSON_OBJECT)
+        return json_string_is(doc, json_get(doc, by, "via"), SLICE_LIT("node"));
+    return json_type(doc, who) == JSON_STRING &&
+           (json_string_is(doc, who, SLICE_LIT("controller")) ||
+            json_string_is(doc, who, SLICE_LIT("node")));
+}
+
 static bool matches(struct slice line, const struct auditlog_query *q)
 {
     struct json_doc doc = {0};
@@ -365,7 +377,7 @@ static bool matches(struct slice line, const struct auditlog_query *q)
     arena_init(&arena, 0);
     bool ok = json_parse(&doc, line, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT &&
               has_text(&doc, "principal", q->principal) && has_text(&doc, "action", q->action) &&
-              has_target(&doc, q->target, &arena) &&
+              has_target(&doc, q->target, &arena) && !(q->by_people && by_cluster(&doc)) &&
               has_text(&doc, "correlation_id", q->correlation_id) && in_time(&doc, q, &arena);
     arena_free(&arena);
     json_free(&doc);

@@ -45,6 +45,7 @@ struct auditlog_query {
     int64_t since_ms, until_ms;                             /* 0: open */
     int64_t after;                                          /* -1: from the end (or the start) */
     bool ascending;
+    bool by_people; /* not what the cluster does by itself */
     int32_t limit;
 };
 /* Adds the matching records, comma-separated, to out. *next: the cursor that goes on, or -1. */

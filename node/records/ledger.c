@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "records/refusals.h"
 #include "runtime/thread.h"
 
 #include <errno.h>
@@ -23,6 +24,10 @@ enum {
 
 /* The text columns, in the order of the table. */
 enum text { TOPIC, PATH, RULE, DETAIL, KEY_ID, PRINCIPAL, CLIENT_ID, CORRELATION_ID };
+
+static const char *const outcomes[] = {[REJECTION_REFUSED] = "refused",
+                                       [REJECTION_SHADOW] = "shadow",
+                                       [REJECTION_QUARANTINED] = "quarantined"};
 
 struct item {
     struct item *next;
@@ -46,6 +51,7 @@ struct ledger {
     unsigned rows_n, tasks_n;
     bool stopping;
     _Atomic uint64_t written, dropped, failed;
+    struct refusals *refusals; /* owned */
 };
 
 static const char schema[] =
@@ -57,7 +63,7 @@ static const char schema[] =
     "CREATE TABLE IF NOT EXISTS rejection(id INTEGER PRIMARY KEY AUTOINCREMENT, time_ms INTEGER,"
     " partition INTEGER, batch_index INTEGER, code TEXT, contract_version INTEGER, digest BLOB,"
     " count INTEGER, topic TEXT, path TEXT, rule TEXT, detail TEXT, key_id TEXT, principal TEXT,"
-    " client_id TEXT, correlation_id TEXT);"
+    " client_id TEXT, correlation_id TEXT, outcome TEXT NOT NULL DEFAULT 'refused');"
     "CREATE INDEX IF NOT EXISTS by_topic ON rejection(topic, id);"
     "CREATE INDEX IF NOT EXISTS by_correlation ON rejection(correlation_id, id)"
     " WHERE correlation_id <> '';";
@@ -84,11 +90,16 @@ static int try_open(struct ledger *l, struct err *err)
     sqlite3_busy_timeout(l->db, 1000);
     if (sqlite3_exec(l->db, schema, NULL, NULL, NULL) != SQLITE_OK)
         return fail(l, "make its table", err);
-    if (sqlite3_prepare_v2(l->db,
-                           "INSERT INTO rejection(time_ms,partition,batch_index,code,"
-                           "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
-                           "client_id,correlation_id) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
-                           -1, &l->insert, NULL) != SQLITE_OK)
+    /* A file of an earlier release has no such column; where it is there this fails. */
+    (void)sqlite3_exec(l->db,
+                       "ALTER TABLE rejection ADD COLUMN outcome TEXT NOT NULL DEFAULT 'refused'",
+                       NULL, NULL, NULL);
+    if (sqlite3_prepare_v2(
+            l->db,
+            "INSERT INTO rejection(time_ms,partition,batch_index,code,"
+            "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
+            "client_id,correlation_id,outcome) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
+            -1, &l->insert, NULL) != SQLITE_OK)
         return fail(l, "prepare", err);
     return 0;
 }
@@ -116,6 +127,18 @@ static int open_db(struct ledger *l, struct err *err)
     return rc;
 }
 
+int ledger_db(struct ledger *l, sqlite3 **out, struct err *err)
+{
+    int rc = open_db(l, err);
+    *out = l->db;
+    return rc;
+}
+
+struct refusals *ledger_refusals(struct ledger *l)
+{
+    return l->refusals;
+}
+
 /* ---- Writing ---- */
 
 static struct slice *text_of(struct rejection *r, enum text i)
@@ -140,6 +163,7 @@ static void insert_row(struct ledger *l, struct rejection *r)
         struct slice *t = text_of(r, (enum text)i);
         sqlite3_bind_text(s, 8 + i, t->n ? (const char *)t->p : "", (int)t->n, SQLITE_STATIC);
     }
+    sqlite3_bind_text(s, 8 + TEXTS, outcomes[r->outcome], -1, SQLITE_STATIC);
     if (sqlite3_step(s) == SQLITE_DONE)
         l->written++;
     else
@@ -333,11 +357,13 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
     struct bytes sql = {0};
     bytes_add_str(&sql,
                   "SELECT id,time_ms,partition,batch_index,code,contract_version,digest,count,"
-                  "topic,path,rule,detail,key_id,principal,client_id,correlation_id"
+                  "topic,path,rule,detail,key_id,principal,client_id,correlation_id,outcome"
                   " FROM rejection WHERE time_ms >= ? AND time_ms < ?");
     bytes_printf(&sql, " AND id %s ?", q->ascending ? ">" : "<");
     for (size_t i = 0; i < sizeof column / sizeof *column; i++)
         add_filter(&sql, column[i], value[i]);
+    if (q->topics.p)
+        bytes_add_str(&sql, " AND instr(?, char(10) || topic || char(10)) > 0");
     bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
     sqlite3_stmt *s = NULL;
     if (sqlite3_prepare_v2(l->db, bytes_cstr(&sql), -1, &s, NULL) == SQLITE_OK) {
@@ -347,6 +373,7 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
         sqlite3_bind_int64(s, at++, q->after >= 0 ? q->after : q->ascending ? 0 : INT64_MAX);
         for (size_t i = 0; i < sizeof column / sizeof *column; i++)
             bind_filter(s, &at, value[i]);
+        bind_filter(s, &at, q->topics);
         sqlite3_bind_int(s, at, q->limit + 1); /* one more, to know whether there is a next page */
     }
     bytes_free(&sql);
@@ -361,7 +388,8 @@ static void put_row(struct ledger *l, sqlite3_stmt *s, struct bytes *out)
     } number[] = {{"partition", 2}, {"batch_index", 3}, {"contract_version", 5}, {"count", 7}},
       text[] = {{"code", 4},       {"topic", 8},      {"path", 9},
                 {"rule", 10},      {"detail", 11},    {"key_id", 12},
-                {"principal", 13}, {"client_id", 14}, {"correlation_id", 15}};
+                {"principal", 13}, {"client_id", 14}, {"correlation_id", 15},
+                {"outcome", 16}};
     struct json_writer w;
     char time[TIME_TEXT_SIZE];
     json_writer_init(&w, out);
@@ -425,6 +453,7 @@ int ledger_start(struct ledger **out, const struct ledger_config *config, struct
     struct ledger *l = MEM_NEW(struct ledger);
     l->config = *config;
     snprintf(l->path, sizeof l->path, "%s", config->path);
+    l->refusals = refusals_new(l, config->node_id);
     pthread_mutex_init(&l->lock, NULL);
     pthread_condattr_t steady;
     pthread_condattr_init(&steady);
@@ -433,6 +462,7 @@ int ledger_start(struct ledger **out, const struct ledger_config *config, struct
     pthread_condattr_destroy(&steady);
     int rc = thread_start(&l->thread, "writ-ledger", ledger_main, l, err);
     if (rc) {
+        refusals_free(l->refusals);
         mem_free(l);
         return rc;
     }
@@ -454,5 +484,6 @@ void ledger_stop(struct ledger *l)
     pthread_join(l->thread, NULL);
     pthread_cond_destroy(&l->wake);
     pthread_mutex_destroy(&l->lock);
+    refusals_free(l->refusals);
     mem_free(l);
 }

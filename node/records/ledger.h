@@ -23,8 +23,9 @@ void ledger_add(struct ledger *l, const struct rejection *r);
 
 struct ledger_query {
     struct slice topic, code, principal, key_id, correlation_id; /* NULL p: any */
-    int64_t since_ms, until_ms;                                  /* 0: open */
-    int64_t after;                                               /* -1: none */
+    struct slice topics;        /* one of these, each between line ends; NULL p: any */
+    int64_t since_ms, until_ms; /* 0: open */
+    int64_t after;              /* -1: none */
     bool ascending;
     int32_t limit;
 };
@@ -34,6 +35,12 @@ int ledger_find(struct ledger *l, const struct ledger_query *q, struct bytes *ou
                 struct err *err);
 /* Runs a task on the ledger's thread, after what was added before. False: too many wait. */
 bool ledger_run(struct ledger *l, void (*task)(void *arg, struct ledger *l), void *arg);
+
+/* For those who keep something else in its file (refusals.h), on its thread: opened if need be. */
+struct sqlite3;
+int ledger_db(struct ledger *l, struct sqlite3 **out, struct err *err);
+struct refusals;
+struct refusals *ledger_refusals(struct ledger *l);
 
 struct ledger_facts {
     uint64_t written, dropped, failed;

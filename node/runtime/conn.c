@@ -84,12 +84,13 @@ void conn_set_options(int fd, enum conn_kind kind)
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &times, sizeof times);
 }
 
-void conn_greet(struct conn *c, struct slice peer)
+void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *visitor)
 {
     struct net *n = c->net;
     ++*(c->kind == CONN_CLIENT ? &n->stats.accepted : &n->stats.replica_accepted);
     c->greeted = true;
-    n->handler.opened(n->handler.arg, c->id, c->node, peer);
+    c->login = visitor->login_needed;
+    n->handler.opened(n->handler.arg, c->id, c->node, peer, visitor);
     conn_arm(c);
 }
 

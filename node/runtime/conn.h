@@ -45,6 +45,7 @@ struct conn {
     bool dead;       /* poll handle is closing; only memory is left */
     bool dirty;      /* on the net's list for the next turn */
     bool greeted;    /* the handler has been told of it */
+    bool login;      /* it must log in first: its frames are small, and may be of any form */
     bool connecting; /* DIALLED: connect is under way */
     bool proving;    /* the TLS handshake is under way */
     bool again;      /* the next turn reads on: bytes have been taken from the socket already */
@@ -71,6 +72,7 @@ struct conn {
     size_t out_bytes;     /* in memory; ranges of files do not count */
     uint64_t active_ms;   /* last read, or last write progress */
     uint64_t progress_ms; /* last write progress while something is queued */
+    uint64_t cold_ns;     /* since when what is queued has waited for the disk; 0: it has not */
 };
 
 /* Connections that wait for their turn. */
@@ -95,7 +97,8 @@ struct listener {
     struct door door[ADDRESSES_MAX];
     size_t doors; /* 0: off */
     int port;
-    uv_timer_t again; /* accepts again after the kernel had no room */
+    uv_timer_t again;              /* accepts again after the kernel had no room */
+    struct broker_visitor visitor; /* who comes here */
 };
 
 /* Another node that has been dialled once. What is sent before the connection stands waits here. */
@@ -137,6 +140,8 @@ struct net {
     uint64_t next_serial;
 
     struct listener clients, replicas;
+    struct listener further[NET_LISTENERS_MAX]; /* of clients too */
+    size_t further_n;
     uint32_t replicas_max;
     bool paused;                              /* clients are not read from */
     bool halted;                              /* nobody is, and no node is dialled */
@@ -177,7 +182,7 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node);
 /* Small answers at once, dead peers noticed, kernel memory bounded. */
 void conn_set_options(int fd, enum conn_kind kind);
 /* Tells the handler of it. */
-void conn_greet(struct conn *c, struct slice peer);
+void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *visitor);
 void conn_mark(struct conn *c); /* looked at in the next turn */
 void conn_arm(struct conn *c);  /* makes poll wait for what is wanted */
 void conn_push(struct conn *c, struct out_part part);
@@ -251,6 +256,9 @@ void aside_serve(struct net *n);
 bool aside_is_waiting(const struct net *n);
 
 /* ---- listen.c ---- */
+/* No more than there may be of this kind. */
+bool listen_is_full(const struct net *n, enum conn_kind kind);
+void listen_refuse(struct net *n, enum conn_kind kind, int fd); /* counts it; -1: it has none */
 void listen_init(struct listener *l, struct net *n, enum conn_kind kind, const char *whom);
 void listen_pause(struct listener *l, bool paused);
 

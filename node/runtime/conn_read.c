@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "broker/limits.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -27,7 +28,7 @@ static void deliver(struct conn *c, struct buf *frame)
         n->handler.response(n->handler.arg, c->node, frame);
         return;
     }
-    if (c->kind == CONN_CLIENT) {
+    if (c->kind == CONN_CLIENT && !c->login) {
         lane_deliver(c, frame);
         return;
     }
@@ -44,7 +45,8 @@ struct budget *conn_budget(struct conn *c)
 static uint32_t frame_max(const struct conn *c)
 {
     const struct net_config *k = &c->net->config;
-    return c->kind == CONN_CLIENT    ? k->max_frame_bytes
+    return c->login                  ? BROKER_LOGIN_FRAME_MAX
+           : c->kind == CONN_CLIENT  ? k->max_frame_bytes
            : c->kind == CONN_REPLICA ? REPLICA_REQUEST_BYTES
                                      : k->answer_max_bytes;
 }
@@ -117,7 +119,7 @@ static size_t consume(struct conn *c, const uint8_t *p, size_t n)
         if (c->head_n < 4)
             break;
         uint32_t size = be32_get(c->head);
-        if (size < FRAME_LEAST_BYTES || size > frame_max(c)) {
+        if ((size < FRAME_LEAST_BYTES && !c->login) || size > frame_max(c)) {
             conn_refuse_frame(c, size,
                               "larger than request-max, or not Kafka's protocol (TLS, HTTP)");
             break;

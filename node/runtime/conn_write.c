@@ -3,8 +3,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "runtime/thread.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -69,6 +71,16 @@ static bool resident(int fd, uint64_t position, size_t n)
     return true;
 }
 
+/* The kernel may read ahead for who reads on and on, while nobody else needs the disk. */
+static void advise(struct net *net, struct fdcache_file *f, uint64_t position)
+{
+    const struct net_handler *h = &net->handler;
+    bool random = position >= f->cold_to || !h->idle || !h->idle(h->arg);
+    if (random != f->random)
+        posix_fadvise(f->fd, 0, 0, random ? POSIX_FADV_RANDOM : POSIX_FADV_NORMAL);
+    f->random = random;
+}
+
 /* True: the next part of the head of the queue may be sent. False: the reader thread has been asked
  * to bring it into the page cache, so that a cold disk does not hold the loop. */
 static bool warm(struct conn *c, struct out_part *o)
@@ -77,10 +89,22 @@ static bool warm(struct conn *c, struct out_part *o)
         return true;
     size_t n = o->n < NET_WARM_BYTES ? o->n : NET_WARM_BYTES;
     o->warm_to = o->position + n;
-    if (resident(o->file->fd, o->position, n))
-        return true;
     struct net *net = c->net;
+    struct fdcache_file *f = o->file;
+    advise(net, f, o->position);
+    bool there = resident(f->fd, o->position, n);
+    /* Said twice in what is read ahead, so that the disk does not stand still between two. */
+    bool follows =
+        there && o->position < f->cold_to && f->cold_to - o->position < NET_FOLLOW_BYTES / 2 + n;
+    if (!there || follows)
+        f->cold_to = o->warm_to + NET_FOLLOW_BYTES;
+    if (follows && net->handler.follow)
+        net->handler.follow(net->handler.arg, f->path, o->position, n);
+    if (there)
+        return true;
     c->warming = true;
+    if (!c->cold_ns)
+        c->cold_ns = thread_clock_ns();
     net->stats.warmed_bytes += n;
     net->handler.warm(net->handler.arg, c->id, o->file->path, o->position, n);
     return false;
@@ -194,6 +218,8 @@ void conn_write(struct conn *c)
     }
     if (c->dead)
         return;
+    if (!c->out_n)
+        c->cold_ns = 0;
     if (!c->out_n && !c->connecting && !c->proving)
         finish(c);
     conn_arm(c);

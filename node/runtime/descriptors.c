@@ -1,11 +1,14 @@
 #include "runtime/descriptors.h"
 
 #include "address/address.h"
+#include "log/disk.h"
 #include "runtime/limits.h"
 
-/* Each writer has a cache, the journal's another one for direct writes, the broker and the reader
- * each one for its disk. */
-enum { FILES_MOST = FDCACHE_READ_MAX + 4 * FDCACHE_WRITE_MAX + 2 * FDCACHE_DISK_MAX };
+/* Each writer has a cache, smaller ones those that only sync, the journal's another one for direct
+ * writes, the broker and the reader each one for its disk. */
+enum {
+    FILES_MOST = FDCACHE_READ_MAX + 4 * FDCACHE_WRITE_MAX + (2 + DISK_DATA_N) * FDCACHE_DISK_MAX
+};
 
 static uint32_t files_share = FILES_MOST;
 

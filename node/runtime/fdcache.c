@@ -82,9 +82,12 @@ struct fdcache_file *fdcache_get(struct fdcache *c, const char *path, uint64_t t
     }
     if (fd < 0)
         return NULL;
+    if (c->random)
+        posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
     size_t n = strlen(path) + 1;
     f = mem_alloc(sizeof *f + n);
-    *f = (struct fdcache_file){.fd = fd, .refs = 2, .cached = true, .tag = tag};
+    *f =
+        (struct fdcache_file){.fd = fd, .refs = 2, .cached = true, .random = c->random, .tag = tag};
     memcpy(f->path, path, n);
     map_put(&c->by_path, slice_str(path), f);
     push_newest(c, f);

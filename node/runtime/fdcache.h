@@ -11,13 +11,16 @@ struct fdcache_file {
     uint32_t refs;                      /* the cache's own counts */
     struct fdcache_file *newer, *older; /* NULL, NULL when not in the cache */
     bool cached;
-    uint64_t tag; /* which file it was when it was opened; the caller's */
+    uint64_t tag;     /* which file it was when it was opened; the caller's */
+    bool random;      /* the kernel reads nothing ahead */
+    uint64_t cold_to; /* up to there it is being read from the disk; the caller's */
     char path[];
 };
 
 struct fdcache {
-    int dir_fd; /* paths are relative to it; borrowed */
-    int flags;  /* of openat, besides O_CLOEXEC */
+    int dir_fd;  /* paths are relative to it; borrowed */
+    int flags;   /* of openat, besides O_CLOEXEC */
+    bool random; /* the kernel reads nothing ahead: the reader thread does, at its pace */
     unsigned max;
     unsigned n;
     struct map by_path;

@@ -12,6 +12,7 @@
 enum message_kind {
     MESSAGE_DISK_DONE,
     MESSAGE_JUDGED,
+    MESSAGE_WORKED,
     MESSAGE_READ_DONE,
     MESSAGE_WARMED, /* id: the connection */
     MESSAGE_VIEW,
@@ -20,7 +21,7 @@ enum message_kind {
     MESSAGE_METRICS,
     MESSAGE_CALL, /* id: the function */
     MESSAGE_GROUP_DELETE,
-    MESSAGE_OPERATOR, /* id: the socket */
+    MESSAGE_OPERATOR, /* id: the socket; p: who it is, owned */
     MESSAGE_BUDGET,
     MESSAGE_LEASE, /* id: until when */
     MESSAGE_EPOCH, /* id */
@@ -70,6 +71,7 @@ struct runtime {
     struct writer *writer[DISK_QUEUES_N];
     struct pool *pool;
     struct reader *reader;
+    struct watch watch;    /* the journal's syncs, as the reader needs to know them */
     struct disk_op *batch; /* operations of one turn for one writer */
     size_t batch_n, batch_cap;
 

@@ -40,7 +40,7 @@ static void lane_refuse(struct conn *c, uint32_t size)
 void lane_wait_begun(struct conn *c, uint32_t size, int16_t api_key)
 {
     struct net *n = c->net;
-    if (c->kind != CONN_CLIENT || !fair_is_feared(size, api_key))
+    if (c->kind != CONN_CLIENT || c->login || !fair_is_feared(size, api_key))
         return;
     if (api_key >= 0 && fair_is_too_much(size, api_key)) {
         lane_refuse(c, size);
@@ -87,7 +87,10 @@ void lane_give(struct conn *c, struct buf *frame)
     uint64_t end_ns = thread_clock_ns();
     if (fair_is_data(key))
         fair_note_data(&n->fair, start_ns, end_ns);
-    lane_charge(c, took_since(n, start_ns, end_ns), size, key);
+    uint64_t took_ns = took_since(n, start_ns, end_ns);
+    if (n->handler.took)
+        n->handler.took(n->handler.arg, c->id, took_ns);
+    lane_charge(c, took_ns, size, key);
 }
 
 void lane_arrived(struct conn *c)

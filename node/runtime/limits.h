@@ -16,13 +16,15 @@ enum {
     NET_OUT_PER_TURN_BYTES = 4 << 20,   /* of one connection, before others get their turn */
     NET_OUT_QUEUE_BYTES = 1 << 20,      /* answers queued in memory: reading stops above */
     NET_OUT_SMALL_BYTES = 64 * 1024,    /* of an answer whose records are sent from files */
-    NET_FRAMES_PER_TURN = 64, /* of one connection: its answers are counted after each turn */
-    NET_WARM_BYTES = 1 << 20, /* of a file range that are looked at, or read in, at once */
+    NET_FRAMES_PER_TURN = 64,   /* of one connection: its answers are counted after each turn */
+    NET_WARM_BYTES = 1 << 20,   /* of a file range that are looked at, or read in, at once */
+    NET_FOLLOW_BYTES = 2 << 20, /* the reader thread hears that often where a cold file is sent */
     NET_WARM_STRIDE_BYTES = 256 * 1024,     /* one byte looked at in each */
     NET_SEND_BUFFER_BYTES = 1 << 20,        /* SO_SNDBUF; the kernel caps it at wmem_max */
     NET_LEAST_RATE_BYTES_PER_S = 16 * 1024, /* of a frame that is being sent, after its grace */
     NET_PRESSED_MS = 2000, /* a request may stand still while others wait for memory */
     NET_BACKLOG = 4096,
+    NET_LISTENERS_MAX = 8,     /* beside the first one */
     NET_REFUSED_LOG_MS = 1000, /* one line about refused frames in that time */
 
     /* Between nodes */
@@ -68,8 +70,20 @@ enum {
     SYNC_THREADS = 16,       /* that sync what a replay has written */
     WRITER_IOV = 512,        /* parts of one pwritev */
     DIRECT_ALIGN_BYTES = 4096,
-    DIRECT_STAGE_BYTES = 8 << 20,    /* journal groups up to this go past the page cache */
-    READER_CHUNK_BYTES = 256 * 1024, /* of a cold range at a time */
+    DIRECT_STAGE_BYTES = 8 << 20, /* journal groups up to this go past the page cache */
+
+    /* Reading old records (reader.h); the pace is pace.h's */
+    READER_STREAMS = 64,          /* places from which somebody reads on */
+    READER_NEAR_BYTES = 4 << 20,  /* who has read more in a row reads history */
+    READER_AHEAD_BYTES = 1 << 20, /* most that is read before it is asked for, beside the journal */
+    READER_DROPS = 3,             /* of what the kernel has read ahead, when producers come back */
+    READER_DROP_MS = 20,
+    READER_GONE_MS = 5000,           /* who has not read for so long does not read on */
+    READER_DROP_BYTES = 24 << 20,    /* more than twice what kernels read ahead */
+    READER_TAIL_BYTES = 64 << 20,    /* this near the end of a file nothing is dropped */
+    READER_BEYOND_BYTES = 64 * 1024, /* behind a range: where the next one begins is looked at */
+    READER_STEP_BYTES = 128 * 1024,  /* in one request: kernels cut larger ones */
+    READER_TOUCH_BYTES = 64 * 1024,  /* one byte looked at in each */
 
     LOG_LINES_PER_S = 2000, /* further lines of the second are counted, not written */
     LOG_LINE_BYTES = 8192,

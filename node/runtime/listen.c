@@ -1,6 +1,7 @@
 /* Where connections come in. */
 #include "runtime/conn.h"
 
+#include "base/check.h"
 #include "runtime/thread.h"
 
 #include <arpa/inet.h>
@@ -11,26 +12,25 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static void refuse(struct listener *l, int fd)
+void listen_refuse(struct net *n, enum conn_kind kind, int fd)
 {
-    struct net_stats *s = &l->net->stats;
-    ++*(l->kind == CONN_CLIENT ? &s->refused : &s->replica_refused);
+    struct net_stats *s = &n->stats;
+    ++*(kind == CONN_CLIENT ? &s->refused : &s->replica_refused);
     if (fd >= 0)
         close(fd);
 }
 
-static bool full(const struct listener *l)
+bool listen_is_full(const struct net *n, enum conn_kind kind)
 {
-    const struct net *n = l->net;
-    return l->kind == CONN_CLIENT ? n->stats.open >= n->config.max_connections
-                                  : n->stats.replica_open >= n->replicas_max;
+    return kind == CONN_CLIENT ? n->stats.open >= n->config.max_connections
+                               : n->stats.replica_open >= n->replicas_max;
 }
 
 /* Whoever connects and proves nothing must not keep nodes out. */
 static void make_room(struct listener *l)
 {
     struct net *n = l->net;
-    if (n->oldest_proof && (full(l) || n->proofs_n >= NET_PROOFS_MAX))
+    if (n->oldest_proof && (listen_is_full(n, l->kind) || n->proofs_n >= NET_PROOFS_MAX))
         conn_kill(n->oldest_proof, "too many others in the handshake");
 }
 
@@ -38,8 +38,8 @@ static void take_connection(struct listener *l, int fd, const struct address *fr
 {
     if (l->kind == CONN_REPLICA)
         make_room(l);
-    if (full(l)) {
-        refuse(l, fd);
+    if (listen_is_full(l->net, l->kind)) {
+        listen_refuse(l->net, l->kind, fd);
         return;
     }
     char text[ADDRESS_TEXT_BYTES];
@@ -50,7 +50,7 @@ static void take_connection(struct listener *l, int fd, const struct address *fr
     if (c && l->kind == CONN_REPLICA && l->net->config.tls)
         conn_prove(c, text);
     else if (c)
-        conn_greet(c, slice_str(text));
+        conn_greet(c, slice_str(text), &l->visitor);
 }
 
 static void on_accept_again(uv_timer_t *t);
@@ -90,7 +90,7 @@ static void on_accept(uv_poll_t *h, int status, int events)
             take_connection(l, fd, &from);
             around_ns += FAIR_CONNECTION_NS;
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            refuse(l, -1);
+            listen_refuse(l->net, l->kind, -1);
             rest(l, NET_ACCEPT_PAUSE_MS);
             return;
         } else if (errno != ECONNABORTED && errno != EINTR) {
@@ -183,6 +183,18 @@ int net_listen(struct net *n, const char *address, int port, struct err *err)
     return listen_start(&n->clients, address, port, err);
 }
 
+int net_listen_too(struct net *n, const char *address, int port, struct broker_visitor visitor,
+                   int *got, struct err *err)
+{
+    ASSERT(n->further_n < NET_LISTENERS_MAX);
+    struct listener *l = &n->further[n->further_n++];
+    listen_init(l, n, CONN_CLIENT, "Kafka clients");
+    l->visitor = visitor;
+    int rc = listen_start(l, address, port, err);
+    *got = l->port;
+    return rc;
+}
+
 int net_listen_replicas(struct net *n, const char *address, int port, struct err *err)
 {
     return listen_start(&n->replicas, address, port, err);
@@ -201,5 +213,7 @@ int net_replica_port(const struct net *n)
 void net_stop_listening(struct net *n)
 {
     listen_stop(&n->clients);
+    for (size_t i = 0; i < n->further_n; i++)
+        listen_stop(&n->further[i]);
     listen_stop(&n->replicas);
 }

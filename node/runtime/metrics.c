@@ -102,6 +102,28 @@ static void write_disk(const struct runtime *rt, struct bytes *out)
     counter(out, "writ_disk_failures_total", "Disk operations that failed.", failures);
 }
 
+/* Who waits for whom at the disk. */
+static void write_reading(const struct runtime *rt, struct bytes *out)
+{
+    static const char *const name[PACE_READERS_N] = {"node", "near", "history"};
+    const struct reader_stats *s = reader_stats(rt->reader);
+    bytes_printf(out, "# HELP writ_disk_read_bytes_total Old records read from the disk while "
+                      "producers needed it, by who "
+                      "reads: followers and the node itself, consumers that read a little, and "
+                      "those that read on and on.\n# TYPE writ_disk_read_bytes_total counter\n");
+    for (int i = 0; i < PACE_READERS_N; i++)
+        bytes_printf(out, "writ_disk_read_bytes_total{reader=\"%s\"} %" PRIu64 "\n", name[i],
+                     load(&s->read_bytes[i]));
+    gauge(out, "writ_disk_reads_waiting", "Ranges of old records that are waited for.",
+          load(&s->waiting));
+    metrics_value(out, "counter", "writ_disk_readers_waited_seconds_total",
+                  "Time in which readers of old records waited for producers.",
+                  (double)load(&s->rested_ns) / 1e9);
+    metrics_value(out, "counter", "writ_disk_producers_waited_seconds_total",
+                  "Time by which the journal's syncs took longer for reads.",
+                  (double)load(&s->delayed_ns) / 1e9);
+}
+
 void runtime_write_metrics(struct runtime *rt, struct bytes *out)
 {
     write_net(net_stats(rt->net), out);
@@ -118,6 +140,8 @@ void runtime_write_metrics(struct runtime *rt, struct bytes *out)
                     "Time to execute the effects of one turn.", "", out);
     if (rt->pool)
         write_disk(rt, out);
+    if (rt->reader)
+        write_reading(rt, out);
     if (rt->pool) {
         const struct pool_stats *p = pool_stats(rt->pool);
         histogram_write(&p->judge, "writ_judge_seconds", "Time to judge one batch.", "", out);

@@ -38,6 +38,8 @@ static void go_on_crossed(struct conn *c)
         conn_mark(c);
 }
 
+static const struct broker_visitor nobody; /* nodes, and operators */
+
 /* It has shown who it is: whoever dialled may write, whoever came is made known. */
 static void proven(struct conn *c)
 {
@@ -47,7 +49,7 @@ static void proven(struct conn *c)
     }
     char *from = c->from;
     c->from = NULL;
-    conn_greet(c, slice_str(from));
+    conn_greet(c, slice_str(from), &nobody);
     mem_free(from);
 }
 
@@ -89,17 +91,29 @@ static void on_poll(uv_poll_t *h, int status, int events)
         conn_read(c);
 }
 
-uint64_t net_adopt(struct net *n, int fd, struct slice peer)
+uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor)
 {
+    if (listen_is_full(n, CONN_CLIENT)) {
+        listen_refuse(n, CONN_CLIENT, fd);
+        return 0;
+    }
     struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_CLIENT);
     if (!c)
         return 0;
-    conn_greet(c, peer);
+    conn_greet(c, peer, visitor);
     return c->id;
 }
 
-void net_adopt_operator(struct net *n, int fd)
+void net_admit(struct net *n, uint64_t conn)
 {
+    struct conn *c = conn_find(n, conn);
+    if (c)
+        c->login = false;
+}
+
+void net_adopt_operator(struct net *n, int fd, struct slice principal)
+{
+    struct broker_visitor visitor = {.principal = principal};
     struct address peer = {.size = sizeof peer.at};
     char text[ADDRESS_TEXT_BYTES] = "?";
     if (getpeername(fd, (struct sockaddr *)&peer.at, &peer.size) == 0)
@@ -107,7 +121,7 @@ void net_adopt_operator(struct net *n, int fd)
     conn_set_options(fd, CONN_CLIENT);
     struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_OPERATOR);
     if (c)
-        conn_greet(c, slice_str(text));
+        conn_greet(c, slice_str(text), &visitor);
 }
 
 /* A consumer under back-pressure leaves its records unread for minutes. They take no memory, since
@@ -216,6 +230,7 @@ void net_new(struct net **out, uv_loop_t *loop, const struct net_config *config,
     n->replicas_max = address_doors_share(NET_REPLICAS_MAX);
     n->buffer = mem_alloc(NET_LOOP_BUFFER_BYTES);
     fdcache_init(&n->files, config->dir_fd, O_RDONLY, FDCACHE_READ_MAX);
+    n->files.random = true;
     uv_timer_init(loop, &n->sweep);
     peer_init(n);
     lane_init(n);
@@ -268,6 +283,13 @@ void net_charge(struct net *n, uint64_t conn, uint64_t took_ns, size_t size, siz
         lane_charge(c, took_ns - free_ns, 0, FAIR_PRODUCE);
 }
 
+void net_resume(struct net *n, uint64_t conn)
+{
+    struct conn *c = conn_find(n, conn);
+    if (c && !c->dead)
+        conn_mark(c);
+}
+
 void net_warmed(struct net *n, uint64_t conn)
 {
     struct conn *c = conn_find(n, conn);
@@ -278,9 +300,23 @@ void net_warmed(struct net *n, uint64_t conn)
     conn_mark(c);
 }
 
+bool net_is_node(const struct net *n, uint64_t conn)
+{
+    const struct conn *c = conn_find(n, conn);
+    return c && c->kind != CONN_CLIENT;
+}
+
+uint64_t net_cold_since_ns(const struct net *n, uint64_t conn)
+{
+    const struct conn *c = conn_find(n, conn);
+    return c ? c->cold_ns : 0;
+}
+
 static void rearm_all(struct net *n)
 {
     listen_pause(&n->clients, n->paused || n->halted);
+    for (size_t i = 0; i < n->further_n; i++)
+        listen_pause(&n->further[i], n->paused || n->halted);
     listen_pause(&n->replicas, n->halted);
     for (uint32_t i = 0; i < n->slots_n; i++)
         if (n->slot[i])
@@ -394,6 +430,8 @@ void net_shutdown(struct net *n)
     uv_close((uv_handle_t *)&n->lane_timer, NULL);
     uv_close((uv_handle_t *)&n->rare_timer, NULL);
     uv_close((uv_handle_t *)&n->clients.again, NULL);
+    for (size_t i = 0; i < n->further_n; i++)
+        uv_close((uv_handle_t *)&n->further[i].again, NULL);
     uv_close((uv_handle_t *)&n->replicas.again, NULL);
 }
 

@@ -28,12 +28,21 @@ struct net;
 struct net_handler {
     void *arg;
     /* node: PEER_CLIENT, PEER_UNPROVEN, or whose certificate was shown (broker/broker.h). */
-    void (*opened)(void *arg, uint64_t conn, int32_t node, struct slice peer);
+    void (*opened)(void *arg, uint64_t conn, int32_t node, struct slice peer,
+                   const struct broker_visitor *visitor);
     void (*request)(void *arg, uint64_t conn, struct buf *frame); /* takes the reference */
     void (*closed)(void *arg, uint64_t conn);
     uint32_t (*pending)(void *arg, uint64_t conn); /* requests without an answer */
+    /* A client's request has held the thread for so long. NULL: nobody wants to know. */
+    void (*took)(void *arg, uint64_t conn, uint64_t took_ns);
     /* Bring this range into the page cache, then call net_warmed. */
     void (*warm)(void *arg, uint64_t conn, const char *path, uint64_t position, size_t n);
+    /* A file that had to be read from the disk is sent from on: this is in the page cache, and what
+     * follows may be read ahead. May be NULL. */
+    void (*follow)(void *arg, const char *path, uint64_t position, size_t n);
+    /* Nobody minds what the kernel reads ahead for who is sent old records, as far as is known
+     * since the last warm or follow. May be NULL: somebody does. */
+    bool (*idle)(void *arg);
     /* One answer of a node that was dialled; takes the reference. */
     void (*response)(void *arg, int32_t node, struct buf *frame);
     /* All that was sent to the node before this call and has no answer yet gets none. */
@@ -73,16 +82,21 @@ void net_new(struct net **out, uv_loop_t *loop, const struct net_config *config,
 /* address "0.0.0.0" or a name: at all its addresses; port 0 picks a free one. ERR_UNAVAILABLE: it
  * is in use or not there yet. */
 int net_listen(struct net *n, const char *address, int port, struct err *err);
+/* Further ones; who comes there is that visitor. *got: its port. */
+int net_listen_too(struct net *n, const char *address, int port, struct broker_visitor visitor,
+                   int *got, struct err *err);
 /* The same for other nodes. Without TLS on a loopback address only (ERR_INVALID). */
 int net_listen_replicas(struct net *n, const char *address, int port, struct err *err);
 int net_port(const struct net *n);
 int net_replica_port(const struct net *n);
 void net_stop_listening(struct net *n);
-/* Takes over a connected socket, as accept does; 0 when the kernel has no room for it. For tests
- * and for accept itself. */
-uint64_t net_adopt(struct net *n, int fd, struct slice peer);
+/* Takes over a connected socket, as accept does; 0 when there is no room for it, and it is closed.
+ */
+uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor);
+/* It has logged in, as it had to (broker_visitor.login_needed). */
+void net_admit(struct net *n, uint64_t conn);
 /* The same for one that has shown the operators' token at the admin port: PEER_OPERATOR. */
-void net_adopt_operator(struct net *n, int fd);
+void net_adopt_operator(struct net *n, int fd, struct slice principal);
 
 /* Queues parts for a connection; the references in them are taken. A connection that has gone eats
  * them. */
@@ -93,8 +107,14 @@ void net_close(struct net *n, uint64_t conn, const char *why);
  * elsewhere, for nothing: when it was heavy the connection rests like one whose request held the
  * data thread. */
 void net_charge(struct net *n, uint64_t conn, uint64_t took_ns, size_t size, size_t signed_n);
+/* What kept the connection from being read from is over. */
+void net_resume(struct net *n, uint64_t conn);
 /* A range that was asked for by `warm` is in the page cache, or cannot be. */
 void net_warmed(struct net *n, uint64_t conn);
+bool net_is_node(const struct net *n, uint64_t conn); /* a follower, not a client */
+/* Since when the answers that it is being sent have waited for the disk, thread_clock_ns; 0: they
+ * have not. A client's patience is for the whole answer, however many ranges that has. */
+uint64_t net_cold_since_ns(const struct net *n, uint64_t conn);
 /* Sends one request to the replica port of a node, which is dialled if need be. The references in
  * the parts are taken; file ranges are not allowed. answered: one answer will come. An address that
  * is not the connection's makes a new connection; if there were requests without answers,

@@ -5,6 +5,12 @@
 #include "runtime/limits.h"
 #include "runtime/thread.h"
 
+/* One of the two. */
+struct task {
+    struct admit_job *job;
+    struct work *work;
+};
+
 struct pool {
     struct pool_config config;
     struct pool_stats stats;
@@ -12,13 +18,14 @@ struct pool {
     unsigned threads_n;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    struct admit_job **ring;
+    struct task *ring;
     size_t first, n, cap; /* cap: a power of two */
     unsigned sleeping;
     bool stopping;
 };
 
-static struct admit_job *take(struct pool *p)
+/* False: the pool stops. */
+static bool take(struct pool *p, struct task *out)
 {
     while (!p->n && !p->stopping) {
         p->sleeping++;
@@ -26,11 +33,24 @@ static struct admit_job *take(struct pool *p)
         p->sleeping--;
     }
     if (!p->n)
-        return NULL;
-    struct admit_job *job = p->ring[p->first];
+        return false;
+    *out = p->ring[p->first];
     p->first = (p->first + 1) & (p->cap - 1);
     p->n--;
-    return job;
+    return true;
+}
+
+static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **scratch)
+{
+    if (!*scratch)
+        *scratch = admit_scratch_new();
+    uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
+    admit_judge(job, *scratch);
+    job->took_ns = thread_cpu_ns() - start_cpu_ns;
+    histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
+    atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
+    atomic_fetch_sub_explicit(&p->stats.queued, 1, memory_order_relaxed);
+    inbox_send(p->config.inbox, p->config.done_kind, job->id, job);
 }
 
 static void *pool_main(void *arg)
@@ -39,17 +59,14 @@ static void *pool_main(void *arg)
     struct admit_scratch *scratch = NULL; /* made with the first job: an idle node stays small */
     thread_yield_to_others();             /* answers and reads of others go before signatures */
     pthread_mutex_lock(&p->lock);
-    for (struct admit_job *job; (job = take(p));) {
+    for (struct task task; take(p, &task);) {
         pthread_mutex_unlock(&p->lock);
-        if (!scratch)
-            scratch = admit_scratch_new();
-        uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
-        admit_judge(job, scratch);
-        job->took_ns = thread_cpu_ns() - start_cpu_ns;
-        histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
-        atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
-        atomic_fetch_sub_explicit(&p->stats.queued, 1, memory_order_relaxed);
-        inbox_send(p->config.inbox, p->config.done_kind, job->id, job);
+        if (task.job) {
+            judge(p, task.job, &scratch);
+        } else {
+            task.work->run(task.work);
+            inbox_send(p->config.inbox, p->config.worked_kind, task.work->id, task.work);
+        }
         pthread_mutex_lock(&p->lock);
     }
     pthread_mutex_unlock(&p->lock);
@@ -79,7 +96,7 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
 static void grow(struct pool *p)
 {
     size_t cap = p->cap ? 2 * p->cap : 64;
-    struct admit_job **ring = mem_alloc(cap * sizeof *ring);
+    struct task *ring = mem_alloc(cap * sizeof *ring);
     for (size_t i = 0; i < p->n; i++)
         ring[i] = p->ring[(p->first + i) & (p->cap - 1)];
     mem_free(p->ring);
@@ -88,18 +105,28 @@ static void grow(struct pool *p)
     p->cap = cap;
 }
 
-void pool_push(struct pool *p, struct admit_job *job)
+static void push(struct pool *p, struct task task)
 {
-    atomic_fetch_add_explicit(&p->stats.queued, 1, memory_order_relaxed);
     pthread_mutex_lock(&p->lock);
     ASSERT(!p->stopping);
     if (p->n == p->cap)
         grow(p);
-    p->ring[(p->first + p->n++) & (p->cap - 1)] = job;
+    p->ring[(p->first + p->n++) & (p->cap - 1)] = task;
     bool wake = p->sleeping > 0;
     pthread_mutex_unlock(&p->lock);
     if (wake)
         pthread_cond_signal(&p->wake);
+}
+
+void pool_push(struct pool *p, struct admit_job *job)
+{
+    atomic_fetch_add_explicit(&p->stats.queued, 1, memory_order_relaxed);
+    push(p, (struct task){.job = job});
+}
+
+void pool_push_work(struct pool *p, struct work *work)
+{
+    push(p, (struct task){.work = work});
 }
 
 const struct pool_stats *pool_stats(const struct pool *p)

@@ -1,18 +1,40 @@
-/* The reader thread: brings ranges of segment files into the page cache by reading and discarding
- * them, so that a cold disk never holds the data thread. The queue is bounded by the Fetch requests
- * that are under way. */
+/* The reader thread: brings ranges of segment files into the page cache, so that a cold disk never
+ * holds the data thread. It reads in pieces and rests between them, as long as pace.h says, so that
+ * the journal's syncs find the disk free; for who reads on and on it reads ahead. What it brings in
+ * counts as touched once, when it is sent: the kernel gives it up before what is read often.
+ * The queue is bounded by the Fetch requests that are under way. */
 #ifndef RUNTIME_READER_H
 #define RUNTIME_READER_H
 
 #include "log/store.h"
 #include "runtime/files.h"
 #include "runtime/inbox.h"
+#include "runtime/watch.h"
+
+struct reader_config {
+    struct files_root *root;
+    struct inbox *inbox;
+    struct watch *watch; /* what the journal's syncs take; borrowed */
+    bool yields;         /* to the journal */
+};
+
+struct reader_stats {
+    _Atomic uint64_t read_bytes[PACE_READERS_N]; /* from the disk, beside the journal */
+    _Atomic uint64_t rested_ns;                  /* while somebody waited for records */
+    _Atomic uint64_t delayed_ns;                 /* syncs took so much longer for reads */
+    atomic_bool yielding;                        /* at the last look */
+    _Atomic uint64_t waiting;                    /* ranges that are asked for */
+};
 
 struct reader;
-int reader_start(struct reader **out, struct files_root *root, struct inbox *inbox,
-                 struct err *err);
-/* Completion: done_kind, id, status 0 or -errno. */
-void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range);
+int reader_start(struct reader **out, const struct reader_config *config, struct err *err);
+/* Completion: done_kind, id, status 0 or -errno. first: for a follower or the node itself.
+ * since_ns: from when on somebody waits, 0: now; who waits longest is served first. */
+void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range,
+                 bool first, uint64_t since_ns);
+/* This range is being sent, and was in memory: what follows it is read ahead. */
+void reader_follow(struct reader *r, const struct plog_range *range);
+const struct reader_stats *reader_stats(const struct reader *r);
 void reader_stop(struct reader *r); /* drops what is queued, joins, frees */
 
 #endif

@@ -8,13 +8,16 @@
 #include "runtime/thread.h"
 
 #include <stdio.h>
+#include <sys/random.h>
 #include <sys/statvfs.h>
 
 /* ---- The world's callbacks ---- */
 
-static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer)
+static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
+                      const struct broker_visitor *visitor)
 {
-    struct event ev = {.kind = EVENT_CONN_OPEN, .conn = conn, .node = node, .peer = peer};
+    struct event ev = {
+        .kind = EVENT_CONN_OPEN, .conn = conn, .node = node, .peer = peer, .visitor = *visitor};
     runtime_step(arg, &ev);
 }
 
@@ -48,12 +51,33 @@ static uint32_t on_pending(void *arg, uint64_t conn)
     return broker_conn_pending(rt->broker, conn);
 }
 
+static void on_took(void *arg, uint64_t conn, uint64_t took_ns)
+{
+    struct runtime *rt = arg;
+    broker_conn_took(rt->broker, conn, took_ns);
+}
+
 static void on_warm(void *arg, uint64_t conn, const char *path, uint64_t position, size_t n)
 {
     struct runtime *rt = arg;
     struct plog_range range = {.position = position, .size_bytes = n};
     snprintf(range.path, sizeof range.path, "%s", path);
-    reader_push(rt->reader, MESSAGE_WARMED, conn, &range);
+    reader_push(rt->reader, MESSAGE_WARMED, conn, &range, net_is_node(rt->net, conn),
+                net_cold_since_ns(rt->net, conn));
+}
+
+static bool on_idle(void *arg)
+{
+    const struct runtime *rt = arg;
+    return !atomic_load_explicit(&reader_stats(rt->reader)->yielding, memory_order_relaxed);
+}
+
+static void on_follow(void *arg, const char *path, uint64_t position, size_t n)
+{
+    struct runtime *rt = arg;
+    struct plog_range range = {.position = position, .size_bytes = n};
+    snprintf(range.path, sizeof range.path, "%s", path);
+    reader_follow(rt->reader, &range);
 }
 
 static void on_budget(void *arg)
@@ -149,7 +173,10 @@ static void init_net(struct runtime *rt)
                                   .request = on_request,
                                   .closed = on_closed,
                                   .pending = on_pending,
+                                  .took = on_took,
                                   .warm = on_warm,
+                                  .follow = on_follow,
+                                  .idle = on_idle,
                                   .response = on_response,
                                   .peer_closed = on_peer_closed};
     net_new(&rt->net, &rt->loop, &config, &handler);
@@ -162,6 +189,8 @@ int runtime_open(struct runtime *rt, struct err *err)
     if (!config.advertised_port)
         config.advertised_port = net_port(rt->net);
     rt->epoch_told = config.broker_epoch;
+    if (getrandom(config.login_secret, sizeof config.login_secret, 0) != sizeof config.login_secret)
+        return err_set(err, ERR_IO, "cannot get random bytes");
     return broker_new(&rt->broker, &config, &rt->files.disk, &rt->config.store, thread_steady_ms(),
                       err);
 }
@@ -189,8 +218,10 @@ void runtime_free(struct runtime *rt)
         rt->deletes = d->next;
         group_delete_free(d);
     }
-    if (rt->broker)
+    if (rt->broker) {
+        broker_keep_seen(rt->broker);
         broker_free(rt->broker);
+    }
     for (int q = 0; q < DISK_QUEUES_N; q++)
         if (rt->writer[q])
             writer_free(rt->writer[q]); /* stopped; only now: runtime_health comes from elsewhere */
@@ -199,6 +230,16 @@ void runtime_free(struct runtime *rt)
     mem_free(rt->batch);
     bytes_free(&rt->text);
     mem_free(rt);
+}
+
+static int listen_for_clients(struct runtime *rt, const struct runtime_config *k, struct err *err)
+{
+    int rc = k->kafka_address ? net_listen(rt->net, k->kafka_address, k->kafka_port, err) : 0;
+    for (size_t i = 0; i < k->listeners_n && !rc; i++) {
+        const struct runtime_listener *l = &k->listener[i];
+        rc = net_listen_too(rt->net, l->address, l->port, l->visitor, l->got, err);
+    }
+    return rc;
 }
 
 int runtime_new(struct runtime **out, const struct runtime_config *config, struct err *err)
@@ -218,7 +259,7 @@ int runtime_new(struct runtime **out, const struct runtime_config *config, struc
     init_loop(rt);
     files_init(&rt->files, config->root, FDCACHE_DISK_MAX);
     init_net(rt);
-    rc = net_listen(rt->net, config->kafka_address, config->kafka_port, err);
+    rc = listen_for_clients(rt, config, err);
     if (!rc && config->replica_address)
         rc = net_listen_replicas(rt->net, config->replica_address, config->replica_port, err);
     if (rc) {
@@ -241,26 +282,35 @@ int runtime_replica_port(const struct runtime *rt)
 
 static int start_threads(struct runtime *rt, struct err *err)
 {
-    static const char *const name[DISK_QUEUES_N] = {"writ-journal", "writ-segments",
-                                                    "writ-background"};
+    static const char *const name[DISK_QUEUES_N] = {
+        "writ-journal", "writ-segments", "writ-background", "writ-data-0",
+        "writ-data-1",  "writ-data-2",   "writ-data-3"};
     int rc = 0;
     for (int q = 0; q < DISK_QUEUES_N && !rc; q++) {
         struct writer_config config = {.name = name[q],
                                        .root = rt->config.root,
-                                       .cache_max = FDCACHE_WRITE_MAX,
+                                       .cache_max =
+                                           q < DISK_DATA ? FDCACHE_WRITE_MAX : FDCACHE_DISK_MAX,
                                        .inbox = &rt->inbox,
                                        .done_kind = MESSAGE_DISK_DONE,
                                        .direct = q == DISK_JOURNAL && rt->config.journal_direct,
                                        .failed = q == DISK_JOURNAL ? on_journal_failed : NULL,
-                                       .failed_arg = rt};
+                                       .failed_arg = rt,
+                                       .watch = q == DISK_JOURNAL ? &rt->watch : NULL};
         rc = writer_start(&rt->writer[q], &config, err);
     }
-    struct pool_config pool = {
-        .threads = rt->config.judge_threads, .inbox = &rt->inbox, .done_kind = MESSAGE_JUDGED};
+    struct pool_config pool = {.threads = rt->config.judge_threads,
+                               .inbox = &rt->inbox,
+                               .done_kind = MESSAGE_JUDGED,
+                               .worked_kind = MESSAGE_WORKED};
     if (!rc)
         rc = pool_start(&rt->pool, &pool, err);
+    struct reader_config reader = {.root = rt->config.root,
+                                   .inbox = &rt->inbox,
+                                   .watch = &rt->watch,
+                                   .yields = rt->config.reading_yields};
     if (!rc)
-        rc = reader_start(&rt->reader, rt->config.root, &rt->inbox, err);
+        rc = reader_start(&rt->reader, &reader, err);
     return rc;
 }
 
@@ -285,6 +335,10 @@ int runtime_run(struct runtime *rt, const struct view *view, struct err *err)
         runtime_step(rt, &epoch);
     struct event ev = {.kind = EVENT_VIEW, .view = view_ref(view)};
     runtime_step(rt, &ev);
+    /* From now on it looks at single headers. What the kernel would read ahead for these is up to
+     * the reader thread, and once begun the kernel would go on with it beside the sending. */
+    fdcache_clear(&rt->files.cache);
+    rt->files.cache.random = true;
     tell_space(rt);
     uv_prepare_start(&rt->prepare, on_prepare);
     uv_check_start(&rt->check, on_check);
@@ -377,9 +431,41 @@ void runtime_ask_broker(struct runtime *rt, void (*call)(void *arg, struct broke
     post(rt, MESSAGE_CALL, (uint64_t)(uintptr_t)call, arg);
 }
 
-void runtime_take_operator(struct runtime *rt, int fd)
+struct renewal {
+    struct runtime *rt;
+    char *ca_cert_pem, *cert_pem, *key_pem; /* owned */
+};
+
+/* On the data thread; b NULL: it has ended. */
+static void renew(void *arg, struct broker *b)
 {
-    post(rt, MESSAGE_OPERATOR, (uint64_t)fd, NULL);
+    struct renewal *r = arg;
+    struct err err;
+    if (b && r->rt->tls &&
+        tls_renew(r->rt->tls, r->ca_cert_pem, r->cert_pem, r->key_pem, r->rt->config.broker.node_id,
+                  &err))
+        log_event(LOG_ERROR, "runtime", "the node's new certificate cannot be used",
+                  LOG_T("why", err.msg));
+    explicit_bzero(r->key_pem, strlen(r->key_pem));
+    mem_free(r->ca_cert_pem);
+    mem_free(r->cert_pem);
+    mem_free(r->key_pem);
+    mem_free(r);
+}
+
+void runtime_renew(struct runtime *rt, const struct runtime_tls *tls)
+{
+    struct renewal *r = MEM_NEW(struct renewal);
+    *r = (struct renewal){.rt = rt,
+                          .ca_cert_pem = mem_strndup(tls->ca_cert_pem, strlen(tls->ca_cert_pem)),
+                          .cert_pem = mem_strndup(tls->cert_pem, strlen(tls->cert_pem)),
+                          .key_pem = mem_strndup(tls->key_pem, strlen(tls->key_pem))};
+    runtime_ask_broker(rt, renew, r);
+}
+
+void runtime_take_operator(struct runtime *rt, int fd, struct slice principal)
+{
+    post(rt, MESSAGE_OPERATOR, (uint64_t)fd, mem_strndup((const char *)principal.p, principal.n));
 }
 
 void runtime_delete_group(struct runtime *rt, struct slice group_id,

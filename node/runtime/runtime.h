@@ -35,12 +35,22 @@ struct runtime_tls {
     const char *ca_cert_pem, *cert_pem, *key_pem;
 };
 
+/* One more for clients. */
+struct runtime_listener {
+    const char *address;
+    int port; /* 0: a free one */
+    int *got; /* the one that it has */
+    struct broker_visitor visitor;
+};
+
 struct runtime_config {
     struct broker_config broker; /* advertised_port 0: the listener's own */
     struct store_config store;
-    struct files_root *root;     /* the data folder; borrowed */
-    const char *kafka_address;   /* borrowed during runtime_new */
-    int kafka_port;              /* 0: a free one */
+    struct files_root *root;                 /* the data folder; borrowed */
+    const char *kafka_address;               /* borrowed during runtime_new; NULL: off */
+    int kafka_port;                          /* 0: a free one */
+    const struct runtime_listener *listener; /* further ones without TLS; borrowed likewise */
+    size_t listeners_n;
     const char *replica_address; /* NULL: no replica port (a node that stays alone); borrowed */
     int replica_port;            /* 0: a free one */
     const struct runtime_tls *replica_tls; /* NULL: plain, loopback only */
@@ -49,6 +59,7 @@ struct runtime_config {
     uint64_t memory_bytes; /* the budget of requests in memory */
     unsigned judge_threads;
     bool journal_direct;      /* journal groups past the page cache (runtime/direct.h) */
+    bool reading_yields;      /* who reads old records leaves the disk to producers */
     uint64_t watermark_bytes; /* free space below which appends are refused */
     struct runtime_hooks hooks;
 };
@@ -90,8 +101,18 @@ void runtime_ask_metrics(struct runtime *rt, void (*call)(void *arg, struct slic
  * the thread has ended (then in runtime_free, when only what `call` itself owns may be touched). */
 void runtime_ask_broker(struct runtime *rt, void (*call)(void *arg, struct broker *b), void *arg);
 
-/* Takes over the socket of an operator, who speaks Kafka's protocol on it from now on. */
-void runtime_take_operator(struct runtime *rt, int fd);
+/* Serves a connected socket, the runtime's from now on, as one of its own listeners would. The
+ * texts are copied. */
+void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
+                         const struct broker_visitor *visitor);
+
+/* The node has another certificate, or trusts other authorities, for connections of replicas that
+ * begin from now on. Copied; from any thread. */
+void runtime_renew(struct runtime *rt, const struct runtime_tls *tls);
+
+/* Takes over the socket of an operator, who speaks Kafka's protocol on it from now on, under this
+ * name (copied). */
+void runtime_take_operator(struct runtime *rt, int fd, struct slice principal);
 
 /* Deletes a consumer group (copied) if this node coordinates it. done comes on the data thread with
  * the error of EFFECT_GROUP_DONE; not when the thread ends meanwhile. */

@@ -191,6 +191,19 @@ int tls_new(struct tls **out, const char *ca_cert_pem, const char *cert_pem, con
     return 0;
 }
 
+int tls_renew(struct tls *t, const char *ca_cert_pem, const char *cert_pem, const char *key_pem,
+              int32_t node_id, struct err *err)
+{
+    struct tls *now = NULL, before = *t;
+    int rc = tls_new(&now, ca_cert_pem, cert_pem, key_pem, node_id, err);
+    if (rc)
+        return rc;
+    *t = *now;
+    *now = before; /* sessions hold what they began with */
+    tls_free(now);
+    return 0;
+}
+
 void tls_free(struct tls *t)
 {
     if (!t)

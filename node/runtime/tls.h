@@ -23,6 +23,9 @@ struct tls;
  * this node, and the key must be its key: ERR_INVALID says what is not. */
 int tls_new(struct tls **out, const char *ca_cert_pem, const char *cert_pem, const char *key_pem,
             int32_t node_id, struct err *err);
+/* Another certificate, or other authorities, for sessions that begin from now on. */
+int tls_renew(struct tls *t, const char *ca_cert_pem, const char *cert_pem, const char *key_pem,
+              int32_t node_id, struct err *err);
 void tls_free(struct tls *t);
 
 struct tls_session {

@@ -86,6 +86,9 @@ static void discard(const struct inbox_message *m)
     case MESSAGE_JUDGED:
         admit_job_free(m->p);
         break;
+    case MESSAGE_WORKED:
+        ((struct work *)m->p)->free(m->p);
+        break;
     case MESSAGE_VIEW:
         view_unref(m->p);
         break;
@@ -97,6 +100,7 @@ static void discard(const struct inbox_message *m)
         break;
     case MESSAGE_OPERATOR:
         close((int)m->id);
+        mem_free(m->p);
         break;
     case MESSAGE_ANSWER:
         result_free(m->p);
@@ -115,6 +119,12 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->spared_bytes, spared.bytes);
     atomic_store(&rt->spared_until_ms, spared.until_ms);
     atomic_store(&rt->full, broker_is_full(rt->broker));
+}
+
+static void adopt_operator(struct runtime *rt, const struct inbox_message *m)
+{
+    net_adopt_operator(rt->net, (int)m->id, slice_str(m->p));
+    mem_free(m->p);
 }
 
 void runtime_receive(void *arg, const struct inbox_message *m)
@@ -137,6 +147,10 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         if (ev.job->error) /* a batch that was worth the work costs nothing */
             net_charge(rt->net, ev.job->conn_id, ev.job->took_ns, ev.job->batch.n,
                        ev.job->signed_n);
+        break;
+    case MESSAGE_WORKED:
+        ev.kind = EVENT_WORKED;
+        ev.work = m->p;
         break;
     case MESSAGE_READ_DONE:
         ev.kind = EVENT_READ_DONE;
@@ -180,7 +194,7 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         if (rt->stopping)
             discard(m);
         else
-            net_adopt_operator(rt->net, (int)m->id);
+            adopt_operator(rt, m);
         return;
     case MESSAGE_BUDGET:
         net_budget_returned(rt->net);
@@ -235,13 +249,20 @@ static void execute(struct runtime *rt, struct effect *fx)
         pool_push(rt->pool, fx->job);
         fx->job = NULL;
         break;
+    case EFFECT_WORK:
+        pool_push_work(rt->pool, fx->work);
+        fx->work = NULL;
+        break;
+    case EFFECT_ADMIT:
+        net_admit(rt->net, fx->conn);
+        break;
     case EFFECT_CATALOGUE:
         rt->asks_under_way++;
         hooks->catalogue(hooks->arg, fx->request);
         fx->request = NULL;
         break;
     case EFFECT_READ:
-        reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range);
+        reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range, fx->read_first, 0);
         break;
     case EFFECT_REJECTION:
         hooks->rejection(hooks->arg, &fx->rejection);
@@ -262,6 +283,9 @@ static void execute(struct runtime *rt, struct effect *fx)
         break;
     case EFFECT_PEER_CLOSE:
         net_peer_close(rt->net, fx->node, fx->message);
+        break;
+    case EFFECT_RESUME:
+        net_resume(rt->net, fx->conn);
         break;
     }
 }

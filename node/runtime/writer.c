@@ -56,9 +56,15 @@ static int execute(struct writer *w, const struct disk_op *op)
 {
     uint64_t start_ns = thread_clock_ns();
     atomic_store_explicit(&w->stats.since_ns, start_ns, memory_order_relaxed);
+    if (w->config.watch && syncs(op))
+        watch_syncs_now(w->config.watch, start_ns);
     int rc = try_patiently(w, op);
-    if (syncs(op))
-        histogram_add(&w->stats.sync, thread_clock_ns() - start_ns);
+    if (syncs(op)) {
+        uint64_t end_ns = thread_clock_ns();
+        histogram_add(&w->stats.sync, end_ns - start_ns);
+        if (w->config.watch)
+            watch_synced(w->config.watch, start_ns, end_ns);
+    }
     uint64_t bytes = 0;
     for (size_t i = 0; i < op->parts_n; i++)
         bytes += op->part[i].bytes.n;

@@ -6,6 +6,7 @@
 #include "runtime/files.h"
 #include "runtime/histogram.h"
 #include "runtime/inbox.h"
+#include "runtime/watch.h"
 
 struct writer_config {
     const char *name; /* of the thread, at most 15 characters */
@@ -18,6 +19,7 @@ struct writer_config {
      * completion is posted; the journal's ends the process here (design 6.7). May be NULL. */
     void (*failed)(void *arg, const struct disk_op *op, int status);
     void *failed_arg;
+    struct watch *watch; /* is told what each sync took; borrowed; may be NULL */
 };
 
 struct writer_stats {

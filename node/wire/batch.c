@@ -76,9 +76,9 @@ static int check_room(const struct wire_batch *b, struct slice records, struct e
 
 static int check_counts(const struct wire_batch *b, struct err *err)
 {
-    if (b->records_count < 1)
+    if (b->records_count < 0 || b->last_offset_delta < 0 || b->last_offset_delta == INT32_MAX)
         return err_set(err, ERR_INVALID, "a batch of %d records", (int)b->records_count);
-    if (b->last_offset_delta != b->records_count - 1)
+    if (b->last_offset_delta < b->records_count - 1)
         return err_set(err, ERR_INVALID, "%d records with a last offset delta of %d",
                        (int)b->records_count, (int)b->last_offset_delta);
     return wire_batch_codec(b) == WIRE_CODEC_NONE ? check_room(b, b->records, err) : 0;
@@ -120,6 +120,9 @@ int wire_batch_check_client(const struct wire_batch *b, struct err *err)
     if (b->attributes & (WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_DELETE_HORIZON))
         return err_set(err, ERR_INVALID, "attributes 0x%02x are the broker's to set",
                        (unsigned)b->attributes);
+    if (b->records_count < 1 || b->last_offset_delta != b->records_count - 1)
+        return err_set(err, ERR_INVALID, "%d records with a last offset delta of %d",
+                       (int)b->records_count, (int)b->last_offset_delta);
     return wire_batch_check(b, err);
 }
 
@@ -156,13 +159,18 @@ void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms)
     wire_batch_set_crc(p, n);
 }
 
-void wire_batch_forget_producer(uint8_t *p, size_t n)
+void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence)
 {
     ASSERT(n >= WIRE_BATCH_HEADER_BYTES);
-    be64_put(p + AT_PRODUCER_ID, UINT64_MAX);
-    be16_put(p + AT_PRODUCER_EPOCH, UINT16_MAX);
-    be32_put(p + AT_BASE_SEQUENCE, UINT32_MAX);
+    be64_put(p + AT_PRODUCER_ID, (uint64_t)id);
+    be16_put(p + AT_PRODUCER_EPOCH, (uint16_t)epoch);
+    be32_put(p + AT_BASE_SEQUENCE, (uint32_t)sequence);
     wire_batch_set_crc(p, n);
+}
+
+void wire_batch_forget_producer(uint8_t *p, size_t n)
+{
+    wire_batch_set_producer(p, n, -1, -1, -1);
 }
 
 int wire_batch_records(const struct wire_batch *b, size_t max_bytes,

@@ -75,6 +75,13 @@ static inline int64_t wire_batch_last_offset(const struct wire_batch *b)
  *   ERR_UNSUPPORTED  another magic (Kafka error 43 or 76 is the caller's choice) */
 int wire_batch_parse(struct slice in, struct wire_batch *out, struct err *err);
 
+/* How many offsets it takes, and sequences of its producer: more than it has records where some
+ * were left out (quarantined ones). */
+static inline int32_t wire_batch_offsets(const struct wire_batch *b)
+{
+    return b->last_offset_delta + 1;
+}
+
 /* The cheap checks of a batch, as stored or as sent: known codec, no unknown attribute bits, counts
  * that agree with each other and with the bytes, timestamps and producer fields in range, and the
  * CRC. Records are not looked into.
@@ -82,8 +89,8 @@ int wire_batch_parse(struct slice in, struct wire_batch *out, struct err *err);
  *   ERR_UNSUPPORTED  unknown codec
  *   ERR_CORRUPT      the CRC differs (Kafka error 2) */
 int wire_batch_check(const struct wire_batch *b, struct err *err);
-/* The same of a batch that a client sent. ERR_INVALID also: it is a control batch, or has an
- * attribute that the broker sets. */
+/* The same of a batch that a client sent. ERR_INVALID also: it is a control batch, has an attribute
+ * that the broker sets, or offsets without a record. */
 int wire_batch_check_client(const struct wire_batch *b, struct err *err);
 bool wire_batch_crc_ok(const struct wire_batch *b);
 /* Puts the CRC that a whole batch of n bytes must have into its header. */
@@ -98,6 +105,8 @@ void wire_batch_set_log_append_time(uint8_t *p, size_t n, int64_t time_ms);
 /* Puts the largest timestamp right, and the CRC with it; nothing happens when it is. */
 void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms);
 
+/* As if this idempotent producer had sent it. Writes the CRC anew. */
+void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence);
 /* As if no idempotent producer had sent it: the number of one belongs to its cluster. Writes the
  * CRC anew. */
 void wire_batch_forget_producer(uint8_t *p, size_t n);
@@ -175,7 +184,9 @@ struct wire_batch_builder {
     int16_t producer_epoch;
     int32_t base_sequence;
     int64_t base_timestamp, max_timestamp;
+    bool times_given; /* these two are the caller's; else the records' */
     int32_t records_count;
+    int32_t offsets;      /* that they take, with those that were skipped */
     struct bytes records; /* owned */
 };
 
@@ -185,10 +196,14 @@ void wire_batch_builder_free(struct wire_batch_builder *bb);
 void wire_batch_builder_add(struct wire_batch_builder *bb, int64_t timestamp_ms, struct slice key,
                             struct slice value, const struct wire_record_header *header,
                             size_t headers_n);
-/* A record of another batch as it is, but for its place. The first one's batch gives the base time.
- */
+/* A record of another batch as it is, but for its place, and with more headers behind its own. The
+ * first one's batch gives the base time. */
 void wire_batch_builder_copy(struct wire_batch_builder *bb, const struct wire_batch *from,
-                             const struct wire_record *record);
+                             const struct wire_record *record,
+                             const struct wire_record_header *more, size_t more_n);
+/* The next offset has no record. A batch of which none has one is empty, and
+ * its times must be given. */
+void wire_batch_builder_skip(struct wire_batch_builder *bb);
 /* Appends the finished batch (base offset 0, leader epoch -1) to *out; the builder is empty again
  * and keeps its settings, base_sequence moved on. */
 int wire_batch_builder_finish(struct wire_batch_builder *bb, struct bytes *out, struct err *err);

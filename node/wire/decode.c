@@ -267,7 +267,7 @@ static struct reader reader_of(struct slice in, struct arena *a, int16_t version
 {
     return (struct reader){
         .p = in.p,
-        .end = in.n ? in.p + in.n : in.p,
+        .end = slice_end(in),
         .arena = a,
         .budget_bytes = WIRE_DECODE_MAX_BYTES,
         .err = err,

@@ -34,7 +34,7 @@ int wire_decode_request_header(struct slice frame, struct wire_request_header *o
 {
     if (frame.n < WIRE_REQUEST_MIN_BYTES)
         return err_set(err, ERR_INVALID, "a request of %zu bytes has no whole header", frame.n);
-    const uint8_t *p = frame.p, *end = frame.p + frame.n;
+    const uint8_t *p = frame.p, *end = slice_end(frame);
     out->api_key = (int16_t)be16_get(p);
     out->api_version = (int16_t)be16_get(p + 2);
     out->correlation_id = (int32_t)be32_get(p + 4);
@@ -108,7 +108,7 @@ int wire_decode_response_header(struct slice frame, int16_t api_key, int16_t ver
 {
     if (frame.n < 4)
         return err_set(err, ERR_INVALID, "a response of %zu bytes has no whole header", frame.n);
-    const uint8_t *p = frame.p, *end = frame.p + frame.n;
+    const uint8_t *p = frame.p, *end = slice_end(frame);
     *correlation_id = (int32_t)be32_get(p);
     p += 4;
     if (response_header_is_flexible(api_key, version)) {

@@ -64,7 +64,7 @@ void wire_record_iter_init(struct wire_record_iter *it, struct slice records,
 {
     *it = (struct wire_record_iter){
         .p = records.p,
-        .end = records.n ? records.p + records.n : records.p,
+        .end = slice_end(records),
         .count = b->records_count,
         .last_offset_delta = -1,
         .max_offset_delta = b->last_offset_delta,
@@ -145,7 +145,7 @@ int wire_record_next(struct wire_record_iter *it, struct wire_record *out, struc
 void wire_header_iter_init(struct wire_header_iter *it, const struct wire_record *r)
 {
     *it = (struct wire_header_iter){
-        .p = r->headers.p, .end = r->headers.p + r->headers.n, .left = r->headers_count};
+        .p = r->headers.p, .end = slice_end(r->headers), .left = r->headers_count};
 }
 
 bool wire_header_next(struct wire_header_iter *it, struct wire_record_header *out)

@@ -19,6 +19,16 @@ if(LIBAVRO_FOUND)
   target_compile_definitions(bench_avro PRIVATE HAVE_LIBAVRO)
 endif()
 
+# A MessagePack value, beside libmsgpack where that is installed (libmsgpack-dev); run by hand:
+# build/release/tests/bench/bench_msgpack
+add_executable(bench_msgpack EXCLUDE_FROM_ALL bench_msgpack.c)
+writ_link(bench_msgpack USES schema)
+pkg_check_modules(LIBMSGPACK QUIET IMPORTED_TARGET msgpack)
+if(LIBMSGPACK_FOUND)
+  target_link_libraries(bench_msgpack PRIVATE PkgConfig::LIBMSGPACK)
+  target_compile_definitions(bench_msgpack PRIVATE HAVE_LIBMSGPACK)
+endif()
+
 # The broker alone; run by hand: build/release/tests/bench/bench_broker 1
 add_executable(bench_broker EXCLUDE_FROM_ALL bench_broker.c)
 writ_link(bench_broker USES world)
@@ -52,3 +62,12 @@ writ_link(bench_groups USES testlib wire base)
 add_executable(bench_latency EXCLUDE_FROM_ALL bench_latency.c bench_redis.c)
 writ_link(bench_latency LIBS rdkafka)
 target_link_libraries(bench_latency PUBLIC Threads::Threads)
+
+# A Protobuf value, beside libprotobuf's dynamic messages; run by hand:
+# build/release/tests/bench/bench_protobuf
+add_executable(bench_protobuf EXCLUDE_FROM_ALL bench_protobuf.c bench_protobuf.cc)
+writ_link(bench_protobuf USES schema)
+
+# Questions about rights; run by hand: build/release/tests/bench/bench_access 10000
+add_executable(bench_access EXCLUDE_FROM_ALL bench_access.c)
+writ_link(bench_access USES world access)

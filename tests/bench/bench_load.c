@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "kafka_client.h"
+#include "kafka_socket.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -82,7 +83,7 @@ static int send_some(struct load *l, int index, struct err *err)
 {
     struct conn *c = &l->conns[index];
     while (c->out_n > 0 || take_next(l, index)) {
-        ssize_t n = send(c->fd, c->out, c->out_n, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t n = kafka_socket_send(c->fd, c->out, c->out_n);
         if (n < 0 && errno == EAGAIN)
             return c->wants_out ? 0 : watch(l, index, EPOLL_CTL_MOD, true, err);
         if (n < 0 && errno != EINTR)
@@ -110,15 +111,17 @@ static int take_answer(struct load *l, int index, struct slice frame, struct err
     return l->plan->answer(l->plan->ctx, index, frame, err);
 }
 
-/* One read, then every whole answer in the buffer. */
-static int receive_some(struct load *l, int index, struct err *err)
+/* One read, then every whole answer in the buffer. *more: there may be more, whatever epoll says.
+ */
+static int receive_some(struct load *l, int index, bool *more, struct err *err)
 {
     struct conn *c = &l->conns[index];
     size_t want = 64 << 10;
     if (c->in.n >= 4 && be32_get(c->in.p) + 4u > c->in.n)
         want = be32_get(c->in.p) + 4u - c->in.n;
     bytes_reserve(&c->in, want);
-    ssize_t n = recv(c->fd, c->in.p + c->in.n, want, MSG_DONTWAIT);
+    ssize_t n = kafka_socket_recv(c->fd, c->in.p + c->in.n, want);
+    *more = n == (ssize_t)want;
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
     if (n <= 0)
@@ -175,8 +178,9 @@ static int run(struct load *l, struct err *err)
         for (int i = 0; i < n; i++) {
             int index = (int)events[i].data.u32;
             int rv = 0;
-            if (events[i].events & (EPOLLIN | EPOLLHUP | EPOLLERR))
-                rv = receive_some(l, index, err);
+            bool more = events[i].events & (EPOLLIN | EPOLLHUP | EPOLLERR);
+            while (rv == 0 && more)
+                rv = receive_some(l, index, &more, err);
             if (rv == 0)
                 rv = send_some(l, index, err);
             if (rv != 0)

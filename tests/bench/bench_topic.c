@@ -4,6 +4,7 @@
 #include "bench_load.h"
 #include "kafka_client.h"
 #include "wire/api.h"
+#include "wire/error.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -87,7 +88,8 @@ static int try_record(const struct bench *b, int partition, const char *server, 
     rv = wire_batch_builder_finish(&bb, &batch, err);
     if (rv == 0)
         rv = kafka_produce(c, b->topic, partition, -1, bytes_slice(&batch), &said, err);
-    *taken = rv == 0 && said.error_code == 0;
+    /* Refused by the topic's contract: it leads. */
+    *taken = rv == 0 && (said.error_code == 0 || said.error_code == WIRE_E_INVALID_RECORD);
     kafka_close(c);
     wire_batch_builder_free(&bb);
     bytes_free(&batch);

@@ -11,8 +11,19 @@ add_test(NAME clients COMMAND ${clients} --short --again --jobs 2 --writ $<TARGE
 set_tests_properties(clients PROPERTIES TIMEOUT 1500 LABELS "ci" COST 700
                      FIXTURES_REQUIRED clients_packages)
 
+# One client comes by TLS and logs in, another one with each change; tests/clients/run --login WAY plays all.
+add_test(NAME clients_login COMMAND ${clients} --short --again --login turn --writ $<TARGET_FILE:writ>)
+set_tests_properties(clients_login PROPERTIES TIMEOUT 600 LABELS "ci" DEPENDS clients
+                     FIXTURES_REQUIRED clients_packages)
+
+# Moving here from another schema registry.
+add_test(NAME registry_import
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/apicurio/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(registry_import PROPERTIES TIMEOUT 600 LABELS "ci" SKIP_RETURN_CODE 77)
+
 # What the recorded runs showed.
 writ_document(docs/conformance.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/report.py)
+writ_document(docs/client-errors.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/entering.py)
 
 # Applications on governed topics (docs/guides/applications.md): needs npm, PyPI and Maven.
 add_test(NAME governed_clients

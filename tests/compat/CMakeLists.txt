@@ -42,3 +42,28 @@ add_executable(avro_values avro_values.c)
 writ_link(avro_values USES avro)
 add_test(NAME avro_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/avro_values.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(avro_values PROPERTIES TIMEOUT 600 LABELS "ci")
+
+# Protobuf beside Google's package. Needs PyPI: .ci/run.
+add_executable(protobuf_values protobuf_values.c)
+writ_link(protobuf_values USES protobuf)
+add_test(NAME protobuf_values
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_values.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(protobuf_values PROPERTIES TIMEOUT 600 LABELS "ci")
+
+# Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.
+add_executable(json_changes json_changes.c)
+writ_link(json_changes USES json)
+add_test(NAME json_changes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/json_changes.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(json_changes PROPERTIES TIMEOUT 600 LABELS "ci")
+
+# MessagePack beside Python's packages. Needs PyPI: .ci/run.
+add_executable(msgpack_values msgpack_values.c)
+writ_link(msgpack_values USES schema)
+add_test(NAME msgpack_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/msgpack_values.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(msgpack_values PROPERTIES TIMEOUT 600 LABELS "ci")
+
+# Tokens beside a JOSE package. Needs PyPI: .ci/run.
+add_executable(jwt_tokens jwt_tokens.c)
+writ_link(jwt_tokens USES jwt)
+add_test(NAME jwt_tokens COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jwt_tokens.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(jwt_tokens PROPERTIES TIMEOUT 300 LABELS "ci")

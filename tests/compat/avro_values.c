@@ -56,12 +56,13 @@ static void answer(const struct avro_schema *s, struct slice value, struct avro_
 static void compare(const struct avro_schema *writer, struct slice text)
 {
     struct avro_schema *reader = NULL;
-    struct schema_problem p = {0};
+    struct schema_conflict p = {0};
+    struct schema_conflicts found = {.item = &p, .cap = 1};
     struct err err = {0};
     if (avro_compile(text, NULL, 0, &reader, NULL, &err) != 0)
         printf("- %s\n", err.msg);
     else {
-        if (avro_reads(reader, writer, &p))
+        if (avro_reads(reader, writer, &found))
             fputs("reads", stdout);
         else
             printf("! %s: %s: %s", p.path, p.rule, p.message);

@@ -84,7 +84,7 @@ int main(int argc, char **argv)
         if (e)
             fail("produce: %s", rd_kafka_err2str(e));
     }
-    if (rd_kafka_flush(rk, 20000) || seen != ROUND)
+    if (rd_kafka_flush(rk, 60000) || seen != ROUND)
         fail("%d of %d records were answered", seen, ROUND);
     if (bad_rule != 1 || bad_json != 1 || innocent != 3)
         fail("%d, %d and %d records of each kind", bad_rule, bad_json, innocent);

@@ -9,7 +9,9 @@ by wire_recode; bytes and every single value must be the same. Record batches ar
 ways with each codec, and request headers one way.
 """
 import argparse
+import pathlib
 import random
+import re
 import struct
 import subprocess
 import sys
@@ -27,8 +29,11 @@ WRONG_2 = {"OffsetRequest_v4", "OffsetRequest_v5", "ProduceResponse_v8",
            "DescribeAclsRequest_v2", "CreateAclsRequest_v2", "DeleteAclsRequest_v2",
            "DescribeAclsResponse_v2", "CreateAclsResponse_v2", "DeleteAclsResponse_v2"}
 broken = set()
-# Tagged fields of our own, which no client knows or sends: they read as their default.
-PRIVATE = {"synced_offset=-1", "held_start_offset=-1", "only_tells=0", "full=0"}
+# Tagged fields of our own (1000 and above), which no client knows or sends: they read as their default.
+DEFINITIONS = pathlib.Path(__file__).resolve().parents[2] / "node" / "wire" / "def"
+PRIVATE = {f"{name}={0 if default == 'false' else default}"
+           for path in DEFINITIONS.glob("*.def")
+           for name, default in re.findall(r"VALUE\(\w+, (\w+), .*TAG\(1\d{3}\), (\S+),", path.read_text())}
 CODECS = {0: "none", 1: "gzip", 2: "snappy", 3: "lz4", 4: "zstd"}
 
 

@@ -45,7 +45,9 @@ void play_catalogue_open(struct world *w)
     bool changed;
     if (catalogue_open(&w->catalogue, &err))
         fail_msg("catalogue: %s", err.msg);
+    catalogue_allow_access(w->catalogue, NULL, 0);
     catalogue_set_controller(w->catalogue, 1);
+    catalogue_allow_access(w->catalogue, NULL, 0);
     struct request *r = request_new(REQUEST_BOOTSTRAP);
     r->now_ms = world_now_ms(w);
     r->principal = SLICE_LIT("test");
@@ -131,8 +133,10 @@ struct result *world_request(struct world *w, struct request *r)
     w->own_request = r->id = (uint64_t)1 << 62 | w->order;
     w->own_result = NULL;
     r->now_ms = world_now_ms(w);
-    if (!r->principal.p)
+    if (!r->principal.p) { /* the admin API's */
         r->principal = SLICE_LIT("test");
+        assert_true(caller_enter(&r->caller, CALLER_TOKEN, r->principal));
+    }
     play_request(w, r);
     while (!w->own_result && world_step(w))
         ;

@@ -150,43 +150,40 @@ struct wire_fetch_response *client_fetch(struct world *w, uint64_t conn, const c
     return world_call(w, conn, WIRE_FETCH, 12, &req);
 }
 
-/* The records of a Fetch answer from `from` on. */
+/* The records of one served batch from `from` on. */
 static size_t client_unpack(struct world *w, struct slice records, int64_t from,
-                            struct client_fetched *out, size_t max)
+                            struct wire_batch *batch, struct client_fetched *out, size_t max)
 {
+    struct err err = {0};
+    struct bytes scratch = {0};
+    struct slice plain;
+    struct wire_record_iter it;
+    struct wire_record rec;
     size_t n = 0;
-    while (records.n > 0) {
-        struct wire_batch batch;
-        struct err err = {0};
-        struct bytes scratch = {0};
-        struct slice plain;
-        if (wire_batch_parse(records, &batch, &err))
-            fail_msg("served batch: %s", err.msg);
-        assert_true(wire_batch_crc_ok(&batch));
-        if (wire_batch_records(&batch, 64 << 20, NULL, &scratch, &plain, &err))
-            fail_msg("served records: %s", err.msg);
-        plain = arena_copy(world_arena(w), plain);
-        struct wire_record_iter it;
-        struct wire_record rec;
-        wire_record_iter_init(&it, plain, &batch, true);
-        int more;
-        while ((more = wire_record_next(&it, &rec, &err)) == 1) {
-            int64_t offset = batch.base_offset + rec.offset_delta;
-            if (offset < from || n == max)
-                continue;
-            out[n++] =
-                (struct client_fetched){.offset = offset, .key = rec.key, .value = rec.value};
-        }
-        assert_int_equal(more, 0);
-        bytes_free(&scratch);
-        records.p += batch.bytes.n;
-        records.n -= batch.bytes.n;
+    int more;
+    if (wire_batch_parse(records, batch, &err))
+        fail_msg("served batch: %s", err.msg);
+    assert_true(wire_batch_crc_ok(batch));
+    if (wire_batch_records(batch, 64 << 20, NULL, &scratch, &plain, &err))
+        fail_msg("served records: %s", err.msg);
+    plain = arena_copy(world_arena(w), plain);
+    wire_record_iter_init(&it, plain, batch, false);
+    while ((more = wire_record_next(&it, &rec, &err)) == 1) {
+        int64_t offset = batch->base_offset + rec.offset_delta;
+        if (offset >= from && n < max)
+            out[n++] = (struct client_fetched){.offset = offset,
+                                               .timestamp_ms = wire_record_timestamp(batch, &rec),
+                                               .key = rec.key,
+                                               .value = rec.value,
+                                               .record = rec};
     }
+    assert_int_equal(more, 0);
+    bytes_free(&scratch);
     return n;
 }
 
-size_t client_read_all(struct world *w, uint64_t conn, const char *topic, int32_t partition,
-                       int64_t offset, struct client_fetched *out, size_t max)
+size_t client_read_gaps(struct world *w, uint64_t conn, const char *topic, int32_t partition,
+                        int64_t offset, struct client_fetched *out, size_t max)
 {
     size_t n = 0;
     for (;;) {
@@ -201,13 +198,23 @@ size_t client_read_all(struct world *w, uint64_t conn, const char *topic, int32_
             assert_int_equal(offset, p->high_watermark);
             return n;
         }
-        size_t got = client_unpack(w, p->records, offset, out + n, max - n);
-        assert_true(got > 0);
-        for (size_t i = 0; i < got; i++)
-            assert_int_equal(out[n + i].offset, offset + (int64_t)i); /* dense */
-        n += got;
-        offset += (int64_t)got;
+        for (struct slice left = p->records; left.n > 0;) {
+            struct wire_batch batch;
+            n += client_unpack(w, left, offset, &batch, out + n, max - n);
+            assert_true(wire_batch_last_offset(&batch) >= offset);
+            offset = wire_batch_last_offset(&batch) + 1;
+            left = slice_of(left.p + batch.bytes.n, left.n - batch.bytes.n);
+        }
     }
+}
+
+size_t client_read_all(struct world *w, uint64_t conn, const char *topic, int32_t partition,
+                       int64_t offset, struct client_fetched *out, size_t max)
+{
+    size_t n = client_read_gaps(w, conn, topic, partition, offset, out, max);
+    for (size_t i = 0; i < n; i++)
+        assert_int_equal(out[i].offset, offset + (int64_t)i); /* dense */
+    return n;
 }
 
 int64_t client_list_offset(struct world *w, uint64_t conn, const char *topic, int32_t partition,

@@ -52,8 +52,9 @@ struct client_outcome client_produce_text(struct world *w, uint64_t conn, const 
 
 /* One fetched record; slices live as long as the world's answers. */
 struct client_fetched {
-    int64_t offset;
+    int64_t offset, timestamp_ms;
     struct slice key, value;
+    struct wire_record record; /* with its headers */
 };
 struct client_fetch {
     int64_t offset;
@@ -62,9 +63,13 @@ struct client_fetch {
 };
 struct wire_fetch_response *client_fetch(struct world *w, uint64_t conn, const char *topic,
                                          int32_t partition, const struct client_fetch *f);
-/* All records from `offset` to the end; fails the test on an error. Returns their number. */
+/* All records from `offset` to the end; fails the test on an error, and when an offset has none.
+ * Returns their number. */
 size_t client_read_all(struct world *w, uint64_t conn, const char *topic, int32_t partition,
                        int64_t offset, struct client_fetched *out, size_t max);
+/* The same where refused records have left their offsets empty. */
+size_t client_read_gaps(struct world *w, uint64_t conn, const char *topic, int32_t partition,
+                        int64_t offset, struct client_fetched *out, size_t max);
 int64_t client_list_offset(struct world *w, uint64_t conn, const char *topic, int32_t partition,
                            int64_t timestamp);
 struct client_producer client_init_producer(struct world *w, uint64_t conn);

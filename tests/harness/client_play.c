@@ -21,6 +21,11 @@ struct world_conn *world_conn_find(const struct world *w, uint64_t id)
 
 uint64_t world_connect(struct world *w)
 {
+    return world_connect_as(w, (struct broker_visitor){0});
+}
+
+uint64_t world_connect_as(struct world *w, struct broker_visitor visitor)
+{
     struct world_conn *c = MEM_NEW(struct world_conn);
     char peer[64];
     MEM_ROOM(w->conn, w->conns_n, w->conns_cap, 8);
@@ -31,6 +36,7 @@ uint64_t world_connect(struct world *w)
     world_event(w, &(struct event){.kind = EVENT_CONN_OPEN,
                                    .conn = c->id,
                                    .peer = slice_str(peer),
+                                   .visitor = visitor,
                                    .node = PEER_CLIENT});
     return c->id;
 }
@@ -130,9 +136,10 @@ void play_send(struct world *w, const struct effect *e)
     world_note(w, all.p, all.n);
     if (c && c->open) {
         /* One whole answer, with a true length, to the oldest request. */
-        assert_true(all.n >= 8);
+        assert_true(all.n >= (c->any ? 4 : 8));
         assert_int_equal(be32_get(all.p), all.n - 4);
         if (c->any) {
+            c->last = arena_copy(&w->arena, slice_of(all.p + 4, all.n - 4));
             bytes_free(&all);
             return;
         }

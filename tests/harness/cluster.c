@@ -163,6 +163,9 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
             cluster_between(c, 50, 4000));
         e->job = NULL;
         break;
+    case EFFECT_WORK: /* nobody logs in here */
+    case EFFECT_ADMIT:
+        break;
     case EFFECT_CATALOGUE:
         control_ask(c, n, e->request, ASK_BROKER);
         e->request = NULL;
@@ -189,6 +192,8 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
         break;
     case EFFECT_PEER_CLOSE:
         net_peer_close(c, n, e->node - 1);
+        break;
+    case EFFECT_RESUME: /* nobody has a quota */
         break;
     }
 }
@@ -261,6 +266,7 @@ static void node_wipe(struct cluster *c, struct sim_node *n)
     sim_disk_free(n->disk);
     n->disk = sim_disk_new(cluster_random(c, 0));
     n->wiped = true;
+    n->tokens = 0;
     n->last_epoch = n->image_index = 0;
     bytes_clear(&n->image);
     n->incarnation = cluster_random(c, 0) | 1;
@@ -294,6 +300,7 @@ void node_start(struct cluster *c, struct sim_node *n)
     store.journal_total_bytes = 512 << 10;
     store.group_max_bytes = 16 << 10;
     store.segment_bytes = 16 << 10;
+    store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
     store.seed = cluster_random(c, 0);
     if (broker_new(&n->broker, &config, sim_disk_disk(n->disk), &store, node_steady_ms(c, n),
                    &err)) {

@@ -28,6 +28,7 @@ struct cluster_options {
     unsigned retention_bytes;                                /* of t.data; 0: everything is kept */
     unsigned loss_ppm;                                       /* of heartbeats */
     unsigned drift_ppm; /* clocks run fast or slow by up to this */
+    bool schemas;       /* applications register schemas, too */
     unsigned plant;     /* number of a planted bug, 0: none; cluster_plants */
     bool trace;         /* every fault and change of leadership on standard error */
 };
@@ -41,6 +42,7 @@ struct cluster_result {
     uint64_t truncations, commits, starts; /* starts: log starts heard that were higher ones */
     uint64_t assignments, late_commits;    /* of members of groups: told; refused */
     uint64_t ids, epochs, refused_probes, deletes; /* of producers */
+    uint64_t schemas;                              /* registered */
     int64_t end_ms;                                /* how long it took to become whole again */
 };
 

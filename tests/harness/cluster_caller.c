@@ -4,7 +4,7 @@
 
 enum { FIND_VERSION = 3, AGAIN_US = 50000 };
 
-void caller_again(struct cluster *c, struct caller *at, int64_t wait_us)
+void caller_again(struct cluster *c, struct sim_caller *at, int64_t wait_us)
 {
     struct sim_conn *k = net_find(c, at->conn);
     if (k)
@@ -14,21 +14,21 @@ void caller_again(struct cluster *c, struct caller *at, int64_t wait_us)
     at->wait_until_us = c->now_us + wait_us;
 }
 
-void caller_seek(struct cluster *c, struct caller *at, int64_t wait_us)
+void caller_seek(struct cluster *c, struct sim_caller *at, int64_t wait_us)
 {
     caller_again(c, at, wait_us);
     at->coordinator = -1;
 }
 
-void caller_ask(struct cluster *c, struct caller *at, enum asked what, int16_t api, int16_t version,
-                const void *request)
+void caller_ask(struct cluster *c, struct sim_caller *at, enum asked what, int16_t api,
+                int16_t version, const void *request)
 {
     at->asked = what;
     at->sent_us = c->now_us;
     net_to_server(c, net_find(c, at->conn), client_frame(api, version, 1, request));
 }
 
-static bool caller_connect(struct cluster *c, struct caller *at, int node)
+static bool caller_connect(struct cluster *c, struct sim_caller *at, int node)
 {
     if (!c->node[node].up) {
         caller_seek(c, at, AGAIN_US);
@@ -40,7 +40,7 @@ static bool caller_connect(struct cluster *c, struct caller *at, int node)
     return true;
 }
 
-bool caller_ready(struct cluster *c, struct caller *at)
+bool caller_ready(struct cluster *c, struct sim_caller *at)
 {
     struct wire_find_coordinator_request req = wire_find_coordinator_request_default;
     if (at->coordinator >= 0)
@@ -52,7 +52,7 @@ bool caller_ready(struct cluster *c, struct caller *at)
     return false;
 }
 
-bool caller_refused(struct cluster *c, struct caller *at, int16_t error)
+bool caller_refused(struct cluster *c, struct sim_caller *at, int16_t error)
 {
     if (error == 0)
         return false;
@@ -63,7 +63,7 @@ bool caller_refused(struct cluster *c, struct caller *at, int16_t error)
     return true;
 }
 
-void caller_hear(struct cluster *c, struct caller *at, const struct buf *frame)
+void caller_hear(struct cluster *c, struct sim_caller *at, const struct buf *frame)
 {
     if (at->asked != ASKED_FIND) {
         at->hear(c, at, frame);

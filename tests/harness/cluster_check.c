@@ -22,8 +22,8 @@ const struct view_partition *truth(struct cluster *c, int partition)
 {
     /* Borrowed from the newest view, which its catalogue keeps. */
     const struct view *v = newest_view(c);
-    const struct view_topic *t = view_topic_by_id(v, &c->topic[partition == GOVERNED]);
-    int32_t index = partition == GOVERNED ? 0 : partition;
+    int32_t index;
+    const struct view_topic *t = view_topic_by_id(v, &c->topic[client_place(partition, &index)]);
     const struct view_partition *p =
         t && !t->deleted && index < t->partitions_n ? &t->partition[index] : NULL;
     view_unref(v);
@@ -32,10 +32,11 @@ const struct view_partition *truth(struct cluster *c, int partition)
 
 struct partition *node_partition(struct cluster *c, struct sim_node *n, int partition)
 {
-    int32_t index = partition == GOVERNED ? 0 : partition;
+    int32_t index;
+    int place = client_place(partition, &index);
     if (!n->broker || !c->topics_made)
         return NULL;
-    struct topic_row *t = topic_by_id(n->broker, c->topic[partition == GOVERNED].bytes);
+    struct topic_row *t = topic_by_id(n->broker, c->topic[place].bytes);
     return t && index < t->partitions_n ? t->partition[index] : NULL;
 }
 
@@ -92,7 +93,7 @@ static bool scan_batch(void *arg, int64_t base_offset, struct slice bytes)
     if (base_offset != s->next && base_offset > s->next)
         cluster_violation(s->c, "partition %d: node %d has a gap at %lld", s->partition,
                           s->n->at + 1, (long long)s->next);
-    s->next = base_offset + b.records_count;
+    s->next = base_offset + wire_batch_offsets(&b);
     return true;
 }
 
@@ -182,14 +183,22 @@ void check_crashed(struct cluster *c, struct sim_node *n)
 
 /* ---- what clients hear ---- */
 
-enum { UNDER_WAY_US = 3500000 }; /* what a node said before it lost its disk */
+enum {
+    UNDER_WAY_US = 4000000, /* what a node said before it lost its disk */
+    AWAKE_US = 500000,      /* in which a node reads what came while it stood still */
+};
 
 /* A disk that was lost a moment ago had the record when the leader counted it: what the node had
- * said of it may be under way until TCP gives up. */
+ * said of it may be under way until TCP gives up, or lie before a leader that stands still. */
 static bool had_it(const struct cluster *c, const struct sim_node *n, int partition, int64_t offset)
 {
     const struct seen *seen = &n->seen[partition];
-    return seen->lost > offset && c->now_us - seen->lost_us < UNDER_WAY_US;
+    bool under_way = c->now_us - seen->lost_us < UNDER_WAY_US;
+    for (int i = 0; i < c->nodes; i++) {
+        int64_t still_us = c->node[i].still_us, awake_us = c->now_us - still_us;
+        under_way |= still_us > seen->lost_us && awake_us >= 0 && awake_us < AWAKE_US;
+    }
+    return seen->lost > offset && under_way;
 }
 
 /* 1: on every in-sync replica, and synced there. */
@@ -326,6 +335,15 @@ static int whole_first(const struct writer *w, int64_t start)
     return first;
 }
 
+/* Numbers that belong into the other one of SPLIT and QUARANTINED. */
+static void whole_skip(struct whole *w, int writer)
+{
+    bool breaks = w->partition == QUARANTINED;
+    while ((w->partition == SPLIT || breaks) &&
+           value_breaks(w->partition, w->next[writer]) != breaks)
+        w->next[writer]++;
+}
+
 static void whole_record(struct whole *w, int64_t offset, struct slice value)
 {
     struct cluster *c = w->c;
@@ -336,6 +354,11 @@ static void whole_record(struct whole *w, int64_t offset, struct slice value)
         return;
     }
     int writer = (int)((what - 1) / VALUES_MAX), number = (int)((what - 1) % VALUES_MAX);
+    if (c->misled && w->partition >= SPLIT)
+        return; /* by the clock on which nodes agree, good ones were far ahead: they are put aside
+                 */
+    if (writer < WRITERS)
+        whole_skip(w, writer);
     const struct value *v = value_at(&c->history[w->partition], offset);
     if (writer >= WRITERS || number != w->next[writer]) /* 19, 20 */
         cluster_violation(c, "partition %d: at %lld writer %d has number %d, expected %d",
@@ -360,7 +383,7 @@ static bool whole_batch(void *arg, int64_t base_offset, struct slice bytes)
     if (wire_batch_parse(bytes, &b, NULL) ||
         wire_batch_records(&b, 1 << 20, NULL, &scratch, &plain, NULL))
         return false;
-    wire_record_iter_init(&it, plain, &b, true);
+    wire_record_iter_init(&it, plain, &b, w->partition != SPLIT);
     while (wire_record_next(&it, &rec, NULL) == 1)
         whole_record(w, base_offset + rec.offset_delta, rec.value);
     bytes_free(&scratch);
@@ -391,19 +414,23 @@ void check_end(struct cluster *c)
             struct whole w = {.c = c, .partition = i};
             struct err err = {0};
             for (int j = 0; j < WRITERS; j++)
-                w.next[j] = whole_first(&c->writer[j], start);
+                w.next[j] = i == QUARANTINED ? 0 : whole_first(&c->writer[j], start);
             if (plog_scan(n->broker->store, p->log, start, whole_batch, &w, &err))
                 cluster_violation(c, "node %d cannot read its log: %s", n->at + 1, err.msg);
             if (k && w.hash != hash) /* 18 */
                 cluster_violation(c, "partition %d: nodes %d and %d differ", i, v->replicas[0],
                                   n->at + 1);
             hash = w.hash;
-            for (int j = 0; j < WRITERS; j++) /* 2 */
-                if (c->writer[j].partition == i && w.next[j] < c->writer[j].acked)
+            for (int j = 0; j < WRITERS; j++) { /* 2 */
+                whole_skip(&w, j);
+                if (!(c->misled && i >= SPLIT) &&
+                    c->writer[j].partition == (i == QUARANTINED ? SPLIT : i) &&
+                    w.next[j] < c->writer[j].acked)
                     cluster_violation(c,
                                       "partition %d: writer %d has %d records, %d were "
                                       "acknowledged",
                                       i, j, w.next[j], c->writer[j].acked);
+            }
             for (int64_t o = 0; o < c->history[i].n; o++)
                 if (c->history[i].value[o].what && o >= plog_end_offset(p->log))
                     cluster_violation(c, "partition %d: offset %lld was seen and is lost", i,

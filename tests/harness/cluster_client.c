@@ -7,17 +7,23 @@
 enum { LIST_VERSION = 5, EARLIEST = -2 };
 enum { ANSWER_US = 3000000, RETRY_US = 50000 };
 
-#define DATA  "t.data"
-#define NOTES "g.notes"
+#define DATA   "t.data"
+#define NOTES  "g.notes"
+#define SPLITS "q.data"
+
+static const char *const topics[] = {DATA, NOTES, SPLITS, SPLITS ".quarantine"};
 
 const char *client_topic(int partition)
 {
-    return partition == GOVERNED ? NOTES : DATA;
+    int32_t index;
+    return topics[client_place(partition, &index)];
 }
 
 int32_t client_index(int partition)
 {
-    return partition == GOVERNED ? 0 : partition;
+    int32_t index;
+    client_place(partition, &index);
+    return index;
 }
 
 uint64_t value_of(struct slice text)
@@ -170,17 +176,19 @@ static void reader_records(struct cluster *c, struct reader *r, struct slice rec
             cluster_violation(c, "a consumer is served nonsense: %s", err.msg);
             return;
         }
-        wire_record_iter_init(&it, plain, &batch, true);
+        wire_record_iter_init(&it, plain, &batch, r->partition != SPLIT);
         while (wire_record_next(&it, &rec, &err) == 1) {
             int64_t offset = batch.base_offset + rec.offset_delta;
             if (offset < r->offset)
                 continue;
-            if (offset != r->offset)
+            if (offset != r->offset && r->partition != SPLIT)
                 cluster_violation(c, "a consumer misses offset %lld", (long long)r->offset);
             check_read(c, r->partition, offset, rec.value);
             r->offset = offset + 1;
             c->result->read++;
         }
+        if (r->offset <= wire_batch_last_offset(&batch))
+            r->offset = wire_batch_last_offset(&batch) + 1; /* the last ones may be empty */
         bytes_free(&scratch);
         records.p += batch.bytes.n;
         records.n -= batch.bytes.n;
@@ -251,6 +259,7 @@ void client_open_all(struct cluster *c)
 void client_tick(struct cluster *c)
 {
     client_operator(c);
+    schemas_step(c);
     if (!c->topics_made)
         return;
     for (int i = 0; i < WRITERS; i++)
@@ -361,7 +370,13 @@ void client_operator(struct cluster *c)
                    "{\"kind\":\"Producer\",\"name\":\"notes\",\"team\":\"ops\",\"topics\":"
                    "[\"g.*\"],\"principals\":[\"anonymous\"]},"
                    "{\"kind\":\"Topic\",\"name\":\"" NOTES "\",\"team\":\"ops\",\"value\":{"
-                   "\"format\":\"bytes\"},\"partitions\":1,\"replicas\":1}]");
+                   "\"format\":\"bytes\"},\"partitions\":1,\"replicas\":1},"
+                   "{\"kind\":\"Producer\",\"name\":\"splits\",\"team\":\"ops\",\"topics\":"
+                   "[\"q.*\"],\"principals\":[\"anonymous\"]},"
+                   "{\"kind\":\"Topic\",\"name\":\"" SPLITS "\",\"team\":\"ops\",\"value\":{"
+                   "\"format\":\"bytes\"},\"partitions\":1,\"replicas\":3,"
+                   "\"min_insync_replicas\":2,\"limits\":{\"record\":16},"
+                   "\"mode\":\"quarantine\"}]");
         else
             make_topic(c);
         return;
@@ -394,8 +409,8 @@ void client_operator_done(struct cluster *c, const struct result *result)
         c->setup += done || !strcmp(result->reason, "topic.exists");
         if (c->setup == 2) {
             const struct view *v = catalogue_view(c->truth);
-            c->topic[0] = view_topic_by_name(v, SLICE_LIT(DATA))->id;
-            c->topic[1] = view_topic_by_name(v, SLICE_LIT(NOTES))->id;
+            for (size_t i = 0; i < sizeof topics / sizeof *topics; i++)
+                c->topic[i] = view_topic_by_name(v, slice_str(topics[i]))->id;
             view_unref(v);
             c->topics_made = true;
         }

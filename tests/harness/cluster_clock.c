@@ -85,12 +85,13 @@ void clock_fault(struct cluster *c)
                   n->at + 1, (long long)(right ? 0 : off_ms / 1000));
 }
 
-/* Some are never set right: nothing may depend on that, as long as most are. */
+/* Some are never set right: nothing may depend on that, as long as most are and vouch for it, which
+ * a clock that has jumped does not. */
 void clock_heal(struct cluster *c)
 {
     int wrong = 0;
     for (int i = 0; i < c->nodes; i++)
-        wrong += llabs(c->node[i].clock_off_ms) > CLOCK_JUMP_MS;
+        wrong += llabs(c->node[i].clock_off_ms) > CLOCK_JUMP_MS || c->node[i].clock.jumped;
     bool all = c->options.seed % 3 || c->misled || 2 * wrong >= c->nodes;
     for (int i = 0; i < c->nodes && all; i++)
         c->node[i].clock_off_ms = 0;

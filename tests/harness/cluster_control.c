@@ -74,6 +74,11 @@ static void answer(struct cluster *c, struct sim_node *n, struct member_effect *
         ask_free(a);
         return;
     }
+    if (a->kind == ASK_SCHEMA) {
+        schemas_hear(c, a->node, a->result);
+        ask_free(a);
+        return;
+    }
     cluster_push(c, (struct item){.kind = ITEM_RESULT, .node = n->at, .life = n->life, .ask = a},
                  cluster_between(c, 50, 1500));
 }
@@ -298,10 +303,12 @@ void control_lost(struct cluster *c, struct sim_node *n)
     raft_lost(c, n);
     for (struct ask *a; (a = n->asks);) {
         n->asks = a->next;
-        if (a->kind == ASK_OPERATOR) {
+        if (a->kind == ASK_OPERATOR || a->kind == ASK_SCHEMA)
             a->result = unknown();
+        if (a->kind == ASK_OPERATOR)
             client_operator_done(c, a->result);
-        }
+        else if (a->kind == ASK_SCHEMA)
+            schemas_hear(c, a->node, a->result);
         ask_free(a);
     }
     if (n->core)
@@ -324,6 +331,11 @@ static void ask(struct cluster *c, struct sim_node *n, struct request *r, enum a
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind)
 {
     ask(c, n, r, kind, -1);
+}
+
+void control_register(struct cluster *c, struct sim_node *n, struct request *r, int registrar)
+{
+    ask(c, n, r, ASK_SCHEMA, registrar);
 }
 
 /* ---- a data folder that was lost: the operator makes a token for its number, which it uses ----
@@ -362,6 +374,7 @@ void control_join_all(struct cluster *c)
             continue;
         n->joins_us = c->now_us + JOIN_US;
         make_token(c, n);
+        n->tokens++;
         ask_join(c, at, n, REQUEST_JOIN_TOKEN);
     }
 }
@@ -372,7 +385,8 @@ static void on_joined(struct cluster *c, struct sim_node *at, const struct ask *
     if (!n->wiped || !n->up)
         return;
     if (a->result->code != ERR_OK) {
-        if (a->result->code != ERR_UNAVAILABLE && a->result->code != ERR_CONFLICT)
+        bool replaced = a->result->code == ERR_DENIED && n->tokens > 1;
+        if (a->result->code != ERR_UNAVAILABLE && a->result->code != ERR_CONFLICT && !replaced)
             cluster_violation(c, "node %d cannot join: %s", n->at + 1, a->result->message);
         n->joins_us = c->now_us + 100000;
     } else if (a->request->kind == REQUEST_JOIN_TOKEN) {

@@ -11,7 +11,7 @@ enum { GIVE_UP_US = 3000000, AGAIN_US = 50000, WATCH_US = 200000 };
 /* What was sent on a connection that broke may still arrive: nothing newer is sent before. */
 enum { UNDER_WAY_US = 4000000 };
 
-static void committer_lost(struct cluster *c, struct caller *at)
+static void committer_lost(struct cluster *c, struct sim_caller *at)
 {
     caller_seek(c, at, at->asked == ASKED_COMMIT ? UNDER_WAY_US : AGAIN_US);
 }
@@ -31,7 +31,7 @@ static void ask_commit(struct cluster *c, struct committer *g)
     caller_ask(c, &g->at, ASKED_COMMIT, WIRE_OFFSET_COMMIT, COMMIT_VERSION, &req);
 }
 
-static void ask_fetch(struct cluster *c, struct caller *at)
+static void ask_fetch(struct cluster *c, struct sim_caller *at)
 {
     struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
     struct wire_offset_fetch_request_topic t = wire_offset_fetch_request_topic_default;
@@ -86,7 +86,7 @@ static void hear_fetch(struct cluster *c, struct committer *g, const struct buf 
     g->done = g->committed_last && is == g->sent;
 }
 
-static void committer_hear(struct cluster *c, struct caller *at, const struct buf *frame)
+static void committer_hear(struct cluster *c, struct sim_caller *at, const struct buf *frame)
 {
     struct committer *g = (struct committer *)at; /* its first member */
     if (at->asked == ASKED_COMMIT)
@@ -95,7 +95,7 @@ static void committer_hear(struct cluster *c, struct caller *at, const struct bu
         hear_fetch(c, g, frame);
 }
 
-static void watcher_lost(struct cluster *c, struct caller *at)
+static void watcher_lost(struct cluster *c, struct sim_caller *at)
 {
     caller_again(c, at, AGAIN_US);
 }
@@ -110,7 +110,7 @@ static void watcher_tick(struct cluster *c, struct watcher *w)
     ask_fetch(c, &w->at);
 }
 
-static void watcher_hear(struct cluster *c, struct caller *at, const struct buf *frame)
+static void watcher_hear(struct cluster *c, struct sim_caller *at, const struct buf *frame)
 {
     struct watcher *w = (struct watcher *)at; /* its first member */
     const struct wire_offset_fetch_response *r =
@@ -127,11 +127,12 @@ void committers_open(struct cluster *c)
 {
     for (int i = 0; i < COMMITTERS; i++) {
         struct committer *g = &c->committer[i];
-        g->at = (struct caller){.coordinator = -1, .hear = committer_hear, .lost = committer_lost};
+        g->at =
+            (struct sim_caller){.coordinator = -1, .hear = committer_hear, .lost = committer_lost};
         snprintf(g->at.group, sizeof g->at.group, "group-%d", i);
         g->sent = g->progress.known = -1;
         struct watcher *w = &c->watcher[i];
-        w->at = (struct caller){.coordinator = -1, .hear = watcher_hear, .lost = watcher_lost};
+        w->at = (struct sim_caller){.coordinator = -1, .hear = watcher_hear, .lost = watcher_lost};
         memcpy(w->at.group, g->at.group, sizeof w->at.group);
         w->of = g;
     }

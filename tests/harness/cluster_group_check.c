@@ -31,7 +31,7 @@ void progress_known(const struct cluster *c, struct progress *p, int64_t offset)
         p->known = offset;
 }
 
-void check_shown(struct cluster *c, const struct caller *at, struct progress *p, int64_t shown,
+void check_shown(struct cluster *c, const struct sim_caller *at, struct progress *p, int64_t shown,
                  int64_t least)
 {
     int64_t next = shown + 1;

@@ -17,11 +17,13 @@
 struct cluster;
 
 enum {
-    PARTITIONS = 4, /* three of the topic t.data, one of the governed g.notes */
-    GOVERNED = 3,   /* its place among them */
-    DELETED = 2,    /* its records are deleted from the beginning now and then */
-    WRITERS = 5,    /* of t.data: two on partition 0; one of g.notes */
-    READERS = 4,
+    PARTITIONS = 6,  /* three of the topic t.data, one of the governed g.notes, and: */
+    GOVERNED = 3,    /* its place among them */
+    SPLIT = 4,       /* of q.data, in mode quarantine: some records break its contract, */
+    QUARANTINED = 5, /* and go here */
+    DELETED = 2,     /* its records are deleted from the beginning now and then */
+    WRITERS = 6,     /* of t.data: two on partition 0; one of g.notes; one of q.data */
+    READERS = 6,
     COMMITTERS = 3, /* groups that commit offsets */
     GROUPS = 2,     /* that have members */
     MEMBERS = 7,    /* of both */
@@ -66,8 +68,8 @@ enum item_kind {
 /* A request to the catalogue, with whoever waits for its answer. */
 struct ask {
     struct ask *next; /* of the same node */
-    enum ask_kind { ASK_BROKER, ASK_OPERATOR, ASK_JOIN } kind;
-    int node;                /* JOIN: who wants to join */
+    enum ask_kind { ASK_BROKER, ASK_OPERATOR, ASK_JOIN, ASK_SCHEMA } kind;
+    int node;                /* JOIN: who wants to join; SCHEMA: the registrar */
     struct request *request; /* owned, as soon as it is answered */
     struct result *result;
 };
@@ -114,10 +116,10 @@ struct sim_conn {
     uint64_t id;
     int server;
     uint64_t server_life;
-    int client;            /* node, or -1 */
-    uint64_t client_life;  /* of that node */
-    int writer, reader;    /* or -1 */
-    struct caller *caller; /* or NULL */
+    int client;                /* node, or -1 */
+    uint64_t client_life;      /* of that node */
+    int writer, reader;        /* or -1 */
+    struct sim_caller *caller; /* or NULL */
     bool greeted, server_open, client_open;
     bool client_told;                           /* of the end */
     int64_t server_closes_us, client_closes_us; /* 0: not; when the other end hears of it */
@@ -188,6 +190,7 @@ struct sim_node {
     uint64_t connected[CLUSTER_NODES_MAX]; /* to which life of each node; 0: not */
     int64_t joins_us;                      /* until when it waits to be let in again */
     char token[96];                        /* with which it joins */
+    int tokens;                            /* asked for; each takes the place of those before */
     uint64_t enforced;
     uint64_t viewed; /* the last view that reached the data thread */
     int64_t view_us; /* when the next one may come */
@@ -273,14 +276,14 @@ enum asked {
 };
 
 /* A client of a consumer group: it asks one thing at a time of whoever coordinates the group. */
-struct caller {
+struct sim_caller {
     char group[16];
     int coordinator; /* place of the node, as last told; -1: ask */
     uint64_t conn;
     enum asked asked;
     int64_t sent_us, wait_until_us;
-    void (*hear)(struct cluster *c, struct caller *at, const struct buf *frame);
-    void (*lost)(struct cluster *c, struct caller *at); /* the connection */
+    void (*hear)(struct cluster *c, struct sim_caller *at, const struct buf *frame);
+    void (*lost)(struct cluster *c, struct sim_caller *at); /* the connection */
 };
 
 struct progress {      /* of a group in one partition: the offsets that it commits rise by one */
@@ -290,7 +293,7 @@ struct progress {      /* of a group in one partition: the offsets that it commi
 };
 
 struct committer {
-    struct caller at;
+    struct sim_caller at;
     int64_t sent; /* the last offset; -1: none */
     struct progress progress;
     int64_t least;             /* progress.known when it asked */
@@ -299,7 +302,7 @@ struct committer {
 
 /* An operator who looks at a group by the node that he knows, until this one sends him away. */
 struct watcher {
-    struct caller at;
+    struct sim_caller at;
     struct committer *of;
     int64_t least;
 };
@@ -318,7 +321,7 @@ struct member_commit {
 };
 
 struct group_member {
-    struct caller at;
+    struct sim_caller at;
     int group;
     char instance[16]; /* "": dynamic */
     char id[80];       /* "": it has none */
@@ -337,6 +340,15 @@ struct group_member {
     int64_t heartbeat_us;    /* the next */
     int64_t commits_from_us;
     struct member_commit commit; /* the last one */
+};
+
+enum { REGISTRARS = 3 };
+struct registrar { /* cluster_schema.c */
+    enum { REGISTRAR_RESTS, REGISTRAR_COMPARES, REGISTRAR_WAITS } state;
+    int subject, text;
+    int32_t seen;    /* the last version that it has compared its schema with */
+    uint64_t judged; /* the subject's rev then */
+    int64_t next_us;
 };
 
 struct cluster {
@@ -376,7 +388,7 @@ struct cluster {
     uint64_t next_conn;
 
     struct history history[PARTITIONS];
-    struct topic_id topic[2];
+    struct topic_id topic[4]; /* client_place */
     bool topics_made;
     int setup; /* steps of the operator that are done */
     bool setup_asked;
@@ -386,6 +398,8 @@ struct cluster {
     struct watcher watcher[COMMITTERS];
     struct consumer_group group[GROUPS];
     struct group_member member[MEMBERS];
+    struct registrar registrar[REGISTRARS];
+    int schemas;  /* texts that they have made */
     int64_t *ids; /* producer ids that were given out */
     size_t ids_n;
     int64_t delete_told; /* of DELETED: log start as told to a client */
@@ -398,6 +412,18 @@ struct cluster {
     int stepping;         /* the node whose broker steps, for the trace */
     struct arena arena;
 };
+
+/* Which of the topics a partition is of, and its number there. */
+static inline int client_place(int partition, int32_t *index)
+{
+    *index = partition < GOVERNED ? partition : 0;
+    return partition < GOVERNED ? 0 : partition - GOVERNED + 1;
+}
+/* Does this number of a writer go to the quarantine? */
+static inline bool value_breaks(int partition, int number)
+{
+    return (partition == SPLIT || partition == QUARANTINED) && number % 3 == 2;
+}
 
 /* cluster.c */
 uint64_t cluster_random(struct cluster *c, uint64_t below);
@@ -465,6 +491,7 @@ void control_lost(struct cluster *c, struct sim_node *n); /* the node's memory h
 void control_event(struct cluster *c, struct sim_node *n, const struct member_event *ev);
 void control_restore(struct cluster *c, struct sim_node *n); /* its image */
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind);
+void control_register(struct cluster *c, struct sim_node *n, struct request *r, int registrar);
 void control_result(struct cluster *c, struct sim_node *n, struct ask *a);
 void control_tick(struct cluster *c, struct sim_node *n);
 void control_turn(struct cluster *c, struct sim_node *n);
@@ -479,6 +506,10 @@ void client_closed(struct cluster *c, struct sim_conn *k);
 bool clients_are_done(const struct cluster *c);
 void client_operator(struct cluster *c);
 void client_operator_done(struct cluster *c, const struct result *result);
+
+/* cluster_schema.c */
+void schemas_step(struct cluster *c);
+void schemas_hear(struct cluster *c, int registrar, const struct result *result);
 
 const char *client_topic(int partition);
 int32_t client_index(int partition);
@@ -496,15 +527,15 @@ void writer_closed(struct cluster *c, const struct sim_conn *k);
 
 /* cluster_caller.c */
 /* Is there a connection to the coordinator? Otherwise it goes on looking for one. */
-bool caller_ready(struct cluster *c, struct caller *at);
-void caller_ask(struct cluster *c, struct caller *at, enum asked what, int16_t api, int16_t version,
-                const void *request);
-void caller_hear(struct cluster *c, struct caller *at, const struct buf *frame);
+bool caller_ready(struct cluster *c, struct sim_caller *at);
+void caller_ask(struct cluster *c, struct sim_caller *at, enum asked what, int16_t api,
+                int16_t version, const void *request);
+void caller_hear(struct cluster *c, struct sim_caller *at, const struct buf *frame);
 /* True: an error, and it looks for the coordinator anew. One that clients do not retry is a
  * violation. */
-bool caller_refused(struct cluster *c, struct caller *at, int16_t error);
-void caller_again(struct cluster *c, struct caller *at, int64_t wait_us); /* connects anew */
-void caller_seek(struct cluster *c, struct caller *at, int64_t wait_us);  /* and asks where */
+bool caller_refused(struct cluster *c, struct sim_caller *at, int16_t error);
+void caller_again(struct cluster *c, struct sim_caller *at, int64_t wait_us); /* connects anew */
+void caller_seek(struct cluster *c, struct sim_caller *at, int64_t wait_us);  /* and asks where */
 
 /* cluster_group.c */
 void committers_open(struct cluster *c);
@@ -520,7 +551,7 @@ void members_tick_all(struct cluster *c);
 /* cluster_group_check.c */
 void progress_known(const struct cluster *c, struct progress *p, int64_t offset);
 /* A client is shown what its group has committed; least: what was known when it asked. */
-void check_shown(struct cluster *c, const struct caller *at, struct progress *p, int64_t shown,
+void check_shown(struct cluster *c, const struct sim_caller *at, struct progress *p, int64_t shown,
                  int64_t least);
 void check_groups(struct cluster *c, struct sim_node *n); /* after each step of a node */
 void check_told(struct cluster *c, struct group_member *m, struct slice assignment);

@@ -63,7 +63,7 @@ static void member_dies(struct cluster *c, struct group_member *m)
 }
 
 /* The member finds its coordinator again. What it has it keeps, unless it was about to change. */
-static void member_lost(struct cluster *c, struct caller *at)
+static void member_lost(struct cluster *c, struct sim_caller *at)
 {
     struct group_member *m = (struct group_member *)at; /* its first member */
     if (at->asked == ASKED_COMMIT)
@@ -375,7 +375,7 @@ static void hear_heartbeat(struct cluster *c, struct group_member *m, const stru
         m->at.asked = ASKED_NOTHING;
 }
 
-static void member_hear(struct cluster *c, struct caller *at, const struct buf *frame)
+static void member_hear(struct cluster *c, struct sim_caller *at, const struct buf *frame)
 {
     struct group_member *m = (struct group_member *)at;
     switch (at->asked) {
@@ -424,7 +424,7 @@ void members_open(struct cluster *c)
     }
     for (int i = 0; i < MEMBERS; i++) {
         struct group_member *m = &c->member[i];
-        m->at = (struct caller){.coordinator = -1, .hear = member_hear, .lost = member_lost};
+        m->at = (struct sim_caller){.coordinator = -1, .hear = member_hear, .lost = member_lost};
         m->group = i % GROUPS;
         m->held = m->before = -1;
         snprintf(m->at.group, sizeof m->at.group, "%s", c->group[m->group].id);

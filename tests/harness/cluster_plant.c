@@ -5,6 +5,7 @@
 #include "harness/cluster_impl.h"
 
 #include "broker/groups.h"
+#include "broker/quarantine.h"
 #include "broker/rebuild.h"
 #include "broker/sequence.h"
 #include "replica/follower.h"
@@ -56,6 +57,11 @@ const struct cluster_plant cluster_plants[] = {
      "a node says that it enforces what its data thread has not switched to"},
     {PLANT_ANSWERED_EARLY, "safety 38", "a change of governance waits for this node only"},
     {PLANT_FEED_WITH_GAPS, "safety 31", "entries before a snapshot count as kept for who follows"},
+    {PLANT_QUARANTINE_ALONE, "quarantine",
+     "refused records count as stored before the other replicas have them"},
+    {PLANT_QUARANTINED_TWICE, "quarantine", "a batch that comes again is quarantined again"},
+    {PLANT_SUBJECT_MOVED, "registry",
+     "a schema is registered though its subject has moved since it was compared"},
     {0},
 };
 
@@ -200,7 +206,16 @@ WRAPPED(void, rebuild_replicated, struct broker *b, struct partition *p,
 WRAPPED(bool, sequence_is_stored, const struct broker *b, struct partition *p,
         const struct wire_batch *batch, struct txn_stored *stored)
 {
-    return plant != PLANT_NO_DUPLICATES && __real_sequence_is_stored(b, p, batch, stored);
+    bool twice = plant == PLANT_NO_DUPLICATES ||
+                 (plant == PLANT_QUARANTINED_TWICE && view_is_quarantine(p->topic->view));
+    return !twice && __real_sequence_is_stored(b, p, batch, stored);
+}
+
+WRAPPED(bool, quarantine_decide, struct broker *b, struct produce_part *part)
+{
+    if (plant == PLANT_QUARANTINE_ALONE)
+        part->acks = 1;
+    return __real_quarantine_decide(b, part);
 }
 
 WRAPPED(int16_t, sequence_check, struct broker *b, struct partition *p,

@@ -45,6 +45,9 @@ enum plant {
     PLANT_APPLIED_IS_ENFORCED,
     PLANT_ANSWERED_EARLY,
     PLANT_FEED_WITH_GAPS,
+    PLANT_QUARANTINE_ALONE,
+    PLANT_QUARANTINED_TWICE,
+    PLANT_SUBJECT_MOVED,
 };
 
 bool cluster_planted(enum plant which);

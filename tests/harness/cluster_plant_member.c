@@ -3,6 +3,7 @@
 #include "harness/cluster_plant.h"
 
 #include "base/check.h"
+#include "catalogue/subjects.h"
 #include "member/internal.h"
 
 enum { BALANCE_MS = 2000 };
@@ -42,6 +43,11 @@ WRAPPED(struct decision *, catalogue_decide_begin, struct catalogue *c, const st
     bool in_parts = part_bytes && r->kind == REQUEST_APPLY && r->random[40] % 2;
     if (r->kind == REQUEST_PARTITION_ALTER && cluster_planted(PLANT_NO_BROKER_EPOCH))
         soften(v, r);
+    if (r->kind == REQUEST_SUBJECT && r->subject && cluster_planted(PLANT_SUBJECT_MOVED)) {
+        const struct view_subject *s =
+            view_subject_by_name(v, r->subject->context, r->subject->subject);
+        r->subject->judged = s ? s->rev : 0;
+    }
     older = looks_older(v, r);
     view_unref(v);
     return __real_catalogue_decide_begin(c, r, in_parts ? 1u + r->random[41] : part_bytes, out);

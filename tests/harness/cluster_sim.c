@@ -1,6 +1,7 @@
 /* Plays histories of the simulated cluster.
  *
- *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
+ *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--schemas] [--trace]
+ * [--twice]
  *
  * A history that breaks a rule is named with the command that plays it again; exit status 1. With
  * --plant one of the bugs of `--plants` is planted, and it is the histories that find nothing that
@@ -18,14 +19,14 @@
 struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
-    bool trace, twice, plants, quiet;
+    bool schemas, trace, twice, plants, quiet;
 };
 
 static int usage(const char *what)
 {
     fprintf(stderr,
             "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
-            "[--nodes N] [--trace] [--twice] [--plants] [--quiet]\n",
+            "[--nodes N] [--schemas] [--trace] [--twice] [--plants] [--quiet]\n",
             what);
     return 2;
 }
@@ -37,6 +38,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
             const char *name;
             bool *to;
         } flags[] = {{"--trace", &a->trace},
+                     {"--schemas", &a->schemas},
                      {"--twice", &a->twice},
                      {"--plants", &a->plants},
                      {"--quiet", &a->quiet}};
@@ -70,6 +72,7 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
     struct cluster_result r, again;
     o.plant = a->plant;
     o.trace = a->trace;
+    o.schemas = a->schemas;
     if (a->nodes)
         o.nodes = a->nodes;
     cluster_run(&o, &r);
@@ -91,11 +94,11 @@ static void tell(const struct cluster_result *r, uint64_t seed)
            ", stalls %" PRIu64 ", wiped %" PRIu64 ", revocations %" PRIu64 ", clocks set %" PRIu64
            ", truncations %" PRIu64 ", log starts %" PRIu64 ", ids %" PRIu64
            ", epochs raised %" PRIu64 ", probes refused %" PRIu64 ", deletions %" PRIu64
-           ", assignments %" PRIu64 ", late commits refused %" PRIu64 ", whole after %" PRId64
-           " ms, hash %016" PRIx64 "\n",
+           ", schemas %" PRIu64 ", assignments %" PRIu64 ", late commits refused %" PRIu64
+           ", whole after %" PRId64 " ms, hash %016" PRIx64 "\n",
            seed, r->violated ? r->what : "holds", r->acked, r->read, r->commits, r->controllers,
            r->crashes, r->power_cuts, r->cuts, r->stalls, r->wipes, r->revokes, r->jumps,
-           r->truncations, r->starts, r->ids, r->epochs, r->refused_probes, r->deletes,
+           r->truncations, r->starts, r->ids, r->epochs, r->refused_probes, r->deletes, r->schemas,
            r->assignments, r->late_commits, r->end_ms, r->hash);
     fflush(stdout);
 }

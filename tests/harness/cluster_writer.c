@@ -76,7 +76,8 @@ static void writer_send(struct cluster *c, struct writer *w)
     int number = w->sent++;
     if (w->got[number % WINDOW] && number < w->next)
         return;
-    snprintf(text, sizeof text, "%d:%d", writer_at(c, w), number);
+    snprintf(text, sizeof text, "%d:%d%s", writer_at(c, w), number,
+             value_breaks(w->partition, number) ? " is longer than the contract allows" : "");
     if (number == w->next) {
         w->first_sent_us[number % WINDOW] = c->now_us;
         w->next++;
@@ -410,7 +411,7 @@ void writer_closed(struct cluster *c, const struct sim_conn *k)
 
 void writer_open_all(struct cluster *c)
 {
-    static const int partition[WRITERS] = {0, 0, 1, DELETED, GOVERNED};
+    static const int partition[WRITERS] = {0, 0, 1, DELETED, GOVERNED, SPLIT};
     c->ids = mem_zalloc(IDS_MAX, sizeof *c->ids);
     for (int i = 0; i < WRITERS; i++) {
         c->writer[i].partition = partition[i];

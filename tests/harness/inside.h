@@ -12,6 +12,7 @@
 enum item_kind {
     ITEM_DISK, /* the disk does the next operation of one of its queues */
     ITEM_JUDGE,
+    ITEM_WORK,
     ITEM_READ,
     ITEM_DECIDE,  /* the catalogue takes a request */
     ITEM_VIEW,    /* a view reaches the broker */
@@ -27,6 +28,7 @@ struct item {
     uint64_t id; /* connection or read id */
     int status;
     struct admit_job *job;
+    struct work *work;
     struct request *request;
     const struct view *view;
     struct result *result;

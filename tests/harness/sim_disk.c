@@ -512,10 +512,13 @@ bool sim_disk_step(struct sim_disk *sd, uint64_t *id, int *status)
     if (!sd->queued_n) {
         return false;
     }
-    unsigned queue = (unsigned)(rnd(sd) % DISK_QUEUES_N);
-    while (!sd->head[queue]) {
-        queue = (queue + 1) % DISK_QUEUES_N;
+    unsigned busy[DISK_QUEUES_N], busy_n = 0;
+    for (unsigned i = 0; i < DISK_QUEUES_N; i++) {
+        if (sd->head[i]) {
+            busy[busy_n++] = i;
+        }
     }
+    unsigned queue = busy[rnd(sd) % busy_n];
     struct queued *q = pop(sd, (int)queue);
     *id = q->op.id;
     *status = execute(sd, &q->op);

@@ -95,6 +95,8 @@ static struct item item_pop(struct world *w)
 static void item_release(struct item *item)
 {
     admit_job_free(item->job);
+    if (item->work)
+        item->work->free(item->work);
     if (item->request)
         request_free(item->request);
     if (item->view)
@@ -143,6 +145,7 @@ static void world_record_rejection(struct world *w, const struct rejection *r)
     o->time_ms = r->time_ms;
     o->partition = r->partition;
     o->batch_index = r->batch_index;
+    o->outcome = r->outcome;
     o->code = r->code;
     o->contract_version = r->contract_version;
     o->count = r->count;
@@ -179,6 +182,12 @@ static void world_effect(struct world *w, struct effect *e)
                   w->options.quiet_pool ? 1 : world_delay(w, 50, 5000));
         e->job = NULL;
         break;
+    case EFFECT_WORK:
+        item_push(w, (struct item){.kind = ITEM_WORK, .work = e->work}, world_delay(w, 500, 5000));
+        e->work = NULL;
+        break;
+    case EFFECT_ADMIT:
+        break;
     case EFFECT_CATALOGUE:
         play_request(w, e->request);
         e->request = NULL;
@@ -201,6 +210,7 @@ static void world_effect(struct world *w, struct effect *e)
         break;
     case EFFECT_PEER_SEND:
     case EFFECT_PEER_CLOSE:
+    case EFFECT_RESUME:
         break;
     }
 }
@@ -236,6 +246,10 @@ static void world_play(struct world *w, struct item *item)
         admit_judge(item->job, w->scratch);
         world_event(w,
                     &(struct event){.kind = EVENT_JUDGED, .id = item->job->id, .job = item->job});
+        break;
+    case ITEM_WORK:
+        item->work->run(item->work);
+        world_event(w, &(struct event){.kind = EVENT_WORKED, .work = item->work});
         break;
     case ITEM_READ:
         world_event(w, &(struct event){.kind = EVENT_READ_DONE, .id = item->id});
@@ -363,6 +377,10 @@ int world_start(struct world *w, struct err *err)
         .seed = world_random(w, 0),
         .handlers = kafka_handlers,
         .access = w->options.access,
+        .listener = w->options.listener,
+        .listeners_n = w->options.listeners_n,
+        .login_session_ms = w->options.login_session_ms,
+        .tokens = w->options.tokens,
     };
     struct store_config store = store_config_default();
     store.journal_file_bytes = 256 << 10;

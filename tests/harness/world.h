@@ -28,13 +28,17 @@ struct world_options {
     uint64_t seed;
     bool governance_off; /* for the whole cluster */
     bool auto_create;
-    uint64_t segment_bytes;       /* 0: 256 KiB */
-    uint64_t replay_memory_bytes; /* 0: 1 MiB */
-    int64_t sync_us;              /* 0: 200 to 2,000; else about this */
-    bool quiet_pool;              /* the pool answers in order and at once */
-    int32_t groups_partitions;    /* 0: the broker's own number */
-    bool lease_checked;           /* governed writes need world_set_lease */
-    access_function *access;      /* who may do what; NULL: everybody everything */
+    uint64_t segment_bytes;                 /* 0: 256 KiB */
+    uint64_t replay_memory_bytes;           /* 0: 1 MiB */
+    int64_t sync_us;                        /* 0: 200 to 2,000; else about this */
+    bool quiet_pool;                        /* the pool answers in order and at once */
+    int32_t groups_partitions;              /* 0: the broker's own number */
+    bool lease_checked;                     /* governed writes need world_set_lease */
+    access_function *access;                /* who may do what; NULL: everybody everything */
+    const struct broker_listener *listener; /* beside the first; they outlive the world */
+    size_t listeners_n;
+    int64_t login_session_ms;    /* 0: logins last */
+    struct broker_tokens tokens; /* of OAUTHBEARER */
     bool unchecked; /* the invariants are not checked after each step: they cost as much
                      * as there is pending */
 };
@@ -91,6 +95,7 @@ void world_hold_catalogue(struct world *w, bool hold);
 /* ---- clients ---- */
 
 uint64_t world_connect(struct world *w);
+uint64_t world_connect_as(struct world *w, struct broker_visitor visitor);
 void world_disconnect(struct world *w, uint64_t conn);
 bool world_closed(const struct world *w, uint64_t conn); /* by the broker */
 /* Why it was closed; "" when it is open. */
@@ -124,6 +129,7 @@ struct world_rejection {
     int64_t time_ms;
     char topic[256];
     int32_t partition, batch_index;
+    enum rejection_outcome outcome;
     enum verdict_code code;
     char path[256], rule[96], detail[256], key_id[96], principal[128], client_id[128],
         correlation_id[64];

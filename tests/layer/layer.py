@@ -4,6 +4,7 @@
   includes   who may include whom, by room
   calls      nm -u of each pure room against its allow-list
   data       no writable file-scope data in a pure room
+  names      no function of one room has the name of another room's: the linker would take either
   cycles     no more than four files of a room call each other in a circle
   length     files of at most 700 lines, functions of at most 75
   documents  what is generated is up to date
@@ -120,6 +121,18 @@ def check_data(build):
                 continue
             if m[3].split(".")[0] not in allowed:
                 yield f"{room}/{obj}: writable file-scope data: {m[3]}"
+
+
+def check_names(build):
+    rooms = {}
+    for room, lib in sorted(archives(build).items()):
+        if room in walls.ROOMS:
+            for _, kind, symbol in symbols(lib):
+                if kind in "TRDB":
+                    rooms.setdefault(symbol, set()).add(room)
+    for symbol, of in sorted(rooms.items()):
+        if len(of) > 1:
+            yield f"{symbol} is defined in {' and '.join(sorted(of))}"
 
 
 def uses(archive):
@@ -249,7 +262,7 @@ def update(root, build):
 
 def run(root, build):
     checks = [("includes", check_includes(root)), ("calls", check_calls(build)),
-              ("data", check_data(build)), ("cycles", check_cycles(build)), ("length", check_length(root)),
+              ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(build)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root))]
     failed = 0
     for name, breaches in checks:
@@ -290,6 +303,9 @@ def self_test():
         subprocess.run(["cc", "-c", source, "-o", f"{t}/bad.o"], check=True)
         os.makedirs(f"{t}/build")
         subprocess.run(["ar", "rc", f"{t}/build/libwrit_wire.a", f"{t}/bad.o"], check=True)
+        source = put(t, "same.c", "void f(void) {}\n")
+        subprocess.run(["cc", "-c", source, "-o", f"{t}/same.o"], check=True)
+        subprocess.run(["ar", "rc", f"{t}/build/libwrit_log.a", f"{t}/same.o"], check=True)
         for room, files in (("replica", CYCLE_FILES_MAX), ("timer", CYCLE_FILES_MAX + 1)):
             ring(t, room, files)
         walls.CYCLES = {"wire": 9}
@@ -299,8 +315,8 @@ def self_test():
         build = f"{t}/build"
         wanted = {
             "includes": (list(check_includes(t)), 2), "calls": (list(check_calls(build)), 1),
-            "data": (list(check_data(build)), 1), "cycles": (list(check_cycles(build)), 2),
-            "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
+            "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
+            "cycles": (list(check_cycles(build)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1),
         }
     failed = 0

@@ -1,4 +1,4 @@
 # What tests of several rooms share; never part of the product.
-add_library(writ_testlib STATIC kafka_client.c message_tools.c)
+add_library(writ_testlib STATIC kafka_client.c kafka_socket.c message_tools.c)
 target_include_directories(writ_testlib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-writ_link(writ_testlib USES address wire base)
+writ_link(writ_testlib USES address wire base LIBS libssl libcrypto)

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "kafka_socket.h"
 #include "wire/api.h"
 #include "wire/error.h"
 #include "wire/header.h"
@@ -55,6 +56,10 @@ static int open_socket(const char *host_port, struct err *err)
         return err_set(err, ERR_IO, "%s: %s", host_port, strerror(errno));
     int one = 1;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
+    if (!kafka_socket_open(fd)) {
+        close(fd);
+        return err_set(err, ERR_IO, "%s: no TLS", host_port);
+    }
     return fd;
 }
 
@@ -77,7 +82,7 @@ void kafka_close(struct kafka_client *c)
 {
     if (!c)
         return;
-    close(c->fd);
+    kafka_socket_close(c->fd);
     bytes_free(&c->out);
     bytes_free(&c->in);
     arena_free(&c->arena);
@@ -124,7 +129,7 @@ int kafka_write(struct kafka_client *c, struct slice bytes, struct err *err)
 {
     int64_t until = now_ms() + c->timeout_ms;
     while (bytes.n > 0) {
-        ssize_t n = send(c->fd, bytes.p, bytes.n, MSG_NOSIGNAL | MSG_DONTWAIT);
+        ssize_t n = kafka_socket_send(c->fd, bytes.p, bytes.n);
         if (n > 0) {
             bytes = slice_of(bytes.p + n, bytes.n - (size_t)n);
         } else if (errno == EAGAIN) {
@@ -143,10 +148,10 @@ static int read_exactly(struct kafka_client *c, uint8_t *p, size_t n, struct err
 {
     int64_t until = now_ms() + c->timeout_ms;
     while (n > 0) {
-        int rv = wait_for(c, POLLIN, until, err);
+        ssize_t got = kafka_socket_recv(c->fd, p, n);
+        int rv = got < 0 && errno == EAGAIN ? wait_for(c, POLLIN, until, err) : 0;
         if (rv != 0)
             return rv;
-        ssize_t got = recv(c->fd, p, n, MSG_DONTWAIT);
         if (got == 0 || (got < 0 && errno == ECONNRESET))
             return err_set(err, ERR_NOT_FOUND, "the server has closed the connection");
         if (got < 0 && errno != EAGAIN && errno != EINTR)

@@ -2,7 +2,7 @@
 function(writ_system_test)
   cmake_parse_arguments(A "" "NAME;TIMEOUT" "SET;COMMAND;LABELS" ${ARGN})
   if(NOT A_TIMEOUT)
-    set(A_TIMEOUT 300)
+    set(A_TIMEOUT 600)
   endif()
   set(settings "")
   while(A_SET)
@@ -44,22 +44,45 @@ $WRIT_KAFKA") # the library leaks names of its own
 # Tests of the node as a process: kills, folders, signals, faults of the disk.
 add_library(fault_io MODULE fault_io.c)
 target_link_libraries(fault_io PRIVATE ${CMAKE_DL_LIBS})
-foreach(name durability folders stopping limits observing faults governing commands cluster groups group_lag large
-             openapi operating pages upgrading dev_cluster)
+foreach(name asyncapi durability folders stopping limits observing faults framing governing modes commands cluster groups group_lag large
+             openapi operating pages checking reading registry rights upgrading dev_cluster https public_keys quotas
+             opening)
   add_test(NAME system_${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
-  set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 300 ENVIRONMENT
+  set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 600 ENVIRONMENT
     "WRIT_BINARY=$<TARGET_FILE:writ>;FAULT_IO=$<TARGET_FILE:fault_io>")
 endforeach()
+
+# The one that restarts each node three times takes minutes, mostly waiting: in .ci/run.
+foreach(test roles records backup core revoked marked secrets)
+  add_test(NAME tokens_${test} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/tokens.py ${test})
+  set_tests_properties(tokens_${test} PROPERTIES LABELS system TIMEOUT 600
+                       ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
+endforeach()
+set_tests_properties(tokens_secrets PROPERTIES LABELS ci TIMEOUT 900 COST 300)
 
 # Backups: the quick ones every day; the drill with three nodes, and the store from PyPI, in .ci/run.
 foreach(test killed clients_wait new_cluster deleted_topic made_anew dead_node no_group what_is_wrong
              drill)
   add_test(NAME backup_${test} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/backup.py ${test})
-  set_tests_properties(backup_${test} PROPERTIES LABELS system TIMEOUT 300
+  set_tests_properties(backup_${test} PROPERTIES LABELS system TIMEOUT 600
                        ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
 endforeach()
+
+# Of these a quick case every day, the whole in .ci/run.
+foreach(quick deleting:test_goes_in_its_time logins:test_backup_has_users oauth:test_clients_log_in
+              tls:test_three_nodes)
+  string(REPLACE ":" ";" quick ${quick})
+  list(GET quick 0 name)
+  list(GET quick 1 case)
+  add_test(NAME system_${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py =${case})
+  add_test(NAME system_${name}_whole COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
+  set_tests_properties(system_${name} PROPERTIES LABELS system)
+  set_tests_properties(system_${name}_whole PROPERTIES LABELS ci)
+  set_tests_properties(system_${name} system_${name}_whole PROPERTIES TIMEOUT 600 ENVIRONMENT
+    "WRIT_BINARY=$<TARGET_FILE:writ>;FAULT_IO=$<TARGET_FILE:fault_io>")
+endforeach()
 add_test(NAME backup_idle COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/backup_idle.py)
-set_tests_properties(backup_idle PROPERTIES LABELS system TIMEOUT 300
+set_tests_properties(backup_idle PROPERTIES LABELS system TIMEOUT 600
                      ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
 add_test(NAME backup_s3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/backup_s3.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(backup_drill backup_s3 PROPERTIES LABELS ci TIMEOUT 900
@@ -74,7 +97,7 @@ writ_system_test(NAME refusal SET governance on
                          $<TARGET_FILE:refusal> $<TARGET_FILE:rdkafka_refusal>)
 
 # New versions of the same clients, from npm and PyPI: .ci/run.
-writ_system_test(NAME compat_kafka_python_new LABELS ci TIMEOUT 300
+writ_system_test(NAME compat_kafka_python_new LABELS ci TIMEOUT 600
                  COMMAND sh -c "${compat}/kafka_python_new.sh ${CMAKE_BINARY_DIR} \
 $<TARGET_FILE:wire_recode> $WRIT_KAFKA")
 add_test(NAME librdkafka_new_build COMMAND ${compat}/librdkafka_new.sh ${CMAKE_BINARY_DIR})
@@ -90,6 +113,15 @@ writ_system_test(NAME refusal_librdkafka_new LABELS ci SET governance on
 set_tests_properties(compat_librdkafka_new refusal_librdkafka_new PROPERTIES
                      FIXTURES_REQUIRED librdkafka_new)
 
+# AsyncAPI documents of many catalogues before their official parser. Needs npm: .ci/run.
+add_test(NAME asyncapi_parser COMMAND ${compat}/asyncapi.sh)
+set_tests_properties(asyncapi_parser PROPERTIES TIMEOUT 600 LABELS ci
+                     ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
+
+# The Python package that is made of contracts. Needs PyPI: .ci/run.
+add_test(NAME generated_python COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR})
+set_tests_properties(generated_python PROPERTIES TIMEOUT 600 LABELS ci)
+
 # What a release wrote opens whole: each of them has its line here.
 foreach(release bb47573)
   add_test(NAME release_build_${release}
@@ -97,11 +129,11 @@ foreach(release bb47573)
   add_test(NAME upgrade_${release} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/upgrade.py)
   set_tests_properties(release_build_${release} PROPERTIES LABELS ci TIMEOUT 900 SKIP_RETURN_CODE 77
                        FIXTURES_SETUP ${release})
-  set_tests_properties(upgrade_${release} PROPERTIES LABELS ci TIMEOUT 300 FIXTURES_REQUIRED ${release}
+  set_tests_properties(upgrade_${release} PROPERTIES LABELS ci TIMEOUT 600 FIXTURES_REQUIRED ${release}
     ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>;WRIT_RELEASE=${CMAKE_BINARY_DIR}/releases/${release}")
 endforeach()
 add_test(NAME large_bb47573 COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/large.py first_release)
-set_tests_properties(large_bb47573 PROPERTIES LABELS ci TIMEOUT 300 FIXTURES_REQUIRED bb47573
+set_tests_properties(large_bb47573 PROPERTIES LABELS ci TIMEOUT 600 FIXTURES_REQUIRED bb47573
   ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>;WRIT_RELEASE=${CMAKE_BINARY_DIR}/releases/bb47573")
 
 # Three nodes under load, hurt at random. The short one is for every day, the long one and the power
@@ -113,9 +145,9 @@ function(writ_chaos_test name timeout labels)
   set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} LABELS "${labels}" SKIP_RETURN_CODE 77
     ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>;CHAOS_WRITER=$<TARGET_FILE:chaos_writer>")
 endfunction()
-writ_chaos_test(system_chaos 180 system --secs 20 --seed 1)
+writ_chaos_test(system_chaos 600 system --secs 20 --seed 1)
 writ_chaos_test(system_chaos_long 900 ci --secs 300)
-writ_chaos_test(system_power_cut 300 ci --power --secs 5)
+writ_chaos_test(system_power_cut 600 ci --power --secs 5)
 # The longest first when tests run side by side; two sets of namespaces and loads never at once.
 set_tests_properties(system_chaos_long PROPERTIES COST 900)
 set_tests_properties(system_chaos_long system_power_cut PROPERTIES RESOURCE_LOCK chaos)

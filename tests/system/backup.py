@@ -14,6 +14,7 @@ import threading
 import time
 
 from cluster import Cluster
+from governing import PRODUCER, TEAM, TOPIC
 from kafka import KafkaAdminClient, KafkaConsumer, TopicPartition
 
 from node import BINARY, Node, main, wait
@@ -113,6 +114,7 @@ def state(c):
                              admin.list_consumer_group_offsets(g).items())
                    for g, _ in sorted(admin.list_consumer_groups())},
         "catalogue": c.http("GET", "/v1/catalogue")[1]["documents"],
+        "subjects": c.http("GET", "/v1/catalogue")[1]["subjects"],  # records name their schemas' numbers
         "settings": {t: settings(c, t) for t in topics},
     }
     consumer.close()
@@ -210,9 +212,9 @@ def test_drill():
             assert len(records(b, "shop.orders")) == len(before["records"]["shop.orders"]) + 1
             for n in b.status["nodes"]:  # what was restored is on every disk
                 b.call("kill", str(n["id"]))
-                wait(lambda: len(records(b, "shop.signed")) == 5, 20)
+                wait(lambda: len(records(b, "shop.signed")) == 5)
                 b.call("start", str(n["id"]), "--wait")
-                wait(lambda: sorted(b.partition("shop.signed")["isr"]) == [1, 2, 3], 20)
+                wait(lambda: sorted(b.partition("shop.signed")["isr"]) == [1, 2, 3])
 
 
 def signature_counts(c, place):
@@ -299,12 +301,12 @@ def test_a_new_cluster_waits_for_its_backup():
                                "127.0.0.1:0", "--admin-listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0",
                                "--governance", "off", "--log-file", place / "log"]) as p:
             try:
-                wait(lambda: "being restored" in writ("status", *data, check=False).stdout, 30)
+                wait(lambda: "being restored" in writ("status", *data, check=False).stdout)
                 kafka = json.loads(writ("status", *data).stdout)["kafka"]
                 kcat = ["kcat", "-b", kafka, "-m", "1", "-X", "socket.timeout.ms=1000"]
                 assert subprocess.run([*kcat, "-L"], capture_output=True, check=False).returncode != 0
                 writ("restore", place / "b", *data)
-                wait(lambda: json.loads(writ("status", *data).stdout)["ready"], 10)
+                wait(lambda: json.loads(writ("status", *data).stdout)["ready"])
                 out = subprocess.run([*kcat, "-C", "-t", "t", "-e", "-q"], capture_output=True, text=True, check=True)
                 assert out.stdout == "one\ntwo\n", out
             finally:
@@ -325,6 +327,7 @@ def test_a_deleted_topic_comes_back():
         assert "kept here: lost" in told, told
         restored = restore(n, place / "b", "--beside")
         assert n.consume("lost") == ["one", "two"] and n.consume("kept") == ["three", "four"], restored
+        assert "with 2 new records" in restored.stdout, "what was there is not counted"
         # Nothing is put behind the records of others, and no group goes back.
         admin = KafkaAdminClient(bootstrap_servers=n.kafka)
         admin.delete_topics(["lost"])
@@ -339,6 +342,15 @@ def test_a_deleted_topic_comes_back():
         n.kcat("-P", "-t", "lost", stdin="five\n")
         backup(n, place / "b", "--forget-deleted")
         backup(n, place / "b")
+
+
+def test_refused_records_are_not_counted_twice():
+    """Where one went to the quarantine, its topic has an offset without a record."""
+    with Place() as place, Node() as n:
+        status, told, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, {**TOPIC, "mode": "quarantine"}]})
+        assert status == 200, told
+        n.produce("shop.orders", ['{"total": 1}', '{"total": -1}', '{"total": 2}'])
+        assert "3 new records" in backup(n, place / "b").stdout
 
 
 def test_a_topic_made_anew_leaves_the_old_records():

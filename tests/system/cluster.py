@@ -48,10 +48,10 @@ class Cluster(Node):
     def me(self):
         return self.asked or next(n for n in self.status["nodes"] if n["state"] == "up")
 
-    def writ(self, *words, at=None, check=True, stdin=None):
+    def writ(self, *words, at=None, check=True, stdin=None, timeout=60):
         node = self.node(at) if at else self.me
         done = subprocess.run([BINARY, *words, "--data", node["data"]], text=True, input=stdin,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=60)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout)
         if check and done.returncode:
             raise AssertionError(f"writ {words}: {done.returncode} {done.stderr}")
         return done
@@ -88,7 +88,7 @@ def test_leader_is_killed_and_nothing_is_lost():
         worker.start()
         time.sleep(0.15)
         c.call("kill", str(leader))
-        wait(lambda: c.partition("load")["leader"] not in (-1, leader), 15)
+        wait(lambda: c.partition("load")["leader"] not in (-1, leader))
         worker.join()
         assert result["rc"] == 0, "kcat gave up"
         assert c.consume("load") == ["first"] + sent, "records are lost, doubled or out of order"
@@ -112,7 +112,7 @@ def test_a_folder_from_a_backup_does_not_lead():
         c.produce("kept", ["first"])
         c.call("term", "2")
         older = os.path.join(c.base, "older")
-        shutil.copytree(c.node(2)["data"], older, ignore=shutil.ignore_patterns("*.sock"))
+        shutil.copytree(c.node(2)["data"], older, ignore=shutil.ignore_patterns("*.sock", "*.new"))
         c.call("start", "2", "--wait")
         sent = [f"line-{i}" for i in range(100)]
         c.produce("kept", sent)
@@ -123,7 +123,7 @@ def test_a_folder_from_a_backup_does_not_lead():
         shutil.copytree(older, c.node(2)["data"])
         c.call("start", "2")
         c.call("start", "1")
-        wait(lambda: c.at(1, "GET", "/readyz")[0] == 200, 20)
+        wait(lambda: c.at(1, "GET", "/readyz")[0] == 200)
         wait(lambda: c.partition("kept", at=1)["leader"] == 1)
         assert c.consume("kept") == ["first"] + sent
         c.call("start", "3", "--wait")
@@ -229,7 +229,7 @@ def test_no_majority_is_told():
         start = time.monotonic()
         status, problem, fields = c.at(1, "PUT", "/v1/teams/a", {"description": "d", "contact": "a@b.c"})
         took = time.monotonic() - start
-        assert status == 503 and int(fields["Retry-After"]) >= 1 and took < 20, (status, problem, took)
+        assert status == 503 and int(fields["Retry-After"]) >= 1 and took < 60, (status, problem, took)
         told = c.at(1, "GET", "/v1/status")[1]
         assert told["missing"] == [2, 3], told["missing"]
         assert c.at(1, "GET", "/v1/nodes")[0] == 200
@@ -298,9 +298,9 @@ def test_a_fourth_voter_becomes_an_observer_again():
         assert c.http("POST", "/v1/nodes/3/demote")[1]["code"] == "voters.odd"
         # A node that is away is an alarm, until it is back.
         c.call("kill", "4")
-        wait(lambda: "node 4 is down" in str(c.http("GET", "/v1/status")[1]["cluster_alarms"]), 30)
+        wait(lambda: "node 4 is down" in str(c.http("GET", "/v1/status")[1]["cluster_alarms"]))
         c.call("start", "4", "--wait")
-        wait(lambda: not c.http("GET", "/v1/status")[1]["cluster_alarms"], 30)
+        wait(lambda: not c.http("GET", "/v1/status")[1]["cluster_alarms"])
 
 
 def test_removed_nodes_stay_away():
@@ -357,7 +357,7 @@ def test_replicas_move_to_a_new_node():
                  "--set", "default-replicas=1", "--set", "default-partitions=8") as c:
         c.produce("spread", [f"r{i}" for i in range(800)])
         c.call("add", "--wait")
-        wait(lambda: c.http("GET", "/v1/nodes/4")[1]["replicas"] == 2, 40)
+        wait(lambda: c.http("GET", "/v1/nodes/4")[1]["replicas"] == 2)
         wait(lambda: not c.http("GET", "/v1/jobs")[1]["items"])
         held = [n["replicas"] for n in c.http("GET", "/v1/nodes")[1]["items"]]
         assert held == [2, 2, 2, 2], held
@@ -414,17 +414,17 @@ def test_a_restart_knows_who_was_replaced():
                 return c.at(other, "PUT", "/v1/teams/a", {"description": "d", "contact": "a@b.c"})[0] in (200, 201)
             except OSError:
                 return False
-        wait(changes, 30)
+        wait(changes)
 
 
 def test_a_copied_folder_is_refused():
     with Cluster("--governance", "off") as c:
         copy = os.path.join(c.base, "copy")
-        shutil.copytree(c.node(3)["data"], copy, ignore=shutil.ignore_patterns("lock", "*.sock"))
+        shutil.copytree(c.node(3)["data"], copy, ignore=shutil.ignore_patterns("lock", "*.sock", "*.new"))
         before = c.http("GET", "/v1/nodes/3")[1]["broker_epoch"]
         done = subprocess.run([BINARY, "serve", "--data", copy, "--kafka-listen", "127.0.0.1:0",
                                "--admin-listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0"],
-                              stderr=subprocess.PIPE, text=True, timeout=20, check=False)
+                              stderr=subprocess.PIPE, text=True, timeout=60, check=False)
         assert done.returncode == 1 and "another process runs as this node" in done.stderr, done.stderr
         node = c.http("GET", "/v1/nodes/3")[1]
         assert node["alive"] and node["broker_epoch"] == before, node
@@ -452,7 +452,7 @@ def test_who_is_out_is_told():
         gone = time.monotonic()
         copy, pid, log = os.path.join(c.base, "copy"), c.node(4)["pid"], c.node(4)["log"]
         c.call("stop", "4")
-        shutil.copytree(c.node(4)["data"], copy, ignore=shutil.ignore_patterns("lock", "*.sock"))
+        shutil.copytree(c.node(4)["data"], copy, ignore=shutil.ignore_patterns("lock", "*.sock", "*.new"))
         wait(lambda: c.http("GET", "/v1/nodes/4")[1]["fenced"])
         token = c.writ("node", "replace", "4").stdout.split()[0]
         replaced = "another data folder has this node's number now"
@@ -465,7 +465,7 @@ def test_who_is_out_is_told():
                 assert replaced in f.read()
             for _ in range(2):  # also when the others have all been restarted
                 with serve(copy) as old:
-                    assert old.wait(20) == 1 and replaced in old.stderr.read()
+                    assert old.wait(60) == 1 and replaced in old.stderr.read()
                 c.call("term", "1", "2", "3")
                 c.call("start", "1", "2", "3", "--wait")
             assert new.poll() is None
@@ -517,7 +517,7 @@ class Begun(Cluster):
         for i in (1, 2):
             self.begin(i, "--bundle", self.bundle(i))
         for i in (1, 2):
-            wait(lambda i=i: self.ready(i), 20)
+            wait(lambda i=i: self.ready(i))
         with open(os.path.join(self.node(1)["data"], "token"), encoding="utf-8") as f:
             self.status["token"] = f.read().strip()
         return self
@@ -547,7 +547,7 @@ class Begun(Cluster):
     def join(self, number, token, **more):
         self.begin(number, "--join", self.node(1)["admin"], "--join-token", token, "--peer-listen",
                    self.peer(number), **more)
-        wait(lambda: self.ready(number), 20)
+        wait(lambda: self.ready(number))
 
     def ready(self, number):
         try:
@@ -567,8 +567,7 @@ class Begun(Cluster):
     def survives(self, number):
         self.process[number].kill()
         self.process[number].wait()
-        wait(lambda: self.at(1, "PUT", "/v1/teams/a", {"description": "d", "contact": "a@b.c"})[0] in (200, 201),
-             20)
+        wait(lambda: self.at(1, "PUT", "/v1/teams/a", {"description": "d", "contact": "a@b.c"})[0] in (200, 201))
 
 
 def test_a_first_voter_that_never_came():
@@ -586,7 +585,7 @@ def test_a_first_voter_that_never_came():
         wait(lambda: c.votes() == [1, 2, 4])
         wait(lambda: not c.alarms())
         c.begin(3, "--bundle", c.bundle(3))
-        assert c.process[3].wait(20) == 1
+        assert c.process[3].wait(60) == 1
         c.survives(2)
 
 
@@ -600,7 +599,7 @@ def test_a_first_voter_is_replaced_before_it_came():
 def test_a_first_voter_comes_late():
     with Begun() as c:
         c.begin(3, "--bundle", c.bundle(3))
-        wait(lambda: c.ready(3), 20)
+        wait(lambda: c.ready(3))
         assert c.http("GET", "/v1/nodes/3")[1]["state"] == "active" and c.votes() == [1, 2, 3]
         # Its folder is lost, and somebody makes a token for a new node of that number.
         c.process[3].kill()

@@ -67,8 +67,28 @@ class Folder:
 
     def send(self, value, signature, *more, check=True):
         return self.node.kcat("-P", "-t", "shop.orders", "-k", "o-1", "-H", f"traceparent={TRACE}",
-                              "-H", signature, "-X", "message.timeout.ms=10000", *more, stdin=value,
+                              "-H", signature, "-X", "message.timeout.ms=60000", *more, stdin=value,
                               check=check)
+
+
+def test_help_of_a_word():
+    """`writ user --help` and its like list the word's commands, with or without an introduction."""
+    for word in ("access", "change", "node", "rotate", "token", "topic", "user"):
+        done = subprocess.run([BINARY, word, "--help"], capture_output=True, text=True, timeout=60)
+        assert done.returncode == 0 and f"\n  {word} " in done.stdout, (word, done)
+
+
+def test_relative_data_folder():
+    """--data takes a folder as the shell gives it."""
+    with Node() as n:
+        parent, name = os.path.split(n.data)
+        for where, folder in ((parent, name), (parent, "./" + name), (n.data, ".")):
+            done = subprocess.run([BINARY, "get", "topics", "--data", folder], cwd=where, capture_output=True, text=True,
+                                  timeout=60)
+            assert done.returncode == 0, (folder, done.stderr)
+        subprocess.run([BINARY, "user", "remove", "nobody", "--data", n.data], capture_output=True, timeout=60)
+        done = subprocess.run([BINARY, "audit", "--data", n.data], capture_output=True, text=True, timeout=60)
+        assert "User/nobody" in done.stdout, done.stdout  # by the name that a change which is made has, too
 
 
 def test_documents():
@@ -111,7 +131,7 @@ def test_documents():
         assert "if-version" in f.writ("apply", "-f", "contracts", "--if-version", "1", code=1)
         f.writ("apply", "-f", "contracts")
         assert "#orders" in f.writ("get", "teams") and "alice" in f.writ("get", "teams")
-        f.write("contracts/topic.yaml", TOPIC.replace("partitions: 1", "mode: shadow"))
+        f.write("contracts/topic.yaml", TOPIC.replace("partitions: 1", "retention: { cleanup: compact }"))
         assert "not-built" in f.writ("plan", "-f", "contracts", code=1)
         assert "unknown" in f.writ("get", "topic", "none", code=1)
         f.writ("delete", "team", "orders", code=1)
@@ -196,7 +216,10 @@ def test_audit():
         f = Folder(n)
         f.writ("apply", "-f", "contracts")
         f.writ("key", "revoke", "shop", "k1", "--reason", "test")
-        assert "key.revoke" in f.writ("audit", "--action", "key.revoke")
+        listed = f.writ("audit", "--action", "key.revoke").splitlines()
+        assert listed[0].split()[:7] == ["SEQ", "TIME", "WHO", "ACTION", "TARGET", "RESULT", "VERSION"], listed
+        assert listed[1].split()[3] == "key.revoke", listed
+        assert "node.register" in f.writ("audit", "--action", "node.register")
         assert "whole" in f.writ("audit", "verify")
         with subprocess.Popen([BINARY, "audit", "--follow", "-o", "json", "--data", n.data],
                               stdout=subprocess.PIPE, text=True) as follow:

@@ -31,7 +31,7 @@ enum {
     RECORDS = 10,
     SAMPLES_MAX = 1 << 20,
     NOISE_MS = 10,
-    READY_S = 60,
+    READY_S = 120,
     IDLE_MAX_BYTES = 10240, /* the node's memory for one idle connection */
     SPARE_FDS = 200,
 };

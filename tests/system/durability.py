@@ -29,6 +29,25 @@ def test_kill_while_producing():
             assert order == sorted(order)
 
 
+def test_kill_while_producing_much():
+    """The same with records that are written once, to their segments."""
+    with node.Node("--governance", "off") as n:
+        n.produce("t", ["first"])
+        for round_ in range(3):
+            lines = (f"r{round_} {i} " + "x" * 600_000 for i in range(40))
+            acked = n.cut_producer("t", lines, n.kill, 0.3 + round_ / 3)
+            n.start()
+            got = [x for x in n.consume("t") if x.startswith(f"r{round_} ")]
+            assert len(got) >= acked, (len(got), acked)
+            assert all(len(x) > 600_000 for x in got)
+            order = [int(x.split()[1]) for x in dict.fromkeys(got)]
+            assert order == sorted(order)
+        for _ in range(4): # one after the other: the first begins the journal's file
+            n.produce("t", ["y" * 600_000])
+        referred = [x for x in n.http("GET", "/metrics")[1].splitlines() if x.startswith("writ_journal_referred_bytes_total")]
+        assert int(referred[0].split()[1]) > 600_000, referred
+
+
 def test_many_partitions_and_restart_in_order():
     with node.Node("--governance", "off", "--set", "default-partitions=8") as n:
         lines = [f"{i}" for i in range(1000)]

@@ -22,7 +22,11 @@ class Faulty(node.Node):
         os.unlink(self.trigger)
 
     def gone(self):
-        node.wait(lambda: self.call("status").returncode == 0 and self.me["state"] == "down")
+        """It ends by the fault; a record that never came to it (kcat gives up early) is sent again."""
+        def down():
+            return self.call("status").returncode == 0 and self.me["state"] == "down"
+        node.wait(lambda: down() or self.kcat("-P", "-t", "t", "-X", "message.timeout.ms=2000", stdin="x\n",
+                                              check=False) and down(), seen=self.log)
 
 
 def test_failed_journal_sync_ends_the_process():
@@ -109,7 +113,7 @@ def test_a_clock_jumps_alone():
     with Clocks() as n:
         sent = [f"line-{i}" for i in range(100)]
         n.produce("t", sent)
-        with subprocess.Popen(["kcat", "-b", n.kafka, "-G", "g", "-q", "-X", "session.timeout.ms=10000", "-X",
+        with subprocess.Popen(["kcat", "-b", n.kafka, "-G", "g", "-q", "-X", "session.timeout.ms=30000", "-X",
                                "heartbeat.interval.ms=500", "t"], stdout=subprocess.DEVNULL) as member:
             node.wait(lambda: n.metric("writ_group_members") == 1)
             for ahead_s in 61, -3600, 8 * DAY:

@@ -10,7 +10,7 @@ import tempfile
 import node
 
 
-def serve(data, *flags, timeout=20):
+def serve(data, *flags, timeout=60):
     done = subprocess.run([node.BINARY, "serve", "--data", data, "--kafka-listen", "127.0.0.1:0",
                            "--admin-listen", "127.0.0.1:0", *flags],
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=timeout)
@@ -89,7 +89,7 @@ def test_a_log_in_a_new_folder():
                     return False
                 with open(log, encoding="utf-8") as f:
                     return '"event":"ready"' in f.read()
-            node.wait(ready, 20)
+            node.wait(ready)
             p.send_signal(signal.SIGTERM)
         assert p.returncode == 0
 
@@ -184,12 +184,12 @@ def test_a_join_passes_silent_nodes_over():
             silent.accept()[0].close()  # it has asked by now
             silent.accept()  # and asks again
             p.send_signal(signal.SIGTERM)
-            assert "stopped while waiting to join" in p.communicate(timeout=3)[1]
+            assert "stopped while waiting to join" in p.communicate(timeout=60)[1]
         with join(f"{frozen},{n.me['admin']}") as p:
             node.wait(lambda: any(x["id"] == 4 and x["state"] == "active"
-                                  for x in n.http("GET", "/v1/nodes")[1]["items"]), 20)
+                                  for x in n.http("GET", "/v1/nodes")[1]["items"]))
             p.send_signal(signal.SIGTERM)
-            assert "does not answer" in p.communicate(timeout=20)[1] and p.returncode == 0
+            assert "does not answer" in p.communicate(timeout=60)[1] and p.returncode == 0
 
 
 def test_a_bundle_of_another_node():
@@ -197,11 +197,11 @@ def test_a_bundle_of_another_node():
         out = os.path.join(base, "bundles")
         same = subprocess.run([node.BINARY, "init", "--out", out, "--voters",
                                "1@127.0.0.1:9,2@127.0.0.1:8,3@127.0.0.1:9"],
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=20)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, timeout=60)
         assert same.returncode != 0 and "nodes 1 and 3 have the same address" in same.stderr, same
         subprocess.run([node.BINARY, "init", "--out", out, "--voters",
                         "1@127.0.0.1:7,2@127.0.0.1:8,3@127.0.0.1:9"],
-                       stdout=subprocess.PIPE, check=True, timeout=20)
+                       stdout=subprocess.PIPE, check=True, timeout=60)
         bundle = os.path.join(out, "node-2.bundle")
         refused(os.path.join(base, "data"), f"the bundle {bundle} is node 2's, not node 3's",
                 flags=("--node", "3", "--bundle", bundle))

@@ -61,6 +61,46 @@ def test_avro():
         assert explained["accepted"] and explained["value"] == {"n": 42}, explained
 
 
+def test_protobuf():
+    """Of two bytes: a blank is how Protobuf begins the number of field 4, and T is 84."""
+    schema = 'syntax = "proto3"; package shop; message Other {} message Count { int32 n = 4; }'
+    topic = dict(TOPIC, type="com.example.Count", value={"format": "protobuf", "schema": schema, "examples": ['{"n": 1}']})
+    with node.Node() as n:
+        broken = dict(topic, value=dict(topic["value"], schema=schema[:-2]))
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, broken]})
+        assert status == 422 and "line 1, column" in json.dumps(body), (status, body)
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, topic]})
+        assert status == 200, (status, body)
+        n.produce("shop.orders", [" T"])
+        assert n.produce("shop.orders", ["(T"], check=False).returncode != 0
+        n.kill()
+        n.start()
+        assert n.produce("shop.orders", ['{"n": 42}'], check=False).returncode != 0
+        assert n.consume("shop.orders") == [" T"]
+        details = [x["detail"] for x in n.http("GET", "/v1/rejections?order=asc")[1]["items"]]
+        assert "has the field 5" in details[0] and "is JSON text" in details[1], details
+        explained = n.http("POST", "/v1/topics/shop.orders/explain", {"value_base64": "IFQ="})[1]
+        assert explained["accepted"] and explained["value"] == {"n": 84}, explained
+
+
+def test_key_schema():
+    key = {"format": "json", "schema": {"type": "integer", "minimum": 1}, "examples": [1]}
+    with node.Node() as n:
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, dict(
+            TOPIC, key=dict(key, examples=[0]))]})
+        assert status == 422 and "/key/examples/0" in json.dumps(body), (status, body)
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, dict(TOPIC, key=key)]})
+        assert status == 200, (status, body)
+        n.kill()
+        n.start()
+        n.produce("shop.orders", ['7:{"total": 1}'], "-K", ":")
+        assert n.produce("shop.orders", ['0:{"total": 1}'], "-K", ":", check=False).returncode != 0
+        entry = n.http("GET", "/v1/rejections")[1]["items"][0]
+        assert entry["code"] == "key.invalid" and "must be >= 1" in entry["detail"], entry
+        explained = n.http("POST", "/v1/topics/shop.orders/explain", {"value": {"total": 1}, "key": "7"})[1]
+        assert explained["verdict"]["code"] == "key.invalid", explained
+
+
 def test_everything_is_there_after_kill():
     with node.Node() as n:
         register(n)

@@ -35,7 +35,7 @@ def writ(c, *words):
 
 def read_all(c, group, topic, lines):
     member = Member(c, group, topic)
-    wait(lambda: set(member.lines) >= lines, 30)
+    wait(lambda: set(member.lines) >= lines)
     time.sleep(0.5)
     member.end()
 
@@ -44,18 +44,18 @@ def test_one_node():
     with Node("--governance", "off", "--set", "default-partitions=2", *QUICK) as c:
         produce(c, "t", 0, 50, 2)
         read_all(c, "g", "t", wanted(0, 50, 2))
-        wait(lambda: set(series(metrics(c), "writ_group_lag_records", "g").values()) == {0.0}, 10)
+        wait(lambda: set(series(metrics(c), "writ_group_lag_records", "g").values()) == {0.0})
         assert set(series(metrics(c), "writ_group_lag_seconds", "g").values()) == {0.0}
         produce(c, "t", 50, 57, 2)
         want = {("t", "0"): 7.0, ("t", "1"): 7.0}
-        wait(lambda: series(metrics(c), "writ_group_lag_records", "g") == want, 10)
+        wait(lambda: series(metrics(c), "writ_group_lag_records", "g") == want)
         time.sleep(2)
         waited = series(metrics(c), "writ_group_lag_seconds", "g")
         assert all(1.5 <= v < 30 for v in waited.values()), waited
         assert 'writ_group_size{group="g",state="Empty"} 0' in metrics(c)
         member = Member(c, "g", "t")
-        wait(lambda: len(member.lines) == 14, 20)
-        wait(lambda: 'writ_group_size{group="g",state="Stable"} 1' in metrics(c), 5)
+        wait(lambda: len(member.lines) == 14)
+        wait(lambda: 'writ_group_size{group="g",state="Stable"} 1' in metrics(c))
         group = c.http("GET", "/v1/groups/g")[1]
         assert group["members"][0]["assignment"] == [{"topic": "t", "partitions": [0, 1]}], group
         assert all(o["client_id"] == "rdkafka" for o in group["offsets"]), group
@@ -75,7 +75,7 @@ def test_never_committed():
         produce(c, "t", 0, 7, 1)
         member = Member(c, "g", "t", "-X", "enable.auto.commit=false")
         want = {("t", "0"): 7.0, ("t", "1"): 0.0}
-        wait(lambda: series(metrics(c), "writ_group_uncommitted_records", "g") == want, 20)
+        wait(lambda: series(metrics(c), "writ_group_uncommitted_records", "g") == want)
         assert set(series(metrics(c), "writ_group_lag_records", "g")) == {("t", "1")}
         group = c.http("GET", "/v1/groups/g")[1]
         assert (group["lag"], group["lag_seconds"], group["uncommitted"]) == (None, None, 1), group
@@ -96,7 +96,7 @@ def test_three_nodes():
         def told_by():
             return [n for n in (1, 2, 3)
                     if series(metrics(c, n), "writ_group_lag_records", "idle") == want]
-        wait(lambda: len(told_by()) == 1, 15)
+        wait(lambda: len(told_by()) == 1)
         [coordinator] = told_by()
         before = series(metrics(c, coordinator), "writ_group_lag_seconds", "idle")
         time.sleep(1.5)
@@ -121,12 +121,12 @@ def test_three_nodes():
         c.call("kill", str(lost))
         produce(c, "t", 35, 36, 6)
         want = {k: 6.0 for k in want}
-        wait(lambda: series(metrics(c, coordinator), "writ_group_lag_records", "idle") == want, 20)
+        wait(lambda: series(metrics(c, coordinator), "writ_group_lag_records", "idle") == want)
         assert 'writ_group_lag_unknown 0\n' in metrics(c, coordinator)
         # Another node than the coordinator is asked to delete it.
         other = next(n for n in (1, 2, 3) if n not in (lost, coordinator))
         assert c.at(other, "DELETE", "/v1/groups/idle")[0] == 204
-        wait(lambda: 'group="idle"' not in metrics(c, coordinator), 10)
+        wait(lambda: 'group="idle"' not in metrics(c, coordinator))
         # The node that is down may coordinate it, for all that is known: no 404.
         status, problem, _ = c.at(other, "GET", "/v1/groups/idle")
         assert status == 503 and problem["code"] == "group.unavailable", (status, problem)

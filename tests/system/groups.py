@@ -31,7 +31,7 @@ class Member:
 
     def end(self):
         self.process.terminate()
-        self.process.wait(30)
+        self.process.wait(60)
         self.thread.join()
 
 
@@ -56,19 +56,19 @@ def test_coordinator_is_killed():
         produce(c, "load", 0, 100, 4)
         one, two = Member(c, "g", "load"), Member(c, "g", "load")
         try:
-            wait(lambda: set(one.lines + two.lines) >= wanted(0, 100, 4), 30)
+            wait(lambda: set(one.lines + two.lines) >= wanted(0, 100, 4))
             internal = c.at(1, "GET", "/v1/topics/__consumer_offsets/partitions")[1]["items"]
             assert len(internal) == 16 and all(sorted(p["replicas"]) == [1, 2, 3] for p in internal)
             assert {p["leader"] for p in internal} == {1, 2, 3}
             # Members are counted where their coordinator is. That one dies.
             # One may have read everything before the other has joined.
-            wait(lambda: any(metric(c, "writ_group_members", at=n) == 2 for n in (1, 2, 3)), 20)
+            wait(lambda: any(metric(c, "writ_group_members", at=n) == 2 for n in (1, 2, 3)))
             busy = next(n for n in (1, 2, 3) if metric(c, "writ_group_members", at=n) == 2)
             c.call("kill", str(busy))
             others = [n for n in (1, 2, 3) if n != busy]
-            wait(lambda: sum(metric(c, "writ_group_members", at=n) for n in others) == 2, 20)
+            wait(lambda: sum(metric(c, "writ_group_members", at=n) for n in others) == 2)
             produce(c, "load", 100, 200, 4)
-            wait(lambda: set(one.lines + two.lines) >= wanted(0, 200, 4), 30)
+            wait(lambda: set(one.lines + two.lines) >= wanted(0, 200, 4))
             c.call("start", str(busy), "--wait")
             time.sleep(1)
         finally:
@@ -77,7 +77,7 @@ def test_coordinator_is_killed():
         # What was committed is not read again, whichever node coordinates now.
         third = Member(c, "g", "load")
         produce(c, "load", 200, 201, 4)
-        wait(lambda: set(third.lines) >= wanted(200, 201, 4), 30)
+        wait(lambda: set(third.lines) >= wanted(200, 201, 4))
         third.end()
         again = set(third.lines) - wanted(200, 201, 4)
         assert not again, again
@@ -87,13 +87,13 @@ def test_restart_of_everything():
     with Node("--governance", "off", "--set", "default-partitions=2", *QUICK) as c:
         produce(c, "t", 0, 50, 2)
         member = Member(c, "g", "t")
-        wait(lambda: set(member.lines) >= wanted(0, 50, 2), 30)
+        wait(lambda: set(member.lines) >= wanted(0, 50, 2))
         member.end()
         c.kill()
         c.start()
         produce(c, "t", 50, 60, 2)
         member = Member(c, "g", "t")
-        wait(lambda: set(member.lines) >= wanted(50, 60, 2), 30)
+        wait(lambda: set(member.lines) >= wanted(50, 60, 2))
         member.end()
         assert set(member.lines) == wanted(50, 60, 2), member.lines
 
@@ -108,7 +108,7 @@ def test_governed():
                                                  "principals": ["anonymous"]})[0] == 201
         produce(c, "t", 0, 10, 2)
         member = Member(c, "g", "t")
-        wait(lambda: set(member.lines) == wanted(0, 10, 2), 30)
+        wait(lambda: set(member.lines) == wanted(0, 10, 2))
         member.end()
         status, problem, _ = c.http("DELETE", "/v1/topics/__consumer_offsets")
         assert status in (403, 409, 422), (status, problem)

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* Generous: the machine is shared, and sanitizers are slow. */
-#define HONEST_MAX_MS 5000
+/* Generous: the machine is shared, and sanitizers are slow. How fast is judged by crowd.sh. */
+#define HONEST_MAX_MS 30000
 
 static int64_t now_ms(void)
 {

@@ -45,16 +45,17 @@ def apply_at_last(c: Cluster, wanted: list[dict[str, Any]], at: int) -> tuple[in
 
 
 def notes(c: Cluster) -> set[str]:
-    """What the topics' descriptions end with, on each node; nodes must agree."""
-    seen = []
+    """What the topics' descriptions end with, on all nodes; on each it is one, or none."""
+    seen = set()
     for n in c.status["nodes"]:
         if n["state"] == "up":
             exported = c.at(n["id"], "GET", "/v1/catalogue")[1]["documents"]
             topics = [d for d in exported if d["kind"] == "Topic"]
             assert len(topics) in (0, MANY), len(topics)
-            seen.append({d["description"].rsplit(". ", 1)[1] for d in topics})
-    assert all(s == seen[0] for s in seen), seen
-    return seen[0]
+            here = {d["description"].rsplit(". ", 1)[1] for d in topics}
+            assert len(here) <= 1, here
+            seen |= here
+    return seen
 
 
 def test_everybody_sees_all_of_it_or_nothing() -> None:
@@ -84,7 +85,7 @@ def test_everybody_sees_all_of_it_or_nothing() -> None:
             stop.set()
             worker.join()
         assert seen <= {3, MANY + 2}, seen
-        node.wait(lambda: c.settled(3), 30)
+        node.wait(lambda: c.settled(3))
         assert notes(c) == {"all"}
         c.produce(f"shop.topic-{MANY - 1:05}", ['{"id": 1}'])
 
@@ -102,12 +103,15 @@ def test_the_controller_dies_in_the_middle() -> None:
                 time.sleep(after_s)
                 c.call("kill", str(victim))
                 status, told = answer.result()
-            node.wait(lambda: c.call("status").returncode == 0 and len(notes(c)) == 1, 30)
+            # What comes after it is done: so whatever became of it, that is decided on every node.
+            later = {"description": f"after {turn}", "contact": "a@b.c"}
+            node.wait(lambda what=later: c.call("status") and c.at(c.me["id"], "PUT", "/v1/teams/after", what)[0] in (200, 201))
+            node.wait(lambda: len(notes(c)) == 1)
             found = notes(c).pop()
             assert found == str(turn) if status == 200 else found in (now, str(turn)), (found, told)
             now = found
             c.call("start", str(victim), "--wait")
-            node.wait(lambda: c.settled(3), 60)
+            node.wait(lambda: c.settled(3))
             assert notes(c) == {now}
         assert apply(c, documents(MANY, "last"))[0] == 200
         assert notes(c) == {"last"}
@@ -126,7 +130,7 @@ def test_a_node_of_the_first_release() -> None:
                 c.call("term", str(n["id"]))
                 c.upgrade()
                 c.call("start", str(n["id"]), "--wait")
-        node.wait(lambda: c.settled(3), 60)
+        node.wait(lambda: c.settled(3))
         newer = older % 3 + 1  # whoever is the controller now, also the older one
         large = documents(MANY, "large")
         for d in large[2:]:  # more than an entry has room for, however it is compressed
@@ -136,13 +140,13 @@ def test_a_node_of_the_first_release() -> None:
         assert f"node {older}" in told["detail"], told
         status, told = apply_at_last(c, documents(500, "fits"), newer)
         assert status == 200, told
-        node.wait(lambda: c.settled(3), 60)
+        node.wait(lambda: c.settled(3))
         c.call("term", str(older))
         c.call("start", str(older), "--wait")
-        node.wait(lambda: c.settled(3), 60)
+        node.wait(lambda: c.settled(3))
         status, told = apply_at_last(c, large, newer)
         assert status == 200, told
-        node.wait(lambda: c.settled(3), 60)
+        node.wait(lambda: c.settled(3))
 
 
 if __name__ == "__main__":

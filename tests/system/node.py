@@ -1,5 +1,7 @@
 """One node for a test: deploy/dev-cluster around the binary that ctest names in WRIT_BINARY."""
 import concurrent.futures
+import http.client
+import inspect
 import json
 import os
 import shutil
@@ -22,12 +24,13 @@ class Node:
     def __init__(self, *flags, env=None):
         self.base = tempfile.mkdtemp(prefix="writ-system-")
         self.dir = os.path.join(self.base, "cluster")
-        self.flags, self.env, self.status = flags, dict(os.environ, **(env or {})), {}
+        self.flags, self.status = flags, {}
+        self.env = {"DEV_CLUSTER_TIMEOUT": "120", **os.environ, **(env or {})}
 
     def call(self, *args, check=True):
         done = subprocess.run([self.tool, *args, "--dir", self.dir],
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=self.env,
-                              timeout=120)
+                              timeout=200)
         if check and done.returncode:
             raise AssertionError(f"dev-cluster {args}: {done.stderr}")
         if done.returncode == 0 and done.stdout.strip():
@@ -35,7 +38,11 @@ class Node:
         return done
 
     def __enter__(self):
-        self.call("up", *self.flags)
+        try:
+            self.call("up", *self.flags)
+        except BaseException:  # what has started ends with the test
+            self.call("down", check=False)
+            raise
         return self
 
     def __exit__(self, kind, value, trace):
@@ -87,12 +94,12 @@ class Node:
             h.setdefault("Content-Type", "application/json")
         req = urllib.request.Request(self.me["admin"] + path, data=data, method=method, headers=h)
         try:
-            with urllib.request.urlopen(req, timeout=30) as r:
+            with urllib.request.urlopen(req, timeout=120) as r:
                 return r.status, parse(r.read()), r.headers
         except urllib.error.HTTPError as e:
             return e.code, parse(e.read()), e.headers
 
-    def kcat(self, *args, stdin="", check=True, timeout=60):
+    def kcat(self, *args, stdin="", check=True, timeout=120):
         done = subprocess.run(["kcat", "-b", self.kafka, *args], input=stdin, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout)
         if check and done.returncode:
@@ -100,7 +107,7 @@ class Node:
         return done
 
     def produce(self, topic, lines, *args, check=True):
-        return self.kcat("-P", "-t", topic, "-X", "acks=all", "-X", "message.timeout.ms=20000", *args,
+        return self.kcat("-P", "-t", topic, "-X", "acks=all", "-X", "message.timeout.ms=60000", *args,
                          stdin="".join(line + "\n" for line in lines), check=check)
 
     def cut_producer(self, topic, lines, cut, wait_s):
@@ -134,12 +141,53 @@ def parse(data):
         return text
 
 
-def wait(what, seconds=10):
-    """Until what() is true."""
+def wait(what, seconds=60, seen=None):
+    """Until what() is true. The last line of a failure says what was there instead: seen, or what it returns."""
     end = time.monotonic() + seconds
-    while not what():
-        assert time.monotonic() < end, "waited in vain"
+    while not (last := tried(what)):
+        if time.monotonic() > end:
+            raise AssertionError(f"waited {seconds} s in vain: {wanted(what)} --- seen: {told(seen, last)}")
         time.sleep(0.02)
+
+
+def tried(what):
+    """Who is on the way down or up refuses connections, or tells only a part."""
+    try:
+        return what()
+    except (OSError, LookupError, http.client.HTTPException) as e:
+        return Missed(repr(e))
+
+
+class Missed(str):
+    """What came instead of an answer."""
+
+    def __bool__(self):
+        return False
+
+
+def wanted(what):
+    """The lines of the test that say what it waits for."""
+    try:
+        return " ".join(inspect.getsource(what).split())[:150]
+    except (OSError, TypeError):
+        return repr(what)
+
+
+def told(seen, last):
+    """In one line: of a long text its end."""
+    try:
+        seen = seen() if callable(seen) else last if seen is None else seen
+    except Exception as e:  # the failure that is told is the wait's
+        seen = repr(e)
+    text = " | ".join(str(seen).split("\n"))
+    return text if len(text) <= 1500 else "... " + text[-1500:]
+
+
+def failed_lines(name, error):
+    """Where a log is shown in part, the lines with FAIL are, and of each the beginning."""
+    text = " | ".join(str(error).split("\n")) or repr(error)
+    for at in range(0, min(len(text), 2500), 200):
+        print(f"FAIL {name}: {text[at:at + 200]}", flush=True)
 
 
 def side_by_side(path, names, jobs):
@@ -175,6 +223,6 @@ def main(module, jobs=1):
         except Exception as e:  # every failure of a test is told, the others still run
             import traceback
             traceback.print_exc()
-            print(f"FAIL {name}: {e}", flush=True)
+            failed_lines(name, e)
             failed += 1
     sys.exit(1 if failed else 0)

@@ -18,16 +18,24 @@ WORLD: list[dict[str, Any]] = [
     {"kind": "Team", "name": "orders"},
     {"kind": "Producer", "name": "shop", "team": "orders", "keys": [{"id": "k1", "public_key": KEY}]},
     {"kind": "Policy", "name": "root", "prefix": "shop."},
+    {"kind": "Grant", "name": "readers", "principals": ["a"], "role": "consumer", "topics": ["shop.*"], "groups": ["*"]},
+    {"kind": "Quota", "name": "all", "principal": "*", "fetch": "1MB"},
     {"kind": "Topic", "name": "shop.orders", "team": "orders",
      "value": {"format": "json", "schema": {"type": "object"}}}]
-NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root",
-         "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1"}
+NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
+         "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
+         "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
+         "users": "alice", "tokens": "ci"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
     "TeamDocument": {}, "ProducerDocument": {"team": "orders"}, "PolicyDocument": {"prefix": "shop."},
+    "GrantDocument": {"principals": ["a"], "role": "viewer"}, "QuotaDocument": {"client_id": "a", "requests": 50},
+    "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
+    "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
     "RestoreRequest": {"backup": "b", "clients_stay": True}, "ChangeRequest": {"documents": []}, "ExplainRequest": {"value": {}},
+    "RegistryRequest": {"schema": '"int"'}, "RegistryConfigRequest": {"compatibility": "FULL"}, "RegistryMode": {"mode": "READWRITE"},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}
 # Refusals of a request's form; every other one is about what is there, or what it would do.
 FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "field.missing", "value.invalid",
@@ -35,7 +43,8 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
         "key.invalid", "reason.missing", "scope.missing", "idempotency.too-long", "name.mismatch"}
 # What a schema cannot say: it is computed, or hangs on another field.
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
-                    r"not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
+                    r"one of the two|name both|which ones|names nobody|goes with op|on what|for the whole cluster|"
+                    r"limits nothing|whom is it for|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
 
@@ -104,6 +113,7 @@ class Judge:
             headers: dict[str, str] | None = None) -> None:
         text = None if body is None else json.dumps(body)
         self.line.request(method, path, text, {"Authorization": "Bearer " + self.api.node.status["token"],
+                                               "Content-Type": "application/json",
                                                **(headers or {})})
         answer = self.line.getresponse()
         status, told = answer.status, node.parse(answer.read())
@@ -142,7 +152,8 @@ def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], 
 
 def try_body(judge: Judge, method: str, path: str, schema: dict[str, Any], start: dict[str, Any]) -> None:
     judge.ask(True, method, path, start)
-    judge.ask(False, method, path, put(start, ("unknown",), 1))
+    more = put(start, ("unknown",), 1)
+    judge.ask(judge.api.allows(schema, more), method, path, more)
     for place in judge.api.places(schema, start):
         if judge.api.pick(schema).get("properties", {}).get(place[0], {}).get("readOnly"):
             continue  # stands in the path
@@ -173,7 +184,7 @@ def test_requests_from_the_document() -> None:
                 if request:
                     try_body(judge, method.upper(), path, schema, start or {})
         every = api.doc["components"]["schemas"]["AnyDocument"]["oneOf"]
-        for document, schema in zip(sorted(WORLD, key=lambda d: ["Topic", "Team", "Producer", "Policy"].index(d["kind"])),
+        for document, schema in zip(sorted(WORLD, key=lambda d: ["Topic", "Team", "Producer", "Policy", "Grant", "Quota"].index(d["kind"])),
                                     every):
             for place in [("kind",), ("name",), *api.places(schema, document)]:
                 for value in VALUES:

@@ -52,7 +52,7 @@ def test_readme():
     with tempfile.TemporaryDirectory() as folder:
         told = typed(code("README.md", "## A first session by hand", "sh"), folder)
         for sight in ("Applied: 3 created", "Broker failed to validate record", "payload.invalid", "must be >= 0",
-                      '\n{"total": 9.8}\n', "node.register", '"removed":true'):
+                      '\n{"total": 9.8}\n', "admin  apply", '"removed":true'):
             assert sight in told, (sight, told)
         told = typed(with_free_ports(code("README.md", "## Three nodes by hand", "sh")), folder)
         for sight in ("Applied: 3 created", "min_insync_replicas: 2", "No answer from node 1"):
@@ -68,10 +68,22 @@ def test_contracts_and_audit():
                            ("check.py", code("docs/governance.md", "## For auditors", "python"))):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as f:
                 f.write(text)
-        subprocess.run([BINARY, "apply", "-f", folder + "/all.yaml", "--data", n.data], check=True, timeout=30)
+        subprocess.run([BINARY, "apply", "-f", folder + "/all.yaml", "--data", n.data], check=True, timeout=60)
         done = subprocess.run([sys.executable, folder + "/check.py", n.data + "/audit/audit.log"],
-                              stdout=subprocess.PIPE, text=True, check=True, timeout=30)
+                              stdout=subprocess.PIPE, text=True, check=True, timeout=60)
         assert " records, head " in done.stdout
+
+
+def test_topic_of_a_registry():
+    """A topic whose schema is in the registry gets its contract, as the guide has it."""
+    lines = code("docs/guides/coming-from-a-registry.md", "## 3. Give a topic its contract", "sh")
+    record = '{"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
+    with Node() as n, tempfile.TemporaryDirectory() as folder:
+        assert n.http("POST", "/subjects/shop.orders-value/versions", {"schema": record})[0] == 200
+        assert n.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "orders"}]})[0] == 200
+        server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']}"
+        told = typed(f"cd /tmp/; {server}\n{lines}", folder)
+        assert "create Topic shop.orders" in told and "2 to create" in told, told
 
 
 def listed_pages():

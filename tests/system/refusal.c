@@ -124,7 +124,7 @@ static void without_acks(int round)
     const int good = round * ROUND;
     int64_t end = end_offset();
     make_batch(WIRE_CODEC_NONE, &good, 1, &b);
-    if (kafka_connect(&c, t.host_port, 5000, &e) != 0)
+    if (kafka_connect(&c, t.host_port, 60000, &e) != 0)
         fail("%s", e.msg);
     kafka_produce(c, t.topic, 0, 0, bytes_slice(&b), &p, &e);
     if (!kafka_is_closed_by_server(c))
@@ -205,7 +205,7 @@ int main(int argc, char **argv)
     t.key = argv[3];
     t.trace = argv[4];
     signed_lines_read(&t.lines, argv[5], argv[6]);
-    if (kafka_connect(&t.client, t.host_port, 20000, &e) != 0 ||
+    if (kafka_connect(&t.client, t.host_port, 60000, &e) != 0 ||
         kafka_await_topic(t.client, t.topic, 1, &e) != 0)
         fail("%s", e.msg);
     for (int codec = 0; codec < WIRE_CODECS_N; codec++)

@@ -10,14 +10,14 @@ import node
 
 
 def test_term_while_idle_and_connected():
-    with node.Node("--governance", "off") as n:
+    with node.Node("--governance", "off", "--set", "stop-grace=60s") as n:
         n.produce("t", ["a"])
         with subprocess.Popen(["kcat", "-b", n.kafka, "-C", "-t", "t", "-q"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as consumer:
             time.sleep(0.3)  # a long poll is under way
             start = time.monotonic()
             n.call("term", "1")
-            assert time.monotonic() - start < 8
+            assert time.monotonic() - start < 50  # it does not wait for the long poll
             consumer.kill()
         assert '"event":"stopped"' in n.log()
         n.start()
@@ -57,6 +57,12 @@ def test_a_start_has_little_to_do_again():
         apply(n, [{"kind": "Team", "name": "t"}] +
               [{"kind": "Topic", "name": f"t{i}", "team": "t", "partitions": 1000,
                 "value": {"format": "bytes"}} for i in range(10)])
+
+        def audited():
+            with open(os.path.join(n.data, "audit", "audit.log"), encoding="utf-8") as f:
+                return [json.loads(line) for line in f]
+        # Once in a cluster's life the schema registry takes the contracts over.
+        node.wait(lambda: any(r["action"] == "subject.adopt" for r in audited()))
         apply(n, [{"kind": "Team", "name": "another"}])
         raft = os.path.join(n.data, "raft")
         node.wait(lambda: any(f.startswith("snap-") and f[5:].isalnum() for f in os.listdir(raft)))
@@ -64,8 +70,7 @@ def test_a_start_has_little_to_do_again():
         n.start()
 
         def ends():
-            with open(os.path.join(n.data, "audit", "audit.log"), encoding="utf-8") as f:
-                records = [json.loads(line) for line in f]
+            records = audited()
             at = max(i for i, r in enumerate(records) if r["target"] == "Team/another" or
                      r["action"] == "apply")
             return records[at + 1:]

@@ -1,6 +1,7 @@
 """Folders that a release wrote open whole in this version: at once, and node by node under load.
 
 WRIT_RELEASE names the release's folder, as tests/system/release.sh makes it."""
+import json
 import os
 import shutil
 import sys
@@ -100,6 +101,10 @@ def go_on(c: Upgraded) -> None:
     c.produce("shop.orders", ['{"total": 1000}'])
     assert c.produce("shop.orders", ['{"total": -1}'], check=False).returncode != 0
     assert len(c.read_some()) == 300
+    # The contract's schema is in the registry, under the number that it has had.
+    node.wait(lambda: "shop.orders-value" in c.http("GET", "/subjects")[1])
+    latest = c.http("GET", "/subjects/shop.orders-value/versions/latest")[1]
+    assert latest["id"] == c.http("GET", "/v1/topics/shop.orders")[1]["schema_id"], latest
 
 
 def test_one_node_opens_a_folder_of_the_release() -> None:
@@ -148,13 +153,43 @@ def test_three_nodes_are_upgraded_one_by_one() -> None:
             stop.set()
             worker.join()
         assert not failed, failed[0]
-        node.wait(lambda: c.settled(3), 30)
+        node.wait(lambda: c.settled(3))
         after = c.look()
         load = [line.split(" ")[-1] for line in after["free.text"] if "load:" in line]
         assert sorted(load) == sorted(sent), f"{len(sent)} acknowledged, {len(load)} there"
         after["free.text"] = [line for line in after["free.text"] if "load:" not in line]
         compare(before, after)
         go_on(c)
+
+
+def test_writ_upgrade_leads_through() -> None:
+    """The controller, of the release, comes last: until then new nodes pass on to it what people do every day."""
+    with Upgraded(3) as c, Place() as place:
+        c.fill()
+        team = {"kind": "Team", "name": "meanwhile", "description": "Made meanwhile."}
+        with open(place / "documents.json", "w", encoding="utf-8") as f:
+            json.dump({"documents": [team, TOPIC]}, f)
+        with open(place / "restart", "w", encoding="utf-8") as f:
+            f.write(f"""#!/bin/sh
+                set -e
+                cd '{place.path}'
+                writ() {{ '{node.BINARY}' "$@" --data '{c.me["data"]}/../'$(cat new); }}
+                if [ -e new ]; then
+                    writ status
+                    writ plan -f documents.json
+                    writ apply -f documents.json
+                    writ delete team meanwhile
+                    writ node undrain "$1"
+                    writ node add
+                fi >/dev/null
+                '{Cluster.tool}' term "$1" --dir '{c.dir}' >/dev/null
+                '{Cluster.tool}' start "$1" --dir '{c.dir}' >/dev/null
+                echo "$1" >new
+                """)
+        c.upgrade()  # on the disk: a node runs it from its next start on
+        done = writ("upgrade", "--run", f"sh '{place / 'restart'}' {{id}}", "--data", c.me["data"],
+                    env={"WRIT_BINARY": c.program})
+        assert "all 3 nodes are in sync" in done.stdout, done
 
 
 def test_what_needs_every_node() -> None:
@@ -171,7 +206,7 @@ def test_what_needs_every_node() -> None:
             c.call("start", str(number), "--wait")
         if c.status["controller"] == last:  # it would answer for all; who stands still leads no more
             c.call("stop", str(last))
-            node.wait(lambda: c.call("status") and c.status["controller"] not in (last, None), 30)
+            node.wait(lambda: c.call("status") and c.status["controller"] not in (last, None))
             c.call("cont", str(last))
         asked = next(n for n in c.status["nodes"] if n["id"] != last)
         refused = writ("restore", place / "b", "--data", asked["data"], "--beside", check=False)
@@ -181,6 +216,23 @@ def test_what_needs_every_node() -> None:
         topic = {**TOPIC, "value": {"format": "avro", "schema": schema}}
         status, told, *_ = c.at(asked["id"], "POST", "/v1/apply", {"documents": [TEAM, topic]})
         assert status == 409 and told["code"] == "nodes.older" and f"node {last}" in told["detail"], told
+        status, told, *_ = c.at(asked["id"], "POST", "/subjects/x-value/versions", {"schema": '"long"'})
+        assert status == 422 and "every node" in told["message"], told
+        # Rights, which it would not enforce.
+        status, told, *_ = c.at(asked["id"], "PUT", "/v1/grants/g", {"principals": ["a"], "role": "administrator"})
+        assert status == 409 and told["code"] == "nodes.older" and f"node {last}" in told["detail"], told
+        status, told, *_ = c.at(asked["id"], "PUT", "/v1/access", {"access": "on", "accept": ["no-administrator"]})
+        assert status == 409 and told["code"] == "nodes.older", told
+        # Tokens and secrets that it would not know.
+        for path, body in (("/v1/tokens", {"name": "t", "role": "viewer"}), ("/v1/rotate/token", None),
+                           ("/v1/rotate/authority", None)):
+            status, told, *_ = c.at(asked["id"], "POST", path, body)
+            assert status == 409 and told["code"] == "nodes.older" and f"node {last}" in told["detail"], told
+        # Fields that it would end over, though the format is one that it knows.
+        for more in ({"unknown_fields": "accept"}, {"accept": "compatible"}):
+            topic = {**TOPIC, "value": {**TOPIC["value"], **more}}
+            status, told, *_ = c.at(asked["id"], "POST", "/v1/apply", {"documents": [TEAM, topic]})
+            assert status in (409, 422), told
 
 
 if __name__ == "__main__":

@@ -1,15 +1,33 @@
 """aiokafka: each step as an application does it with this client (../README.md). The scenes are not
 asynchronous, so every act runs to its end in a loop that has a thread of its own."""
 import asyncio
+import functools
 import threading
 
 import scenes
+import steps
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
+from aiokafka.abc import AbstractTokenProvider
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 from aiokafka.errors import KafkaError, for_code
+from aiokafka.helpers import create_ssl_context
 from steps import BOOTSTRAP, check
 
+SERVERS = {"bootstrap_servers": BOOTSTRAP}
+if steps.CA:
+    SERVERS.update(security_protocol="SASL_SSL" if steps.MECHANISM else "SSL", ssl_context=create_ssl_context(
+        cafile=steps.CA, certfile=steps.CERTIFICATE or None, keyfile=steps.CERTIFICATE_KEY or None))
+
+
+class Tokens(AbstractTokenProvider):
+    async def token(self):
+        return steps.TOKEN
+
+
+if steps.MECHANISM:
+    SERVERS.update(sasl_mechanism=steps.MECHANISM, sasl_plain_username=steps.USER or None,
+                   sasl_plain_password=steps.PASSWORD or None, sasl_oauth_token_provider=Tokens() if steps.TOKEN else None)
 LOOP = asyncio.new_event_loop()
 threading.Thread(target=LOOP.run_forever, daemon=True).start()
 
@@ -34,7 +52,7 @@ class Member:
         self.task = asyncio.run_coroutine_threadsafe(self.consume(topic, group), LOOP)
 
     async def consume(self, topic, group):
-        consumer = AIOKafkaConsumer(topic, bootstrap_servers=BOOTSTRAP, group_id=group,
+        consumer = AIOKafkaConsumer(topic, **SERVERS, group_id=group,
                                     auto_offset_reset="earliest", enable_auto_commit=False,
                                     session_timeout_ms=6000, heartbeat_interval_ms=1000)
         await consumer.start()
@@ -64,13 +82,14 @@ class Member:
 class Client:
     LACKS = {"delete_group": "its admin client cannot delete groups"}
 
-    def __init__(self):
-        self.admin = None
-        run(self.start())
+    @functools.cached_property
+    def admin(self):
+        return run(self.start())
 
     async def start(self):
-        self.admin = AIOKafkaAdminClient(bootstrap_servers=BOOTSTRAP)
-        await self.admin.start()
+        admin = AIOKafkaAdminClient(**SERVERS)
+        await admin.start()
+        return admin
 
     def create(self, topic, partitions, config):
         said = run(self.admin.create_topics([NewTopic(topic, partitions, 3, topic_configs=config)]))
@@ -99,7 +118,7 @@ class Client:
 
     async def send(self, topic, records, partition, **settings):
         """For each record None or the exception that its future ended with."""
-        producer = AIOKafkaProducer(bootstrap_servers=BOOTSTRAP, **settings)
+        producer = AIOKafkaProducer(**SERVERS, **settings)
         await producer.start()
         try:
             sent = [await producer.send(topic, key=k, value=v, headers=h, timestamp_ms=t, partition=partition)
@@ -117,7 +136,7 @@ class Client:
                 raise error
 
     async def fetch(self, topic, partition, count, offset):
-        consumer, tp, got = AIOKafkaConsumer(bootstrap_servers=BOOTSTRAP), TopicPartition(topic, partition), []
+        consumer, tp, got = AIOKafkaConsumer(**SERVERS), TopicPartition(topic, partition), []
         await consumer.start()
         try:
             consumer.assign([tp])
@@ -135,7 +154,7 @@ class Client:
         return run(self.fetch(topic, partition, count, offset))
 
     async def find_time(self, tp, timestamp_ms):
-        consumer = AIOKafkaConsumer(bootstrap_servers=BOOTSTRAP)
+        consumer = AIOKafkaConsumer(**SERVERS)
         await consumer.start()
         try:
             return (await consumer.offsets_for_times({tp: timestamp_ms}))[tp].offset

@@ -1,13 +1,16 @@
 // @confluentinc/kafka-javascript: each step as an application does it with this client (../README.md): its
 // promises for producers, groups and administration, its callbacks to read without a group.
 import {play} from '../lib/scenes.mjs';
-import {BOOTSTRAP, check, require, sleep, told} from '../lib/steps.mjs';
+import {BOOTSTRAP, ENTERING, check, login, rdkafka, require, sleep, told} from '../lib/steps.mjs';
 
 const {KafkaJS, KafkaConsumer} = require('@confluentinc/kafka-javascript');
-const kafka = new KafkaJS.Kafka({kafkaJS: {clientId: 'confluent', brokers: BOOTSTRAP.split(','),
+const secure = rdkafka();
+if (login.token)
+  secure.oauthbearer_token_refresh_cb = async () => ({tokenValue: login.token, lifetime: Date.now() + 3000000, principal: 'alice'});
+const kafka = new KafkaJS.Kafka({...secure, kafkaJS: {clientId: 'confluent', brokers: BOOTSTRAP.split(','),
   logLevel: KafkaJS.logLevel.WARN}});
 const admin = kafka.admin();
-await admin.connect();
+if (!ENTERING) await admin.connect();
 
 const headersOut = (headers) => Object.fromEntries(headers);
 
@@ -30,7 +33,7 @@ const client = {
   produce: (topic, records, options) => send(topic, records, options),
 
   async read(topic, partition, count, offset = 0) {
-    const consumer = new KafkaConsumer({'bootstrap.servers': BOOTSTRAP, 'group.id': 'none', 'enable.auto.commit': false}, {});
+    const consumer = new KafkaConsumer({...secure, 'bootstrap.servers': BOOTSTRAP, 'group.id': 'none', 'enable.auto.commit': false}, {});
     await new Promise((resolve, reject) => consumer.connect({}, (e) => e ? reject(e) : resolve()));
     consumer.assign([{topic, partition, offset}]);
     const got = [], end = performance.now() + 30000;

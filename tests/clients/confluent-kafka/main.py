@@ -1,14 +1,18 @@
 """confluent-kafka: each step as an application does it with this client (../README.md)."""
 import threading
+import time
 
 import scenes
+import steps
 from confluent_kafka import (Consumer, ConsumerGroupTopicPartitions, KafkaException, Producer,
                              TopicPartition)
 from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource,
                                    NewTopic, ResourceType)
 from steps import BOOTSTRAP, check
 
-SERVERS = {"bootstrap.servers": BOOTSTRAP}
+SERVERS = {"bootstrap.servers": BOOTSTRAP, **steps.words_of("KCAT_CONFIG")}
+if steps.TOKEN:
+    SERVERS["oauth_cb"] = lambda _: (steps.TOKEN, time.time() + 3000)
 
 
 class Member(threading.Thread):
@@ -41,6 +45,7 @@ class Member(threading.Thread):
 
 class Client:
     LACKS = {}
+    told = []  # what its error callback says
 
     def __init__(self):
         self.admin = AdminClient(SERVERS)
@@ -70,7 +75,8 @@ class Client:
 
     def send(self, topic, records, partition, settings):
         """For each record None or what its delivery report says."""
-        producer, said = Producer({**SERVERS, **settings}), [None] * len(records)
+        settings = {**SERVERS, **settings, "error_cb": lambda e: self.told.append(f"{e.name()}: {e.str()}")}
+        producer, said = Producer(settings), [None] * len(records)
 
         def report(i):
             return lambda error, message: error and said.__setitem__(i, f"{error.name()}: {error.str()}")

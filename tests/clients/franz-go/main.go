@@ -11,6 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 	. "writ/clients"
 )
 
@@ -22,6 +25,20 @@ var (
 )
 
 func open(options ...kgo.Opt) *kgo.Client {
+	if config := TLS(); config != nil {
+		options = append(options, kgo.DialTLSConfig(config))
+	}
+	keys := scram.Auth{User: Login.User, Pass: Login.Password}
+	switch Login.Mechanism {
+	case "PLAIN":
+		options = append(options, kgo.SASL(plain.Auth{User: Login.User, Pass: Login.Password}.AsMechanism()))
+	case "SCRAM-SHA-256":
+		options = append(options, kgo.SASL(keys.AsSha256Mechanism()))
+	case "SCRAM-SHA-512":
+		options = append(options, kgo.SASL(keys.AsSha512Mechanism()))
+	case "OAUTHBEARER":
+		options = append(options, kgo.SASL(oauth.Auth{Token: Login.Token}.AsMechanism()))
+	}
 	return Must(kgo.NewClient(append(options, kgo.SeedBrokers(Bootstrap...))...))
 }
 
@@ -114,7 +131,11 @@ func (c client) ByTime(topic string, partition int32, at time.Time) int64 {
 }
 
 func (c client) Outcomes(topic string, values [][]byte) []error {
-	producer := open(kgo.ProducerLinger(500 * time.Millisecond))
+	options := []kgo.Opt{kgo.ProducerLinger(500 * time.Millisecond)}
+	if Entering { // it would try for ever
+		options = append(options, kgo.RecordDeliveryTimeout(10*time.Second))
+	}
+	producer := open(options...)
 	defer producer.Close()
 	said := make([]error, len(values))
 	for i, value := range values {
@@ -201,6 +222,9 @@ func (c client) Offsets(id, topic string) map[int32]int64 {
 func (c client) DeleteGroup(id string) { Check(Must(c.admin.DeleteGroup(ctx, id)).Err) }
 
 func main() {
+	if Enter(client{}) {
+		return
+	}
 	kafka := open()
 	defer kafka.Close()
 	Play(client{kadm.NewClient(kafka)})

@@ -33,6 +33,7 @@ public final class Main {
 
     private static Properties settings(String... words) {
         Properties p = new Properties();
+        p.putAll(Steps.SECURITY);
         p.put("bootstrap.servers", Steps.BOOTSTRAP);
         for (int i = 0; i < words.length; i += 2) {
             p.put(words[i], words[i + 1]);
@@ -197,11 +198,40 @@ public final class Main {
         return "bad record: " + brief(said.get(1)) + "; others of its batch: " + brief(said.get(0));
     }
 
+    /** Where refused records stood there is none, at the end of a batch and in place of a whole one too. */
+    private static String quarantine() throws InterruptedException {
+        if (Steps.SPLIT_TOPIC == null) {
+            throw new Steps.Skip("no contracts here");
+        }
+        byte[][][] batches = {{Steps.order(1, 1), Steps.order(2, -5), Steps.order(3, 3)}, {Steps.order(4, -1)},
+            {Steps.order(5, 5), Steps.order(6, -1)}, {Steps.order(7, 7)}};
+        for (byte[][] batch : batches) {
+            List<Exception> said = outcomes(Arrays.stream(batch).map(o ->
+                new ProducerRecord<byte[], byte[]>(Steps.SPLIT_TOPIC, 0, null, o)).toList(), "linger.ms", "500");
+            Steps.check(said.stream().allMatch(e -> e == null), "the producer hears of no error: " + said);
+        }
+        for (long[] at : new long[][] {{0, 0}, {1, 2}, {3, 4}, {5, 6}}) {
+            long got = read(Steps.SPLIT_TOPIC, 0, at[0], 1).get(0).offset();
+            Steps.check(got == at[1], "from " + at[0] + " on: " + got);
+        }
+        return "no error for the producer; consumers read the good records, also from an empty offset on";
+    }
+
     static String brief(Exception e) {
         return e == null ? "accepted" : e.getClass().getSimpleName() + ": " + e.getMessage();
     }
 
+    /** One record; or what an application is told of why it is not let in. */
+    private static void enter() throws InterruptedException {
+        Exception said = outcomes(List.of(new ProducerRecord<>(System.getenv("CLIENTS_ENTER_TOPIC"), Steps.order(1, 1)))).get(0);
+        Steps.say("enter", said == null, said == null ? "" : brief(said));
+    }
+
     public static void main(String[] words) throws Exception {
+        if ("enter".equals(System.getenv("CLIENTS_STEPS"))) {
+            enter();
+            return;
+        }
         admin = Admin.create(settings());
         Steps.step("admin-topics", null, null, Main::adminTopics);
         for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
@@ -213,6 +243,7 @@ public final class Main {
         Steps.step("seek-time", null, null, Main::seekTime);
         Steps.step("signed", null, null, Signed::run);
         Steps.step("refusal", null, null, Main::refusal);
+        Steps.step("quarantine", null, null, Main::quarantine);
         new Group(admin).play();
         admin.close();
     }

@@ -1,6 +1,9 @@
+import java.io.FileReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
@@ -10,6 +13,8 @@ final class Steps {
     static final String PREFIX = System.getenv("CLIENTS_PREFIX");
     static final int RECORDS = Integer.parseInt(System.getenv("CLIENTS_RECORDS"));
     static final String PLAIN_TOPIC = System.getenv("CLIENTS_PLAIN_TOPIC");
+    static final String SPLIT_TOPIC = System.getenv("CLIENTS_SPLIT_TOPIC");
+    static final Properties SECURITY = security();
     static final int PATIENCE_S = 60;
     private static final String WANTED = System.getenv().getOrDefault("CLIENTS_STEPS", "");
 
@@ -25,6 +30,19 @@ final class Steps {
     }
 
     private Steps() {
+    }
+
+    /** How to log in (doors.py); nothing: not at all. */
+    private static Properties security() {
+        Properties p = new Properties();
+        if (System.getenv("CLIENTS_PROPERTIES") != null) {
+            try (var file = new FileReader(System.getenv("CLIENTS_PROPERTIES"))) {
+                p.load(file);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return p;
     }
 
     static void check(boolean good, String what) {
@@ -69,6 +87,10 @@ final class Steps {
         line.forEach((member, value) -> text.append(", \"").append(member).append("\": ").append(value));
         System.out.println(text.append('}'));
         System.out.flush();
+    }
+
+    static void say(String step, boolean ok, String detail) {
+        System.out.println("{\"step\": " + quote(step) + ", \"ok\": " + ok + ", \"detail\": " + quote(detail) + "}");
     }
 
     private static String quote(String text) {

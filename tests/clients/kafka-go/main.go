@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/segmentio/kafka-go/sasl"
+	"github.com/segmentio/kafka-go/sasl/plain"
+	"github.com/segmentio/kafka-go/sasl/scram"
 	. "writ/clients"
 )
 
@@ -21,9 +24,12 @@ var (
 	failed = log.New(os.Stderr, "kafka-go: ", log.LstdFlags)
 )
 
+var secure sasl.Mechanism
+
 type client struct {
 	*kafka.Client
-	address net.Addr
+	address   net.Addr
+	transport kafka.RoundTripper
 }
 
 func (client) Lacks() map[string]string {
@@ -79,7 +85,7 @@ func (c client) Delete(topic string) {
 
 func (c client) write(topic string, how How, messages []kafka.Message) error {
 	// It asks who leads now and then, up to 6 s apart, and perhaps a node that has died: ten attempts can be too few.
-	writer := &kafka.Writer{MaxAttempts: 20, Addr: c.address, Topic: topic, RequiredAcks: kafka.RequireAll,
+	writer := &kafka.Writer{MaxAttempts: 20, Addr: c.address, Transport: c.transport, Topic: topic, RequiredAcks: kafka.RequireAll,
 		Compression: codecs[how.Codec], BatchTimeout: 20 * time.Millisecond, BatchSize: max(len(messages), 1),
 		Balancer:    kafka.BalancerFunc(func(kafka.Message, ...int) int { return int(how.Partition) }),
 		ErrorLogger: failed}
@@ -100,9 +106,14 @@ func (c client) Produce(topic string, records []Record, how How) {
 }
 
 func (c client) offsets(topic string, wanted kafka.OffsetRequest) kafka.PartitionOffsets {
-	found := Must(c.ListOffsets(ctx, &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{topic: {wanted}}}))
-	Check(found.Topics[topic][0].Error)
-	return found.Topics[topic][0]
+	var found kafka.PartitionOffsets
+	Until(func() bool { // when the leader has changed, this client leaves it to the application to ask again
+		all := Must(c.ListOffsets(ctx, &kafka.ListOffsetsRequest{Topics: map[string][]kafka.OffsetRequest{topic: {wanted}}}))
+		found = all.Topics[topic][0]
+		return !errors.Is(found.Error, kafka.NotLeaderForPartition)
+	}, "the leader is found", 60*time.Second)
+	Check(found.Error)
+	return found
 }
 
 func (c client) Read(topic string, partition int32, offset int64, count int) []Record {
@@ -110,6 +121,7 @@ func (c client) Read(topic string, partition int32, offset int64, count int) []R
 		count = int(c.offsets(topic, kafka.LastOffsetOf(int(partition))).LastOffset - offset)
 	}
 	reader := kafka.NewReader(kafka.ReaderConfig{Brokers: Bootstrap, Topic: topic, Partition: int(partition),
+		Dialer:  &kafka.Dialer{Timeout: 10 * time.Second, DualStack: true, TLS: TLS(), SASLMechanism: secure},
 		MaxWait: 500 * time.Millisecond, ErrorLogger: failed})
 	defer reader.Close()
 	Check(reader.SetOffset(offset))
@@ -162,7 +174,7 @@ type member struct {
 func (c client) Member(topic, group string, onRecord func(int32, int64, []byte)) Member {
 	m := &member{c: c, topic: topic, id: group, own: fmt.Sprint("member-", time.Now().UnixNano())}
 	m.reader = kafka.NewReader(kafka.ReaderConfig{Brokers: Bootstrap, GroupID: group, Topic: topic,
-		Dialer:  &kafka.Dialer{ClientID: m.own, Timeout: 10 * time.Second},
+		Dialer:  &kafka.Dialer{ClientID: m.own, Timeout: 10 * time.Second, TLS: TLS(), SASLMechanism: secure},
 		MaxWait: 500 * time.Millisecond, StartOffset: kafka.FirstOffset,
 		SessionTimeout: 6 * time.Second, HeartbeatInterval: time.Second, RebalanceTimeout: 10 * time.Second,
 		JoinGroupBackoff: time.Second, ErrorLogger: failed})
@@ -246,5 +258,17 @@ func (c client) DeleteGroup(id string) {
 
 func main() {
 	address := kafka.TCP(Bootstrap...)
-	Play(client{&kafka.Client{Addr: address, Timeout: 15 * time.Second}, address})
+	switch Login.Mechanism {
+	case "PLAIN":
+		secure = plain.Mechanism{Username: Login.User, Password: Login.Password}
+	case "SCRAM-SHA-256":
+		secure = Must(scram.Mechanism(scram.SHA256, Login.User, Login.Password))
+	case "SCRAM-SHA-512":
+		secure = Must(scram.Mechanism(scram.SHA512, Login.User, Login.Password))
+	}
+	transport := &kafka.Transport{TLS: TLS(), SASL: secure}
+	c := client{&kafka.Client{Addr: address, Timeout: 15 * time.Second, Transport: transport}, address, transport}
+	if !Enter(c) {
+		Play(c)
+	}
 }

@@ -1,13 +1,30 @@
 """kafka-python: each step as an application does it with this client (../README.md)."""
+import functools
 import threading
 
+import rights
 import scenes
+import steps
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient, NewTopic
 from kafka.errors import KafkaError
+from kafka.net.sasl.oauth import AbstractTokenProvider
 from steps import BOOTSTRAP, check
 
-SERVERS = BOOTSTRAP.split(",")
+SERVERS = {"bootstrap_servers": BOOTSTRAP.split(",")}
+if steps.CA:
+    SERVERS.update(security_protocol="SASL_SSL" if steps.MECHANISM else "SSL", ssl_cafile=steps.CA,
+                   ssl_certfile=steps.CERTIFICATE or None, ssl_keyfile=steps.CERTIFICATE_KEY or None)
+
+
+class Tokens(AbstractTokenProvider):
+    def token(self):
+        return steps.TOKEN
+
+
+if steps.MECHANISM:
+    SERVERS.update(sasl_mechanism=steps.MECHANISM, sasl_plain_username=steps.USER or None,
+                   sasl_plain_password=steps.PASSWORD or None, sasl_oauth_token_provider=Tokens() if steps.TOKEN else None)
 
 
 class Member(threading.Thread):
@@ -15,7 +32,7 @@ class Member(threading.Thread):
 
     def __init__(self, topic, group, on_record):
         super().__init__(daemon=True)
-        self.consumer = KafkaConsumer(topic, bootstrap_servers=SERVERS, group_id=group,
+        self.consumer = KafkaConsumer(topic, **SERVERS, group_id=group,
                                       auto_offset_reset="earliest", enable_auto_commit=False,
                                       session_timeout_ms=6000, heartbeat_interval_ms=1000)
         self.on_record, self.ended, self.mine = on_record, False, set()
@@ -29,7 +46,7 @@ class Member(threading.Thread):
             self.mine = {tp.partition for tp in self.consumer.assignment()}
             try:
                 self.consumer.commit()
-            except KafkaError as e:  # a rebalance or a dead coordinator: the next commit tells it again
+            except (KafkaError, OSError) as e:  # a rebalance, or a dead coordinator (by TLS an OSError): the next one tells it again
                 print("commit:", e, flush=True)
         self.consumer.close()
 
@@ -44,8 +61,9 @@ class Member(threading.Thread):
 class Client:
     LACKS = {}
 
-    def __init__(self):
-        self.admin = KafkaAdminClient(bootstrap_servers=SERVERS)
+    @functools.cached_property
+    def admin(self):
+        return KafkaAdminClient(**SERVERS)
 
     def create(self, topic, partitions, config):
         self.admin.create_topics([NewTopic(topic, partitions, 3, topic_configs=config)])
@@ -68,7 +86,7 @@ class Client:
         self.admin.delete_topics([topic])
 
     def produce(self, topic, records, codec="none", partition=None, idempotent=False):
-        producer = KafkaProducer(bootstrap_servers=SERVERS, acks="all", linger_ms=20,
+        producer = KafkaProducer(**SERVERS, acks="all", linger_ms=20,
                                  compression_type=None if codec == "none" else codec,
                                  enable_idempotence=idempotent)
         sent = [producer.send(topic, key=k, value=v, headers=h, timestamp_ms=t, partition=partition)
@@ -80,7 +98,7 @@ class Client:
 
     def read(self, topic, partition, count, offset=0):
         tp, got = TopicPartition(topic, partition), []
-        consumer = KafkaConsumer(bootstrap_servers=SERVERS, enable_auto_commit=False)
+        consumer = KafkaConsumer(**SERVERS, enable_auto_commit=False)
         consumer.assign([tp])
         end = consumer.end_offsets([tp])[tp] if count is None else offset + count
         consumer.seek(tp, offset)
@@ -92,13 +110,13 @@ class Client:
 
     def by_time(self, topic, partition, timestamp_ms):
         tp = TopicPartition(topic, partition)
-        consumer = KafkaConsumer(bootstrap_servers=SERVERS)
+        consumer = KafkaConsumer(**SERVERS)
         found = consumer.offsets_for_times({tp: timestamp_ms})[tp].offset
         consumer.close()
         return found
 
     def outcomes(self, topic, values):
-        producer = KafkaProducer(bootstrap_servers=SERVERS, acks="all", linger_ms=500)
+        producer = KafkaProducer(**SERVERS, acks="all", linger_ms=500)
         sent = [producer.send(topic, key=b"k", value=v, partition=0) for v in values]
         producer.flush()
         said = [f.exception and f"{type(f.exception).__name__}: {f.exception}" for f in sent]
@@ -124,4 +142,7 @@ class Client:
         check(said == "OK", said)
 
 
-scenes.play(Client())
+if steps.WANTED == ["rights"]:
+    steps.step("rights")(rights.rights)
+else:
+    scenes.play(Client())

@@ -1,3 +1,5 @@
+import java.io.FileReader;
+import java.io.IOException;
 import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
@@ -7,8 +9,11 @@ import org.apache.kafka.streams.StreamsBuilder;
 /** WordCount BOOTSTRAP APPLICATION FROM TO: Kafka Streams as its first example has it, until it is killed. Words
  * are sent by word to a topic of its own, and counted in a store whose changes are another one. */
 public class WordCount {
-    public static void main(String[] a) {
+    public static void main(String[] a) throws IOException {
         var settings = new Properties();
+        if (System.getenv("CLIENTS_PROPERTIES") != null) {
+            settings.load(new FileReader(System.getenv("CLIENTS_PROPERTIES")));
+        }
         settings.put("bootstrap.servers", a[0]);
         settings.put("application.id", a[1]);
         settings.put("state.dir", System.getProperty("java.io.tmpdir") + "/" + a[1]);

@@ -6,7 +6,7 @@ import subprocess
 import sys
 import urllib.request
 
-from steps import BOOTSTRAP, PREFIX, check, until
+from steps import BOOTSTRAP, PREFIX, check, until, words_of
 
 WORK = os.environ["CLIENTS_WORK"]
 LINES = 100
@@ -35,6 +35,8 @@ class Worker:
         settings = {"bootstrap.servers": BOOTSTRAP, "group.id": PREFIX + "connect", "listeners": self.url,
                     "key.converter": converter, "value.converter": converter, "offset.flush.interval.ms": 1000,
                     "plugin.discovery": "service_load", "scheduled.rebalance.max.delay.ms": 1000}
+        for name, value in words_of("CLIENTS_PROPERTIES").items():
+            settings.update({part + name: value for part in ("", "producer.", "consumer.", "admin.")})
         for topic in ("config", "offset", "status"):
             settings[topic + ".storage.topic"] = f"{PREFIX}connect-{topic}"
             settings[topic + ".storage.replication.factor"] = 3

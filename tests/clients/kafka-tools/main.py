@@ -23,14 +23,15 @@ CLASSES = {
     "verifiable-producer": "tools.VerifiableProducer", "verifiable-consumer": "tools.VerifiableConsumer",
     "leader-election": "tools.LeaderElectionCommand", "log-dirs": "tools.LogDirsCommand",
     "reassign-partitions": "tools.reassign.ReassignPartitionsCommand", "cluster": "tools.ClusterTool",
-    "broker-api-versions": "tools.BrokerApiVersionsCommand", "metadata-quorum": "tools.MetadataQuorumCommand",
+    "acls": "tools.AclCommand", "broker-api-versions": "tools.BrokerApiVersionsCommand", "metadata-quorum": "tools.MetadataQuorumCommand",
 }
 
 
 def command(name, *words):
     package = "kafka." if name == "configs" else "org.apache.kafka."
     verb = [words[0]] if name == "cluster" else []  # which comes before the address
-    return frameworks.java(package + CLASSES[name], *verb, "--bootstrap-server", BOOTSTRAP, *words[len(verb):])
+    secure = ["--command-config", os.environ["CLIENTS_PROPERTIES"]] if "CLIENTS_PROPERTIES" in os.environ else []
+    return frameworks.java(package + CLASSES[name], *verb, "--bootstrap-server", BOOTSTRAP, *secure, *words[len(verb):])
 
 
 def call(name, *words, text=None):
@@ -130,22 +131,39 @@ def seek_time():
     return "offset 10 of 20 found by get-offsets and read"
 
 
+def send(topic, *orders):
+    """One batch; what the tool says of errors."""
+    status, out, err = call("console-producer", "--topic", topic, "--reader-property", "parse.key=true",
+                            "--command-property", "linger.ms=500",
+                            text="".join("k\t" + o.decode() + "\n" for o in orders))
+    check(status == 0, f"status {status}")
+    return re.findall(r"org\.apache\.kafka\.common\S*?(\w+Exception: .*)", out + err)
+
+
 def refusal():
     if not steps.PLAIN_TOPIC:
         raise Skip("no contracts here")
-
-    def send(*orders):
-        status, out, err = call("console-producer", "--topic", steps.PLAIN_TOPIC, "--reader-property", "parse.key=true",
-                                "--command-property", "linger.ms=500",
-                                text="".join("k\t" + o.decode() + "\n" for o in orders))
-        check(status == 0, f"status {status}")
-        return re.findall(r"org\.apache\.kafka\.common\S*?(\w+Exception: .*)", out + err)
-    said = send(order(1), order(2, -5), order(3))
+    said = send(steps.PLAIN_TOPIC, order(1), order(2, -5), order(3))
     check(len(said) == 3, f"the batch with a negative total is refused: {said}")
-    check(send(order(1), order(3)) == [], "the good ones are accepted alone")
+    check(send(steps.PLAIN_TOPIC, order(1), order(3)) == [], "the good ones are accepted alone")
     mine = [s for s in said if "payload" in s] or said[1:2]
     others = [s for s in said if s not in mine]
     return f"bad record: {mine[0]}; others of its batch: {others[0] if others else mine[0]}"
+
+
+def quarantine():
+    topic = steps.SPLIT_TOPIC
+    if not topic:
+        raise Skip("no contracts here")
+    begin = ends(topic)[0]
+    for batch in ([order(1), order(2, -5), order(3)], [order(4, -1)], [order(5), order(6, -1)], [order(7)]):
+        said = send(topic, *batch)
+        check(not said, f"the producer hears of no error: {said}")
+    for count, start, wanted in ((4, 0, (1, 3, 5, 7)), (1, 3, (5,))):
+        got = consume(topic, count, "--partition", "0", "--offset", str(begin + start))
+        check([line.encode() for line in got if line.startswith("{")] == [order(i) for i in wanted],
+              f"the good ones are read: {got}")
+    return "no error for the producer; consumers read the good records, also from an empty offset on"
 
 
 class Member:
@@ -284,6 +302,21 @@ def reassignment(topic):
     return f"replicas {old} became {new}"
 
 
+def acls(topic):
+    who = ("--allow-principal", "User:" + PREFIX + "reader", "--consumer", "--topic", topic, "--group", topic)
+    tool("acls", "--add", *who)
+    tool("acls", "--add", "--deny-principal", "User:" + PREFIX + "reader", "--operation", "All", "--topic", topic + ".",
+         "--resource-pattern-type", "prefixed")
+    said = tool("acls", "--list", "--topic", topic + ".x", "--resource-pattern-type", "match")
+    check(PREFIX + "reader" in said and "DENY" in said, f"the prefix is found by a name: {said}")
+    said = tool("acls", "--list", "--principal", "User:" + PREFIX + "reader")
+    check(said.count("operation=READ") == 2 and "GROUP" in said, f"topic and group may be read: {said}")
+    tool("acls", "--remove", "--force", *who)
+    tool("acls", "--remove", "--force", "--topic", topic + ".", "--resource-pattern-type", "prefixed")
+    check(PREFIX + "reader" not in tool("acls", "--list"), "they are gone")
+    return "added, listed by name and by principal, removed"
+
+
 def log_dirs(topic):
     said = tool("log-dirs", "--describe", "--topic-list", topic)
     found = json.loads(said[said.index("{"):].splitlines()[0])
@@ -306,7 +339,15 @@ def quorum(_):
     return " ".join(re.search(r"LeaderId:\s+\d+", said)[0].split()) + ", and the cluster's id"
 
 
+def enter():
+    """One record; or what the console producer says of why it is not let in."""
+    said = send(os.environ["CLIENTS_ENTER_TOPIC"], order(1))
+    steps.say("enter", ok=not said, detail=" | ".join(dict.fromkeys(said)))
+
+
 def main():
+    if steps.WANTED == ["enter"]:
+        return enter()
     step("admin-topics")(admin_topics)
     for codec in scenes.CODECS:
         codec_step(codec)
@@ -314,6 +355,7 @@ def main():
     step("seek-time")(seek_time)
     steps.say("signed", skip="these tools do not sign; the console producer could send a header of `writ sign`")
     step("refusal")(refusal)
+    step("quarantine")(quarantine)
     group = Group(Client())
     for name, act in (("group-join", group.join), ("group-rebalance", group.rebalance),
                       ("group-consume", group.consume), ("group-node-killed", group.node_killed),
@@ -323,7 +365,7 @@ def main():
         member.close()
     topic = PREFIX + "tools"
     create(topic, 1)
-    for act in (delete_records, verifiable_producer, leader_election, reassignment, log_dirs, api_versions, quorum):
+    for act in (delete_records, verifiable_producer, leader_election, reassignment, acls, log_dirs, api_versions, quorum):
         step("tool-" + act.__name__.replace("_", "-"))(lambda act=act: act(topic))
     step("tool-connect")(frameworks.connect)
     step("tool-streams")(lambda: frameworks.streams(create, produce, consume))

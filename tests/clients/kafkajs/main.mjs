@@ -1,9 +1,12 @@
 // kafkajs: each step as an application does it with this client (../README.md).
 import {play} from '../lib/scenes.mjs';
-import {BOOTSTRAP, check, load, require, told} from '../lib/steps.mjs';
+import {BOOTSTRAP, ENTERING, check, load, login, require, told} from '../lib/steps.mjs';
 
 const {CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel} = require('kafkajs');
+const sasl = login.mechanism && {mechanism: login.mechanism.toLowerCase(), username: login.user, password: login.password,
+  oauthBearerProvider: async () => ({value: login.token})};
 const kafka = new Kafka({clientId: 'kafkajs', brokers: BOOTSTRAP.split(','), logLevel: logLevel.WARN,
+  ssl: login.ca && {ca: [login.ca], cert: login.cert, key: login.key}, sasl,
   // By default it waits up to 30 s between attempts at a node that is gone.
   retry: {initialRetryTime: 100, maxRetryTime: 1000, retries: 8}});
 
@@ -24,7 +27,7 @@ const COMPRESSION = {none: CompressionTypes.None, gzip: CompressionTypes.GZIP, s
 
 const producers = new Map(); // by idempotent: an application's producers live long
 const admin = kafka.admin();
-await admin.connect();
+if (!ENTERING) await admin.connect();
 
 // Headers come as an object: a value, or an array of values.
 const headersOut = (headers) => Object.fromEntries(headers);

@@ -65,6 +65,23 @@ refusal() {
     detail="$(printf '%s' "$said" | sort -u | head -n 2); exit status 1"
 }
 
+split() { # split ORDER:TOTAL...: one batch, of which the producer hears no error
+    printf '{"id":"o-%s","total":%s}\n' $(tr : ' ' <<<"$*") |
+        kcat -P -b "$B" -t "$CLIENTS_SPLIT_TOPIC" -p 0 -X linger.ms=300 || fail "the producer hears of an error" || return
+}
+
+quarantine() {
+    local from got wanted
+    from=$(kcat -Q -b "$B" -t "$CLIENTS_SPLIT_TOPIC:0:-1" | sed 's/.*offset //')
+    split 1:1 2:-5 3:3 && split 4:-1 && split 5:5 6:-1 && split 7:7 || return
+    wanted=$(for i in 1 3 5 7; do echo "$((from + i - 1)) {\"id\":\"o-$i\",\"total\":$i}"; done)
+    got=$(kcat -C -q -e -b "$B" -t "$CLIENTS_SPLIT_TOPIC" -p 0 -o "$from" -f '%o %s\n')
+    [ "$got" = "$wanted" ] || fail "the good ones are read: $got" || return
+    got=$(kcat -C -q -e -c 1 -b "$B" -t "$CLIENTS_SPLIT_TOPIC" -p 0 -o "$((from + 3))" -f '%o')
+    [ "$got" = "$((from + 4))" ] || fail "from an empty offset on: $got" || return
+    detail="no error for the producer; consumers read the good records, also from an empty offset on"
+}
+
 member() { # member I: a consumer in the group, in the background
     kcat -G "$readers" -u -b "$B" -X auto.offset.reset=earliest -X session.timeout.ms=6000 \
         -X heartbeat.interval.ms=1000 -X auto.commit.interval.ms=500 -f '%p %o %s\n' "${CLIENTS_PREFIX}group" \
@@ -162,6 +179,15 @@ group_commits() { # kcat cannot show what is committed; one that joins anew must
     detail="a member that joins anew gets no record again"
 }
 
+enter() { # one record, or what it says of why it is not let in
+    detail=$(echo '{"id":"o-1","total":1}' | kcat -P -b "$B" -t "$CLIENTS_ENTER_TOPIC" 2>&1 | grep -v '^% Reading conf' | sort -u)
+    [ -z "$detail" ]
+}
+
+if [ "$CLIENTS_STEPS" = enter ]; then
+    step enter enter
+    exit
+fi
 skip admin-topics "it cannot create, alter or delete topics"
 for codec in none gzip snappy lz4 zstd; do
     step "codec-$codec" codec "\"codec\":\"$codec\",\"topic\":\"${CLIENTS_PREFIX}codec-$codec\","
@@ -171,9 +197,11 @@ step seek-time seek_time
 if [ -n "${CLIENTS_SIGNED_TOPIC:-}" ]; then
     step signed signed
     step refusal refusal
+    step quarantine quarantine
 else
     skip signed "no contracts here"
     skip refusal "no contracts here"
+    skip quarantine "no contracts here"
 fi
 step group-join group_join
 step group-rebalance group_rebalance

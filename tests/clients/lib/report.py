@@ -16,6 +16,7 @@ STEPS = {
     "seek-time": "an offset found by time",
     "signed": "signed with our helper, accepted, verified; unsigned refused",
     "refusal": "a record that breaks its contract is refused, the others accepted alone",
+    "quarantine": "a record that breaks its contract goes to quarantine: no error, the others are read in order",
     "group-join": "a member of a group gets all partitions",
     "group-rebalance": "a second member joins and gets its share",
     "group-consume": "both read all that is sent",
@@ -24,9 +25,22 @@ STEPS = {
     "group-commits": "committed offsets are the ends",
     "admin-groups": "the group listed, described, deleted",
 }
+REGISTRY_STEPS = {
+    "avro": "records written by the Avro serializer, which registers their schema, and read through another node",
+    "json": "the same with JSON Schema",
+    "protobuf": "the same with Protobuf",
+    "latest": "written with the latest version, registering nothing",
+    "evolve": "a compatible version is taken, one that breaks readers is refused at once, with the reason",
+    "contract": "a topic with a contract: its schema is found, another one becomes a proposal, told at once",
+    "files": "a contract's Protobuf schema that imports others: written with the latest version, registering nothing",
+    "administration": "a level set, a subject deleted softly and for good, with the token as the password",
+    "node-killed": "one of three nodes is killed: schemas are read and registered through the others",
+}
+KINDS = {"kafka": STEPS, "registry": REGISTRY_STEPS}
 COLUMNS = (
     ("codecs", ["codec-" + c for c in CODECS]), ("idempotent", ["idempotent"]), ("signed", ["signed"]),
-    ("shows of a refusal", ["refusal"]), ("by time", ["seek-time"]),
+    ("shows of a refusal", ["refusal"]),
+    ("quarantine", ["quarantine"]), ("by time", ["seek-time"]),
     ("groups", ["group-join", "group-rebalance", "group-consume", "group-leave", "group-commits"]),
     ("node killed", ["group-node-killed"]), ("administration", ["admin-topics", "admin-groups"]),
 )
@@ -40,20 +54,25 @@ def record(path, results, args):
             old = json.load(f)
     today = datetime.date.today().isoformat()
     for name, result in results.items():
-        if result.get("steps"):
+        if args.login:
+            if result.get("steps") and not result["surprises"]:
+                old[name].setdefault("logins", {})[args.login] = today
+        elif result.get("steps"):
             result = {k: v for k, v in result.items() if k != "surprises"}
             for line in result["steps"].values():
                 line.pop("topic", None)
                 line.pop("codec", None)
-            old[name] = dict(result, date=today, records="short" if args.short else "whole")
+            logins = old.get(name, {}).get("logins", {})
+            old[name] = dict(result, date=today, records="short" if args.short else "whole", logins=logins)
     with open(path, "w", encoding="utf-8") as f:
         json.dump(old, f, indent=1, sort_keys=True, ensure_ascii=False)
         f.write("\n")
 
 
-def load():
+def load(kind="kafka"):
     with open(os.path.join(os.path.dirname(HERE), "results.json"), encoding="utf-8") as f:
-        return sorted(json.load(f).values(), key=lambda r: r["order"])
+        found = [r for r in json.load(f).values() if r.get("kind", "kafka") == kind]
+    return sorted(found, key=lambda r: r["order"])
 
 
 def shown(detail):
@@ -87,22 +106,44 @@ def extra(result):
     return [s for s in result["steps"] if s not in STEPS]
 
 
+LOGINS = {"scram-sha-512": "SCRAM", "oauthbearer": "OAUTHBEARER", "certificate": "certificate"}
+
+
 def table():
-    print("| client | " + " | ".join(c for c, _ in COLUMNS) + " |")
-    print("|---" * (len(COLUMNS) + 1) + "|")
+    print("| client | " + " | ".join(c for c, _ in COLUMNS) + " | by TLS with |")
+    print("|---" * (len(COLUMNS) + 2) + "|")
     for r in load():
+        logins = ", ".join(name for way, name in LOGINS.items() if way in r.get("logins", {})) or "not tried"
         print(f"| {r['version']} | " + " | ".join(
-            cell(r, steps + extra(r) if c == "administration" else steps) for c, steps in COLUMNS) + " |")
+            cell(r, steps + extra(r) if c == "administration" else steps) for c, steps in COLUMNS) + f" | {logins} |")
 
 
 def plain(text):
     return " ".join(text.replace("|", "\\|").replace("<", "&lt;").split())
 
 
-def steps():
+def steps(known=STEPS):
     print("\n| step | means |\n|---|---|")
-    for step, means in STEPS.items():
+    for step, means in known.items():
         print(f"| `{step}` | {means} |")
+
+
+def registry():
+    """The clients of the schema registry: one column for each step, then what they tell."""
+    print("\n## Clients of the registry\n"
+          "Serializers and tools, as their users run them, against three nodes of which one is killed "
+          "([registry.md](registry.md)).\n")
+    print("| client | " + " | ".join(REGISTRY_STEPS) + " |\n" + "|---" * (len(REGISTRY_STEPS) + 1) + "|")
+    for r in load("registry"):
+        print(f"| {r['version']} | " + " | ".join(cell(r, [s]) for s in REGISTRY_STEPS) + " |")
+    steps(REGISTRY_STEPS)
+    for r in load("registry"):
+        print(f"\n### {r['version']}\n{r['language']}.\n")
+        for step in REGISTRY_STEPS:
+            line = r["steps"].get(step, {"ok": False, "detail": "not run"})
+            told = line.get("skip") or r["known"].get(step) or line["detail"]
+            word = "is not there" if "skip" in line else "" if line["ok"] else "**fails**"
+            print(f"- `{step}`{' ' + word if word else ''}: {plain(told)}")
 
 
 def section():
@@ -131,3 +172,4 @@ if __name__ == "__main__":
     table()
     steps()
     section()
+    registry()

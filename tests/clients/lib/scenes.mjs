@@ -99,6 +99,21 @@ async function refusal(client) {
   return said[0] === said[1] ? `the whole batch: ${said[1]}` : `bad record: ${said[1]}; others of its batch: ${said[0]}`;
 }
 
+// Where refused records stood there is none, at the end of a batch and in place of a whole one too.
+async function quarantine(client) {
+  const topic = steps.SPLIT_TOPIC;
+  if (!topic) throw new Skip('no contracts here');
+  for (const values of [[order(1), order(2, -5), order(3)], [order(4, -1)], [order(5), order(6, -1)], [order(7)]]) {
+    const said = await client.outcomes(topic, values);
+    check(said.every((s) => s === null), `the producer hears of no error: ${said}`);
+  }
+  for (const [from, place] of [[0, 0], [1, 2], [3, 4], [5, 6]]) {
+    const [got] = await client.read(topic, 0, 1, from);
+    check(Number(got.offset) === place && String(got.value) === String(order(place + 1)), `from ${from} on: ${got.offset}`);
+  }
+  return 'no error for the producer; consumers read the good records, also from an empty offset on';
+}
+
 // Two members of one group over six partitions, and what they have read.
 class Group {
   constructor(client) {
@@ -226,7 +241,15 @@ class Group {
 
 const since = (began) => ((performance.now() - began) / 1000).toFixed(1);
 
+// One record; or what an application is told of why it is not let in.
+async function enter(client) {
+  const [said] = await client.outcomes(process.env.CLIENTS_ENTER_TOPIC, [order(1)]).catch((e) => [steps.told(e)]);
+  steps.say('enter', {ok: !said, detail: said ?? ''});
+  process.exit(0);
+}
+
 export async function play(client) {
+  if (steps.ENTERING) await enter(client);
   await step('admin-topics', () => adminTopics(client));
   for (const name of CODECS)
     await step(`codec-${name}`, () => codec(client, name), {topic: `${PREFIX}codec-${name}`, codec: name});
@@ -234,6 +257,7 @@ export async function play(client) {
   await step('seek-time', () => seekTime(client));
   await step('signed', () => signed(client));
   await step('refusal', () => refusal(client));
+  await step('quarantine', () => quarantine(client));
   const group = new Group(client);
   await step('group-join', () => group.join());
   await step('group-rebalance', () => group.rebalance());

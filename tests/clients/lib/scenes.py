@@ -16,6 +16,8 @@ A program's class has:
   delete_group(id)
 """
 import base64
+import logging
+import os
 import threading
 import time
 
@@ -111,6 +113,19 @@ def refusal(client):
     again = client.outcomes(steps.PLAIN_TOPIC, [order(1), order(3)])
     check(again == [None, None], f"the good ones are accepted alone: {again}")
     return f"bad record: {said[1]}; others of its batch: {said[0]}"
+
+
+def quarantine(client):
+    """Where refused records stood there is none, at the end of a batch and in place of a whole one too."""
+    topic = steps.SPLIT_TOPIC
+    if not topic:
+        raise Skip("no contracts here")
+    for values in ([order(1), order(2, -5), order(3)], [order(4, -1)], [order(5), order(6, -1)], [order(7)]):
+        said = client.outcomes(topic, values)
+        check(not any(said), f"the producer hears of no error: {said}")
+    got = [client.read(topic, 0, 1, at)[0] for at in (0, 1, 3, 5)]
+    check([(r[0], r[3]) for r in got] == [(i, order(i + 1)) for i in (0, 2, 4, 6)], f"the good ones are read: {got}")
+    return "no error for the producer; consumers read the good records, also from an empty offset on"
 
 
 class Group:
@@ -210,7 +225,20 @@ class Group:
         return f"listed, described ({state}), deleted"
 
 
+def enter(client):
+    """One record; or all that an application is told of why it is not let in."""
+    logging.basicConfig()  # what these clients tell only their logs
+    try:
+        said = client.outcomes(os.environ["CLIENTS_ENTER_TOPIC"], [order(1)])
+    except Exception as e:
+        said = [f"{type(e).__name__}: {e}"]
+    told = [*getattr(client, "told", []), *filter(None, said)]
+    say("enter", ok=not said[0], detail=" | ".join(dict.fromkeys(told)))
+
+
 def play(client):
+    if steps.WANTED == ["enter"]:
+        return enter(client)
     step("admin-topics")(lambda: admin_topics(client))
     for codec in CODECS:
         codec_step(client, codec)
@@ -218,6 +246,7 @@ def play(client):
     step("seek-time")(lambda: seek_time(client))
     step("signed")(lambda: signed(client))
     step("refusal")(lambda: refusal(client))
+    step("quarantine")(lambda: quarantine(client))
     group = Group(client)
     for name, act in (("group-join", group.join), ("group-rebalance", group.rebalance),
                       ("group-consume", group.consume), ("group-node-killed", group.node_killed),

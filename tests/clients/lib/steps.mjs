@@ -1,5 +1,6 @@
 // What the JavaScript programs share: where the cluster is, and one JSON line for each step (README.md).
 import {execFile} from 'node:child_process';
+import {readFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {pathToFileURL} from 'node:url';
 import {promisify} from 'node:util';
@@ -10,9 +11,18 @@ export const PREFIX = env.CLIENTS_PREFIX;
 export const RECORDS = Number(env.CLIENTS_RECORDS);
 export const SIGNED_TOPIC = env.CLIENTS_SIGNED_TOPIC;
 export const PLAIN_TOPIC = env.CLIENTS_PLAIN_TOPIC;
+export const SPLIT_TOPIC = env.CLIENTS_SPLIT_TOPIC;
 export const KEY_FILE = env.CLIENTS_KEY_FILE;
 export const PUBLIC_KEY = env.CLIENTS_PUBLIC_KEY;
+// How to log in (doors.py); ca is undefined when not at all.
+const text = (path) => path && readFileSync(path, 'utf8');
+export const login = {ca: text(env.CLIENTS_CA), mechanism: env.CLIENTS_MECHANISM, user: env.CLIENTS_USER,
+  password: env.CLIENTS_PASSWORD, token: env.CLIENTS_TOKEN, cert: text(env.CLIENTS_CERTIFICATE),
+  key: text(env.CLIENTS_CERTIFICATE_KEY)};
+export const rdkafka = () => Object.fromEntries((text(env.KCAT_CONFIG) ?? '').trim().split('\n').filter(Boolean)
+  .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)]));
 const WANTED = (env.CLIENTS_STEPS || '').split(' ').filter(Boolean);
+export const ENTERING = WANTED.join() === 'enter';
 
 // The packages lie in the client's work folder, this file does not.
 export const require = createRequire(env.CLIENTS_WORK + '/');

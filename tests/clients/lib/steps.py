@@ -10,10 +10,22 @@ PREFIX = os.environ["CLIENTS_PREFIX"]
 RECORDS = int(os.environ["CLIENTS_RECORDS"])
 SIGNED_TOPIC = os.environ.get("CLIENTS_SIGNED_TOPIC")
 PLAIN_TOPIC = os.environ.get("CLIENTS_PLAIN_TOPIC")
+SPLIT_TOPIC = os.environ.get("CLIENTS_SPLIT_TOPIC")
 KEY_FILE = os.environ.get("CLIENTS_KEY_FILE")
 PUBLIC_KEY = os.environ.get("CLIENTS_PUBLIC_KEY")
+# How to log in (doors.py); empty: not at all.
+CA, MECHANISM, USER, PASSWORD, TOKEN, CERTIFICATE, CERTIFICATE_KEY = (os.environ.get("CLIENTS_" + name, "") for name in (
+    "CA", "MECHANISM", "USER", "PASSWORD", "TOKEN", "CERTIFICATE", "CERTIFICATE_KEY"))
 WANTED = os.environ.get("CLIENTS_STEPS", "").split()
 sys.path.insert(0, os.path.join(os.environ["CLIENTS_HELPERS"], "python"))
+
+
+def words_of(variable):
+    """The same as settings, from a file: in librdkafka's words KCAT_CONFIG, in Java's CLIENTS_PROPERTIES."""
+    if variable not in os.environ:
+        return {}
+    with open(os.environ[variable], encoding="utf-8") as f:
+        return dict(line.rstrip("\n").split("=", 1) for line in f)
 
 
 class Skip(Exception):

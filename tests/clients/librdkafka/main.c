@@ -59,6 +59,10 @@ int main(void)
     bootstrap = getenv("CLIENTS_BOOTSTRAP");
     prefix = getenv("CLIENTS_PREFIX");
     records = atoi(getenv("CLIENTS_RECORDS"));
+    if (!strcmp(getenv("CLIENTS_STEPS"), "enter")) {
+        step("enter", step_enter, "");
+        return 0;
+    }
     step("admin-topics", step_admin_topics, "");
     for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
         codec_step(codecs[i]);
@@ -67,6 +71,7 @@ int main(void)
     step("seek-time", step_time, "");
     step("signed", step_signed, "");
     step("refusal", step_refusal, "");
+    step("quarantine", step_quarantine, "");
     step("group-join", step_join, "");
     step("group-rebalance", step_rebalance, "");
     step("group-consume", step_consume, "");

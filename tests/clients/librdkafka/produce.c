@@ -282,6 +282,17 @@ bool step_signed(struct told *t)
     return true;
 }
 
+/* One record; or what an application is told of why it is not let in. */
+bool step_enter(struct told *t)
+{
+    struct record r = {.value = "{\"id\":\"o-1\",\"total\":1}"};
+    struct outcome o = {0};
+    if (!send_all(t, getenv("CLIENTS_ENTER_TOPIC"), 0, &r, 1, "none", false, &o))
+        return false;
+    NEED(t, !o.err, "%.300s | %.300s", last_error, o.text);
+    return true;
+}
+
 bool step_refusal(struct told *t)
 {
     const char *topic = getenv("CLIENTS_PLAIN_TOPIC");
@@ -303,5 +314,48 @@ bool step_refusal(struct told *t)
     struct told again;
     NEED(t, send_all(&again, topic, 0, r, 2, "none", false, NULL), "the good ones alone: %.600s",
          again.text);
+    return true;
+}
+
+static bool same_value(struct told *t, const rd_kafka_message_t *m, int i, void *arg)
+{
+    const char *want = arg;
+    (void)i;
+    NEED(t, same_text(m->payload, m->len, want), "another record is read than %s", want);
+    return true;
+}
+
+bool step_quarantine(struct told *t)
+{
+    enum { ORDERS = 7 };
+    static const int batch[] = {3, 1, 2, 1}, total[ORDERS] = {1, -5, 3, -1, 5, -1, 7};
+    static const int read[][2] = {{0, 0}, {1, 2}, {3, 4}, {5, 6}}; /* from there on: which one */
+    const char *topic = getenv("CLIENTS_SPLIT_TOPIC");
+    char value[ORDERS][64];
+    if (!topic) {
+        snprintf(t->text, DETAIL, "no contracts here");
+        t->skipped = true;
+        return true;
+    }
+    int64_t begin = end_of(topic, 0);
+    for (int i = 0, sent = 0; i < 4; sent += batch[i++]) {
+        struct record r[3] = {{0}};
+        struct outcome said[3] = {0};
+        for (int k = 0; k < batch[i]; k++) {
+            r[k].value = value[sent + k];
+            snprintf(r[k].value, sizeof(value[0]), "{\"id\":\"o-%d\",\"total\":%d}", sent + k,
+                     total[sent + k]);
+        }
+        if (!send_all(t, topic, 0, r, batch[i], "none", false, said))
+            return false;
+        for (int k = 0; k < batch[i]; k++)
+            NEED(t, !said[k].err, "the producer hears of an error: %s", said[k].text);
+    }
+    for (size_t i = 0; i < sizeof(read) / sizeof(read[0]); i++)
+        if (!read_all(t, topic, 0, begin + read[i][0], 1, same_value, value[read[i][1]]))
+            return false;
+    snprintf(t->text, DETAIL,
+             "no error for the producer; consumers read the good records, also from an empty "
+             "offset on");
     return true;
 }

@@ -40,6 +40,7 @@ struct record {
 
 /* setup.c */
 extern const char *bootstrap, *prefix;
+extern char last_error[DETAIL]; /* what the error callback said last */
 extern int records;
 const char *name_of(const char *suffix);             /* prefix and suffix; lives for ever */
 rd_kafka_conf_t *settings(const char *const *pairs); /* key, value, ..., NULL */
@@ -63,7 +64,9 @@ bool step_codec(struct told *t, const char *codec);
 bool step_idempotent(struct told *t);
 bool step_time(struct told *t);
 bool step_signed(struct told *t);
+bool step_enter(struct told *t);
 bool step_refusal(struct told *t);
+bool step_quarantine(struct told *t);
 
 /* admin.c */
 bool create_topic(struct told *t, const char *topic, int partitions, const char *key,

@@ -1,12 +1,14 @@
 // @platformatic/kafka: each step as an application does it with this client (../README.md).
 import {play} from '../lib/scenes.mjs';
-import {BOOTSTRAP, check, load, sleep, told} from '../lib/steps.mjs';
+import {BOOTSTRAP, check, load, login, sleep, told} from '../lib/steps.mjs';
 
 // What it throws from its own callbacks would end the process.
 process.on('uncaughtException', (e) => console.error('uncaught:', e));
 
 const {Admin, Consumer, Producer, MessagesStreamModes, ListOffsetTimestamps} = await load('@platformatic/kafka');
-const base = {clientId: 'platformatic', bootstrapBrokers: BOOTSTRAP.split(','), retries: 20, retryDelay: 500};
+const base = {clientId: 'platformatic', bootstrapBrokers: BOOTSTRAP.split(','), retries: 20, retryDelay: 500,
+  ...login.ca && {tls: {ca: login.ca, cert: login.cert, key: login.key}},
+  ...login.mechanism && {sasl: {mechanism: login.mechanism, username: login.user, password: login.password, token: login.token}}};
 const admin = new Admin(base);
 const TOPIC = 2; // the resource type in requests for configurations
 

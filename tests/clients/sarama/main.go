@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"github.com/xdg-go/scram"
 	. "writ/clients"
 )
 
@@ -24,7 +25,37 @@ func config() *sarama.Config {
 	c.Producer.RequiredAcks = sarama.WaitForAll
 	c.Producer.Return.Successes = true
 	c.Producer.Partitioner = sarama.NewManualPartitioner
+	if c.Net.TLS.Config = TLS(); c.Net.TLS.Config != nil {
+		c.Net.TLS.Enable = true
+	}
+	if Login.Mechanism != "" {
+		c.Net.SASL.Enable, c.Net.SASL.Mechanism = true, sarama.SASLMechanism(Login.Mechanism)
+		c.Net.SASL.User, c.Net.SASL.Password = Login.User, Login.Password
+		c.Net.SASL.TokenProvider = token{}
+		c.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{} }
+	}
 	return c
+}
+
+type token struct{}
+
+func (token) Token() (*sarama.AccessToken, error) {
+	return &sarama.AccessToken{Token: Login.Token}, nil
+}
+
+// conversation: sarama leaves SCRAM to the application; its own examples do it with this package.
+type conversation struct{ *scram.ClientConversation }
+
+func (c *conversation) Begin(user, password, authzID string) error {
+	hash := scram.SHA512
+	if Login.Mechanism == "SCRAM-SHA-256" {
+		hash = scram.SHA256
+	}
+	client, err := hash.NewClient(user, password, authzID)
+	if err == nil {
+		c.ClientConversation = client.NewConversation()
+	}
+	return err
 }
 
 type client struct{ admin sarama.ClusterAdmin }
@@ -249,6 +280,13 @@ func (c client) DeleteGroup(id string) { Check(c.admin.DeleteConsumerGroup(id)) 
 
 func main() {
 	sarama.Logger = log.New(os.Stderr, "sarama: ", log.LstdFlags)
+	if Enter(client{}) {
+		return
+	}
+	if os.Getenv("CLIENTS_STEPS") == "rights" {
+		Step("rights", "", "", rights)
+		return
+	}
 	admin := Must(sarama.NewClusterAdmin(Bootstrap, config()))
 	defer admin.Close()
 	Play(client{admin})

@@ -24,15 +24,16 @@ static void check_call(struct slice in)
     struct bytes once = {0}, twice = {0};
     if (!api_call_decode(in, &a, field))
         return;
-    api_call_encode(&a, a.principal, SLICE_NULL, &once);
+    api_call_encode(&a, &a.caller, SLICE_NULL, &once);
     ASSERT(api_call_decode(bytes_slice(&once), &b, again));
     ASSERT(slice_eq(a.method, b.method) && slice_eq(a.path, b.path) && slice_eq(a.query, b.query));
     ASSERT(slice_eq(a.body, b.body) && slice_eq(a.correlation_id, b.correlation_id));
-    ASSERT(slice_eq(a.principal, b.principal) && b.passed_on);
+    ASSERT(b.passed_on && a.caller.via == b.caller.via);
+    ASSERT(slice_eq(caller_principal(&a.caller), caller_principal(&b.caller)));
     for (size_t i = 0; i < b.fields_n; i++) /* those that are passed on, the first of each */
         ASSERT(slice_eq(b.field[i].value, field_of(&a, b.field[i].name)));
     struct api_field third[API_PASSED_FIELDS];
-    api_call_encode(&b, b.principal, SLICE_NULL, &twice);
+    api_call_encode(&b, &b.caller, SLICE_NULL, &twice);
     ASSERT(api_call_decode(bytes_slice(&twice), &c, third));
     ASSERT(slice_eq(bytes_slice(&once), bytes_slice(&twice)) && b.fields_n == c.fields_n);
     for (size_t i = 0; i < b.fields_n; i++)

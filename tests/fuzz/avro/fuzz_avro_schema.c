@@ -50,8 +50,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     canonical(s);
-    ASSERT(avro_reads(s, s, &p) || strcmp(p.rule, "limit") == 0);
-    ASSERT(avro_takes(s, s, &p) || strcmp(p.rule, "limit") == 0);
+    struct schema_conflicts found = {0};
+    ASSERT(avro_reads(s, s, &found) || found.unknown);
+    ASSERT(avro_takes(s, s, &found) || found.unknown);
     if (zero)
         both_ways(s, slice_of(zero + 1, size - n - 1));
     avro_free(s);

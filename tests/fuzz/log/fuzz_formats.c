@@ -52,6 +52,7 @@ static struct store *store_new(void)
     map_init(&s->by_id, 1);
     map_init(&s->by_no, 1);
     s->journal.current = s->journal.prepare_slot = -1;
+    s->snapshot = 1;
     return s;
 }
 

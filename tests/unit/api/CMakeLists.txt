@@ -1,6 +1,8 @@
 writ_test(NAME api SOURCES test_api.c USES api catalogue policy schema sign base)
 writ_test(NAME api_cluster SOURCES test_cluster.c USES api catalogue policy schema sign base)
 writ_test(NAME api_access SOURCES test_access.c USES api catalogue policy schema sign base)
+writ_test(NAME api_rights SOURCES test_rights.c USES api access catalogue policy schema sign base)
+writ_test(NAME api_caller SOURCES test_caller.c USES api catalogue policy schema sign base)
 # Prints /openapi.json, for the linter and the pages made of it.
 add_executable(openapi_print openapi_print.c)
 writ_link(openapi_print USES api catalogue policy schema sign base)

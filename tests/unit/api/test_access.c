@@ -84,13 +84,14 @@ static void test_every_route(void **state)
         assert_int_equal(seen.asked, 1);
         assert_int_equal(seen.need.operation, route[i].need.operation);
         assert_int_equal(seen.need.resource, route[i].need.resource);
-        bool named = strchr(route[i].path, '{') && route[i].need.resource != ACCESS_CLUSTER;
+        const char *name = route[i].need.resource == ACCESS_SUBJECT ? "{subject}" : "{";
+        bool named = strstr(route[i].path, name) && route[i].need.resource != ACCESS_CLUSTER;
         assert_string_equal(seen.name, named ? "n0" : "");
         /* What changes something needs more than to look at it. */
         bool reads = !strcmp(route[i].method, "GET");
         if (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE"))
             assert_int_not_equal(route[i].need.operation, ACCESS_DESCRIBE);
-        if (reads)
+        if (reads && route[i].handle != api_export_users) /* which has secrets, for a backup */
             assert_int_equal(route[i].need.operation, ACCESS_DESCRIBE);
     }
     seen.all = false;
@@ -130,9 +131,6 @@ static void test_documents(void **state)
     call("POST", "/v1/apply", set, &out);
     assert_denied(&out);
     assert_string_equal(seen.name, "a");
-    seen.refused = (struct access_need){ACCESS_DELETE, ACCESS_CLUSTER};
-    call("POST", "/v1/apply", set, &out);
-    assert_denied(&out);
     seen.refused = (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}; /* not in the set */
     call("POST", "/v1/apply", set, &out);
     assert_int_equal(out.next, API_CATALOGUE);

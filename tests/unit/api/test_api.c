@@ -132,7 +132,7 @@ static void gather(struct world *w, struct api_outcome *out)
     api_gathered(w->api, view, out->pending, &out->response, &again);
     if (again.n) {
         assert_true(api_call_decode(bytes_slice(&again), &call, field));
-        call.now_ms = w->now_ms;
+        call.now_ms = w->now_ms += 15000; /* thousands of documents take their time */
         call.controller = 1;
         fill_random(w, call.random, sizeof call.random);
         api_call(w->api, view, &call, out);
@@ -469,8 +469,8 @@ static void test_validate(void **state)
     call(w, a, "POST", "/v1/schemas/validate", "{\"format\":\"xml\",\"schema\":{},\"payload\":1}");
     expect(a, 422, "format.unknown");
     call(w, a, "POST", "/v1/schemas/validate",
-         "{\"format\":\"msgpack\",\"schema\":{},\"payload\":1}");
-    expect(a, 501, "msgpack");
+         "{\"format\":\"msgpack\",\"schema\":{\"maximum\":1},\"payload_base64\":\"Ag==\"}");
+    expect(a, 200, "must be <= 1");
     call(w, a, "POST", "/v1/schemas/validate",
          "{\"format\":\"avro\",\"schema\":\"\\\"int\\\"\",\"payload\":1}");
     expect(a, 200, "\"valid\":true");

@@ -49,6 +49,7 @@ struct world {
     struct view_topic old_topic;
     struct api *api;
     int32_t controller;
+    bool own;                    /* what is passed on comes from this node */
     const char *told[NODES + 1]; /* by node id: what it answers; NULL: nothing */
     const char *reply;           /* what this node's other threads answer */
     char asked[NODES + 1][200];  /* the parts' targets */
@@ -183,8 +184,10 @@ static enum api_next call_as(struct world *w, const char *method, const char *ta
                             .now_ms = 1790000000000,
                             .controller = w->controller,
                             .passed_on = principal != NULL,
-                            .principal = slice_str(principal)};
+                            .own = w->own};
     struct api_response r;
+    if (principal && strcmp(principal, "anonymous") != 0)
+        caller_enter(&call.caller, CALLER_TOKEN, slice_str(principal));
     memset(w->asked, 0, sizeof w->asked);
     api_call(w->api, w->view, &call, &w->out);
     enum api_next next = w->out.next;
@@ -259,10 +262,13 @@ static void test_changes_go_to_the_controller(void **state)
     struct world *w = *state;
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         assert_int_equal(call(w, changes[i][0], changes[i][1]), API_FORWARD);
-        assert_true(slice_eq_str(w->out.principal, "admin"));
+        assert_true(caller_is_root(&w->out.caller));
         /* Never twice: whoever is passed it and is not the controller says so. */
         assert_int_equal(call_as(w, changes[i][0], changes[i][1], "", "admin"), API_ANSWERED);
         expect(w, 503, "\"code\":\"controller.moved\"");
+        w->own = true; /* the controller has moved between two steps of a client's call */
+        assert_int_equal(call_as(w, changes[i][0], changes[i][1], "", "admin"), API_FORWARD);
+        w->own = false;
     }
     assert_int_equal(call(w, "POST", "/v1/topics/shop.orders/explain"), API_ANSWERED);
     assert_int_equal(call(w, "GET", "/v1/topics"), API_ANSWERED);
@@ -721,10 +727,11 @@ static void test_calls_travel_whole(void **state)
                          .correlation_id = SLICE_LIT("id-1")};
     struct api_call got;
     struct bytes text = {0};
+    struct caller root = {.via = CALLER_TOKEN, .principal = "admin"};
     (void)state;
-    api_call_encode(&c, SLICE_LIT("admin"), SLICE_LIT("once"), &text);
+    api_call_encode(&c, &root, SLICE_LIT("once"), &text);
     assert_true(api_call_decode(bytes_slice(&text), &got, field));
-    assert_true(got.passed_on && slice_eq_str(got.principal, "admin"));
+    assert_true(got.passed_on && caller_is_root(&got.caller));
     assert_true(slice_eq(got.path, c.path) && slice_eq(got.query, c.query));
     assert_true(slice_eq(got.body, c.body) && slice_eq_str(got.correlation_id, "id-1"));
     assert_int_equal(got.fields_n, 2); /* the token stays behind */
@@ -736,7 +743,7 @@ static void test_calls_travel_whole(void **state)
     assert_false(api_call_decode(bytes_slice(&text), &got, field));
     bytes_clear(&text);
     c.method = SLICE_LIT("GET"); /* reading needs no key */
-    api_call_encode(&c, SLICE_LIT("admin"), SLICE_LIT("once"), &text);
+    api_call_encode(&c, &root, SLICE_LIT("once"), &text);
     assert_true(api_call_decode(bytes_slice(&text), &got, field));
     assert_int_equal(got.fields_n, 1);
     bytes_free(&text);
@@ -775,6 +782,73 @@ static void test_answers_travel_whole(void **state)
     bytes_free(&text);
 }
 
+/* As a controller of 0.1.0 answers, or one of today (`later`). */
+static void answer_of(bool later, int status, const char *body, struct api_response *out)
+{
+    static const char mark[] = "\0\0\0\x0aWrit-Later\0\0\0\0";
+    static const char type[] = "application/problem+json";
+    struct bytes text = {0};
+    bytes_add_u8(&text, 1);
+    bytes_add_be16(&text, (uint16_t)status);
+    bytes_add_be32(&text, sizeof type - 1);
+    bytes_add_str(&text, type);
+    bytes_add_u8(&text, later);
+    if (later)
+        bytes_add(&text, mark, sizeof mark - 1);
+    bytes_add_be32(&text, (uint32_t)strlen(body));
+    bytes_add_str(&text, body);
+    assert_true(api_response_decode(bytes_slice(&text), out));
+    assert_int_equal(out->first_release, !later);
+    api_explain_older(out, 3);
+    bytes_free(&text);
+}
+
+static void test_an_older_controller_is_named(void **state)
+{
+    static const char documents[] =
+        "{\"errors\":[{\"code\":\"not-built\",\"pointer\":\"/documents/0/mode\"}]}";
+    static const char path[] = "{\"detail\":\"no such resource\",\"code\":\"path.unknown\"}";
+    struct api_response r;
+    (void)state;
+    for (int later = 0; later < 2; later++) {
+        answer_of(later, 422, documents, &r);
+        assert_int_equal(r.status, 422);
+        assert_non_null(strstr(bytes_cstr(&r.body), "not-built"));
+        assert_int_equal(strstr(bytes_cstr(&r.body), "node 3, the controller") != NULL, !later);
+        struct json_doc doc = {0};
+        assert_int_equal(json_parse(&doc, bytes_slice(&r.body), NULL, NULL), 0);
+        json_free(&doc);
+        api_response_free(&r);
+        answer_of(later, 404, path, &r);
+        assert_int_equal(r.status, later ? 404 : 409);
+        assert_int_equal(strstr(bytes_cstr(&r.body), "nodes.older") != NULL, !later);
+        api_response_free(&r);
+    }
+    /* What this release would refuse as well is no matter of releases. */
+    static const struct {
+        const char *error;
+        bool news;
+    } error[] = {
+        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/replicaz\"}", false},
+        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/timestamp\"}", true},
+        {"{\"code\":\"field.unknown\",\"pointer\":\"/documents/0/value/accept\"}", true},
+        {"{\"code\":\"value.invalid\",\"pointer\":\"/documents/0/governance\","
+         "\"detail\":\"must be on or off\"}",
+         true},
+        {"{\"code\":\"reference.unknown\",\"pointer\":\"/documents/0/team\"}", false},
+    };
+    for (size_t i = 0; i < sizeof error / sizeof *error; i++) {
+        char body[200];
+        (void)snprintf(body, sizeof body, "{\"errors\":[%s]}", error[i].error);
+        answer_of(false, 422, body, &r);
+        assert_int_equal(strstr(bytes_cstr(&r.body), "nodes.older") != NULL, error[i].news);
+        api_response_free(&r);
+    }
+    answer_of(false, 404, "{\"code\":\"topic.unknown\"}", &r);
+    assert_int_equal(r.status, 404);
+    api_response_free(&r);
+}
+
 #define API_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -782,6 +856,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         API_TEST(test_changes_go_to_the_controller),
         API_TEST(test_a_passed_call_is_authenticated),
+        API_TEST(test_an_older_controller_is_named),
         API_TEST(test_unclean_election),
         API_TEST(test_election_without_replicas),
         API_TEST(test_lists_are_merged_by_time),

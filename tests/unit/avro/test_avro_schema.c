@@ -206,9 +206,10 @@ static void resolution(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct schema_problem p = {0};
+        struct schema_conflict p = {0};
+        struct schema_conflicts found = {.item = &p, .cap = 1};
         struct avro_schema *writer = compile(cases[i].writer), *reader = compile(cases[i].reader);
-        if (avro_reads(reader, writer, &p) != (cases[i].path == NULL))
+        if (avro_reads(reader, writer, &found) != (cases[i].path == NULL))
             fail_msg("%s reads %s: %s", cases[i].reader, cases[i].writer, p.message);
         assert_string_equal(p.path, cases[i].path ? cases[i].path : "");
         assert_string_equal(p.message, cases[i].message ? cases[i].message : "");
@@ -253,9 +254,10 @@ static void as_they_stand(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct schema_problem p = {0};
+        struct schema_conflict p = {0};
+        struct schema_conflicts found = {.item = &p, .cap = 1};
         struct avro_schema *older = compile(cases[i].older), *newer = compile(cases[i].newer);
-        if (avro_takes(newer, older, &p) != (cases[i].path == NULL))
+        if (avro_takes(newer, older, &found) != (cases[i].path == NULL))
             fail_msg("%s takes %s: %s", cases[i].newer, cases[i].older, p.message);
         assert_string_equal(p.path, cases[i].path ? cases[i].path : "");
         assert_string_equal(p.message, cases[i].message ? cases[i].message : "");
@@ -321,7 +323,7 @@ static void union_mesh(void **state)
 {
     enum { RECORDS = 300 };
     struct bytes b = {0};
-    struct schema_problem p = {0};
+    struct schema_conflicts found = {0};
     (void)state;
     bytes_add_u8(&b, '[');
     for (int i = 0; i < RECORDS; i++) {
@@ -337,11 +339,59 @@ static void union_mesh(void **state)
     bytes_add_u8(&b, ']');
     struct avro_schema *s = compile(bytes_cstr(&b));
     double start = cpu_s();
-    assert_false(avro_reads(s, s, &p));
+    assert_false(avro_reads(s, s, &found));
     assert_true(cpu_s() - start < 0.5);
-    assert_string_equal(p.rule, "limit");
+    assert_true(found.unknown);
     avro_free(s);
     bytes_free(&b);
+}
+
+/* All that is in the way, with both places and what to do. */
+static void every_reason(void **state)
+{
+    struct avro_schema *writer =
+        compile(RECORD(FIELD("a", "\"long\"") "," FIELD("e", "{\"type\":\"enum\",\"name\":\"E\","
+                                                             "\"symbols\":[\"A\",\"B\"]}")));
+    struct avro_schema *reader =
+        compile(RECORD(FIELD("b", "\"int\"") "," FIELD("a", "\"int\"") "," FIELD(
+            "e", "[\"null\",{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\"]}]")));
+    struct schema_conflict c[4] = {0};
+    struct schema_conflicts found = {.item = c, .cap = 4};
+    (void)state;
+    assert_false(avro_reads(reader, writer, &found));
+    assert_int_equal(found.n, 3);
+    assert_string_equal(c[0].message, "the field b is not written, and has no default");
+    assert_string_equal(c[0].remedy, "give the field a default");
+    assert_string_equal(c[1].path, "/fields/1/type");
+    assert_string_equal(c[1].other_path, "/fields/0/type");
+    assert_string_equal(c[1].text, "\"int\"");
+    assert_string_equal(c[1].other_text, "\"long\"");
+    assert_string_equal(c[2].path, "/fields/2/type/1");
+    assert_string_equal(c[2].message, "lacks the symbol B, and has no default");
+    avro_free(writer);
+    avro_free(reader);
+}
+
+static void renamed_field(void **state)
+{
+    static const struct {
+        const char *was, *remedy;
+    } row[] = {
+        {RECORD(FIELD("total", "\"long\"")),
+         "give the field a default or, if its name was total, \"aliases\": [\"total\"]"},
+        {RECORD(FIELD("total", "\"string\"")), "give the field a default"},
+    };
+    struct avro_schema *now = compile(RECORD(FIELD("sum", "\"long\"")));
+    (void)state;
+    for (size_t i = 0; i < sizeof row / sizeof *row; i++) {
+        struct avro_schema *was = compile(row[i].was);
+        struct schema_conflict c = {0};
+        struct schema_conflicts found = {.item = &c, .cap = 1};
+        assert_false(avro_reads(now, was, &found));
+        assert_string_equal(c.remedy, row[i].remedy);
+        avro_free(was);
+    }
+    avro_free(now);
 }
 
 /* The default of a field holds the field again. */
@@ -365,6 +415,7 @@ int main(void)
         cmocka_unit_test(references),       cmocka_unit_test(warnings),
         cmocka_unit_test(default_bomb),     cmocka_unit_test(endless_default),
         cmocka_unit_test(name_bomb),        cmocka_unit_test(union_mesh),
+        cmocka_unit_test(renamed_field),    cmocka_unit_test(every_reason),
         cmocka_unit_test(resolution),       cmocka_unit_test(as_they_stand),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -260,6 +260,11 @@ static void slices(void **state)
     assert_true(slice_cmp(SLICE_NULL, SLICE_LIT("")) == 0);
     assert_true(slice_starts(SLICE_LIT("abc"), SLICE_LIT("ab")));
     assert_false(slice_starts(SLICE_LIT("a"), SLICE_LIT("ab")));
+    assert_null(slice_end(SLICE_NULL));
+    assert_null(slice_find(SLICE_NULL, 'a'));
+    struct slice s = SLICE_LIT("abb");
+    assert_ptr_equal(slice_end(s), s.p + 3);
+    assert_ptr_equal(slice_find(s, 'b'), s.p + 1);
 }
 
 static void test_times_as_people_say_them(void **state)

@@ -438,11 +438,13 @@ static void writer(void **state)
     json_put_string(&w, SLICE_LIT("x\x80y\"\\\n\x01/\xe2\x82"));
     json_name(&w, "c");
     json_put_raw(&w, SLICE_LIT("[1]"));
+    json_name(&w, "d");
+    json_put_string(&w, SLICE_NULL);
     json_end_object(&w);
     assert_string_equal(bytes_cstr(&out),
                         "{\"a\":[-9223372036854775808,0.1,null,true,null,null,{}],"
                         "\"b\":\"x\xef\xbf\xbdy\\\"\\\\\\n\\u0001/\xef\xbf\xbd\xef\xbf\xbd\","
-                        "\"c\":[1]}");
+                        "\"c\":[1],\"d\":\"\"}");
     bytes_free(&out);
 }
 

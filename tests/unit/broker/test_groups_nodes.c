@@ -297,6 +297,7 @@ static void test_too_few_replicas(void **state)
     /* Appended, and not on the others: an error, though it will count. */
     assert_int_equal(commit(t, c, "g", 2), WIRE_E_COORDINATOR_NOT_AVAILABLE);
     TRIO_UNTIL(t, 10000, t->part[0].isr.n == 1);
+    trio_run_ms(t, 100); /* the leader hears it, too */
     int64_t end = trio_end(t, 1, 0);
     assert_int_equal(commit(t, c, "g", 2), WIRE_E_COORDINATOR_NOT_AVAILABLE);
     assert_int_equal(trio_end(t, 1, 0), end);

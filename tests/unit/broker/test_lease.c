@@ -41,6 +41,33 @@ static void test_ungoverned(void **state)
     world_free(w);
 }
 
+/* While access is on: rights may have been revoked, and this node has not heard of it. */
+static void test_rights(void **state)
+{
+    (void)state;
+    struct world *w = world_new(
+        &(struct world_options){.seed = 4, .lease_checked = true, .governance_off = true});
+    uint64_t c = world_connect(w);
+    client_create_topic(w, c, "plain", 1);
+    world_apply(w, "[{\"kind\":\"Grant\",\"name\":\"all\",\"principals\":[\"anonymous\"],"
+                   "\"role\":\"administrator\"}]");
+    struct request *r = request_new(REQUEST_ACCESS);
+    r->enable = true;
+    struct result *out = world_request(w, r);
+    assert_int_equal(out->code, ERR_OK);
+    result_free(out);
+    mem_free(out);
+    for (int lapsed = 0; lapsed < 2; lapsed++) {
+        world_set_lease(w, lapsed ? world_now_ms(w) - 1 : INT64_MAX);
+        struct client_outcome o = client_produce_text(w, c, "plain", 0, "x");
+        assert_int_equal(o.error, lapsed ? WIRE_E_NOT_ENOUGH_REPLICAS : 0);
+        struct wire_fetch_response *f = client_fetch(w, c, "plain", 0, &(struct client_fetch){0});
+        assert_int_equal(f->responses[0].partitions[0].error_code,
+                         lapsed ? WIRE_E_NOT_LEADER_OR_FOLLOWER : 0);
+    }
+    world_free(w);
+}
+
 static void send_signed(struct shop *s, struct bytes *batch)
 {
     struct client_producer none = CLIENT_PRODUCER_NONE;
@@ -108,6 +135,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_before_admission),
         cmocka_unit_test(test_ungoverned),
+        cmocka_unit_test(test_rights),
         cmocka_unit_test(test_before_append),
         cmocka_unit_test(test_before_acknowledgement),
     };

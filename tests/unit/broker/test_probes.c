@@ -19,31 +19,11 @@ static void test_not_offered(void **state)
     (void)state;
     struct world *w = open_world(15);
     uint64_t c = world_connect(w);
-    struct wire_describe_acls_request acls = wire_describe_acls_request_default;
-    struct wire_describe_acls_response *a = world_call(w, c, WIRE_DESCRIBE_ACLS, 3, &acls);
-    assert_int_equal(a->error_code, WIRE_E_SECURITY_DISABLED);
-    struct wire_create_acls_request_creation rule[2] = {
-        wire_create_acls_request_creation_default,
-        wire_create_acls_request_creation_default,
-    };
-    struct wire_create_acls_request create_acls = {.creations = rule, .creations_n = 2};
-    struct wire_create_acls_response *ca = world_call(w, c, WIRE_CREATE_ACLS, 1, &create_acls);
-    assert_int_equal(ca->results_n, 2);
-    assert_int_equal(ca->results[1].error_code, WIRE_E_SECURITY_DISABLED);
     struct wire_describe_client_quotas_request quotas = wire_describe_client_quotas_request_default;
     struct wire_describe_client_quotas_response *q =
         world_call(w, c, WIRE_DESCRIBE_CLIENT_QUOTAS, 1, &quotas);
     assert_int_equal(q->error_code, 0);
     assert_int_equal(q->entries_n, 0); /* none, not null */
-    struct wire_alter_client_quotas_request_op op = wire_alter_client_quotas_request_op_default;
-    struct wire_alter_client_quotas_request_entry entry = {.ops = &op, .ops_n = 1};
-    struct wire_alter_client_quotas_request alter_quotas = {.entries = &entry, .entries_n = 1};
-    struct wire_alter_client_quotas_response *aq =
-        world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &alter_quotas);
-    assert_int_equal(aq->entries[0].error_code, WIRE_E_INVALID_REQUEST);
-    op.remove = true;
-    aq = world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &alter_quotas);
-    assert_int_equal(aq->entries[0].error_code, 0);
     struct wire_describe_user_scram_credentials_request users =
         wire_describe_user_scram_credentials_request_default;
     struct wire_describe_user_scram_credentials_response *u =

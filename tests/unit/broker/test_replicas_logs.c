@@ -226,7 +226,7 @@ static void test_who_is_a_replica(void **state)
     trio_free(t);
 }
 
-/* The replica port serves nothing else. */
+/* Through the replica port come records for a quarantine, and for no other topic. */
 static void test_replica_port(void **state)
 {
     (void)state;
@@ -234,7 +234,6 @@ static void test_replica_port(void **state)
     uint64_t two = trio_connect(t, 1, 2);
     trio_produce(t, two, 0, -1, 1000, -1, -1, "no");
     trio_run_ms(t, 10);
-    assert_false(t->conn[two - 1].open);
     assert_int_equal(plog_end_offset(trio_part(t, 1, 0)->log), 0);
     trio_free(t);
 }
@@ -434,6 +433,39 @@ static void test_begins_at_leaders_start(void **state)
     assert_int_equal(trio_end(t, 3, 0), 31);
     trio_run_ms(t, 1000);
     assert_int_equal(plog_start_offset(trio_part(t, 2, 0)->log), 20); /* followed */
+    trio_free(t);
+}
+
+/* What the producer wrote while a replica was away, and nobody can read any more, that one has
+ * never seen: as leader it says so, and does not call the next batch a gap (45, which fails the
+ * record). */
+static void test_producer_of_records_that_were_missed(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(23, 3, 1, 1);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(trio_put(t, c, 0, -1, 77, i, "x")->error_code, 0);
+    trio_run_ms(t, 1000);
+    trio_crash(t, 3, true);
+    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    t->part[0].partition_epoch++;
+    trio_publish(t);
+    for (int i = 3; i < 9; i++)
+        assert_int_equal(trio_put(t, c, 0, -1, 77, i, "x")->error_code, 0);
+    assert_int_equal(delete_below(t, c, 9, 5000), 0);
+    trio_start(t, 3);
+    TRIO_UNTIL(t, 5000, trio_in_isr(t, 0, 3));
+    trio_elect(t, 0, 3);
+    trio_run_ms(t, 50);
+    uint64_t c3 = trio_connect(t, 3, PEER_CLIENT);
+    int16_t code = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    for (int i = 0; i < 1000 && code == WIRE_E_NOT_LEADER_OR_FOLLOWER; i++) {
+        code = trio_put(t, c3, 0, -1, 77, 9, "x")->error_code; /* those before may still come */
+        trio_run_ms(t, 100);
+    }
+    assert_int_equal(code, 0);
+    assert_int_equal(trio_end(t, 3, 0), 10);
     trio_free(t);
 }
 
@@ -797,6 +829,7 @@ int main(void)
         cmocka_unit_test(test_replica_moves),
         cmocka_unit_test(test_replica_moves_while_away),
         cmocka_unit_test(test_begins_at_leaders_start),
+        cmocka_unit_test(test_producer_of_records_that_were_missed),
         cmocka_unit_test(test_delete_records),
         cmocka_unit_test(test_epoch_older_than_the_log),
         cmocka_unit_test(test_start_over_failover),

@@ -164,6 +164,7 @@ static const struct view *make_view(struct trio *t)
                             .cluster_id = SLICE_LIT("trio"),
                             .governance = GOVERNANCE_OFF,
                             .topics_n = topics_n,
+                            .topics_all_n = topics_n,
                             .node = vn,
                             .nodes_n = (size_t)t->nodes_n};
     topics->refs++;
@@ -421,10 +422,13 @@ static void effect_one(struct trio *t, int32_t node, struct effect *e)
             conn_end(t, c);
         break;
     case EFFECT_READ:
+    case EFFECT_RESUME:
     case EFFECT_JUDGE:
     case EFFECT_REJECTION:
     case EFFECT_GROUP_DONE:
     case EFFECT_VIEW_ENFORCED:
+    case EFFECT_WORK: /* nobody logs in here */
+    case EFFECT_ADMIT:
         break;
     case EFFECT_FATAL:
         fail_msg("node %d: %s", node, e->message);

@@ -1,6 +1,7 @@
 writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES catalogue base)
 if(TARGET writ_schema)
-  foreach(name config documents keys kafka restore schemas random staged threads)
+  foreach(name config consent documents grants graves keys kafka quarantine restore schemas random staged subjects
+          subject_edges threads users)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES catalogue sign base
               LIBS libsodium)
   endforeach()

@@ -26,6 +26,7 @@ struct request *world_request(struct world *w, enum request_kind kind)
     struct request *r = request_new(kind);
     r->id = 1000 + w->index;
     r->principal = request_text(r, "admin");
+    assert_true(caller_enter(&r->caller, CALLER_TOKEN, SLICE_LIT("admin")));
     r->correlation_id = request_text(r, "c-1");
     r->now_ms = w->now_ms += 1000;
     for (size_t i = 0; i < sizeof r->random; i++)
@@ -240,6 +241,10 @@ void world_open_empty(struct world *w)
     *w = (struct world){.now_ms = 1764000000000, .random = 42, .check = true};
     assert_int_equal(catalogue_open(&w->a, &err), 0);
     assert_int_equal(catalogue_open(&w->b, &err), 0);
+    catalogue_allow_subjects(w->a, true);
+    catalogue_allow_subjects(w->b, true);
+    catalogue_allow_access(w->a, NULL, 0);
+    catalogue_allow_access(w->b, NULL, 0);
     catalogue_check_invariants(w->a);
 }
 

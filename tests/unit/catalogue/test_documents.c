@@ -78,8 +78,11 @@ static void test_references(void **state)
     world_refused(&w, "[" BYTES_TOPIC("a", "") "]", "reference.team-unknown", "/documents/0/team");
     world_refused(&w, "[{\"kind\":\"Producer\",\"name\":\"p\",\"team\":\"t\"}]",
                   "reference.team-unknown", "/documents/0/team");
+    struct result r = world_do(&w, world_documents(&w, "[" BYTES_TOPIC("a", "") "]"));
+    assert_non_null(strstr(r.violations.item[0].detail, "add a document with kind: Team"));
+    result_free(&r);
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("a", "") "]", true);
-    struct result r = world_delete(&w, DOCUMENT_TEAM, "t", NULL);
+    r = world_delete(&w, DOCUMENT_TEAM, "t", NULL);
     assert_int_equal(r.code, ERR_INVALID);
     assert_string_equal(r.violations.item[0].code, "team.in-use");
     result_free(&r);
@@ -195,6 +198,18 @@ static void test_who_may_write(void **state)
         struct result r = world_do(&w, q);
         assert_int_equal(r.code, ERR_OK);
         assert_int_equal(body_has(&r, "grant.none"), tries[i].told);
+        result_free(&r);
+    }
+    static const char *const modes[][2] = {
+        {"[" BYTES_TOPIC("ap", "") "]", "every record will be refused"},
+        {"[" BYTES_TOPIC("ap", ",\"mode\":\"shadow\"") "]", "will count as one that breaks"},
+        {"[" BYTES_TOPIC("ap", ",\"mode\":\"quarantine\"") "]", "will go to the quarantine"},
+    };
+    for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+        struct request *q = world_documents(&w, modes[i][0]);
+        q->dry_run = true;
+        struct result r = world_do(&w, q);
+        assert_true(body_has(&r, modes[i][1]));
         result_free(&r);
     }
     world_close(&w);

@@ -128,6 +128,34 @@ static void test_nodes_come_and_go_in_a_large_state(void **state)
     world_close(&w);
 }
 
+/* Anybody may register schemas: that leaves room for contracts. */
+static void test_registry_leaves_room(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    w.check = false;
+    w.part_bytes = CATALOGUE_ENTRY_RAW_MAX_BYTES;
+    world_must(&w, "[" TEAM("t") "]", true);
+    for (unsigned i = 0; catalogue_size_bytes(w.a) < CATALOGUE_REGISTRY_MAX_BYTES; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "f%u", i);
+        char *doc = fat_topic(&w, name, 16);
+        world_must(&w, doc, true);
+        mem_free(doc);
+    }
+    struct request *r = world_request(&w, REQUEST_SUBJECT);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    r->subject->subject = SLICE_LIT("a");
+    r->subject->format = SCHEMA_JSON;
+    r->subject->text = SLICE_LIT("true");
+    struct result out = world_do(&w, r);
+    assert_string_equal(out.reason, "catalogue.full");
+    result_free(&out);
+    world_must(&w, "[" BYTES_TOPIC("b", "") "]", true);
+    world_close(&w);
+}
+
 static void test_tombstones(void **state)
 {
     (void)state;
@@ -202,6 +230,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_entry_and_state),
         cmocka_unit_test(test_nodes_come_and_go_in_a_large_state),
+        cmocka_unit_test(test_registry_leaves_room),
         cmocka_unit_test(test_tombstones),
         cmocka_unit_test(test_idempotency_table),
     };

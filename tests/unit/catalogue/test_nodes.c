@@ -2,6 +2,7 @@
 #include "cluster.h"
 
 #include "base/codec.h"
+#include "catalogue/tokens.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -483,8 +484,26 @@ static void test_tokens(void **state)
     assert_false(catalogue_join_secret(w.b, slice_str("aaa"), w.now_ms + 120000, secret, &id));
     assert_false(catalogue_join_secret(w.b, slice_str("zzz"), w.now_ms, secret, &id));
 
+    /* One that is revoked lets nobody in, and gives its number back. */
+    struct request *r = token_request(&w, "ddd", 0);
+    cluster_do(&w, r, true);
+    struct bytes open = {0};
+    catalogue_join_tokens(w.b, w.now_ms, &open);
+    assert_non_null(strstr(bytes_cstr(&open), "{\"id\":\"ddd\",\"node\":5,"));
+    r = token_request(&w, "ddd", 0);
+    r->name = request_text(r, "ddd");
+    cluster_do(&w, r, true);
+    bytes_clear(&open);
+    catalogue_join_tokens(w.b, w.now_ms, &open);
+    assert_null(strstr(bytes_cstr(&open), "ddd"));
+    bytes_free(&open);
+    cluster_refused(&w, join_request(&w, "ddd", 0, 500), ERR_DENIED, "token.unknown");
+    r = token_request(&w, "ddd", 0);
+    r->name = request_text(r, "ddd");
+    cluster_refused(&w, r, ERR_NOT_FOUND, "token.unknown");
+
     cluster_refused(&w, token_request(&w, "ccc", 2), ERR_CONFLICT, "node.in-use");
-    struct request *r = token_request(&w, "ccc", 0);
+    r = token_request(&w, "ccc", 0);
     r->lifetime_ms = 8 * 24 * 3600 * 1000;
     cluster_refused(&w, r, ERR_INVALID, "token.invalid");
     r = token_request(&w, "ccc", 0);

@@ -115,9 +115,50 @@ static struct request *random_key(struct world *w)
     return r;
 }
 
+/* Of subjects that contracts have, had, or never have. */
+static struct request *random_subject(struct world *w)
+{
+    static const char *const subjects[] = {"shop.a-value", "shop.b-value", "x", "y", "off.x-value"};
+    static const char *const texts[] = {"true", "{\"type\":\"object\"}", "{\"required\":[\"a\"]}",
+                                        "{ \"type\": \"object\" }", "false"};
+    static const enum subject_change changes[] = {
+        SUBJECT_REGISTER, SUBJECT_REGISTER, SUBJECT_REGISTER, SUBJECT_PROPOSE, SUBJECT_DELETE,
+        SUBJECT_DELETE,   SUBJECT_CONFIG,   SUBJECT_MODE,     SUBJECT_REFUSE};
+    struct request *r = world_request(w, REQUEST_SUBJECT);
+    struct request_subject *s = r->subject = arena_zalloc(&r->arena, 1, sizeof *s);
+    s->change = changes[pick(w, 9)];
+    s->context = pick(w, 4) ? SLICE_NULL : SLICE_LIT("dev");
+    s->subject = request_text(r, subjects[pick(w, 5)]);
+    s->format = SCHEMA_JSON;
+    s->text = request_text(r, texts[pick(w, 5)]);
+    s->permanent = pick(w, 2);
+    s->force = pick(w, 2);
+    s->remove = pick(w, 3) > 0;
+    s->level = (int32_t)pick(w, 7);
+    s->mode = pick(w, 3) ? SUBJECT_READWRITE : SUBJECT_IMPORT;
+    const struct view *v = catalogue_view(w->a);
+    const struct view_subject *is = view_subject_by_name(v, s->context, s->subject);
+    bool import = view_subject_mode(v, s->context, s->subject) == SUBJECT_IMPORT;
+    s->judged = is ? is->rev : 0;
+    view_unref(v);
+    if (import || s->change == SUBJECT_REFUSE)
+        s->id = 1 + (int32_t)pick(w, 12);
+    if (import || s->change == SUBJECT_DELETE)
+        s->version = (int32_t)pick(w, 4);
+    if (s->change == SUBJECT_REGISTER && pick(w, 4) == 0) {
+        struct view_reference *ref = arena_zalloc(&r->arena, 1, sizeof *ref);
+        *ref = (struct view_reference){SLICE_LIT("r"), request_text(r, subjects[2]), 1};
+        s->reference = ref;
+        s->references_n = 1;
+    }
+    return r;
+}
+
 static struct request *random_request(struct world *w)
 {
     struct request *r;
+    if (pick(w, 3) == 0)
+        return random_subject(w);
     switch (pick(w, 10)) {
     case 0:
     case 1:

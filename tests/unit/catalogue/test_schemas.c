@@ -432,6 +432,8 @@ static void test_descriptors(void **state)
     (void)state;
     struct rows rows;
     rows_open(&rows);
+    rows_make_later(&rows);
+    rows_make_newer(&rows);
     unsigned seen = 0;
     for (unsigned id = 1; id < TABLE_ID_END; id++) {
         const struct table *t = table_of(id);
@@ -468,11 +470,93 @@ static void test_descriptors(void **state)
     rows_close(&rows);
 }
 
+#define LEVEL_TOPIC(level, schema)                                                                 \
+    "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\"," level      \
+    "\"schema\":" schema "}}"
+#define OPTIONAL "{\"properties\":{\"x\":{\"type\":\"string\"}}}"
+#define REQUIRED "{\"properties\":{\"x\":{\"type\":\"string\"}},\"required\":[\"x\"]}"
+
+static bool plan_says(struct world *w, const char *documents, const char *words)
+{
+    struct request *q = world_documents(w, documents);
+    q->dry_run = true;
+    struct result r = world_do(w, q);
+    assert_int_equal(r.code, ERR_OK);
+    bool says = strstr(bytes_cstr(&r.body), words) != NULL;
+    result_free(&r);
+    return says;
+}
+
+/* Where values name their schema each change leaves those behind who send the one before. */
+static void test_senders(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+#define FRAMED(more, schema) "[" LEVEL_TOPIC("\"framing\":\"confluent\"," more, schema) "]"
+    static const char sent[] = "producers that still send the schema of version 1 are refused";
+    world_must(&w, "[" TEAM("t") "]", true);
+    world_must(&w, FRAMED("", REQUIRED), true);
+    assert_true(plan_says(&w, FRAMED("", OPTIONAL), sent));
+    assert_false(plan_says(&w, FRAMED("\"accept\":\"compatible\",", OPTIONAL), sent));
+    assert_false(plan_says(&w, FRAMED("\"compatibility\":\"FULL\",", REQUIRED), sent));
+    assert_false(plan_says(&w, FRAMED("", OPTIONAL), "misread"));
+    world_close(&w);
+}
+
+/* A schema that breaks what the contract, or a policy, asks is refused, with all that there is to
+ * say; and taken when that is meant. */
+static void test_levels(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    world_must(&w, "[" TEAM("t") "," LEVEL_TOPIC("", OPTIONAL) "]", true);
+    world_must(&w, "[" LEVEL_TOPIC("", REQUIRED) "]", true); /* unset: told, and taken */
+    world_must(&w, "[" LEVEL_TOPIC("", OPTIONAL) "]", true);
+    world_refused(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", REQUIRED) "]",
+                  "breaks-schema", "/documents/0/value/schema");
+    struct result r =
+        world_apply(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", REQUIRED) "]");
+    assert_string_equal(r.violations.item[0].detail,
+                        "BACKWARD: at /required: asks for x, which may be missing in what is "
+                        "written; now [\"x\"]; leave it out of required; if that is meant, accept "
+                        "\"breaks-schema\"");
+    result_free(&r);
+    /* A policy asks it of all: beside the first version this is no change, the second asked more.
+     */
+#define POLICY_LEVEL(level)                                                                        \
+    "[{\"kind\":\"Policy\",\"name\":\"root\",\"compatibility\":\"" level "\"}]"
+#define TITLED "{\"properties\":{\"x\":{\"type\":\"string\"}},\"title\":\"T\"}"
+    world_must(&w, POLICY_LEVEL("FULL_TRANSITIVE"), true);
+    world_refused(&w, "[" LEVEL_TOPIC("", TITLED) "]", "breaks-schema",
+                  "/documents/0/value/schema");
+    world_must(&w, POLICY_LEVEL("FULL"), true);
+    world_must(&w, "[" LEVEL_TOPIC("", TITLED) "]", true);
+    world_refused(&w, "[" LEVEL_TOPIC("", REQUIRED) "]", "breaks-schema",
+                  "/documents/0/value/schema");
+    struct request *q = world_documents(&w, "[" LEVEL_TOPIC("", REQUIRED) "]");
+    q->accept.item = arena_zalloc(&q->arena, 1, sizeof *q->accept.item);
+    q->accept.item[q->accept.n++] = request_text(q, "breaks-schema");
+    r = world_do(&w, q);
+    assert_int_equal(r.code, ERR_OK);
+    assert_non_null(strstr(w.audit_line, "\"accepted\":[\"breaks-schema\"]"));
+    result_free(&r);
+    /* Forward: the version before the last one knew x as a text. */
+    world_refused(&w,
+                  "[" LEVEL_TOPIC("", "{\"properties\":{\"x\":{\"type\":[\"string\",\"null\"]}},"
+                                      "\"required\":[\"x\"]}") "]",
+                  "breaks-schema", "/documents/0/value/schema");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_fields_that_came_later),
         cmocka_unit_test(test_a_word_on_old_times),
+        cmocka_unit_test(test_levels),
+        cmocka_unit_test(test_senders),
         cmocka_unit_test(test_ids),
         cmocka_unit_test(test_same_meaning),
         cmocka_unit_test(test_compiled_schemas),

@@ -50,7 +50,6 @@ static void test_usage(void **state)
     help_expect("plan -f none --prune", 2, "", "--scope");
     help_expect("plan -f none --if-version x", 2, "", "is a number");
     help_expect("audit --follow=yes", 2, "", "takes no value");
-    help_expect("get topics --server https://a", 2, "", "TLS");
     help_expect("get topics --server http://a/b", 2, "", "without a path");
     help_expect("get topics --server a:b", 2, "", "not a port");
     help_expect("get topics --token-file none", 2, "", "none: No such file");

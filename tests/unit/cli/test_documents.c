@@ -264,6 +264,144 @@ static void test_links(void **state)
     refused("c", "nested too deep");
 }
 
+/* The document's text, with what its schema refers to. */
+static void bundled(const char *schema, const char *wanted)
+{
+    const char *format = strstr(schema, ".avsc")    ? "avro"
+                         : strstr(schema, ".proto") ? "protobuf"
+                                                    : "json";
+    struct bytes yaml = {0}, json = {0};
+    struct json_writer w;
+    json_writer_init(&w, &json);
+    json_put_cstr(&w, wanted);
+    bytes_printf(&yaml, "kind: Topic\nvalue: {format: %s, schema: ./%s}\n", format, schema);
+    help_file("c/a.yaml", bytes_cstr(&yaml));
+    bytes_clear(&yaml);
+    bytes_printf(&yaml, "{\"kind\":\"Topic\",\"value\":{\"format\":\"%s\",\"schema\":%s}}", format,
+                 bytes_cstr(&json));
+    loaded("c/a.yaml", bytes_cstr(&yaml));
+    bytes_free(&yaml);
+    bytes_free(&json);
+}
+
+static void test_json_bundle(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    assert_int_equal(mkdir("common", 0700), 0);
+    help_file("common/money.json", "{\"properties\":{\"amount\":{\"$ref\":\"#/definitions/n\"},"
+                                   "\"of\":{\"$ref\":\"../c/order.json\"}},"
+                                   "\"definitions\":{\"n\":{\"type\":\"number\"}}}\n");
+    help_file("c/order.json", "{\"properties\":{\"total\":{\"$ref\":\"../common/money.json\"},"
+                              "\"enum\":{\"$ref\":\"../common/money.json#/definitions/n\"}},"
+                              "\"const\":{\"$ref\":\"../common/money.json\"}}");
+    bundled("order.json",
+            "{\"$defs\":{\"common/money.json\":{\"properties\":{\"amount\":{\"$ref\":"
+            "\"#/$defs/common~1money.json/definitions/n\"},\"of\":{\"$ref\":\"#\"}},"
+            "\"definitions\":{\"n\":{\"type\":\"number\"}}}},\"properties\":{\"total\":{\"$ref\":"
+            "\"#/$defs/common~1money.json\"},\"enum\":{\"$ref\":"
+            "\"#/$defs/common~1money.json/definitions/n\"}},"
+            "\"const\":{\"$ref\":\"../common/money.json\"}}");
+    /* With an $id the references say it all; older drafts have another word. */
+    help_file("common/money.json", "{\"type\":\"number\"}");
+    help_file("c/id.json", "{\"$schema\":\"http://json-schema.org/draft-07/schema#\","
+                           "\"$id\":\"https://example.com/c/id.json\",\"definitions\":{\"a\":{}},"
+                           "\"items\":{\"$ref\":\"../common/money.json\"}}");
+    bundled("id.json", "{\"$schema\":\"http://json-schema.org/draft-07/schema#\","
+                       "\"$id\":\"https://example.com/c/id.json\",\"definitions\":{"
+                       "\"common/money.json\":{\"$id\":\"https://example.com/common/money.json\","
+                       "\"type\":\"number\"},\"a\":{}},"
+                       "\"items\":{\"$ref\":\"../common/money.json\"}}");
+    /* What is no file is the node's to refuse, and the text stays as it is. */
+    help_file("c/none.json", "{ \"$ref\": \"nowhere.json\" }\n");
+    bundled("none.json", "{ \"$ref\": \"nowhere.json\" }\n");
+    help_file("c/bad.json", "{\"type\":");
+    help_file("c/none.json", "{\"$ref\":\"bad.json\"}");
+    refused("c/a.yaml", "c/bad.json:1: not JSON");
+}
+
+/* Imports are written from a folder above; those of Protobuf itself stay out. */
+static void test_protobuf_bundle(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    assert_int_equal(mkdir("common", 0700), 0);
+    help_file("common/money.proto", "import 'common/unit.proto'; message Money {}\n");
+    help_file("common/unit.proto", "message Unit {}");
+    help_file("c/order.proto", "import \"google/protobuf/any.proto\";\n"
+                               "/* import \"no.proto\"; */ import public \"common/money.proto\";\n"
+                               "import \"nowhere.proto\";\n");
+    bundled("order.proto", "import \"google/protobuf/any.proto\";\n"
+                           "/* import \"no.proto\"; */ import public \"common/money.proto\";\n"
+                           "import \"nowhere.proto\";\n\n//// file common/money.proto\n"
+                           "import 'common/unit.proto'; message Money {}\n\n"
+                           "//// file common/unit.proto\nmessage Unit {}");
+}
+
+static void test_avro_bundle(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    help_file("c/money.avsc", "{\"type\":\"record\",\"name\":\"Money\",\"namespace\":\"x\","
+                              "\"fields\":[{\"name\":\"in\",\"type\":\"Currency\"}]}\n");
+    help_file("c/other.avsc", "{\"type\":\"enum\",\"name\":\"x.Currency\",\"symbols\":[\"EUR\"]}");
+    help_file("c/order.avsc", "{\"type\":\"record\",\"name\":\"x.Order\",\"fields\":["
+                              "{\"name\":\"a\",\"type\":[\"null\",\"Money\"]},"
+                              "{\"name\":\"b\",\"type\":\"x.Money\"}]}");
+    bundled("order.avsc",
+            "{\"type\":\"record\",\"name\":\"x.Order\",\"fields\":[{\"name\":\"a\",\"type\":"
+            "[\"null\",{\"type\":\"record\",\"name\":\"Money\",\"namespace\":\"x\",\"fields\":["
+            "{\"name\":\"in\",\"type\":{\"type\":\"enum\",\"name\":\"x.Currency\",\"symbols\":"
+            "[\"EUR\"]}}]}]},{\"name\":\"b\",\"type\":\"x.Money\"}]}");
+}
+
+/* Files as editors on Windows save them: the mark at the beginning is no part of the schema. */
+static void test_marks_in_bundles(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    help_file("c/unit.avsc", "\xEF\xBB\xBF{\"type\":\"enum\",\"name\":\"Unit\",\"symbols\":[]}");
+    help_file("c/order.avsc", "\xEF\xBB\xBF{\"type\":\"array\",\"items\":\"Unit\"}");
+    bundled("order.avsc", "{\"type\":\"array\",\"items\":"
+                          "{\"type\":\"enum\",\"name\":\"Unit\",\"symbols\":[]}}");
+    help_file("c/unit.proto", "\xEF\xBB\xBFmessage Unit {}");
+    help_file("c/order.proto", "\xEF\xBB\xBFimport \"unit.proto\";\n");
+    bundled("order.proto", "import \"unit.proto\";\n\n//// file unit.proto\nmessage Unit {}");
+}
+
+/* The type is there, and its file cannot be read: that is what has to be put right. */
+static void test_comment_beside(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    help_file("c/other.avsc", "// another one\n{\"type\":\"enum\",\"name\":\"x.Other\"}");
+    help_file("c/unit.avsc", "{\n// of goods\n\"type\":\"enum\",\"name\" : \"Unit\"}");
+    help_file("c/order.avsc", "{\"type\":\"array\",\"items\":\"x.Unit\"}");
+    help_file("c/a.yaml", "kind: Topic\nvalue: {format: avro, schema: ./order.avsc}\n");
+    refused("c/a.yaml", "c/unit.avsc:2: not JSON: unexpected character; JSON has no comments");
+}
+
+/* Places in a bundle are told as places in the files, and lines below it stay right. */
+static void test_places_in_bundles(void **state)
+{
+    struct documents d = {0};
+    struct err err = {0};
+    struct bytes out = {0};
+    (void)state;
+    help_file("money.json", "{\"type\":\"number\",\"minimum\":0,\"maximum\":\"x\"}");
+    help_file("a.yaml", "kind: Topic\nvalue:\n  format: json\n  schema:\n    $ref: ./money.json\n"
+                        "team: t\n");
+    assert_int_equal(documents_add(&d, "a.yaml", &err), 0);
+    documents_put_place(&d, "/documents/0/team", &out);
+    assert_string_equal(bytes_cstr(&out), "a.yaml:6 /team");
+    bytes_clear(&out);
+    documents_put_detail(&d, "/documents/0/value/schema",
+                         "schema at /$defs/money.json/maximum: must be a number", &out);
+    assert_string_equal(bytes_cstr(&out), "schema at money.json /maximum: must be a number");
+    bytes_free(&out);
+    documents_free(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +414,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_sources, enter, leave),
         cmocka_unit_test_setup_teardown(test_places, enter, leave),
         cmocka_unit_test_setup_teardown(test_links, enter, leave),
+        cmocka_unit_test_setup_teardown(test_json_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_avro_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_marks_in_bundles, enter, leave),
+        cmocka_unit_test_setup_teardown(test_comment_beside, enter, leave),
+        cmocka_unit_test_setup_teardown(test_protobuf_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_places_in_bundles, enter, leave),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

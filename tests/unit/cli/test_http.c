@@ -292,8 +292,11 @@ static void test_tokens(void **state)
     one(empty, "status", 0, "", "");
     assert_non_null(strstr(server.asked[0], "\r\nAuthorization: Bearer secret-2\r\n"));
     /* A token cannot smuggle a header. */
-    assert_int_equal(setenv("WRIT_TOKEN", "a\r\nX: y", 1), 0);
+    assert_int_equal(setenv("WRIT_TOKEN", "a\r\nX", 1), 0);
     help_expect("status", 2, "", "more than a token");
+    assert_int_equal(setenv("WRIT_TOKEN", "a\r\nX: y", 1), 0); /* a name and a password */
+    one(empty, "status", 0, "", "");
+    assert_non_null(strstr(server.asked[0], "\r\nAuthorization: Basic YQ0KWDogeQ==\r\n"));
     assert_int_equal(unsetenv("WRIT_TOKEN"), 0);
 
     /* The context file's token goes to the context file's server and to no other. */
@@ -317,14 +320,12 @@ static void test_targets(void **state)
 {
     static const struct {
         const char *text, *host, *port;
-    } good[] = {{"a", "a", "9192"},
-                {"a:1", "a", "1"},
-                {"http://a:1/", "a", "1"},
-                {"[::1]:8080", "::1", "8080"},
-                {"http://[fe80::1]", "fe80::1", "9192"}};
-    static const char *const bad[] = {"",           ":1",        "a:",   "a:123456",
-                                      "a:x",        "http://",   "[::1", "[::1]x:1",
-                                      "http://a/b", "https://a", "[]:1"};
+    } good[] = {{"a", "a", "9192"},         {"a:1", "a", "1"},
+                {"http://a:1/", "a", "1"},  {"[::1]:8080", "::1", "8080"},
+                {"https://a", "a", "9192"}, {"http://[fe80::1]", "fe80::1", "9192"}};
+    static const char *const bad[] = {"",           ":1",      "a:",   "a:123456",
+                                      "a:x",        "http://", "[::1", "[::1]x:1",
+                                      "http://a/b", "u:p@a",   "[]:1"};
     struct client_target t;
     struct err err;
     (void)state;
@@ -332,6 +333,8 @@ static void test_targets(void **state)
         assert_int_equal(client_target_parse(&t, good[i].text, &err), 0);
         assert_string_equal(t.host, good[i].host);
         assert_string_equal(t.port, good[i].port);
+        assert_string_equal(t.name, ""); /* what another server's certificate was expected to say */
+        (void)snprintf(t.name, sizeof t.name, "elsewhere");
     }
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         if (client_target_parse(&t, bad[i], &err) == 0)
@@ -369,16 +372,18 @@ static void test_ledgers(void **state)
     one(reply("200 OK", "{\"ok\":false   }"), "audit verify", 1, "ALTERED", "");
     one(reply("200 OK", "{\"ok\":true    }"), "audit verify", 0, "whole", "");
     /* Following: the newest first page is turned round, then what comes after the largest number.
-     */
-    start(3, reply("200 OK", "{\"items\":[{\"seq\":2},{\"seq\":1}],\"next\":null}"),
-          reply("200 OK", "{\"items\":[{\"seq\":3}],\"next\":null}"),
+     * Refusals are a list of their own. */
+    const char *none = reply("200 OK", "{\"items\":[],\"next\":null}");
+    start(5, reply("200 OK", "{\"items\":[{\"seq\":2},{\"seq\":1}],\"next\":null}"), none,
+          reply("200 OK", "{\"items\":[{\"seq\":3}],\"next\":null}"), none,
           reply("503 Busy", "{\"code\":\"away\",\"detail\":\"no leader\"}"));
     help_expect("audit --follow -o json", 3, "{\"seq\":1}\n{\"seq\":2}\n{\"seq\":3}\n",
                 "no leader");
     stop();
-    assert_non_null(strstr(server.asked[0], "GET /v1/audit?limit=10 "));
-    assert_non_null(strstr(server.asked[1], "GET /v1/audit?limit=100&order=asc&cursor=2 "));
-    assert_non_null(strstr(server.asked[2], "cursor=3 "));
+    assert_non_null(strstr(server.asked[0], "GET /v1/audit?limit=10&own=false "));
+    assert_non_null(strstr(server.asked[1], "GET /v1/audit/refused?limit=10 "));
+    assert_non_null(strstr(server.asked[2], "own=false&order=asc&cursor=2 "));
+    assert_non_null(strstr(server.asked[4], "cursor=3 "));
 }
 
 static void test_elect(void **state)

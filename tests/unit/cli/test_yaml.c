@@ -68,6 +68,7 @@ static void test_round_trips(void **state)
                                         "\\\\",
                                         "\\n",
                                         "a\\nb",
+                                        "a\\nb ",
                                         "a\\nb\\n",
                                         "a\\n\\nb\\n",
                                         "a\\nb\\n\\n",

@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-enum { NODES = 3, WAIT_MS = 20000 };
+enum { NODES = 3, WAIT_MS = 60000 };
 
 struct node {
     struct control *control;

@@ -84,6 +84,7 @@ static int setup(void **state)
                                  .max_bodies_bytes = 4 * BODY_MAX,
                                  .knows = knows,
                                  .strange_body_bytes = 1000,
+                                 .strange_large_bytes = 2000,
                                  .max_connections = 8,
                                  .head_timeout_ms = 300,
                                  .body_min_bytes_per_s = 1000,
@@ -201,10 +202,10 @@ static void test_refusals_close(void **state)
 static void test_strangers_send_no_large_body(void **state)
 {
     int fd = dial(*state); /* answered though the body never comes */
-    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 1001\r\n\r\n");
+    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 2001\r\n\r\n");
     assert_true(expect(fd, "Connection: close"));
     close(fd);
-    char piece[1100];
+    char piece[2100];
     memset(piece, 'x', sizeof piece - 1);
     piece[sizeof piece - 1] = 0;
     fd = dial(*state);
@@ -213,10 +214,37 @@ static void test_strangers_send_no_large_body(void **state)
     assert_true(expect(fd, "Connection: close"));
     close(fd);
     fd = dial(*state);
-    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nAuthorization: a\r\nContent-Length: 1099\r\n\r\n");
+    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nAuthorization: a\r\nContent-Length: 2099\r\n\r\n");
     put(fd, piece);
     assert_true(expect(fd, piece));
     close(fd);
+}
+
+/* Larger ones only while there is much room left. */
+static void test_strangers_share_a_quarter(void **state)
+{
+    char piece[1500], many[BODY_MAX - 1];
+    memset(piece, 'x', sizeof piece - 1);
+    piece[sizeof piece - 1] = 0;
+    int fd = dial(*state);
+    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 1499\r\n\r\n");
+    put(fd, piece);
+    assert_true(expect(fd, piece));
+    close(fd);
+    memset(many, 'x', sizeof many - 1);
+    many[sizeof many - 1] = 0;
+    int full = dial(*state); /* somebody known, whose body does not end */
+    put(full, "POST /echo HTTP/1.1\r\nHost: a\r\nAuthorization: a\r\nContent-Length: ");
+    char length[32];
+    snprintf(length, sizeof length, "%d\r\n\r\n", BODY_MAX);
+    put(full, length);
+    put(full, many);
+    usleep(100000);
+    fd = dial(*state);
+    put(fd, "POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 1499\r\n\r\n");
+    assert_true(expect(fd, "Connection: close"));
+    close(fd);
+    close(full);
 }
 
 static void test_slow_head_is_cut(void **state)
@@ -246,9 +274,13 @@ static void test_more_connections_than_allowed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SERVER_TEST(test_pipelined_and_keep_alive),      SERVER_TEST(test_answered_later),
-        SERVER_TEST(test_answer_to_a_gone_client),       SERVER_TEST(test_refusals_close),
-        SERVER_TEST(test_strangers_send_no_large_body),  SERVER_TEST(test_slow_head_is_cut),
+        SERVER_TEST(test_pipelined_and_keep_alive),
+        SERVER_TEST(test_answered_later),
+        SERVER_TEST(test_answer_to_a_gone_client),
+        SERVER_TEST(test_refusals_close),
+        SERVER_TEST(test_strangers_send_no_large_body),
+        SERVER_TEST(test_strangers_share_a_quarter),
+        SERVER_TEST(test_slow_head_is_cut),
         SERVER_TEST(test_more_connections_than_allowed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

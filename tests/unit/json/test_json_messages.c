@@ -68,6 +68,7 @@ static const struct problem_case payloads[] = {
     {"false", "1", "", "false schema", "is not allowed here"},
     {"{\"propertyNames\":{\"maxLength\":2}}", "{\"abc\":1}", "/abc", "maxLength",
      "must NOT have more than 2 characters"},
+    {"{\"propertyNames\":{\"dependentSchemas\":{\"c\":false}}}", "{\"ab\":1}", NULL, NULL, NULL},
     {"{\"items\":{\"properties\":{\"a/b\":{\"type\":\"null\"}}}}", "[{},{\"a/b\":[]}]", "/1/a~1b",
      "type", "must be null"},
     {"{\"if\":{\"required\":[\"a\"]},\"then\":{\"required\":[\"b\"]}}", "{\"a\":1}", "", "required",

@@ -1,6 +1,7 @@
 /* Every request asks before it acts: made from the declarations in wire/api.def. Whoever lacks the
  * right is refused with Kafka's code, and nothing has changed; whoever has what is declared gets
  * through. */
+#include "access/rules.h"
 #include "harness/client.h"
 
 #include "message_tools.h"
@@ -29,8 +30,10 @@ static struct {
     bool refuses;            /* everything */
     const char *secret;      /* refuses this topic or group, whatever is asked */
     bool cluster;            /* refuses what concerns the cluster */
+    bool create;             /* refuses to create topics by their names */
     struct access_need need; /* was this asked for? */
     bool asked;
+    const struct access_rules *rules; /* these decide; NULL: the above */
 } judge;
 
 static bool decide(const struct access_question *q)
@@ -38,8 +41,15 @@ static bool decide(const struct access_question *q)
     assert_true(slice_eq_str(q->principal, "anonymous"));
     judge.asked |=
         q->need.operation == judge.need.operation && q->need.resource == judge.need.resource;
+    if (judge.rules) {
+        struct access_question by_rules = *q;
+        by_rules.rules = judge.rules;
+        return access_allows(&by_rules);
+    }
     return !judge.refuses && !(judge.secret && slice_eq_str(q->name, judge.secret)) &&
-           !(judge.cluster && q->need.resource == ACCESS_CLUSTER);
+           !(judge.cluster && q->need.resource == ACCESS_CLUSTER) &&
+           !(judge.create && q->need.operation == ACCESS_CREATE &&
+             q->need.resource == ACCESS_TOPIC);
 }
 
 static void allow_all(void)
@@ -270,9 +280,10 @@ static void try_need(int16_t key, struct access_need need)
     if (!slice_eq(bytes_slice(&before), bytes_slice(&after)))
         wrong += complain(api, "was refused, and has changed something", NULL);
 
-    judge.cluster = true;
+    judge.create = need.operation == ACCESS_CREATE;
+    judge.cluster = !judge.create;
     call(w, key, x.version, request, &answer);
-    judge.cluster = false;
+    judge.cluster = judge.create = false;
     bytes_clear(&answer);
     call(w, key, x.version, request, &answer);
     if (tells_refusal(&answer) && need.resource != ACCESS_TRANSACTIONAL_ID) /* not offered */
@@ -295,6 +306,94 @@ static void test_every_row(void **state)
     for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
         for (const struct access_need *need = declaration[i].need; need->operation; need++)
             try_need(declaration[i].key, *need);
+    assert_int_equal(wrong, 0);
+}
+
+/* ---- by real rules ---- */
+
+/* A grant of what the request declares, and nothing else; need NULL: of nothing. */
+static struct access_rules *rules_for(const struct access_need *need)
+{
+    struct bytes json = {0};
+    struct json_doc doc = {0};
+    struct document_errors errors = {0};
+    bytes_add_str(&json, "{\"kind\":\"Grant\",\"name\":\"g\",\"principals\":[\"anonymous\"],"
+                         "\"topics\":[\"*\"],\"groups\":[\"*\"],\"transactional_ids\":[\"*\"],"
+                         "\"cluster\":true,\"operations\":[");
+    uint32_t given = 0;
+    for (; need && need->operation; need++) {
+        if (!(given >> need->operation & 1))
+            bytes_printf(&json, "%s\"%s\"", given ? "," : "",
+                         access_operation_name(need->operation));
+        given |= 1u << need->operation;
+        if (need->resource == ACCESS_SECRET && !(given >> ACCESS_ALTER & 1)) {
+            bytes_add_str(&json, ",\"alter\"");
+            given |= 1u << ACCESS_ALTER;
+        }
+    }
+    bytes_add_str(&json, "]}");
+    struct access_builder *b = access_begin(NULL);
+    struct document *d = NULL;
+    if (given) {
+        assert_int_equal(json_parse(&doc, bytes_slice(&json), NULL, NULL), 0);
+        d = document_parse(&doc, 0, &errors);
+        assert_non_null(d);
+        access_add(b, d);
+    }
+    struct access_rules *rules = access_end(b);
+    document_free(d);
+    json_free(&doc);
+    bytes_free(&json);
+    return rules;
+}
+
+/* Without a grant nothing is done; with one of what is declared everything. */
+static void try_rules(const struct declaration *d)
+{
+    const struct wire_api *api = wire_api_find(d->key);
+    const struct wire_struct *s = wire_describe(d->key, false);
+    struct world *w = open_world(3);
+    struct bytes before = {0}, after = {0}, answer = {0}, batch = {0};
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    client_batch(w, &none, &(struct client_record){.value = SLICE_LIT("y")}, 1, &batch);
+    struct sample x = {.need = d->need[0],
+                       .version = d->key == WIRE_FETCH ? 12 : api->last,
+                       .topic = d->key == WIRE_CREATE_TOPICS ? SLICE_LIT("new") : SLICE_LIT("t"),
+                       .records = bytes_slice(&batch),
+                       .a = world_arena(w)};
+    void *request = arena_alloc(x.a, s->size_bytes);
+    struct access_rules *nothing = rules_for(NULL), *all = rules_for(d->need);
+    fill(&x, s, request);
+    look(w, &before);
+    judge.rules = nothing;
+    call(w, d->key, x.version, request, &answer);
+    judge.rules = NULL;
+    if (!tells_refusal(&answer) && d->key != WIRE_LIST_GROUPS)
+        wrong += complain(api, "does not refuse by real rules", &answer);
+    look(w, &after);
+    if (!slice_eq(bytes_slice(&before), bytes_slice(&after)))
+        wrong += complain(api, "was refused by real rules, and has changed something", NULL);
+    judge.rules = all;
+    bytes_clear(&answer);
+    call(w, d->key, x.version, request, &answer);
+    judge.rules = NULL;
+    if (tells_refusal(&answer) && x.need.resource != ACCESS_TRANSACTIONAL_ID)
+        wrong += complain(api, "refuses who has a grant", &answer);
+    access_unref(nothing);
+    access_unref(all);
+    bytes_free(&before);
+    bytes_free(&after);
+    bytes_free(&answer);
+    bytes_free(&batch);
+    world_free(w);
+}
+
+static void test_real_rules(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
+        if (declaration[i].need[0].operation)
+            try_rules(&declaration[i]);
     assert_int_equal(wrong, 0);
 }
 
@@ -360,6 +459,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_row),
+        cmocka_unit_test(test_real_rules),
         cmocka_unit_test(test_left_out),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

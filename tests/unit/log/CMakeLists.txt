@@ -1,5 +1,6 @@
 set(fixture log_fixture.c)
 writ_test(NAME log_store SOURCES test_store.c ${fixture} USES log harness)
+writ_test(NAME log_large SOURCES test_large.c ${fixture} USES log harness)
 writ_test(NAME log_replica SOURCES test_replica.c ${fixture} USES log harness)
 writ_test(NAME log_retention SOURCES test_retention.c ${fixture} USES log harness)
 writ_test(NAME log_damage SOURCES test_damage.c ${fixture} USES log harness)

@@ -30,7 +30,7 @@ struct world {
     uint64_t random;
     uint64_t seed;
     uint64_t recoveries, lives;
-    uint64_t resumed, failed, cuts, resets;
+    uint64_t resumed, failed, cuts, resets, stored;
 };
 
 static bool with_faults;
@@ -629,6 +629,9 @@ static void crash(struct world *w)
         }
     }
     held_drop(w, -1);
+    if (fx->s) {
+        w->stored += fx->s->stats.stored_bytes;
+    }
     fx_close(fx);
     switch (rnd(w, 4)) {
     case 0:
@@ -665,7 +668,7 @@ static void recover(struct world *w)
 }
 
 static uint64_t resumed, failed; /* over all seeds: the faults did something */
-static uint64_t cuts, resets;
+static uint64_t cuts, resets, stored;
 
 static struct world *world_new(uint64_t seed)
 {
@@ -677,6 +680,8 @@ static struct world *world_new(uint64_t seed)
     w->fx.config.group_max_bytes = rnd(w, 3) ? 16 << 10 : 4 << 10;
     w->fx.config.index_interval_bytes = rnd(w, 2) ? 512 : 4096;
     w->fx.config.segment_bytes = rnd(w, 3) ? 16 << 10 : 100 << 10;
+    static const uint64_t once_from[] = {0, 400, 1000, 4000};
+    w->fx.config.stored_from_bytes = once_from[rnd(w, 4)];
     w->fx.moved = moved;
     w->fx.arg = w;
     for (int i = 0; i < PLOGS; i++) {
@@ -694,6 +699,7 @@ static void world_free(struct world *w)
     }
     held_drop(w, -1);
     cuts += w->cuts;
+    stored += w->stored;
     resets += w->resets;
     resumed += w->resumed;
     failed += w->failed;
@@ -794,6 +800,9 @@ static void test_crashes(void **state)
     for (uint64_t seed = first_seed; seed < first_seed + seeds; seed++) {
         run_seed(seed);
     }
+    if (seeds >= 100) {
+        assert_true(stored > seeds * 10000);
+    }
     if (with_faults && seeds >= 100) {
         assert_true(resumed > seeds / 10 && failed > seeds / 10);
     }
@@ -812,5 +821,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_crashes),
         cmocka_unit_test(test_every_call),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int rc = cmocka_run_group_tests(tests, NULL, NULL);
+    printf("%llu cuts, %llu resets, %llu bytes written once\n", (unsigned long long)cuts,
+           (unsigned long long)resets, (unsigned long long)stored);
+    return rc;
 }

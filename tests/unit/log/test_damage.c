@@ -18,10 +18,14 @@ struct made {
     struct buf *batch[BATCHES];
 };
 
+/* Batches of so many bytes are written once, 0: none. */
+static const uint64_t once_from[] = {0, 150};
+
 /* One partition, several segments; `quiet`: with a checkpoint at the end, nothing to replay. */
-static void make(struct made *m, uint64_t seed, bool quiet)
+static void make(struct made *m, uint64_t seed, uint64_t from, bool quiet)
 {
     fx_init(&m->fx, seed);
+    m->fx.config.stored_from_bytes = from;
     assert_int_equal(fx_open(&m->fx), 0);
     struct plog_id id = fx_id(1, 0);
     struct plog *p = store_create(m->fx.s, &id, m->fx.now_ms);
@@ -35,6 +39,9 @@ static void make(struct made *m, uint64_t seed, bool quiet)
         fx_tick(&m->fx);
         fx_drain(&m->fx);
     }
+    struct store_stats st;
+    store_stats(m->fx.s, &st);
+    assert_true(!from == !st.stored_bytes);
     fx_close(&m->fx);
 }
 
@@ -129,10 +136,10 @@ static void damage_once(struct made *m, const char *path, uint64_t at, uint8_t w
     fx_free(&copy.fx);
 }
 
-static void damage_everywhere(bool quiet, struct outcome *out)
+static void damage_everywhere(uint64_t from, bool quiet, struct outcome *out)
 {
     struct made m;
-    make(&m, 77, quiet);
+    make(&m, 77, from, quiet);
     struct disk *d = sim_disk_disk(m.fx.sd);
     static const char *const dirs[] = {"journal", "topics/1112131415161718191a1b1c1d1e1f20-0"};
     uint64_t random = 5;
@@ -156,25 +163,28 @@ static void damage_everywhere(bool quiet, struct outcome *out)
 static void test_any_byte_after_a_checkpoint(void **state)
 {
     (void)state;
-    struct outcome out = {0};
-    damage_everywhere(true, &out);
-    assert_true(out.opened > 100 && out.corrupt > 50);
+    for (int i = 0; i < 2; i++) {
+        struct outcome out = {0};
+        damage_everywhere(once_from[i], true, &out);
+        assert_true(out.opened > 100 && out.corrupt > 50);
+    }
 }
 
 static void test_any_byte_with_a_journal_to_replay(void **state)
 {
     (void)state;
-    struct outcome out = {0};
-    damage_everywhere(false, &out);
-    assert_true(out.opened > 100 && out.refused > 3);
+    for (int i = 0; i < 2; i++) {
+        struct outcome out = {0};
+        damage_everywhere(once_from[i], false, &out);
+        assert_true(out.opened > 100 && out.refused > 3);
+    }
 }
 
 /* The tail of the journal: torn at any sector, zero-filled, or any bit of it. */
-static void test_any_tail(void **state)
+static void damage_tail(uint64_t from)
 {
-    (void)state;
     struct made m;
-    make(&m, 78, false);
+    make(&m, 78, from, false);
     /* the youngest group is the last page that is not zeros in the youngest file */
     struct disk *d = sim_disk_disk(m.fx.sd);
     uint64_t best_lsn = 0, best_at = 0;
@@ -214,6 +224,13 @@ static void test_any_tail(void **state)
         fx_free(&copy.fx);
     }
     unmake(&m);
+}
+
+static void test_any_tail(void **state)
+{
+    (void)state;
+    damage_tail(once_from[0]);
+    damage_tail(once_from[1]);
 }
 
 int main(void)

@@ -1,6 +1,7 @@
 /* The configuration table, its file, its flags, and the documents made from it. */
 #include "main/conf.h"
 #include "main/conf_key.h"
+#include "main/conf_listener.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -231,6 +232,81 @@ static void test_check(void **state)
     assert_non_null(strstr(err.msg, "one of them"));
 }
 
+static void set_all(struct config *c, const char *text)
+{
+    struct err err;
+    if (load(c, text, &err) < 0)
+        fail_msg("%s", err.msg);
+    strcpy(c->data, "/d");
+}
+
+static void test_listeners(void **state)
+{
+    (void)state;
+    struct config c;
+    struct err err;
+    struct conf_listener l[CONF_LISTENERS_MAX];
+    size_t n;
+    set_all(&c, "listener:\n"
+                "  - in=127.0.0.1:0\n"
+                "  - out=0.0.0.0:9093  advertise=b.example:19093 tls=on certificates=optional "
+                "login=plain,scram-sha-256\n"
+                "tls-certificate: c\ntls-key: k\ntls-client-ca: a\nkafka-listen: off\n");
+    assert_int_equal(conf_check(&c, &err), 0);
+    assert_int_equal(conf_listeners(&c, l, &n, &err), 0);
+    assert_int_equal(n, 2);
+    assert_string_equal(l[0].advertise, "127.0.0.1:0");
+    assert_string_equal(l[1].name, "out");
+    assert_string_equal(l[1].advertise, "b.example:19093");
+    assert_true(l[1].tls && l[1].certificates == CERTIFICATES_OPTIONAL);
+    assert_int_equal(l[1].logins, LOGIN_PLAIN | LOGIN_SCRAM_SHA_256);
+    /* Flags take the place of the file's list. */
+    char *argv[] = {"--listener", "a=a:1", "--listener=b=b:2", "--kafka-listen", "a:3"};
+    assert_int_equal(conf_args(&c, 5, argv, &err), 0);
+    assert_string_equal(c.listener, "a=a:1\nb=b:2\n");
+    static const char *const bad[][2] = {
+        {"x=a:1 tls=on", "tls-certificate"},
+        {"x=a:1 certificates=optional", "need tls=on"},
+        {"x=a:1 certificates=maybe", "none, optional or required"},
+        {"x=a:1 login=md5", "\"md5\" is no login"},
+        {"x=a:1 login=", "names none"},
+        {"x=a:1 colour=red", "advertise, tls, certificates or login"},
+        {"x=0.0.0.0:1", "nobody can connect"},
+        {"kafka=a:1", "a name has"},
+        {"a:1", "a name has"},
+        {"x=a", "not host:port"},
+        {"x=a:1\n  - x=a:2", "stands twice"},
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        char text[256];
+        snprintf(text, sizeof text, "listener:\n  - %s\n", bad[i][0]);
+        set_all(&c, text);
+        assert_true(conf_check(&c, &err) < 0);
+        if (!strstr(err.msg, bad[i][1]))
+            fail_msg("for %s: %s", bad[i][0], err.msg);
+    }
+    static const char *const refused[] = {
+        "kafka-listen: off\n",
+        "tls-client-crl: l\n",
+        "admin-tls: maybe\n",
+        "admin-tls: on\n",
+        "admin-certificates: optional\n",
+        "admin-tls: on\ntls-certificate: c\ntls-key: k\nadmin-certificates: some\n",
+        "admin-tls: on\ntls-certificate: c\ntls-key: k\nadmin-certificates: optional\n",
+        "admin-tls: optional\ntls-certificate: c\ntls-key: k\ntls-client-ca: a\n"
+        "admin-certificates: required\n",
+    };
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        set_all(&c, refused[i]);
+        assert_true(conf_check(&c, &err) < 0);
+    }
+    set_all(&c, "admin-tls: optional\ntls-certificate: c\ntls-key: k\n");
+    assert_int_equal(conf_check(&c, &err), 0);
+    set_all(&c, "admin-tls: on\ntls-certificate: c\ntls-key: k\ntls-client-ca: a\n"
+                "admin-certificates: required\n");
+    assert_int_equal(conf_check(&c, &err), 0);
+}
+
 static void same_as_file(const char *name, struct bytes *want)
 {
     char path[4096];
@@ -282,13 +358,10 @@ int main(int argc, char **argv)
     if (argc > 1)
         source_dir = argv[1];
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_defaults),
-        cmocka_unit_test(test_file),
-        cmocka_unit_test(test_bad_files),
-        cmocka_unit_test(test_all_errors_at_once),
-        cmocka_unit_test(test_flags),
-        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_documents_are_up_to_date),
+        cmocka_unit_test(test_defaults),     cmocka_unit_test(test_file),
+        cmocka_unit_test(test_bad_files),    cmocka_unit_test(test_all_errors_at_once),
+        cmocka_unit_test(test_flags),        cmocka_unit_test(test_check),
+        cmocka_unit_test(test_listeners),    cmocka_unit_test(test_documents_are_up_to_date),
         cmocka_unit_test(test_sample_loads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -64,6 +64,7 @@ static void stage_open(struct stage *s)
                                .node = s->node,
                                .nodes_n = NODES,
                                .topics_n = 1,
+                               .topics_all_n = 1,
                                .load = s->load,
                                .loads_n = NODES,
                                .partitions_n = 1};

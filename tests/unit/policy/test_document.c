@@ -65,6 +65,34 @@ static void test_full_topic(void **state)
     document_free(d);
 }
 
+static void test_key_schema(void **state)
+{
+    static const char with[] =
+        TOPIC(",\"key\":{\"format\":\"avro\",\"schema\":{\"type\":\"long\"},\"examples\":[7]}");
+    struct document *d = help_document(with);
+    struct bytes text = {0};
+    (void)state;
+    assert_int_equal(contract_key_schema(&d->topic), SCHEMA_AVRO);
+    assert_true(slice_eq_str(d->topic.key.schema_text, "{\"type\":\"long\"}"));
+    document_write(d, &text);
+    assert_non_null(strstr(bytes_cstr(&text), "\"schema\":\"{\\\"type\\\":\\\"long\\\"}\""));
+    document_free(d);
+    /* Without one the text is what every release has written. */
+    bytes_clear(&text);
+    d = help_document(TOPIC(",\"key\":{\"format\":\"string\",\"schema\":null,\"examples\":[]}"));
+    document_write(d, &text);
+    assert_non_null(
+        strstr(bytes_cstr(&text), "\"key\":{\"format\":\"string\",\"required\":false}"));
+    document_free(d);
+    bytes_free(&text);
+    help_refused(TOPIC(",\"key\":{\"format\":\"json\"}"), "field.missing", "/key/schema",
+                 "needs a schema");
+    help_refused(TOPIC(",\"key\":{\"format\":\"string\",\"schema\":{}}"), "value.invalid",
+                 "/key/schema", "key.format");
+    help_refused(TOPIC(",\"key\":{\"examples\":[1]}"), "value.invalid", "/key/examples",
+                 "judged by key.schema");
+}
+
 static void test_defaults(void **state)
 {
     struct document *d = help_document(TOPIC(",\"mode\":\"enforce\""));
@@ -180,8 +208,6 @@ static void test_not_built_is_refused_by_name(void **state)
     static const struct {
         const char *json, *pointer, *part;
     } cases[] = {
-        {TOPIC(",\"mode\":\"quarantine\""), "/mode", "\"quarantine\""},
-        {TOPIC(",\"mode\":\"shadow\""), "/mode", "\"shadow\""},
         {TOPIC(",\"flush\":\"replicated\""), "/flush", "\"replicated\""},
         {TOPIC(",\"stale\":\"allow\""), "/stale", "\"stale\""},
         {TOPIC(",\"retention\":{\"cleanup\":\"compact\"}"), "/retention/cleanup", "\"compact\""},
@@ -189,42 +215,17 @@ static void test_not_built_is_refused_by_name(void **state)
          "\"compact,delete\""},
         {TOPIC(",\"signing\":{\"replay\":\"topic\"}"), "/signing/replay", "\"signing.replay\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
-        {POLICY(",\"compatibility\":\"FULL\""), "/compatibility", "\"compatibility\""},
     };
-    static const char *const formats[] = {"protobuf", "msgpack"};
-    static const struct {
-        const char *field, *value, *pointer;
-    } values[] = {{"framing", "confluent", "/value/framing"},
-                  {"framing", "header", "/value/framing"},
-                  {"compatibility", "BACKWARD", "/value/compatibility"},
-                  {"compatibility", "FULL_TRANSITIVE", "/value/compatibility"},
-                  {"accept", "latest", "/value/accept"},
-                  {"references", "x", "/value/references"}};
-    char json[400];
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         help_refused(cases[i].json, "not-built", cases[i].pointer, cases[i].part);
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
-        (void)snprintf(json, sizeof json,
-                       "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\","
-                       "\"value\":{\"format\":\"%s\",\"schema\":\"x\"}}",
-                       formats[i]);
-        help_refused(json, "not-built", "/value/format", formats[i]);
-    }
-    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
-        (void)snprintf(json, sizeof json,
-                       "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\","
-                       "\"value\":{\"format\":\"bytes\",\"%s\":\"%s\"}}",
-                       values[i].field, values[i].value);
-        help_refused(json, "not-built", values[i].pointer, "not built yet");
-    }
 }
 
 static void test_values_refused(void **state)
 {
     (void)state;
     help_refused(TOPIC(",\"mode\":\"enforced\""), "value.invalid", "/mode", "\"enforce\"");
-    help_refused(TOPIC(",\"mode\":true"), "value.invalid", "/mode", "known: enforce, off");
+    help_refused(TOPIC(",\"mode\":true"), "value.invalid", "/mode", "known: enforce, shadow, ");
     help_refused(TOPIC(",\"partitions\":0"), "value.invalid", "/partitions", "at least 1");
     help_refused(TOPIC(",\"partitions\":-1"), "value.invalid", "/partitions", "must be at");
     help_refused(TOPIC(",\"partitions\":1001"), "value.invalid", "/partitions", "at most 1000");
@@ -303,7 +304,6 @@ static void test_producers_and_policies_refused(void **state)
     help_refused(POLICY(",\"retention\":{\"max\":\"forever\"}"), "value.invalid", "/retention/max",
                  "leave it out");
     help_refused(POLICY(",\"prefix\":\"shop.*\""), "value.invalid", "/prefix", "without *");
-    help_refused(POLICY(",\"modes\":[\"shadow\"]"), "not-built", "/modes/0", "shadow");
     help_refused(POLICY(",\"governance\":\"maybe\""), "value.invalid", "/governance",
                  "known: on, ");
 }
@@ -443,6 +443,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_full_topic),
         cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_key_schema),
         cmocka_unit_test(test_other_kinds),
         cmocka_unit_test(test_round_trips),
         cmocka_unit_test(test_unknown_fields_name_the_nearest),

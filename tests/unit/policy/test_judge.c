@@ -411,6 +411,209 @@ static void test_mode_off(void **state)
     end(&b);
 }
 
+static void test_key_schema(void **state)
+{
+    struct bench b;
+    struct document_errors errors = {0};
+    struct document *d = help_document(
+        "{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"bytes\"},"
+        "\"key\":{\"format\":\"json\",\"schema\":{\"properties\":{\"id\":{\"type\":\"integer\"}}},"
+        "\"examples\":[{\"id\":1},{\"id\":\"x\"}]}}");
+    (void)state;
+    start(&b);
+    assert_int_equal(document_compile_key(d, &b.ctx.key_schema, &errors), ERR_INVALID);
+    assert_string_equal(errors.item[0].pointer, "/key/examples/1");
+    document_errors_free(&errors);
+    d->topic.key.examples.n = 1;
+    assert_int_equal(document_compile_key(d, &b.ctx.key_schema, &errors), 0);
+    b.ctx.contract = &d->topic;
+    b.ctx.principal_granted = true;
+    b.rec.key = SLICE_LIT("{\"id\":7}");
+    expect(&b, VERDICT_ACCEPTED);
+    b.rec.key = SLICE_LIT("{\"id\":\"7\"}");
+    expect(&b, VERDICT_KEY_INVALID);
+    assert_string_equal(b.verdict.path, "/id");
+    assert_string_equal(b.verdict.rule, "key.schema#type");
+    b.rec.key = SLICE_LIT("7}");
+    expect(&b, VERDICT_KEY_INVALID);
+    assert_string_equal(b.verdict.rule, "key.format");
+    schema_unref(b.ctx.key_schema);
+    document_free(d);
+    end(&b);
+}
+
+/* ---- framings ---- */
+
+struct registry {
+    struct schema *total, *text; /* numbers 7 and 8; 9 is another subject's, 10 is retired */
+    unsigned asked;
+};
+
+static void find_schema(void *arg, bool is_key, const struct frame_name *name,
+                        struct judge_named *out)
+{
+    struct registry *r = arg;
+    int32_t id = name->id ? name->id : name->guid[15];
+    r->asked++;
+    *out = (struct judge_named){.schema = id == 8 ? r->text : r->total, .detail = "because"};
+    (void)is_key;
+    if (id == 7 || id == 8)
+        out->code = VERDICT_ACCEPTED;
+    else if (id == 9 || id == 10)
+        out->code = id == 9 ? VERDICT_SCHEMA_WRONG_SUBJECT : VERDICT_SCHEMA_RETIRED;
+    else
+        out->code = VERDICT_SCHEMA_UNKNOWN;
+}
+
+static struct schema *older_schema(void *arg, bool is_key, size_t i)
+{
+    struct registry *r = arg;
+    (void)is_key;
+    return i == 0 ? r->text : NULL;
+}
+
+static struct schema *compiled(const char *text)
+{
+    struct schema *s = NULL;
+    const struct schema_options options = {0};
+    assert_int_equal(
+        schema_compile(SCHEMA_JSON, slice_str(text), NULL, 0, &options, &s, NULL, NULL), 0);
+    return s;
+}
+
+static void start_framed(struct bench *b, struct registry *r, struct judge_seen *seen,
+                         enum framing framing)
+{
+    start(b);
+    *r = (struct registry){compiled(SCHEMA), compiled("{\"type\":\"string\"}"), 0};
+    *seen = (struct judge_seen){0};
+    b->topic->topic.signing.required = false;
+    b->topic->topic.value.framing = framing;
+    b->ctx.principal_granted = true;
+    b->ctx.find_schema = find_schema;
+    b->ctx.older_schema = older_schema;
+    b->ctx.find_schema_arg = r;
+    b->ctx.seen = seen;
+}
+
+static void end_framed(struct bench *b, struct registry *r)
+{
+    schema_unref(r->total);
+    schema_unref(r->text);
+    end(b);
+}
+
+static void refused_with(struct bench *b, enum verdict_code code, const char *rule,
+                         const char *part)
+{
+    expect(b, code);
+    assert_string_equal(b->verdict.rule, rule);
+    if (strstr(b->verdict.detail, part) == NULL)
+        fail_msg("%s lacks: %s", b->verdict.detail, part);
+}
+
+static void test_confluent(void **state)
+{
+    struct bench b;
+    struct registry r;
+    struct judge_seen seen;
+    (void)state;
+    start_framed(&b, &r, &seen, FRAMING_CONFLUENT);
+    b.rec.value = SLICE_LIT("\0\0\0\0\7" VALUE);
+    expect(&b, VERDICT_ACCEPTED);
+    expect(&b, VERDICT_ACCEPTED);
+    assert_int_equal(r.asked, 1); /* the last one is remembered */
+    b.rec.value = SLICE_LIT("\0\0\0\0\10\"text\"");
+    expect(&b, VERDICT_ACCEPTED);
+    b.rec.value = SLICE_LIT("\0\0\0\0\7\"text\"");
+    refused_with(&b, VERDICT_PAYLOAD_INVALID, "value.schema#type", "must be object");
+    b.rec.value = SLICE_LIT("\0\0\0\0\11" VALUE);
+    refused_with(&b, VERDICT_SCHEMA_WRONG_SUBJECT, "value.framing", "because");
+    b.rec.value = SLICE_LIT("\0\0\0\0\12" VALUE);
+    refused_with(&b, VERDICT_SCHEMA_RETIRED, "value.framing", "because");
+    b.rec.value = SLICE_LIT("\0\0\0\0\1" VALUE);
+    refused_with(&b, VERDICT_SCHEMA_UNKNOWN, "value.framing", "because");
+    b.rec.value = SLICE_LIT(VALUE);
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "value.framing: none");
+    b.rec.value = SLICE_LIT("\0\0\0");
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "no schema id");
+    b.rec.value = SLICE_LIT(VALUE);
+    b.header[b.rec.headers_n++] = (struct sign_header){
+        SLICE_LIT(FRAME_VALUE_HEADER), SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\7")};
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "value.framing: header");
+    end_framed(&b, &r);
+}
+
+static void test_header(void **state)
+{
+    struct bench b;
+    struct registry r;
+    struct judge_seen seen;
+    (void)state;
+    start_framed(&b, &r, &seen, FRAMING_HEADER);
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "value.framing: none");
+    b.rec.value = SLICE_LIT("\0\0\0\0\7" VALUE);
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "value.framing: confluent");
+    b.rec.value = SLICE_LIT(VALUE);
+    b.header[b.rec.headers_n++] = (struct sign_header){
+        SLICE_LIT(FRAME_VALUE_HEADER), SLICE_LIT("\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\7")};
+    expect(&b, VERDICT_ACCEPTED);
+    b.header[b.rec.headers_n - 1].value.n--;
+    refused_with(&b, VERDICT_SCHEMA_MISSING, "value.framing", "GUID");
+    end_framed(&b, &r);
+}
+
+/* The contract wants the bare value. */
+static void test_unframed(void **state)
+{
+    struct bench b;
+    struct registry r;
+    struct judge_seen seen;
+    (void)state;
+    start_framed(&b, &r, &seen, FRAMING_NONE);
+    b.rec.value = SLICE_LIT("\0\0\0\0\7" VALUE);
+    refused_with(&b, VERDICT_PAYLOAD_MALFORMED, "value.framing", "value.framing: confluent");
+    b.rec.value = SLICE_LIT("\"text\"");
+    expect(&b, VERDICT_PAYLOAD_INVALID);
+    b.topic->topic.value.accept = ACCEPT_COMPATIBLE;
+    expect(&b, VERDICT_ACCEPTED);
+    end_framed(&b, &r);
+}
+
+/* Older versions of a Protobuf schema, which the registry compiles without the contract's type:
+ * its message counts there too. */
+static void test_typed(void **state)
+{
+#define TYPES "syntax = \"proto3\"; message Item { string a = 1; } message Order { int32 n = 1; }"
+    struct bench b;
+    struct registry r;
+    struct judge_seen seen;
+    struct schema_options typed = {.type = SLICE_LIT("shop.Order")};
+    (void)state;
+    start_framed(&b, &r, &seen, FRAMING_CONFLUENT);
+    schema_unref(r.text);
+    schema_unref(b.ctx.schema);
+    assert_int_equal(schema_compile(SCHEMA_PROTOBUF, SLICE_LIT(TYPES), NULL, 0,
+                                    &(struct schema_options){0}, &r.text, NULL, NULL),
+                     0);
+    assert_int_equal(schema_compile(SCHEMA_PROTOBUF, SLICE_LIT(TYPES " message New {}"), NULL, 0,
+                                    &typed, &b.ctx.schema, NULL, NULL),
+                     0);
+    b.topic->topic.type = typed.type;
+    b.topic->topic.value.accept = ACCEPT_COMPATIBLE;
+    b.rec.value = SLICE_LIT("\0\0\0\0\10\2\2\10\1"); /* Order { n: 1 } */
+    expect(&b, VERDICT_ACCEPTED);
+    b.rec.value = SLICE_LIT("\0\0\0\0\10\0\12\1x"); /* Item { a: "x" } */
+    refused_with(&b, VERDICT_PAYLOAD_INVALID, "value.schema#message", "another message");
+    b.topic->topic.value.framing = FRAMING_NONE;
+    b.rec.value = SLICE_LIT("\10\1");
+    expect(&b, VERDICT_ACCEPTED);
+    b.rec.value = SLICE_LIT("\12\1x");
+    expect(&b, VERDICT_PAYLOAD_INVALID);
+    end_framed(&b, &r);
+#undef TYPES
+}
+
 static void test_examples(void **state)
 {
     struct document *d = help_document(
@@ -433,7 +636,7 @@ static void test_examples(void **state)
     assert_int_equal(document_compile(d, &schema, &errors), ERR_INVALID);
     assert_int_equal(errors.n, 1);
     assert_string_equal(errors.item[0].pointer, "/value/schema");
-    assert_string_equal(errors.item[0].code, "schema.invalid");
+    assert_string_equal(errors.item[0].code, "schema.refused");
     document_errors_free(&errors);
     document_free(d);
 
@@ -458,7 +661,7 @@ static void test_avro(void **state)
     assert_int_equal(document_compile(d, &schema, &errors), ERR_INVALID);
     assert_int_equal(errors.n, 1);
     assert_string_equal(errors.item[0].pointer, "/value/examples/1");
-    assert_non_null(strstr(errors.item[0].detail, "/n: must be a whole number"));
+    assert_non_null(strstr(errors.item[0].detail, "/n must be a whole number"));
     document_errors_free(&errors);
     document_free(d);
 
@@ -491,6 +694,11 @@ int main(void)
         cmocka_unit_test(test_values),
         cmocka_unit_test(test_order_and_explain),
         cmocka_unit_test(test_mode_off),
+        cmocka_unit_test(test_key_schema),
+        cmocka_unit_test(test_confluent),
+        cmocka_unit_test(test_header),
+        cmocka_unit_test(test_unframed),
+        cmocka_unit_test(test_typed),
         cmocka_unit_test(test_examples),
         cmocka_unit_test(test_avro),
     };

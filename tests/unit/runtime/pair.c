@@ -6,8 +6,10 @@
 #include <signal.h>
 #include <string.h>
 
-static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer)
+static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
+                      const struct broker_visitor *visitor)
 {
+    (void)visitor;
     struct side *s = arg;
     assert_true(peer.n > 0);
     s->opened++;
@@ -140,9 +142,9 @@ static void make_side(struct world *w, struct side *s, int32_t node)
                                 .max_frame_bytes = 1 << 20,
                                 .max_pending = 8,
                                 .max_out_bytes = 32 << 20,
-                                .frame_timeout_ms = 100,
-                                .idle_timeout_ms = 100,
-                                .write_timeout_ms = 5000,
+                                .frame_timeout_ms = 60000,
+                                .idle_timeout_ms = 60000,
+                                .write_timeout_ms = 60000,
                                 .budget = &s->budget,
                                 .replica_budget = &s->replica_budget,
                                 .answer_max_bytes = ANSWER_MAX,

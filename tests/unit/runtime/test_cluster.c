@@ -26,7 +26,7 @@
 
 #include <cmocka.h>
 
-enum { NODES = 3, LIMIT_MS = 20000 };
+enum { NODES = 3, LIMIT_MS = 60000 };
 
 struct world {
     struct authority authority;
@@ -94,6 +94,7 @@ static const struct view *make_view(struct world *w)
                             .cluster_id = SLICE_LIT("three"),
                             .governance = GOVERNANCE_OFF,
                             .topics_n = 1,
+                            .topics_all_n = 1,
                             .node = vn,
                             .nodes_n = NODES};
     return &full->v;

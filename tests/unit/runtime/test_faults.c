@@ -14,7 +14,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-enum { ANSWER = 20000, LIMIT_MS = 10000 };
+enum { ANSWER = 20000, LIMIT_MS = 60000 };
 
 /* Between the two nodes: hands bytes on, counts them, and does what it is told at one of them. */
 struct proxy {

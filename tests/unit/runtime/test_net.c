@@ -42,8 +42,10 @@ struct world {
 /* Longer than a busy machine keeps a test waiting; tests of time-outs have their own. */
 enum { PATIENT_MS = 60000 };
 
-static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer)
+static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
+                      const struct broker_visitor *visitor)
 {
+    (void)visitor;
     struct world *w = arg;
     (void)conn;
     assert_int_equal(node, PEER_CLIENT);
@@ -127,7 +129,8 @@ static void set_up_with(struct world *w, uint64_t budget_bytes, uint32_t max_pen
     w->peer = pair[1];
     /* The first id is known before the callback needs it. */
     w->conn = 1u << 20;
-    assert_int_equal(net_adopt(w->net, pair[0], SLICE_LIT("test")), w->conn);
+    assert_int_equal(net_adopt(w->net, pair[0], SLICE_LIT("test"), &(struct broker_visitor){0}),
+                     w->conn);
 }
 
 static void set_up(struct world *w, uint64_t budget_bytes, uint32_t max_pending)
@@ -435,7 +438,7 @@ static void test_sending(void **state)
 }
 
 /* A range that is not in the page cache is asked for and sent when it is there; what is queued
- * behind it waits, in order. */
+ * behind it waits, in order. The time that the client has waited is counted for all of it. */
 static void test_cold_range(void **state)
 {
     (void)state;
@@ -459,9 +462,13 @@ static void test_cold_range(void **state)
         print_message(
             "the file system keeps or hides what is cached: only the sending is tested\n");
     uint8_t *page = mem_alloc(NET_WARM_BYTES);
+    uint64_t since_ns = 0;
     for (int i = 0; i < 20000 && in.n < keep.n; i++) {
         uint8_t chunk[65536];
         if (w.warm_n) {
+            uint64_t now_ns = net_cold_since_ns(w.net, w.conn);
+            assert_true(now_ns > 0 && (!since_ns || now_ns == since_ns));
+            since_ns = now_ns;
             assert_int_equal(pread(fd, page, w.warm_n, (off_t)w.warm_from), (ssize_t)w.warm_n);
             w.warm_n = 0;
             net_warmed(w.net, w.conn);
@@ -473,6 +480,7 @@ static void test_cold_range(void **state)
     }
     assert_int_equal(in.n, keep.n);
     assert_memory_equal(in.p, keep.p, keep.n);
+    assert_int_equal(net_cold_since_ns(w.net, w.conn), 0);
     net_warmed(w.net, 12345); /* of a connection that has gone */
     mem_free(page);
     close(fd);

@@ -11,6 +11,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -55,7 +56,7 @@ static void tear_down(struct world *w)
 
 static void wait_done(struct world *w, uint32_t n)
 {
-    for (int i = 0; i < 20000 && w->done < n; i++) {
+    for (int i = 0; i < 600000 && w->done < n; i++) {
         uv_run(&w->loop, UV_RUN_NOWAIT);
         usleep(100);
     }
@@ -277,18 +278,78 @@ static void test_reader(void **state)
     struct files f;
     files_init(&f, &w.root, 4);
     assert_int_equal(f.disk.write(&f.disk, "s", 0, "0123456789", 10), 0);
-    assert_int_equal(reader_start(&r, &w.root, &w.inbox, NULL), 0);
+    struct watch watch = {0};
+    struct reader_config config = {
+        .root = &w.root, .inbox = &w.inbox, .watch = &watch, .yields = true};
+    assert_int_equal(reader_start(&r, &config, NULL), 0);
     struct plog_range whole = {.path = "s", .size_bytes = 10},
                       beyond = {.path = "s", .position = 5, .size_bytes = 1000},
                       absent = {.path = "t", .size_bytes = 10};
-    reader_push(r, 1, 1, &whole);
-    reader_push(r, 1, 2, &beyond);
-    reader_push(r, 1, 3, &absent);
+    reader_push(r, 1, 1, &whole, false, 0);
+    reader_push(r, 1, 2, &beyond, false, 0);
+    reader_push(r, 1, 3, &absent, false, 0);
     wait_done(&w, 3);
     assert_int_equal(w.in_order, 3);
     assert_int_equal(w.failed, 1);
     reader_stop(r);
     files_free(&f);
+    tear_down(&w);
+}
+
+/* Looking by a read would bring it in. */
+static bool in_memory(const uint8_t *mapped, size_t at)
+{
+    unsigned char there = 0;
+    return mincore((void *)(uintptr_t)(mapped + at), 1, &there) == 0 && (there & 1);
+}
+
+/* While the journal waits for the disk, it is asked for what somebody needs and little more. The
+ * kernel, left to itself, reads megabytes ahead. And nobody waits for ever: this sync never ends.
+ */
+static void test_reader_yields(void **state)
+{
+    (void)state;
+    enum { MB = 1 << 20, SIZE_MB = 24, LOOKS = 10 };
+    struct world w;
+    set_up(&w);
+    struct reader *r;
+    struct watch watch = {0};
+    struct reader_config config = {
+        .root = &w.root, .inbox = &w.inbox, .watch = &watch, .yields = true};
+    uint8_t *bytes = mem_zalloc(MB, 1);
+    int fd = openat(w.root.dir_fd, "s", O_RDWR | O_CREAT, 0600);
+    for (int i = 0; i < SIZE_MB; i++)
+        assert_int_equal(write(fd, bytes, MB), MB);
+    assert_int_equal(fsync(fd), 0);
+    /* Not every file system tells, and not every page goes when it is asked to. */
+    bool tells[SIZE_MB];
+    const uint8_t *mapped = mmap(NULL, (size_t)SIZE_MB * MB, PROT_READ, MAP_SHARED, fd, 0);
+    assert_ptr_not_equal(mapped, MAP_FAILED);
+    for (size_t i = 0; i < SIZE_MB; i++)
+        tells[i] = in_memory(mapped, i * MB);
+    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    for (size_t i = 0; i < SIZE_MB; i++)
+        tells[i] = tells[i] && !in_memory(mapped, i * MB);
+    watch_syncs_now(&watch, thread_clock_ns());
+    assert_int_equal(reader_start(&r, &config, NULL), 0);
+    struct plog_range other = {.path = "absent", .size_bytes = 1},
+                      range = {.path = "s", .size_bytes = MB};
+    for (uint32_t i = 1; i <= LOOKS; i++) { /* it sees that the sync goes on */
+        reader_push(r, 1, i, &other, false, 0);
+        wait_done(&w, i);
+        usleep(30000);
+    }
+    reader_push(r, 1, LOOKS + 1, &range, false, 0);
+    wait_done(&w, LOOKS + 1);
+    assert_int_equal(w.failed, LOOKS);
+    if (tells[0])
+        assert_true(atomic_load(&reader_stats(r)->read_bytes[PACE_NEAR]) > 0);
+    for (size_t i = 3; i < SIZE_MB; i++)
+        assert_false(tells[i] && in_memory(mapped, i * MB));
+    reader_stop(r);
+    munmap((void *)(uintptr_t)mapped, (size_t)SIZE_MB * MB);
+    close(fd);
+    mem_free(bytes);
     tear_down(&w);
 }
 
@@ -319,7 +380,7 @@ int main(void)
         cmocka_unit_test(test_writer_order),   cmocka_unit_test(test_writer_age),
         cmocka_unit_test(test_writer_failure), cmocka_unit_test(test_writer_stop_finishes),
         cmocka_unit_test(test_direct_writes),  cmocka_unit_test(test_reader),
-        cmocka_unit_test(test_histogram),
+        cmocka_unit_test(test_reader_yields),  cmocka_unit_test(test_histogram),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

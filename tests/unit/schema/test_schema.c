@@ -16,7 +16,7 @@ static void formats_have_names(void **state)
         assert_true(schema_format_parse(slice_str(names[i]), &f));
         assert_int_equal(f, i);
         assert_string_equal(schema_format_name(f), names[i]);
-        assert_int_equal(schema_format_built(f), i < 3);
+        assert_true(schema_format_built(f));
     }
     assert_false(schema_format_parse(SLICE_LIT("xml"), &f));
 }
@@ -38,20 +38,6 @@ static void bytes_are_always_valid(void **state)
     assert_true(schema_memory_bytes(s) > 0);
     schema_scratch_free(scratch);
     schema_unref(s);
-}
-
-static void unbuilt_formats_are_refused_by_name(void **state)
-{
-    (void)state;
-    struct schema *s = NULL;
-    struct schema_problem p = {0};
-    struct err err = {0};
-    assert_int_equal(schema_compile(SCHEMA_PROTOBUF, SLICE_LIT("x"), NULL, 0, NULL, &s, &p, &err),
-                     ERR_UNSUPPORTED);
-    assert_string_equal(err.msg, "format protobuf is not built yet");
-    assert_string_equal(p.message, "format protobuf is not built yet");
-    assert_int_equal(schema_compile(SCHEMA_MSGPACK, SLICE_NULL, NULL, 0, NULL, &s, NULL, NULL),
-                     ERR_UNSUPPORTED);
 }
 
 /* Whatever the format: examples are JSON, and so is what people read. */
@@ -186,13 +172,9 @@ static void threads_share_a_schema(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(formats_have_names),
-        cmocka_unit_test(bytes_are_always_valid),
-        cmocka_unit_test(unbuilt_formats_are_refused_by_name),
-        cmocka_unit_test(values_are_read_as_json),
-        cmocka_unit_test(what_a_schema_needs_is_named),
-        cmocka_unit_test(json_is_judged),
-        cmocka_unit_test(threads_share_a_schema),
+        cmocka_unit_test(formats_have_names),      cmocka_unit_test(bytes_are_always_valid),
+        cmocka_unit_test(values_are_read_as_json), cmocka_unit_test(what_a_schema_needs_is_named),
+        cmocka_unit_test(json_is_judged),          cmocka_unit_test(threads_share_a_schema),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

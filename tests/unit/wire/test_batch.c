@@ -145,6 +145,53 @@ static void producer_fields_travel(void **state)
     bytes_free(&out);
 }
 
+/* Offsets without a record, as where a record went to the quarantine: a log has them, and no client
+ * may send them. */
+static void offsets_may_be_empty(void **state)
+{
+    (void)state;
+    struct err e = {0};
+    for (int codec = 0; codec < WIRE_CODECS_N; codec++) {
+        struct bytes out = {0}, scratch = {0};
+        struct slice records;
+        struct wire_batch b;
+        struct wire_batch_builder bb;
+        struct wire_record_iter it;
+        struct wire_record r;
+        wire_batch_builder_init(&bb, codec);
+        bb.producer_id = 9;
+        bb.producer_epoch = 0;
+        bb.base_sequence = 10;
+        wire_batch_builder_skip(&bb);
+        wire_batch_builder_add(&bb, TIME, SLICE_NULL, SLICE_LIT("a"), NULL, 0);
+        wire_batch_builder_skip(&bb);
+        assert_int_equal(wire_batch_builder_finish(&bb, &out, &e), 0);
+        assert_int_equal(bb.base_sequence, 13);
+        assert_int_equal(wire_batch_parse(bytes_slice(&out), &b, &e), 0);
+        assert_int_equal(wire_batch_check(&b, &e), 0);
+        assert_int_equal(wire_batch_check_client(&b, &e), ERR_INVALID);
+        assert_int_equal(wire_batch_offsets(&b), 3);
+        assert_int_equal(wire_batch_records(&b, 1000, NULL, &scratch, &records, &e), 0);
+        wire_record_iter_init(&it, records, &b, false);
+        assert_int_equal(wire_record_next(&it, &r, &e), 1);
+        assert_int_equal(r.offset_delta, 1);
+        assert_int_equal(wire_record_next(&it, &r, &e), 0);
+
+        bytes_clear(&out); /* nothing is left */
+        wire_batch_builder_skip(&bb);
+        bb.base_timestamp = bb.max_timestamp = TIME;
+        assert_int_equal(wire_batch_builder_finish(&bb, &out, &e), 0);
+        assert_int_equal(out.n, WIRE_BATCH_HEADER_BYTES);
+        assert_int_equal(wire_batch_parse(bytes_slice(&out), &b, &e), 0);
+        assert_int_equal(wire_batch_check(&b, &e), 0);
+        wire_record_iter_init(&it, b.records, &b, false);
+        assert_int_equal(wire_record_next(&it, &r, &e), 0);
+        wire_batch_builder_free(&bb);
+        bytes_free(&scratch);
+        bytes_free(&out);
+    }
+}
+
 static void put_crc(struct bytes *b)
 {
     be32_put(b->p + 17, crc32c(0, b->p + 21, b->n - 21));
@@ -299,6 +346,7 @@ int main(void)
         cmocka_unit_test(built_batches_read_back),
         cmocka_unit_test(offsets_and_epochs_are_patched),
         cmocka_unit_test(producer_fields_travel),
+        cmocka_unit_test(offsets_may_be_empty),
         cmocka_unit_test(header_rules_hold),
         cmocka_unit_test(every_flipped_bit_is_found),
         cmocka_unit_test(damaged_records_are_refused),

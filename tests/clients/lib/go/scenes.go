@@ -185,6 +185,23 @@ func refusal(c Client) string {
 	return fmt.Sprintf("bad record: %v; others of its batch: %v", said[1], said[0])
 }
 
+// quarantine: where refused records stood there is none, in place of a whole batch too.
+func quarantine(c Client) string {
+	if SplitTopic == "" {
+		panic(Skip("no contracts here"))
+	}
+	for _, values := range [][][]byte{{Order(1, 1), Order(2, -5), Order(3, 3)}, {Order(4, -1)}, {Order(5, 5), Order(6, -1)}, {Order(7, 7)}} {
+		for _, err := range c.Outcomes(SplitTopic, values) {
+			Expect(err == nil, "the producer hears of no error: %v", err)
+		}
+	}
+	for _, at := range [][2]int64{{0, 0}, {1, 2}, {3, 4}, {5, 6}} {
+		got := c.Read(SplitTopic, 0, at[0], 1)[0]
+		Expect(got.Offset == at[1], "from %d on: %d", at[0], got.Offset)
+	}
+	return "no error for the producer; consumers read the good records, also from an empty offset on"
+}
+
 // group is two members over six partitions, and what they have read.
 type group struct {
 	c         Client
@@ -324,6 +341,27 @@ func (g *group) admin() string {
 	return fmt.Sprintf("listed, described (%s), deleted", state)
 }
 
+// Enter is true when that is all there is to do: one record, or what an application is told of why it is not let in.
+func Enter(c Client) bool {
+	if !Entering {
+		return false
+	}
+	said := func() (err error) {
+		defer func() {
+			if why := recover(); why != nil {
+				err = fmt.Errorf("%v", why)
+			}
+		}()
+		return c.Outcomes(os.Getenv("CLIENTS_ENTER_TOPIC"), [][]byte{Order(1, 1)})[0]
+	}()
+	line := map[string]any{"ok": said == nil, "detail": ""}
+	if said != nil {
+		line["detail"] = said.Error()
+	}
+	say("enter", line)
+	return true
+}
+
 // Play goes through all steps.
 func Play(c Client) {
 	Step("admin-topics", "", "", func() string { skipped(c, "admin-topics"); return adminTopics(c) })
@@ -334,6 +372,7 @@ func Play(c Client) {
 	Step("seek-time", "", "", func() string { return seekTime(c) })
 	Step("signed", "", "", func() string { return signed(c) })
 	Step("refusal", "", "", func() string { return refusal(c) })
+	Step("quarantine", "", "", func() string { return quarantine(c) })
 	g := &group{c: c, topic: Prefix + "group", id: Prefix + "readers", seen: map[string]map[string]bool{}}
 	Step("group-join", "", "", g.join)
 	Step("group-rebalance", "", "", g.rebalance)

@@ -4,6 +4,8 @@
 package clients
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -20,9 +22,29 @@ var (
 	Prefix      = os.Getenv("CLIENTS_PREFIX")
 	Records, _  = strconv.Atoi(os.Getenv("CLIENTS_RECORDS"))
 	PlainTopic  = os.Getenv("CLIENTS_PLAIN_TOPIC")
+	SplitTopic  = os.Getenv("CLIENTS_SPLIT_TOPIC")
 	SignedTopic = os.Getenv("CLIENTS_SIGNED_TOPIC")
+	Login       = login{os.Getenv("CLIENTS_MECHANISM"), os.Getenv("CLIENTS_USER"), os.Getenv("CLIENTS_PASSWORD"), os.Getenv("CLIENTS_TOKEN")}
+	Entering    = os.Getenv("CLIENTS_STEPS") == "enter"
 	wanted      = strings.Fields(os.Getenv("CLIENTS_STEPS"))
 )
+
+// login is how to log in (doors.py); no mechanism: not by SASL.
+type login struct{ Mechanism, User, Password, Token string }
+
+// TLS is nil where the listener has none.
+func TLS() *tls.Config {
+	path := os.Getenv("CLIENTS_CA")
+	if path == "" {
+		return nil
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	Expect(config.RootCAs.AppendCertsFromPEM(Must(os.ReadFile(path))), "%s has no certificate", path)
+	if own := os.Getenv("CLIENTS_CERTIFICATE"); own != "" {
+		config.Certificates = []tls.Certificate{Must(tls.LoadX509KeyPair(own, os.Getenv("CLIENTS_CERTIFICATE_KEY")))}
+	}
+	return config
+}
 
 // Skip, as a panic, says that the step cannot be done with this client, and why.
 type Skip string

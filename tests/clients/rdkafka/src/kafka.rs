@@ -25,6 +25,10 @@ pub struct Kafka {
 
 pub fn config(words: &[(&str, &str)]) -> ClientConfig {
     let mut config = ClientConfig::new();
+    let file = std::fs::read_to_string(var("KCAT_CONFIG")).unwrap_or_default(); // how to log in (doors.py)
+    for (name, value) in file.lines().filter_map(|line| line.split_once('=')) {
+        config.set(name, value);
+    }
     config.set("bootstrap.servers", var("CLIENTS_BOOTSTRAP"));
     for (name, value) in words {
         config.set(*name, *value);

@@ -26,6 +26,13 @@ fn record(i: usize) -> Record {
     }
 }
 
+/// One record; or what an application is told of why it is not let in.
+fn enter(kafka: &Kafka) -> Outcome<String> {
+    let order = Record { value: br#"{"id": "o-1", "total": 1}"#.to_vec(), ..Record::default() };
+    kafka.produce(&var("CLIENTS_ENTER_TOPIC"), 0, &[order], &[])?;
+    Ok(String::new())
+}
+
 fn admin_topics(kafka: &Kafka) -> Outcome<String> {
     let topic = prefixed("admin");
     kafka.create(&topic, 3, &[("retention.ms", "3600000")])?;
@@ -104,22 +111,41 @@ fn signed(kafka: &Kafka) -> Outcome<String> {
     Ok(format!("{} accepted and verified; unsigned: {unsigned}", sent.len()))
 }
 
-fn orders(kafka: &Kafka, totals: &[i64]) -> Outcome<Vec<Option<String>>> {
+fn orders(kafka: &Kafka, topic: &str, totals: &[i64]) -> Outcome<Vec<Option<String>>> {
     let sent: Vec<Record> = totals.iter().enumerate().map(|(i, total)| order(i, *total)).collect();
-    let said = kafka.outcomes(&var("CLIENTS_PLAIN_TOPIC"), 0, &sent, &[("linger.ms", "500")])?;
+    let said = kafka.outcomes(topic, 0, &sent, &[("linger.ms", "500")])?;
     Ok(said.into_iter().map(|one| one.err().map(|e| e.to_string())).collect())
 }
 
 fn refusal(kafka: &Kafka) -> Outcome<String> {
-    let said = orders(kafka, &[1, -5, 3])?;
+    let topic = var("CLIENTS_PLAIN_TOPIC");
+    let said = orders(kafka, &topic, &[1, -5, 3])?;
     let bad = said[1].as_deref().ok_or("the order with a negative total is accepted")?;
-    let again = orders(kafka, &[1, 3])?;
+    let again = orders(kafka, &topic, &[1, 3])?;
     check(again.iter().all(Option::is_none), format!("the good ones are accepted alone: {again:?}"))?;
     Ok(format!("bad record: {bad}; others of its batch: {}", said[0].as_deref().unwrap_or("accepted")))
 }
 
+fn quarantine(kafka: &Kafka) -> Outcome<String> {
+    let topic = var("CLIENTS_SPLIT_TOPIC");
+    let begin = kafka.end(&topic, 0)?;
+    for totals in [&[1, -5, 3][..], &[-1], &[5, -1], &[7]] {
+        let said = orders(kafka, &topic, totals)?;
+        check(said.iter().all(Option::is_none), format!("the producer hears of no error: {said:?}"))?;
+    }
+    for (from, total) in [(0, 1), (1, 3), (3, 5), (5, 7)] {
+        let got: serde_json::Value = serde_json::from_slice(&kafka.read(&topic, 0, begin + from, 1)?[0].value)?;
+        check(got["total"] == total, format!("from {from} on: {got}"))?;
+    }
+    Ok("no error for the producer; consumers read the good records, also from an empty offset on".into())
+}
+
 fn main() -> Outcome<()> {
     let kafka = Kafka::new()?;
+    if var("CLIENTS_STEPS") == "enter" {
+        step("enter", json!({}), || enter(&kafka));
+        return Ok(());
+    }
     step("admin-topics", json!({}), || admin_topics(&kafka));
     for name in ["none", "gzip", "snappy", "lz4", "zstd"] {
         let topic = prefixed(&format!("codec-{name}"));
@@ -131,9 +157,11 @@ fn main() -> Outcome<()> {
     if var("CLIENTS_PLAIN_TOPIC").is_empty() {
         skip("signed", "no contracts here");
         skip("refusal", "no contracts here");
+        skip("quarantine", "no contracts here");
     } else {
         step("signed", json!({}), || signed(&kafka));
         step("refusal", json!({}), || refusal(&kafka));
+        step("quarantine", json!({}), || quarantine(&kafka));
     }
     group::play(&kafka);
     Ok(())

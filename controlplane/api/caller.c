@@ -1,0 +1,90 @@
+/* Who calls: by the token that the call shows, or by what is known of its connection. */
+#include "api/internal.h"
+
+#include "base/codec.h"
+
+#include <openssl/crypto.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+
+/* The scheme's case does not matter, and it may be followed by several blanks (RFC 9110, 11.4). */
+static struct slice credentials(struct slice field, struct slice scheme)
+{
+    if (field.n < scheme.n || !slice_eq_nocase(slice_of(field.p, scheme.n), scheme))
+        return SLICE_NULL;
+    size_t from = scheme.n;
+    while (from < field.n && field.p[from] == ' ')
+        from++;
+    return slice_of(field.p + from, field.n - from);
+}
+
+/* The cluster's own token, as the node's folder had it at its start, or as it was changed since
+ * then: the one before is good for a time, too. */
+static bool is_admin(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST_LENGTH])
+{
+    const struct view_secrets *s = &x->view->secrets;
+    const uint8_t *now = s->token_set ? s->token_sha256 : x->api->config.token_sha256;
+    bool before = s->token_set && x->call->now_ms < s->token_before_until_ms &&
+                  CRYPTO_memcmp(digest, s->token_before_sha256, SHA256_DIGEST_LENGTH) == 0;
+    return CRYPTO_memcmp(digest, now, SHA256_DIGEST_LENGTH) == 0 || before;
+}
+
+/* The cluster's own token, or a named one. */
+static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *c)
+{
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    SHA256(text.p, text.n, digest);
+    if (is_admin(x, digest))
+        return caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin"));
+    const struct view_token *t = view_token_by_digest(x->view, digest);
+    if (t && !view_token_is_good(t, x->call->now_ms))
+        x->over = t;
+    if (!t || x->over || !caller_enter(c, CALLER_NAMED_TOKEN, t->principal))
+        return false;
+    snprintf(c->token, sizeof c->token, "%.*s", SLICE_FMT(t->name));
+    return true;
+}
+
+/* As a bearer, or as the password of basic authentication, under any name: many registry clients
+ * can send nothing else. */
+static bool enter(struct api_ctx *x, struct caller *c)
+{
+    struct slice field = api_header(x->call, "authorization");
+    struct slice bearer = credentials(field, SLICE_LIT("bearer "));
+    struct slice basic = credentials(field, SLICE_LIT("basic "));
+    struct bytes pair = {0};
+    bool known = bearer.p && enter_by_token(x, bearer, c);
+    if (basic.p && basic.n <= API_BASIC_MAX && base64_get(basic, &pair)) {
+        const uint8_t *colon = pair.n ? memchr(pair.p, ':', pair.n) : NULL;
+        size_t at = colon ? (size_t)(colon - pair.p) + 1 : 0;
+        known = colon && enter_by_token(x, slice_of(pair.p + at, pair.n - at), c);
+    }
+    if (pair.p)
+        explicit_bzero(pair.p, pair.n);
+    bytes_free(&pair);
+    return known;
+}
+
+bool api_knows_caller(const struct api *a, const struct view *view, const struct api_call *call)
+{
+    struct api_ctx x = {.api = (struct api *)(uintptr_t)a, .view = view, .call = call};
+    struct caller c = call->caller;
+    return caller_has_entered(&c) || enter(&x, &c);
+}
+
+void api_authenticate(struct api_ctx *x)
+{
+    x->caller = x->call->caller;
+    if (!x->call->passed_on)
+        enter(x, &x->caller);
+    if (x->caller.via == CALLER_NAMED_TOKEN) {
+        x->token = view_token_by_name(x->view, slice_str(x->caller.token));
+        if (!x->token || !view_token_is_good(x->token, x->call->now_ms)) {
+            x->over = x->token; /* since another node looked at it, or the call had to wait */
+            x->token = NULL;
+            x->caller = (struct caller){0};
+            caller_set_address(&x->caller, slice_str(x->call->caller.address));
+        }
+    }
+    x->principal = caller_principal(&x->caller);
+}

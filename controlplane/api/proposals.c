@@ -1,0 +1,281 @@
+/* /v1/proposals: schemas that clients of the registry want for a topic that has a contract.
+ * Accepting one is an apply of the contract with that schema, by the same rules. */
+#include "api/internal.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "catalogue/subjects.h"
+#include "registry/registry.h"
+#include "schema/bundle.h"
+
+static const struct view_proposal *asked_for(struct api_ctx *x)
+{
+    int64_t id = 0;
+    for (size_t i = 0; i < x->param[0].n && id <= INT32_MAX; i++) {
+        uint8_t c = x->param[0].p[i];
+        id = c >= '0' && c <= '9' ? id * 10 + (c - '0') : INT64_MAX / 2;
+    }
+    const struct view_proposal *p =
+        id > 0 && id <= INT32_MAX ? view_proposal_by_id(x->view, (int32_t)id) : NULL;
+    if (p && api_sees_topic(x, p->topic))
+        return p;
+    api_problem(x, 404, "proposal.unknown",
+                "there is no such proposal: it was accepted or refused, or never made");
+    return NULL;
+}
+
+static void put_proposal(struct json_writer *w, const struct view_proposal *p)
+{
+    char text[TIME_TEXT_SIZE];
+    json_member_int(w, "id", p->id);
+    json_name(w, "topic");
+    json_put_string(w, p->topic);
+    json_member_cstr(w, "part", p->is_key ? "key" : "value");
+    json_member_cstr(w, "format", schema_format_name(p->format));
+    json_member_text(w, "client", p->client);
+    json_member_text(w, "principal", p->principal);
+    time_text(p->first_ms, text);
+    json_member_cstr(w, "first_at", text);
+    time_text(p->last_ms, text);
+    json_member_cstr(w, "last_at", text);
+    json_member_int(w, "times", p->times);
+}
+
+void api_list_proposals(struct api_ctx *x)
+{
+    struct slice topic = api_query(x, "topic");
+    struct json_writer w;
+    api_begin_list(x, &w);
+    for (size_t i = 0, n = view_proposals_n(x->view); i < n; i++) {
+        const struct view_proposal *p = view_proposal_at(x->view, i);
+        if ((topic.p && !slice_eq(p->topic, topic)) || !api_sees_topic(x, p->topic))
+            continue;
+        json_begin_object(&w);
+        put_proposal(&w, p);
+        json_end_object(&w);
+    }
+    api_end_list(&w);
+}
+
+void api_get_proposal(struct api_ctx *x)
+{
+    const struct view_proposal *p = asked_for(x);
+    struct json_writer w;
+    if (!p)
+        return;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    put_proposal(&w, p);
+    json_name(&w, "schema");
+    if (p->format == SCHEMA_PROTOBUF)
+        json_put_string(&w, view_proposal_text(p, x->arena));
+    else
+        json_put_raw(&w, view_proposal_text(p, x->arena));
+    json_end_object(&w);
+}
+
+/* ---- Deciding ---- */
+
+static void put_member(struct json_writer *w, const struct json_doc *doc, uint32_t name,
+                       uint32_t value)
+{
+    struct slice raw = json_raw(doc, value);
+    json_name_slice(w, json_raw(doc, name));
+    json_put_raw(w, json_type(doc, value) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw);
+}
+
+/* The contract's value, or key, with the proposed schema. */
+static void put_part(struct json_writer *w, const struct json_doc *doc, uint32_t part,
+                     struct slice text)
+{
+    json_begin_object(w);
+    for (uint32_t i = json_first(doc, part); i != JSON_NONE;) {
+        uint32_t value = json_sibling(doc, part, i);
+        if (!json_string_is(doc, i, SLICE_LIT("schema")))
+            put_member(w, doc, i, value);
+        i = json_sibling(doc, part, value);
+    }
+    json_name(w, "schema");
+    json_put_string(w, text);
+    json_end_object(w);
+}
+
+static void put_contract(const struct document *d, bool is_key, struct slice schema,
+                         struct bytes *out)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct json_writer w;
+    document_write(d, &text);
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    if (json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0)
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE;) {
+            uint32_t value = json_sibling(&doc, 0, i);
+            if (json_string_is(&doc, i, is_key ? SLICE_LIT("key") : SLICE_LIT("value"))) {
+                json_name_slice(&w, json_raw(&doc, i));
+                put_part(&w, &doc, value, schema);
+            } else {
+                put_member(&w, &doc, i, value);
+            }
+            i = json_sibling(&doc, 0, value);
+        }
+    json_end_object(&w);
+    json_free(&doc);
+    bytes_free(&text);
+}
+
+struct slice api_whole_schema(struct api_ctx *x, enum schema_format format, struct slice text,
+                              const struct view_reference *refs, size_t refs_n)
+{
+    struct schema_reference *of = NULL;
+    struct bytes whole = {0};
+    size_t n = 0, missing = 0;
+    if (refs_n &&
+        view_references(x->view, SLICE_LIT(""), refs, refs_n, x->arena, &of, &n, &missing) &&
+        schema_bundle(format, text, of, n, &whole))
+        text = arena_copy(x->arena, bytes_slice(&whole));
+    bytes_free(&whole);
+    return text;
+}
+
+bool api_put_schema(struct api_ctx *x, struct request *r, const struct document *d, bool is_key,
+                    struct slice schema, struct document_errors *errors)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    put_contract(d, is_key, schema, &text);
+    r->made_of = view_topic_by_name(x->view, d->name)->version;
+    r->documents = MEM_NEW(struct request_document);
+    r->documents_n = 1;
+    bool good = json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
+                api_prepare_document(x, &doc, 0, "", &r->documents[0], errors);
+    json_free(&doc);
+    bytes_free(&text);
+    return good;
+}
+
+/* {"accept":[..],"dry_run":true}; a body may be missing. */
+static bool take_options(struct api_ctx *x, struct request *r)
+{
+    static const char *const members[] = {"accept", "dry_run"};
+    struct json_doc doc = {0};
+    bool good = true;
+    if (x->call->body.n) {
+        good = api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2) &&
+               api_take_guards(x, &doc, json_get(&doc, 0, "accept"), r);
+        uint32_t dry = good ? json_get(&doc, 0, "dry_run") : JSON_NONE;
+        r->dry_run = json_type(&doc, dry) == JSON_TRUE;
+        if (dry != JSON_NONE && !r->dry_run && json_type(&doc, dry) != JSON_FALSE) {
+            api_problem(x, 400, "value.invalid", "\"dry_run\" must be true or false");
+            good = false;
+        }
+    }
+    json_free(&doc);
+    return good;
+}
+
+/* Where the contract cannot have the schema alone, people want to know too whom it would break: as
+ * the registry says it. */
+static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, struct slice schema,
+                          struct document_errors *errors)
+{
+    struct bytes body = {0};
+    struct json_doc doc = {0};
+    struct json_writer w;
+    struct registry_answer answer;
+    json_writer_init(&w, &body);
+    json_begin_object(&w);
+    json_name(&w, "schema");
+    json_put_string(&w, schema);
+    json_member_cstr(&w, "schemaType", schema_format_name(p->format));
+    json_end_object(&w);
+    const char *part = p->is_key ? "key" : "value";
+    struct registry_call call = {
+        .operation = REGISTRY_check_subject,
+        .param = {slice_str(arena_printf(x->arena, "%.*s-%s", SLICE_FMT(p->topic), part))},
+        .query = SLICE_LIT("verbose=true"),
+        .body = bytes_slice(&body)};
+    registry_call(x->view, &call, x->arena, &answer);
+    bool told = json_parse(&doc, bytes_slice(&answer.body), NULL, NULL) == 0;
+    uint32_t list = told ? json_get(&doc, 0, "messages") : JSON_NONE;
+    for (uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+         i != JSON_NONE; i = json_sibling(&doc, list, i))
+        document_errors_add(errors, "schema.incompatible",
+                            p->is_key ? "/key/schema" : "/value/schema", "%s",
+                            json_cstr(&doc, i, x->arena));
+    json_free(&doc);
+    bytes_free(&answer.body);
+    bytes_free(&body);
+}
+
+static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    api_put_plan(x, r, p->dry_run);
+}
+
+static void ask_to_accept(struct api_ctx *x, struct request *r, const struct view_proposal *p)
+{
+    struct api_pending *pending = api_pending_new(x);
+    pending->dry_run = r->dry_run;
+    pending->on_result = on_accepted;
+    r->proposal = p->id;
+    api_ask_catalogue(x, r, pending);
+}
+
+void api_accept_proposal(struct api_ctx *x)
+{
+    const struct view_proposal *p = asked_for(x);
+    const struct view_topic *t = p ? view_topic_by_name(x->view, p->topic) : NULL;
+    const struct document *d = t && !t->deleted ? view_topic_document(t, x->arena) : NULL;
+    struct document_errors errors = {0};
+    if (!p)
+        return;
+    if (!d) {
+        api_problem(x, 409, "proposal.unknown", "the topic has no contract any more");
+        return;
+    }
+    struct request *r = api_request_new(x, REQUEST_APPLY);
+    struct slice schema = api_whole_schema(x, p->format, view_proposal_text(p, x->arena),
+                                           p->reference, p->references_n);
+    bool good = api_may_write(x, d) && take_options(x, r);
+    if (good && !api_put_schema(x, r, d, p->is_key, schema, &errors)) {
+        add_conflicts(x, p, schema, &errors);
+        api_problem_list(x, 422, "document.refused",
+                         "nothing was changed: with this schema the contract breaks the rules "
+                         "listed. Change them together, and apply",
+                         &errors);
+        good = false;
+    }
+    if (good)
+        ask_to_accept(x, r, p);
+    else
+        request_free(r);
+    document_errors_free(&errors);
+}
+
+static void on_refused(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+void api_refuse_proposal(struct api_ctx *x)
+{
+    const struct view_proposal *p = asked_for(x);
+    const struct view_topic *t = p ? view_topic_by_name(x->view, p->topic) : NULL;
+    const struct document *d = t ? view_topic_document(t, x->arena) : NULL;
+    if (!p || (d && !api_may_write(x, d)))
+        return;
+    struct request *r = api_request_new(x, REQUEST_SUBJECT);
+    struct api_pending *pending = api_pending_new(x);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    r->subject->change = SUBJECT_REFUSE;
+    r->subject->id = p->id;
+    r->subject->level = -1;
+    pending->on_result = on_refused;
+    api_ask_catalogue(x, r, pending);
+}

@@ -1,0 +1,62 @@
+/* value.references: schemas of other subjects. What a contract's schema refers to is put into its
+ * text when the contract is planned or applied, so that no node has to look anything up for it. */
+#include "api/internal.h"
+#include "catalogue/subjects.h"
+#include "schema/bundle.h"
+
+static void refuse(struct document_errors *errors, struct slice name, const char *what,
+                   struct slice subject)
+{
+    document_errors_add(errors, "reference.unknown", "/value/references", "%.*s: %s %.*s",
+                        (int)(name.n < 80 ? name.n : 80), (const char *)name.p, what,
+                        (int)(subject.n < 80 ? subject.n : 80), (const char *)subject.p);
+}
+
+/* "money@3", or "money" for its latest version. */
+static bool find_version(const struct api_ctx *x, struct slice text, struct view_reference *out)
+{
+    size_t at = text.n;
+    int64_t number = 0;
+    while (at > 0 && text.p[at - 1] >= '0' && text.p[at - 1] <= '9')
+        at--;
+    bool named = at > 1 && at < text.n && text.n - at < 10 && text.p[at - 1] == '@';
+    for (size_t i = at; named && i < text.n; i++)
+        number = number * 10 + (text.p[i] - '0');
+    out->subject = named ? slice_of(text.p, at - 1) : text;
+    const struct view_subject *s = view_subject_by_name(x->view, SLICE_LIT(""), out->subject);
+    for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
+        out->version = s->version[i].version;
+        if (named ? out->version == number : !s->version[i].deleted)
+            return true;
+    }
+    return false;
+}
+
+bool api_put_references(struct api_ctx *x, struct document *d, struct document_errors *errors)
+{
+    struct contract *c = &d->topic;
+    const struct name_list *names = &c->value.reference_names, *of = &c->value.references;
+    struct view_reference *refs = arena_zalloc(x->arena, names->n + 1, sizeof *refs);
+    struct schema_reference *texts;
+    struct bytes out = {0};
+    size_t before = errors->n, n, missing = 0;
+    for (size_t i = 0; i < names->n; i++) {
+        refs[i].name = names->item[i];
+        if (!find_version(x, of->item[i], &refs[i]))
+            refuse(errors, names->item[i], "there is no such subject or version:", of->item[i]);
+    }
+    if (errors->n == before &&
+        !view_references(x->view, SLICE_LIT(""), refs, names->n, x->arena, &texts, &n, &missing))
+        refuse(errors, refs[missing].name,
+               "what it refers to itself is missing:", refs[missing].subject);
+    if (errors->n == before &&
+        !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
+        document_errors_add(errors, "reference.invalid", "/value/references",
+                            "the schema and those that it refers to must be JSON objects");
+    if (errors->n == before) {
+        c->value.schema_text = arena_copy(&d->arena, bytes_slice(&out));
+        c->value.reference_names.n = c->value.references.n = 0;
+    }
+    bytes_free(&out);
+    return errors->n == before;
+}

@@ -1,0 +1,263 @@
+/* The schema registry's resources (controlplane/registry) among the others: the same rights and the
+ * same way to the catalogue, in the form that registry clients read. */
+#include "api/internal.h"
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "registry/registry.h"
+
+static const char *const types[] = {REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE,
+                                    "application/json"};
+enum { TYPES_N = sizeof types / sizeof *types };
+
+/* What the answer to a change needs, while the catalogue decides. */
+struct api_registry_wait {
+    struct request_subject change; /* texts in the pending call's arena */
+    struct slice done;
+    const char *type;
+};
+
+/* /contexts/dev/subjects is /subjects in the context "dev". */
+void api_registry_path(struct api_ctx *x)
+{
+    static const struct slice root = SLICE_LIT("/contexts/");
+    struct slice path = x->call->path;
+    x->path = path;
+    if (!slice_starts(path, root))
+        return;
+    const uint8_t *rest = memchr(path.p + root.n, '/', path.n - root.n);
+    if (!rest)
+        return;
+    size_t at = (size_t)(rest - path.p);
+    x->registry_context = percent_decode(slice_of(path.p + root.n, at - root.n), false, x->arena);
+    x->path = slice_of(rest, path.n - at);
+}
+
+static bool sees(void *arg, struct slice subject)
+{
+    return api_sees(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject);
+}
+
+static struct registry_call call_of(struct api_ctx *x)
+{
+    struct registry_call call = {.operation = (enum registry_operation)x->registry_row,
+                                 .context = x->registry_context,
+                                 .query = x->call->query,
+                                 .body = x->call->body,
+                                 .client = api_header(x->call, "user-agent"),
+                                 .now_ms = x->call->now_ms,
+                                 .sees = api_sees_all_topics(x) ? NULL : sees,
+                                 .sees_arg = x};
+    for (size_t i = 0; i < REGISTRY_PARAMS_MAX && i < API_PARAMS_MAX; i++)
+        if (x->param[i].p)
+            call.param[i] = percent_decode(x->param[i], false, x->arena);
+    call.trusted = api_is_trusted(x, strstr(x->route->path, "{subject}")
+                                         ? registry_subject_name(&call, x->arena)
+                                         : SLICE_NULL);
+    return call;
+}
+
+struct slice api_registry_subject(struct api_ctx *x)
+{
+    struct registry_call call = call_of(x);
+    return strstr(x->route->path, "{subject}") ? registry_subject_name(&call, x->arena)
+                                               : SLICE_NULL;
+}
+
+static const char *type_of(const struct api_call *call)
+{
+    struct slice accept = api_header(call, "accept");
+    for (size_t i = 0; i < TYPES_N; i++)
+        if (accept.n && memmem(accept.p, accept.n, types[i], strlen(types[i])))
+            return types[i];
+    return types[0];
+}
+
+/* Of who shows no token http reads no very large body: the call comes without it. */
+static bool has_body(struct api_ctx *x)
+{
+    struct slice length = api_header(x->call, "content-length");
+    if (x->call->body.n || !length.n || slice_eq_str(length, "0"))
+        return true;
+    api_problem(x, 413, "body.too-large",
+                "the schema is too large to be taken without the operators' token");
+    return false;
+}
+
+/* A page of another origin can make a browser send anything but these without asking first, and
+ * registering needs no token. */
+static bool is_json(struct api_ctx *x)
+{
+    struct slice type = api_header(x->call, "content-type");
+    for (size_t i = 0; i < TYPES_N; i++)
+        if (slice_starts(type, slice_str(types[i])))
+            return true;
+    if (slice_starts(type, SLICE_LIT("application/octet-stream")))
+        return true;
+    api_problem(x, 415, "body.type", "send the body with \"Content-Type: %s\" or application/json",
+                types[0]);
+    return false;
+}
+
+static void respond(struct api_ctx *x, const char *type, struct registry_answer *answer)
+{
+    x->resp->status = answer->status;
+    x->resp->content_type = type;
+    x->resp->body = answer->body;
+}
+
+static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct registry_answer answer;
+    registry_result(x->view, &p->registry->change, p->registry->done, r, x->arena, &answer);
+    respond(x, p->registry->type, &answer);
+}
+
+static struct slice keep(struct arena *a, struct slice s)
+{
+    return s.p ? arena_copy(a, s) : s;
+}
+
+static void copy_change(struct arena *a, const struct request_subject *from,
+                        struct request_subject *to)
+{
+    *to = *from;
+    to->context = keep(a, from->context);
+    to->subject = keep(a, from->subject);
+    to->text = keep(a, from->text);
+    to->metadata = keep(a, from->metadata);
+    to->rules = keep(a, from->rules);
+    to->client = keep(a, from->client);
+    to->config = keep(a, from->config);
+    struct view_reference *refs = arena_zalloc(a, from->references_n + 1, sizeof *refs);
+    for (size_t i = 0; i < from->references_n; i++) {
+        refs[i] = from->reference[i];
+        refs[i].name = keep(a, refs[i].name);
+        refs[i].subject = keep(a, refs[i].subject);
+    }
+    to->reference = refs;
+}
+
+static struct api_pending *wait_for(struct api_ctx *x, const struct registry_answer *answer,
+                                    api_result_fn then)
+{
+    struct api_pending *p = api_pending_new(x);
+    p->registry = arena_zalloc(&p->arena, 1, sizeof *p->registry);
+    copy_change(&p->arena, answer->change, &p->registry->change);
+    p->registry->done = keep(&p->arena, answer->done);
+    p->registry->type = type_of(x->call);
+    p->on_result = then;
+    return p;
+}
+
+/* The contract has it now: its latest version is the answer. Or it cannot be applied as it is, for
+ * it breaks a newer policy: then its team decides. */
+static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code && r->code != ERR_UNAVAILABLE && strcmp(r->reason, "subject.moved") != 0) {
+        p->next = p->otherwise;
+        p->otherwise = NULL;
+        p->on_result = on_result;
+        return;
+    }
+    const struct request_subject *change = &p->registry->change;
+    struct registry_call call = {.operation = REGISTRY_get_version,
+                                 .context = change->context,
+                                 .param = {change->subject, SLICE_LIT("latest")}};
+    struct registry_answer answer;
+    if (r->code)
+        registry_result(x->view, change, SLICE_NULL, r, x->arena, &answer);
+    else
+        registry_call(x->view, &call, x->arena, &answer);
+    respond(x, p->registry->type, &answer);
+}
+
+static struct request *change_request(struct api_ctx *x, const struct registry_answer *answer)
+{
+    struct request *r = api_request_new(x, REQUEST_SUBJECT);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    copy_change(&r->arena, answer->change, r->subject);
+    /* These may be asked twice as they are. The catalogue remembers few results, and who has no
+     * token must not push those of others out. */
+    if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
+        r->idempotency_key = SLICE_NULL;
+    request_prepare(r); /* here, and not on the thread that has heartbeats to answer */
+    return r;
+}
+
+/* By a policy, without a person: an apply of the contract like any other. False: the contract
+ * cannot have this schema alone, and it is proposed. */
+static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answer)
+{
+    struct document_errors errors = {0};
+    const struct document *d = view_topic_document(answer->accept, x->arena);
+    struct request *r = api_request_new(x, REQUEST_APPLY);
+    r->principal = SLICE_LIT("policy");
+    r->owner_checked = false; /* its team has agreed to such schemas by the policy */
+    const struct request_subject *of = answer->change;
+    struct slice schema =
+        api_whole_schema(x, of->format, of->text, of->reference, of->references_n);
+    bool good = d && api_put_schema(x, r, d, answer->is_key, schema, &errors);
+    document_errors_free(&errors);
+    if (!good) {
+        request_free(r);
+        return false;
+    }
+    struct api_pending *p = wait_for(x, answer, on_accepted);
+    p->otherwise = change_request(x, answer);
+    api_ask_catalogue(x, r, p);
+    return true;
+}
+
+/* The catalogue decides, where the controller is: there the call is judged anew. */
+static void ask(struct api_ctx *x, const struct registry_answer *answer)
+{
+    if (!api_is_controller(x)) {
+        api_pass_on(x);
+        return;
+    }
+    if (answer->accept && accept_at_once(x, answer))
+        return;
+    api_ask_catalogue(x, change_request(x, answer), wait_for(x, answer, on_result));
+}
+
+void api_registry(struct api_ctx *x)
+{
+    struct registry_answer answer;
+    if (x->route->request && !x->call->passed_on && (!has_body(x) || !is_json(x)))
+        return;
+    struct registry_call call = call_of(x);
+    registry_call(x->view, &call, x->arena, &answer);
+    if (answer.change)
+        ask(x, &answer);
+    else
+        respond(x, type_of(x->call), &answer);
+}
+
+/* ---- Problems ---- */
+
+void api_shape(struct slice path, struct api_response *r)
+{
+    struct json_doc doc = {0};
+    struct arena a;
+    if (!r->content_type || strcmp(r->content_type, "application/problem+json") != 0 ||
+        !registry_has_path(path))
+        return;
+    arena_init(&a, 0);
+    bool good = json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0 &&
+                json_type(&doc, 0) == JSON_OBJECT;
+    uint32_t code_at = good ? json_get(&doc, 0, "code") : JSON_NONE;
+    uint32_t detail_at = good ? json_get(&doc, 0, "detail") : JSON_NONE;
+    struct slice code =
+        json_type(&doc, code_at) == JSON_STRING ? json_string(&doc, code_at, &a) : SLICE_NULL;
+    struct slice detail = json_type(&doc, detail_at) == JSON_STRING
+                              ? json_string(&doc, detail_at, &a)
+                              : SLICE_LIT("failed");
+    struct bytes body = {0};
+    registry_put_error(&body, registry_error_code(r->status, code), detail);
+    bytes_free(&r->body);
+    r->body = body;
+    r->content_type = types[0];
+    json_free(&doc);
+    arena_free(&a);
+}

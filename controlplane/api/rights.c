@@ -1,0 +1,349 @@
+/* Who may do what, as a whole: the switch, why somebody may or may not, and whom the rules would
+ * refuse of those who did something lately. */
+#include "access/rules.h"
+#include "api/internal.h"
+#include "base/codec.h"
+#include "base/map.h"
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+/* ---- the switch ---- */
+
+static void put_administrators(struct api_ctx *x, struct json_writer *w)
+{
+    struct map told;
+    map_init(&told, be64_get(x->api->config.token_sha256));
+    json_begin_array(w);
+    for (size_t i = 0; i < x->view->documents_n; i++) {
+        const struct view_document *d = view_document_at(x->view, i);
+        const struct grant *g = &d->document->grant;
+        if (d->kind != DOCUMENT_GRANT || !access_makes_administrators(g))
+            continue;
+        for (size_t k = 0; k < g->principals.n; k++)
+            if (!map_put(&told, g->principals.item[k], x))
+                json_put_string(w, g->principals.item[k]);
+    }
+    json_end_array(w);
+    map_free(&told);
+}
+
+static void put_unchecked(struct api_ctx *x, struct json_writer *w)
+{
+    enum { TOLD_MAX = 1000 };
+    struct view_unchecked u;
+    size_t at = 0;
+    json_begin_array(w);
+    for (size_t n = 0; n < TOLD_MAX && view_next_unchecked(x->view, &at, &u); n++) {
+        char when[TIME_TEXT_SIZE];
+        time_text(u.updated_ms, when);
+        json_begin_object(w);
+        json_member_cstr(w, "kind", u.is_user ? "User" : "Grant");
+        json_member_text(w, "name", u.name);
+        json_member_text(w, "by", u.by);
+        json_member_cstr(w, "updated_at", when);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+static void put_access(struct api_ctx *x)
+{
+    struct json_writer w;
+    struct access_rules *rules = view_access_rules(x->view);
+    size_t grants = 0;
+    for (size_t i = 0; i < x->view->documents_n; i++)
+        grants += view_document_at(x->view, i)->kind == DOCUMENT_GRANT;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_member_int(&w, "grants", (int64_t)grants);
+    json_member_bool(&w, "administrator", access_has_administrator(rules));
+    json_name(&w, "administrators");
+    put_administrators(x, &w);
+    json_name(&w, "unchecked");
+    put_unchecked(x, &w);
+    json_end_object(&w);
+    access_unref(rules);
+}
+
+void api_get_access(struct api_ctx *x)
+{
+    put_access(x);
+}
+
+static void on_switched(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    put_access(x);
+}
+
+void api_put_access(struct api_ctx *x)
+{
+    static const char *const members[] = {"access", "accept"};
+    struct json_doc doc = {0};
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2)) {
+        uint32_t value = json_get(&doc, 0, "access");
+        bool on = json_string_is(&doc, value, SLICE_LIT("on"));
+        if (!on && !json_string_is(&doc, value, SLICE_LIT("off"))) {
+            api_problem(x, 422, "value.invalid", "\"access\" must be \"on\" or \"off\"");
+        } else {
+            struct request *r = api_request_new(x, REQUEST_ACCESS);
+            r->enable = on;
+            if (api_take_guards(x, &doc, json_get(&doc, 0, "accept"), r)) {
+                struct api_pending *p = api_pending_new(x);
+                p->on_result = on_switched;
+                api_ask_catalogue(x, r, p);
+            } else {
+                request_free(r);
+            }
+        }
+    }
+    json_free(&doc);
+}
+
+/* ---- one question ---- */
+
+static const char *why_text(struct api_ctx *x, const struct access_answer *a)
+{
+    const char *rule = arena_printf(x->arena, "%.*s", SLICE_FMT(a->rule));
+    switch (a->why) {
+    case ACCESS_BY_GRANT:
+        return arena_printf(x->arena, "the grant %s %s it", rule, a->allowed ? "allows" : "denies");
+    case ACCESS_BY_PRODUCER:
+        return arena_printf(x->arena, "it writes for the producer %s", rule);
+    case ACCESS_BY_TEAM:
+        return arena_printf(x->arena, "it is a member of the team %s, which owns it", rule);
+    case ACCESS_BY_ROOT:
+    case ACCESS_BY_TOKEN:
+    case ACCESS_BY_NOTHING:
+        break;
+    }
+    return "no grant, producer or team allows it";
+}
+
+/* A right is not all that a record needs where its topic has a contract. */
+static const char *contract_text(const struct api_ctx *x, const struct access_question *q)
+{
+    const struct view_topic *t =
+        q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_WRITE
+            ? view_topic_by_name(x->view, q->name)
+            : NULL;
+    if (!t || !t->governed)
+        return "";
+    if (t->contract->signing.required)
+        return "; its contract takes signed records only";
+    return view_principal_may_write(x->view, q->principal, q->name)
+               ? ""
+               : "; but its contract takes unsigned records only from the principals of a "
+                 "Producer, "
+                 "and none names this one";
+}
+
+static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
+                    const struct access_answer *a)
+{
+    static const char *const kinds[] = {[ACCESS_BY_GRANT] = "Grant",
+                                        [ACCESS_BY_PRODUCER] = "Producer",
+                                        [ACCESS_BY_TEAM] = "Team",
+                                        [ACCESS_BY_NOTHING] = NULL};
+    json_member_bool(w, "allowed", a->allowed);
+    json_name(w, "rule");
+    if (a->rule.p)
+        json_put_cstr(w, arena_printf(x->arena, "%s/%.*s", kinds[a->why], SLICE_FMT(a->rule)));
+    else
+        json_put_null(w);
+    json_member_cstr(
+        w, "why",
+        arena_printf(x->arena, "%s%s", why_text(x, a), a->allowed ? contract_text(x, q) : ""));
+}
+
+void api_explain_access(struct api_ctx *x)
+{
+    struct slice operation = api_query(x, "operation"), resource = api_query(x, "resource");
+    struct access_question q = {.principal = api_query(x, "principal"),
+                                .need = {ACCESS_DESCRIBE, ACCESS_TOPIC},
+                                .name = api_query(x, "name"),
+                                .host = api_query(x, "host"),
+                                .view = x->view};
+    if (!q.principal.n)
+        q.principal = x->principal;
+    if (operation.n) /* api_query_ok knows the words */
+        access_operation_parse(operation, &q.need.operation);
+    if (resource.n)
+        access_resource_parse(resource, &q.need.resource);
+    struct access_rules *rules = view_access_rules(x->view);
+    struct access_answer answer;
+    struct json_writer w;
+    q.rules = rules;
+    access_decide(&q, &answer);
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    put_why(x, &w, &q, &answer);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_end_object(&w);
+    access_unref(rules);
+}
+
+/* ---- the dry run ---- */
+
+struct deed {
+    struct access_question q;
+    int64_t times;
+    struct slice last; /* RFC 3339: bytes order it */
+    struct access_answer answer;
+};
+
+static struct slice member(const struct json_doc *doc, uint32_t item, const char *name,
+                           struct arena *a)
+{
+    uint32_t i = json_get(doc, item, name);
+    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
+}
+
+static bool read_deed(struct api_ctx *x, const struct json_doc *doc, uint32_t item, struct deed *d)
+{
+    *d = (struct deed){.q = {.principal = member(doc, item, "principal", x->arena),
+                             .name = member(doc, item, "name", x->arena),
+                             .host = member(doc, item, "host", x->arena),
+                             .view = x->view},
+                       .last = member(doc, item, "last", x->arena)};
+    return access_operation_parse(member(doc, item, "operation", x->arena), &d->q.need.operation) &&
+           access_resource_parse(member(doc, item, "resource", x->arena), &d->q.need.resource) &&
+           json_int64(doc, json_get(doc, item, "times"), &d->times);
+}
+
+/* Of several hosts and nodes one line: whoever is refused is named once for each thing. */
+struct deeds {
+    struct deed *item;
+    size_t n, cap;
+    struct map by_key; /* -> its place, plus one */
+};
+
+static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
+{
+    struct slice key = slice_str(arena_printf(x->arena, "%d %d %d %.*s\n%.*s", d->q.need.operation,
+                                              d->q.need.resource, d->q.name.p != NULL,
+                                              SLICE_FMT(d->q.principal), SLICE_FMT(d->q.name)));
+    uintptr_t at = (uintptr_t)map_get(&all->by_key, key);
+    if (!at) {
+        MEM_ROOM(all->item, all->n, all->cap, 64);
+        all->item[all->n++] = *d;
+        map_put(&all->by_key, key, (void *)(uintptr_t)all->n);
+        return;
+    }
+    struct deed *known = &all->item[at - 1];
+    known->times += d->times;
+    if (slice_cmp(known->last, d->last) < 0)
+        known->last = d->last;
+}
+
+static int compare_deeds(const void *a, const void *b)
+{
+    const struct deed *x = a, *y = b;
+    int cmp = slice_cmp(x->q.principal, y->q.principal);
+    return cmp ? cmp : (x->times < y->times) - (x->times > y->times);
+}
+
+static void put_deed(struct api_ctx *x, struct json_writer *w, const struct deed *d)
+{
+    json_begin_object(w);
+    json_member_text(w, "principal", d->q.principal);
+    json_member_cstr(w, "operation", access_operation_name(d->q.need.operation));
+    json_member_cstr(w, "resource", access_resource_name(d->q.need.resource));
+    json_name(w, "name");
+    if (d->q.name.p)
+        json_put_string(w, d->q.name);
+    else
+        json_put_null(w);
+    json_member_int(w, "times", d->times);
+    json_member_text(w, "last", d->last);
+    json_member_cstr(w, "why", why_text(x, &d->answer));
+    json_end_object(w);
+}
+
+/* As node/kafka/access.c asks: who may create in the cluster may create each topic. */
+static void judge(struct deed *d)
+{
+    access_decide(&d->q, &d->answer);
+    if (d->answer.allowed || d->q.need.operation != ACCESS_CREATE ||
+        d->q.need.resource != ACCESS_TOPIC)
+        return;
+    struct access_question cluster = d->q;
+    struct access_answer answer;
+    cluster.need.resource = ACCESS_CLUSTER;
+    cluster.name = SLICE_NULL;
+    access_decide(&cluster, &answer);
+    if (answer.allowed)
+        d->answer = answer;
+}
+
+static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
+                     size_t n)
+{
+    enum { TOLD_MAX = 1000 };
+    struct access_rules *rules = view_access_rules(x->view);
+    struct deeds refused = {0};
+    struct deed d;
+    size_t seen = 0;
+    struct slice anonymous = SLICE_NULL; /* when such a client did something last */
+    (void)p;
+    map_init(&refused.by_key, be64_get(x->api->config.token_sha256));
+    for (size_t i = 0; i < n; i++) {
+        struct json_doc doc = {0};
+        uint32_t list = api_part_parse(&part[i], &doc) ? json_get(&doc, 0, "items") : JSON_NONE;
+        uint32_t item = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+        for (; item != JSON_NONE; item = json_sibling(&doc, list, item)) {
+            if (!read_deed(x, &doc, item, &d))
+                continue;
+            d.q.rules = rules;
+            judge(&d);
+            seen++;
+            if (slice_eq_str(d.q.principal, "anonymous") && slice_cmp(anonymous, d.last) < 0)
+                anonymous = d.last;
+            if (!d.answer.allowed)
+                add_deed(x, &refused, &d);
+        }
+        json_free(&doc);
+    }
+    if (refused.n)
+        qsort(refused.item, refused.n, sizeof *refused.item, compare_deeds);
+    struct json_writer w;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_member_int(&w, "seen", (int64_t)seen);
+    json_member_int(&w, "refused", (int64_t)refused.n);
+    json_name(&w, "anonymous_last");
+    if (anonymous.n)
+        json_put_string(&w, anonymous);
+    else
+        json_put_null(&w);
+    json_name(&w, "items");
+    json_begin_array(&w);
+    for (size_t i = 0; i < refused.n && i < TOLD_MAX; i++)
+        put_deed(x, &w, &refused.item[i]);
+    json_end_array(&w);
+    api_put_missing(&w, part, n);
+    json_end_object(&w);
+    map_free(&refused.by_key);
+    mem_free(refused.item);
+    access_unref(rules);
+}
+
+void api_preview_access(struct api_ctx *x)
+{
+    struct api_pending *p = api_pending_new(x);
+    if (api_scope_node(x)) {
+        p->on_reply = api_on_list_reply;
+        api_ask(x, p);
+        return;
+    }
+    p->on_gathered = on_deeds;
+    api_gather_all(x, p, SLICE_LIT("/v1/access/preview"), SLICE_NULL);
+}

@@ -1,0 +1,74 @@
+/* Who may write and read a topic, and which document says so. */
+#include "api/internal.h"
+
+#define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
+
+static void put_rule(struct json_writer *w, const char *kind, struct slice name,
+                     const struct name_list *principals, uint32_t operations, bool deny)
+{
+    json_begin_object(w);
+    json_name(w, "document");
+    json_begin_object(w);
+    json_member_cstr(w, "kind", kind);
+    json_name(w, "name");
+    json_put_string(w, name);
+    json_end_object(w);
+    json_name(w, "principals");
+    json_begin_array(w);
+    for (size_t i = 0; i < principals->n; i++)
+        json_put_string(w, principals->item[i]);
+    json_end_array(w);
+    json_member_cstr(w, "effect", deny ? "deny" : "allow");
+    json_member_bool(w, "write", operations & BIT(WRITE));
+    json_member_bool(w, "read", operations & BIT(READ));
+    json_member_bool(w, "alter", operations & BIT(ALTER));
+    json_end_object(w);
+}
+
+static bool fits(const struct name_list *patterns, struct slice topic)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (access_pattern_fits(patterns->item[i], topic))
+            return true;
+    return false;
+}
+
+/* Roles that are about the whole cluster need no names. */
+static uint32_t granted(const struct grant *g, struct slice topic)
+{
+    bool whole = g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_OWNER &&
+                 g->role != ACCESS_ROLE_PRODUCER && g->role != ACCESS_ROLE_CONSUMER &&
+                 g->topics.n + g->groups.n + g->transactional_ids.n == 0;
+    if (!whole && !fits(&g->topics, topic))
+        return 0;
+    return g->role == ACCESS_ROLE_NONE ? g->operations
+                                       : access_role_operations(g->role, ACCESS_TOPIC);
+}
+
+static void put_document(struct json_writer *w, const struct document *d,
+                         const struct view_topic *t)
+{
+    uint32_t operations = d->kind == DOCUMENT_GRANT ? granted(&d->grant, t->name) : 0;
+    if (d->kind == DOCUMENT_PRODUCER && view_producer_granted(&d->producer, t->name))
+        put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), false);
+    else if (d->kind == DOCUMENT_TEAM && t->contract && slice_eq(t->contract->team, d->name))
+        put_rule(w, "Team", d->name, &d->team.members, ACCESS_ALL_OPERATIONS, false);
+    else if (operations & (BIT(WRITE) | BIT(READ) | BIT(ALTER)))
+        put_rule(w, "Grant", d->name, &d->grant.principals, operations, d->grant.deny);
+}
+
+void api_get_topic_rights(struct api_ctx *x)
+{
+    const struct view_topic *t = api_topic_or_404(x);
+    struct json_writer w;
+    if (!t)
+        return;
+    api_begin_list(x, &w);
+    for (size_t i = 0; i < x->view->documents_n; i++)
+        put_document(&w, view_document_at(x->view, i)->document, t);
+    json_end_array(&w);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_name(&w, "next");
+    json_put_null(&w);
+    json_end_object(&w);
+}

@@ -1,0 +1,344 @@
+/* Users who log in with a password. What is kept of it never leaves by these resources. */
+#include "api/internal.h"
+
+#include "base/codec.h"
+#include "catalogue/limits.h"
+
+enum { PASSWORD_LEAST = 8, PASSWORD_MOST = 128 }; /* characters: sasl.h takes 512 bytes */
+
+static void put_mechanism(struct json_writer *w, enum scram_hash hash)
+{
+    json_put_cstr(w, hash == SCRAM_SHA_512 ? "SCRAM-SHA-512" : "SCRAM-SHA-256");
+}
+
+/* The user whose first credential is the i-th; how many there are. */
+static size_t put_user(struct json_writer *w, const struct view *v, size_t i)
+{
+    const struct view_credential *first = view_credential_at(v, i), *last = first;
+    char time[TIME_TEXT_SIZE];
+    size_t n = 0;
+    json_begin_object(w);
+    json_name(w, "name");
+    json_put_string(w, first->user);
+    json_name(w, "credentials");
+    json_begin_array(w);
+    for (; i + n < view_credentials_n(v); n++) {
+        const struct view_credential *k = view_credential_at(v, i + n);
+        if (!slice_eq(k->user, first->user))
+            break;
+        last = k->updated_ms > last->updated_ms ? k : last;
+        json_begin_object(w);
+        json_name(w, "mechanism");
+        put_mechanism(w, k->keys.hash);
+        json_name(w, "iterations");
+        json_put_int(w, k->keys.iterations);
+        json_end_object(w);
+    }
+    json_end_array(w);
+    json_name(w, "updated_at");
+    time_text(last->updated_ms, time);
+    json_put_cstr(w, time);
+    json_end_object(w);
+    return n;
+}
+
+/* Where the user's credentials begin, or would. */
+static size_t find_user(const struct view *v, struct slice name, bool *found)
+{
+    size_t from = 0, to = view_credentials_n(v);
+    while (from < to) {
+        size_t middle = from + (to - from) / 2;
+        if (slice_cmp(view_credential_at(v, middle)->user, name) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    *found = from < view_credentials_n(v) && slice_eq(view_credential_at(v, from)->user, name);
+    return from;
+}
+
+void api_list_users(struct api_ctx *x)
+{
+    int32_t limit;
+    struct slice cursor, last = SLICE_NULL;
+    struct json_writer w;
+    bool found;
+    if (!api_page(x, &limit, &cursor))
+        return;
+    size_t i = cursor.n ? find_user(x->view, cursor, &found) : 0, n = view_credentials_n(x->view);
+    while (cursor.n && i < n && slice_eq(view_credential_at(x->view, i)->user, cursor))
+        i++;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_name(&w, "items");
+    json_begin_array(&w);
+    for (; i < n && limit > 0; limit--) {
+        last = view_credential_at(x->view, i)->user;
+        i += put_user(&w, x->view, i);
+    }
+    json_end_array(&w);
+    json_name(&w, "next");
+    if (i < n)
+        json_put_string(&w, last);
+    else
+        json_put_null(&w);
+    json_end_object(&w);
+}
+
+static void answer_user(struct api_ctx *x, struct slice name, int status)
+{
+    bool found;
+    struct json_writer w;
+    size_t i = find_user(x->view, name, &found);
+    if (found) {
+        api_json(x, status, &w);
+        put_user(&w, x->view, i);
+        return;
+    }
+    api_problem(x, 404, "user.unknown", "there is no user named %.*s",
+                (int)(name.n > 250 ? 250 : name.n), (const char *)name.p);
+}
+
+void api_get_user(struct api_ctx *x)
+{
+    answer_user(x, x->param[0], 200);
+}
+
+static void on_set(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    answer_user(x, p->name, 200);
+}
+
+static void on_removed(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    x->resp->status = 204;
+}
+
+static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
+{
+    struct api_pending *p = api_pending_new(x);
+    p->name = arena_copy(&p->arena, x->param[0]);
+    p->on_result = on_result;
+    api_ask_catalogue(x, r, p);
+}
+
+/* Both hashes of the one password: clients take what they know. */
+static void set_password(struct api_ctx *x, struct request *r, struct slice password,
+                         int64_t iterations)
+{
+    struct request_credential *k = arena_zalloc(&r->arena, 2, sizeof *k);
+    for (int i = 0; i < 2; i++) {
+        k[i].user = arena_copy(&r->arena, x->param[0]);
+        k[i].keys.hash = i ? SCRAM_SHA_512 : SCRAM_SHA_256;
+        k[i].keys.iterations = (int32_t)iterations;
+        k[i].keys.salt_n = SCRAM_NEW_SALT_BYTES;
+        memcpy(k[i].keys.salt, x->call->random + (size_t)i * SCRAM_NEW_SALT_BYTES,
+               SCRAM_NEW_SALT_BYTES);
+        scram_keys_of_password(&k[i].keys, password);
+    }
+    r->credential = k;
+    r->credentials_n = 2;
+}
+
+static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    uint32_t i = json_get(doc, 0, "new");
+    bool found;
+    size_t at = find_user(x->view, x->param[0], &found);
+    if (i == JSON_NONE)
+        return true;
+    if (json_type(doc, i) != JSON_TRUE && json_type(doc, i) != JSON_FALSE) {
+        api_problem(x, 422, "value.invalid",
+                    "\"new\" is true (there is no such user yet) or false (there is)");
+        return false;
+    }
+    if (json_type(doc, i) == JSON_TRUE) {
+        r->if_resource_version = UINT64_MAX;
+        return true;
+    }
+    if (!found) {
+        answer_user(x, x->param[0], 200); /* 404 */
+        return false;
+    }
+    r->if_resource_version = view_credential_at(x->view, at)->rev;
+    return true;
+}
+
+void api_put_user(struct api_ctx *x)
+{
+    static const char *const members[] = {"password", "iterations", "new"};
+    struct json_doc doc = {0};
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3)) {
+        uint32_t text = json_get(&doc, 0, "password"), number = json_get(&doc, 0, "iterations");
+        int64_t iterations = SCRAM_ITERATIONS_MIN;
+        struct slice password =
+            json_type(&doc, text) == JSON_STRING ? json_string(&doc, text, x->arena) : SLICE_NULL;
+        struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
+        size_t n = utf8_length(password);
+        if (n < PASSWORD_LEAST || n > PASSWORD_MOST || memchr(password.p, 0, password.n)) {
+            api_problem(x, 422, "password.invalid",
+                        "a password has %d to %d characters, none of them NUL", PASSWORD_LEAST,
+                        PASSWORD_MOST);
+            request_free(r);
+        } else if (number != JSON_NONE &&
+                   (!json_int64(&doc, number, &iterations) || iterations < SCRAM_ITERATIONS_MIN ||
+                    iterations > SCRAM_ITERATIONS_MAX)) {
+            api_problem(x, 422, "iterations.invalid", "4096 to 16384 iterations are possible");
+            request_free(r);
+        } else if (!take_new(x, &doc, r)) {
+            request_free(r);
+        } else {
+            set_password(x, r, password, iterations);
+            ask(x, r, on_set);
+        }
+    }
+    json_free(&doc);
+}
+
+void api_delete_user(struct api_ctx *x)
+{
+    bool found;
+    find_user(x->view, x->param[0], &found);
+    if (!found) {
+        answer_user(x, x->param[0], 200); /* 404 */
+        return;
+    }
+    struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
+    struct request_credential *k = arena_zalloc(&r->arena, 1, sizeof *k);
+    k->user = arena_copy(&r->arena, x->param[0]);
+    k->remove = true;
+    r->credential = k;
+    r->credentials_n = 1;
+    ask(x, r, on_removed);
+}
+
+/* ---- backups: what is kept of passwords and tokens, for writ backup and writ restore alone ----
+ */
+
+static void put_bytes(struct json_writer *w, const char *name, const uint8_t *p, size_t n)
+{
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(p, n));
+    json_name(w, name);
+    json_put_string(w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void api_export_users(struct api_ctx *x)
+{
+    struct json_writer w;
+    if (!api_may_back_up(x))
+        return;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_name(&w, "users");
+    json_begin_array(&w);
+    for (size_t i = 0; i < view_credentials_n(x->view); i++) {
+        const struct view_credential *k = view_credential_at(x->view, i);
+        size_t n = scram_key_bytes(k->keys.hash);
+        json_begin_object(&w);
+        json_name(&w, "name");
+        json_put_string(&w, k->user);
+        json_name(&w, "mechanism");
+        put_mechanism(&w, k->keys.hash);
+        json_name(&w, "iterations");
+        json_put_int(&w, k->keys.iterations);
+        put_bytes(&w, "salt", k->keys.salt, k->keys.salt_n);
+        put_bytes(&w, "stored_key", k->keys.stored_key, n);
+        put_bytes(&w, "server_key", k->keys.server_key, n);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    api_export_tokens(x, &w);
+    json_end_object(&w);
+}
+
+static bool take_bytes(struct api_ctx *x, const struct json_doc *doc, uint32_t object,
+                       const char *name, uint8_t *out, size_t cap, size_t *n)
+{
+    uint32_t i = json_get(doc, object, name);
+    return json_type(doc, i) == JSON_STRING &&
+           base64url_get(json_string(doc, i, x->arena), out, cap, n);
+}
+
+static bool take_credential(struct api_ctx *x, const struct json_doc *doc, uint32_t object,
+                            struct request_credential *k)
+{
+    struct scram_keys *keys = &k->keys;
+    uint32_t name = json_get(doc, object, "name"), hash = json_get(doc, object, "mechanism");
+    int64_t iterations;
+    size_t stored, server;
+    keys->hash = json_string_is(doc, hash, SLICE_LIT("SCRAM-SHA-512"))   ? SCRAM_SHA_512
+                 : json_string_is(doc, hash, SLICE_LIT("SCRAM-SHA-256")) ? SCRAM_SHA_256
+                                                                         : 0;
+    if (json_type(doc, name) != JSON_STRING || !keys->hash ||
+        !json_int64(doc, json_get(doc, object, "iterations"), &iterations) ||
+        iterations < SCRAM_ITERATIONS_MIN || iterations > SCRAM_ITERATIONS_MAX ||
+        !take_bytes(x, doc, object, "salt", keys->salt, sizeof keys->salt, &keys->salt_n) ||
+        !take_bytes(x, doc, object, "stored_key", keys->stored_key, SCRAM_KEY_MAX, &stored) ||
+        !take_bytes(x, doc, object, "server_key", keys->server_key, SCRAM_KEY_MAX, &server) ||
+        stored != scram_key_bytes(keys->hash) || server != stored)
+        return false;
+    keys->iterations = (int32_t)iterations;
+    k->user = json_string(doc, name, x->arena);
+    return true;
+}
+
+static void on_restored(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+/* Users who are there keep the password that they have by now. */
+void api_restore_users(struct api_ctx *x)
+{
+    static const char *const members[] = {"users"};
+    struct json_doc doc = {0};
+    if (!api_body(x, &doc) || !api_known_members(x, &doc, 0, members, 1)) {
+        json_free(&doc);
+        return;
+    }
+    uint32_t list = json_get(&doc, 0, "users");
+    struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
+    struct request_credential *k =
+        arena_zalloc(&r->arena, CATALOGUE_CREDENTIALS_ASKED_MAX, sizeof *k);
+    bool good = json_type(&doc, list) == JSON_ARRAY, found;
+    for (uint32_t i = good ? json_first(&doc, list) : JSON_NONE; i != JSON_NONE && good;
+         i = json_sibling(&doc, list, i)) {
+        struct request_credential *one = &k[r->credentials_n];
+        good =
+            r->credentials_n < CATALOGUE_CREDENTIALS_ASKED_MAX && take_credential(x, &doc, i, one);
+        if (!good)
+            break;
+        one->user = arena_copy(&r->arena, one->user);
+        find_user(x->view, one->user, &found);
+        r->credentials_n += !found;
+    }
+    r->credential = k;
+    json_free(&doc);
+    if (!good) {
+        api_problem(x, 422, "users.invalid",
+                    "\"users\" is a list of at most %d, as a backup has it",
+                    CATALOGUE_CREDENTIALS_ASKED_MAX);
+        request_free(r);
+        return;
+    }
+    struct api_pending *p = api_pending_new(x);
+    p->on_result = on_restored;
+    api_ask_catalogue(x, r, p);
+}

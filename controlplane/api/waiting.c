@@ -1,0 +1,178 @@
+/* Changes that wait for somebody's consent. Accepting one makes the call again, as it came and in
+ * the name of who asked for it, beside the name of who agrees. */
+#include "api/internal.h"
+
+#include "base/codec.h"
+
+static void put_time(struct json_writer *w, const char *name, int64_t ms)
+{
+    char text[TIME_TEXT_SIZE];
+    time_text(ms, text);
+    json_member_cstr(w, name, text);
+}
+
+/* With the call's body, for who looks at one. */
+static void put_change(struct json_writer *w, const struct view_change *c, bool whole)
+{
+    struct api_field field[API_PASSED_FIELDS];
+    struct api_call call;
+    struct json_doc doc = {0};
+    bool known = api_call_decode(c->call, &call, field);
+    json_begin_object(w);
+    json_member_int(w, "id", c->id);
+    json_name(w, "principal");
+    json_put_string(w, c->principal);
+    json_name(w, "team");
+    if (c->team.n)
+        json_put_string(w, c->team);
+    else
+        json_put_null(w);
+    json_name(w, "summary");
+    json_put_string(w, c->summary);
+    put_time(w, "created_at", c->created_ms);
+    put_time(w, "expires_at", c->expires_ms);
+    json_name(w, "method");
+    json_put_string(w, known ? call.method : SLICE_LIT(""));
+    json_name(w, "path");
+    json_put_string(w, known ? call.path : SLICE_LIT(""));
+    if (whole) {
+        json_name(w, "body");
+        if (known && call.body.n && json_parse(&doc, call.body, NULL, NULL) == 0)
+            json_put_raw(w, call.body);
+        else
+            json_put_null(w);
+        json_free(&doc);
+    }
+    json_end_object(w);
+}
+
+/* Who asked, who is asked, and who may look at all topics: it names some, and has their documents.
+ */
+static bool sees(const struct api_ctx *x, const struct view_change *c)
+{
+    if (slice_eq(c->principal, x->principal) || api_is_administrator(x) || api_sees_every_topic(x))
+        return true;
+    const struct view_document *d =
+        c->team.n ? view_document_by_name(x->view, DOCUMENT_TEAM, c->team) : NULL;
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (slice_eq(d->document->team.members.item[i], x->principal))
+            return true;
+    return false;
+}
+
+void api_list_changes(struct api_ctx *x)
+{
+    struct json_writer w;
+    api_begin_list(x, &w);
+    for (size_t i = 0; i < view_changes_n(x->view); i++)
+        if (sees(x, view_change_at(x->view, i)))
+            put_change(&w, view_change_at(x->view, i), false);
+    api_end_list(&w);
+}
+
+static const struct view_change *asked_for(struct api_ctx *x)
+{
+    int64_t id = 0;
+    for (size_t i = 0; i < x->param[0].n && id < INT32_MAX / 10; i++)
+        id = x->param[0].p[i] >= '0' && x->param[0].p[i] <= '9' ? id * 10 + x->param[0].p[i] - '0'
+                                                                : INT32_MAX;
+    const struct view_change *c = view_change_by_id(x->view, (int32_t)id);
+    if (c && !sees(x, c))
+        c = NULL;
+    if (!c)
+        api_problem(x, 404, "change.unknown", "no change %.*s waits: writ change list shows all",
+                    (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p);
+    return c;
+}
+
+void api_get_change(struct api_ctx *x)
+{
+    const struct view_change *c = asked_for(x);
+    struct json_writer w;
+    if (!c)
+        return;
+    api_json(x, 200, &w);
+    put_change(&w, c, true);
+}
+
+/* A result of the first try is nothing to this one. */
+static void drop_key(struct api_call *call, struct api_field *field)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < call->fields_n; i++)
+        if (!slice_eq_str(field[i].name, "idempotency-key"))
+            field[n++] = field[i];
+    call->fields_n = n;
+}
+
+/* Whom a token stands for may be asked, and the token good for looking only. */
+static const struct view_change *to_decide(struct api_ctx *x)
+{
+    const struct access_bounds *b = x->token ? &x->token->bounds : NULL;
+    if (!b || access_role_operations(b->role, ACCESS_TOPIC) & 1u << ACCESS_ALTER)
+        return asked_for(x);
+    api_problem(x, 403, "access.denied", "a token of the role %s cannot decide on changes",
+                access_role_name(b->role));
+    return NULL;
+}
+
+/* It is made in the name of who asked, by the rights that this one has now: a token that was
+ * revoked, or is past its end, has none. */
+static bool asker_is_good(struct api_ctx *x, const struct api_call *call)
+{
+    if (call->caller.via != CALLER_NAMED_TOKEN)
+        return true;
+    const struct view_token *t = view_token_by_name(x->view, slice_str(call->caller.token));
+    if (t && view_token_is_good(t, x->call->now_ms))
+        return true;
+    api_problem(
+        x, 409, "change.token-ended",
+        "the token %s, which asked for this, is revoked or past its end: refuse the change, "
+        "and have it asked for again",
+        call->caller.token);
+    return false;
+}
+
+void api_accept_change(struct api_ctx *x)
+{
+    const struct view_change *c = to_decide(x);
+    struct api_field *field = arena_zalloc(x->arena, API_PASSED_FIELDS, sizeof *field);
+    struct api_call *call = arena_zalloc(x->arena, 1, sizeof *call);
+    if (!c)
+        return;
+    if (x->consent.change || !api_call_decode(c->call, call, field)) {
+        api_problem(x, 409, "change.unknown", "the change cannot be read: refuse it");
+        return;
+    }
+    if (!asker_is_good(x, call))
+        return;
+    drop_key(call, field);
+    call->now_ms = x->call->now_ms;
+    memcpy(call->random, x->call->random, sizeof call->random);
+    call->controller = x->call->controller;
+    call->correlation_id = x->call->correlation_id;
+    x->consent = (struct consent){c->id, x->principal, api_is_administrator(x)};
+    x->consent.principal = arena_copy(x->arena, x->principal);
+    x->again = call;
+}
+
+static void on_refused(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+void api_refuse_change(struct api_ctx *x)
+{
+    const struct view_change *c = to_decide(x);
+    if (!c)
+        return;
+    struct request *r = api_request_new(x, REQUEST_CHANGE_REFUSE);
+    struct api_pending *p = api_pending_new(x);
+    r->count = c->id;
+    p->on_result = on_refused;
+    api_ask_catalogue(x, r, p);
+}

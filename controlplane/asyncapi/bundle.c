@@ -1,0 +1,216 @@
+/* Schemas out of a document. A "$ref" within a schema stays one within it; what it refers to
+ * elsewhere in the document is put into the schema's "definitions", once. */
+#include "asyncapi/taking.h"
+
+#include "base/mem.h"
+#include "base/uri.h"
+
+#include <stdio.h>
+
+enum { PARTS_MAX = 4096 };
+
+struct part {
+    uint32_t node;
+    char name[80]; /* in the container */
+};
+
+struct bundle {
+    struct taking *t;
+    uint32_t root; /* the schema itself; JSON_NONE: all are parts */
+    const char *container;
+    struct part *part;
+    size_t n, cap;
+};
+
+static bool name_is_taken(const struct bundle *b, const char *name)
+{
+    for (size_t i = 0; i < b->n; i++)
+        if (strcmp(b->part[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* The last word of where it stands, and a number where another part has that. */
+static void choose_name(const struct bundle *b, struct slice pointer, char name[80])
+{
+    char word[64];
+    size_t n = 0, from = pointer.n;
+    static const struct slice tail = SLICE_LIT("/schema");
+    if (pointer.n > tail.n &&
+        slice_eq(slice_of(pointer.p + pointer.n - tail.n, tail.n), tail)) /* of a format and it */
+        pointer.n -= tail.n;
+    from = pointer.n;
+    while (from > 0 && pointer.p[from - 1] != '/')
+        from--;
+    for (size_t i = from; i < pointer.n && n + 1 < sizeof word; i++) {
+        uint8_t c = pointer.p[i];
+        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+        word[n++] = (char)(plain || c == '.' || c == '-' ? c : '_');
+    }
+    word[n] = '\0';
+    (void)snprintf(name, 80, "%s", word);
+    for (size_t k = 2; name_is_taken(b, name); k++)
+        (void)snprintf(name, 80, "%s-%zu", word, k);
+}
+
+static const char *part_of(struct bundle *b, uint32_t node)
+{
+    for (size_t i = 0; i < b->n; i++)
+        if (b->part[i].node == node)
+            return b->part[i].name;
+    struct bytes pointer = {0};
+    MEM_ROOM(b->part, b->n, b->cap, 16);
+    json_pointer(b->t->doc, node, &pointer);
+    choose_name(b, bytes_slice(&pointer), b->part[b->n].name);
+    b->part[b->n].node = node;
+    bytes_free(&pointer);
+    return b->part[b->n++].name;
+}
+
+/* The reference in a document's text becomes one in the schema's. */
+static void put_reference(struct bundle *b, uint32_t value, struct bytes *out)
+{
+    const struct json_doc *doc = b->t->doc;
+    uint32_t to = JSON_NONE;
+    struct slice reference = json_string(doc, value, &b->t->out->arena), decoded;
+    if (reference.n > 0 && reference.p[0] == '#' &&
+        uri_decode(slice_of(reference.p + 1, reference.n - 1), &b->t->out->arena, &decoded))
+        to = json_at(doc, 0, decoded);
+    if (to == JSON_NONE) {
+        taking_note(b->t, value, true,
+                    "\"%.*s\" leads out of the document, or nowhere; put all into one file first, "
+                    "as `asyncapi bundle` does",
+                    (int)(reference.n > 200 ? 200 : reference.n), (const char *)reference.p);
+    } else if (b->root != JSON_NONE && to >= b->root && to < doc->node[b->root].next) {
+        struct bytes root = {0}, pointer = {0};
+        json_pointer(doc, b->root, &root);
+        json_pointer(doc, to, &pointer);
+        bytes_add_u8(out, '#');
+        asyncapi_add_fragment(out, slice_of(pointer.p + root.n, pointer.n - root.n));
+        bytes_free(&root);
+        bytes_free(&pointer);
+    } else if (b->n < PARTS_MAX) {
+        bytes_printf(out, "#/%s/%s", b->container, part_of(b, to));
+    } else {
+        taking_note(b->t, value, true, "more than %d schemas hang together", PARTS_MAX);
+    }
+}
+
+/* Copies a value with its references changed. */
+static void put_schema(struct bundle *b, uint32_t node, struct bytes *out)
+{
+    const struct json_doc *doc = b->t->doc;
+    struct slice whole = json_raw(doc, node);
+    const uint8_t *from = whole.p;
+    if (json_type(doc, node) == JSON_STRING) {
+        bytes_add(out, whole.p - 1, whole.n + 2);
+        return;
+    }
+    for (uint32_t i = node; i + 1 < doc->node[node].next; i++) {
+        if (!asyncapi_is_reference(doc, i) || json_type(doc, i + 1) != JSON_STRING)
+            continue;
+        struct slice value = json_raw(doc, i + 1);
+        bytes_add(out, from, (size_t)(value.p - from));
+        put_reference(b, i + 1, out);
+        from = slice_end(value);
+    }
+    bytes_add(out, from, (size_t)(whole.p + whole.n - from));
+}
+
+static void put_parts(struct bundle *b, struct json_writer *w)
+{
+    json_name(w, b->container);
+    json_begin_object(w);
+    for (size_t i = 0; i < b->n; i++) { /* parts bring others along */
+        struct bytes text = {0};
+        put_schema(b, b->part[i].node, &text);
+        json_name(w, b->part[i].name);
+        json_put_raw(w, bytes_slice(&text));
+        bytes_free(&text);
+    }
+    json_end_object(w);
+}
+
+/* The members of the one schema, then what it brings along. */
+static void put_one(struct bundle *b, const char *dialect, struct bytes *out)
+{
+    const struct json_doc *doc = b->t->doc;
+    struct bytes text = {0};
+    struct json_writer w;
+    put_schema(b, b->root, &text);
+    bool add = dialect && json_get(doc, b->root, "$schema") == JSON_NONE;
+    if (json_type(doc, b->root) != JSON_OBJECT || (!add && !b->n)) {
+        bytes_add_slice(out, bytes_slice(&text));
+        bytes_free(&text);
+        return;
+    }
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    if (add)
+        json_member_cstr(&w, "$schema", dialect);
+    if (b->n)
+        put_parts(b, &w);
+    if (doc->node[b->root].count) /* without its braces */
+        json_put_raw(&w, slice_of(text.p + 1, text.n - 2));
+    json_end_object(&w);
+    bytes_free(&text);
+}
+
+/* One of several: each is a part. */
+static void put_choice(struct bundle *b, const uint32_t *node, size_t n, const char *dialect,
+                       struct bytes *out)
+{
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    if (dialect)
+        json_member_cstr(&w, "$schema", dialect);
+    json_name(&w, "anyOf");
+    json_begin_array(&w);
+    for (size_t i = 0; i < n; i++) {
+        char to[120];
+        (void)snprintf(to, sizeof to, "#/%s/%s", b->container, part_of(b, node[i]));
+        json_begin_object(&w);
+        json_member_cstr(&w, "$ref", to);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    put_parts(b, &w);
+    json_end_object(&w);
+}
+
+struct slice taking_schema(struct taking *t, const uint32_t *node, size_t n, const char *dialect)
+{
+    struct bundle b = {.t = t, .root = n == 1 ? node[0] : JSON_NONE, .container = "definitions"};
+    struct bytes text = {0};
+    if (b.root != JSON_NONE && json_get(t->doc, b.root, "definitions") != JSON_NONE)
+        b.container = json_get(t->doc, b.root, "$defs") == JSON_NONE ? "$defs" : "x-definitions";
+    if (n == 1)
+        put_one(&b, dialect, &text);
+    else
+        put_choice(&b, node, n, dialect, &text);
+    struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));
+    mem_free(b.part);
+    bytes_free(&text);
+    return found;
+}
+
+struct slice taking_avro(struct taking *t, const uint32_t *node, size_t n)
+{
+    struct bytes text = {0};
+    for (size_t i = 0; i < n; i++) {
+        struct slice raw = json_raw(t->doc, node[i]);
+        if (json_type(t->doc, node[i]) == JSON_STRING)
+            raw = slice_of(raw.p - 1, raw.n + 2);
+        if (asyncapi_has_reference(raw))
+            taking_note(t, node[i], true,
+                        "an Avro schema that stands elsewhere; put all into one file first, as "
+                        "`asyncapi bundle` does");
+        bytes_add_str(&text, n == 1 ? "" : i == 0 ? "[" : ",");
+        bytes_add_slice(&text, raw);
+    }
+    bytes_add_str(&text, n == 1 ? "" : "]");
+    struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return found;
+}

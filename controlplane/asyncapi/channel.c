@@ -1,0 +1,353 @@
+/* A topic's contract as a channel with one message. */
+#include "asyncapi/internal.h"
+
+#include "base/codec.h"
+
+struct channel {
+    const struct view *view;
+    const struct view_topic *topic;
+    const struct document *document;
+    const struct contract *contract;
+    struct json_writer *w;
+    struct arena arena;
+    bool schema_exact; /* the payload's schema can be taken back from the document */
+    bool examples_exact;
+};
+
+static const char *schema_format(const struct contract *k)
+{
+    struct slice text = k->value.schema_text;
+    switch (k->value.format) {
+    case SCHEMA_AVRO:
+        return "application/vnd.apache.avro+json;version=1.9.0";
+    case SCHEMA_PROTOBUF:
+        return memmem(text.p, text.n, "\"proto3\"", 8) || memmem(text.p, text.n, "'proto3'", 8)
+                   ? "application/vnd.google.protobuf;version=3"
+                   : "application/vnd.google.protobuf;version=2";
+    case SCHEMA_JSON:
+    case SCHEMA_MSGPACK:
+        return memmem(text.p, text.n, "json-schema.org/draft-07/", 25)
+                   ? "application/schema+json;version=draft-07"
+                   : "application/schema+json;version=2020-12";
+    case SCHEMA_BYTES:
+        break;
+    }
+    return NULL;
+}
+
+static const char *content_type(enum schema_format f)
+{
+    static const char *const types[] = {
+        [SCHEMA_BYTES] = "application/octet-stream",   [SCHEMA_JSON] = "application/json",
+        [SCHEMA_AVRO] = "application/vnd.apache.avro", [SCHEMA_PROTOBUF] = "application/x-protobuf",
+        [SCHEMA_MSGPACK] = "application/vnd.msgpack",
+    };
+    return types[f];
+}
+
+static void put_payload(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    const char *format = schema_format(k);
+    c->schema_exact = true;
+    if (!format)
+        return;
+    json_name(c->w, "payload");
+    json_begin_object(c->w);
+    json_member_cstr(c->w, "schemaFormat", format);
+    json_name(c->w, "schema");
+    if (k->value.format == SCHEMA_PROTOBUF) {
+        json_put_string(c->w, k->value.schema_text);
+    } else {
+        struct bytes text = {0};
+        const char *place = arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/payload/schema",
+                                         SLICE_FMT(k->name), SLICE_FMT(k->name));
+        c->schema_exact = asyncapi_embed(k->value.schema_text, slice_str(place), &text);
+        json_put_raw(c->w, bytes_slice(&text));
+        bytes_free(&text);
+    }
+    json_end_object(c->w);
+}
+
+static void put_header(struct json_writer *w, struct slice name, const char *description)
+{
+    json_name_slice(w, name);
+    json_begin_object(w);
+    json_member_cstr(w, "type", "string");
+    if (description)
+        json_member_cstr(w, "description", description);
+    json_end_object(w);
+}
+
+static void put_headers(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    struct json_writer *w = c->w;
+    if (!k->headers_required.n && !k->signing.required)
+        return;
+    json_name(w, "headers");
+    json_begin_object(w);
+    json_member_cstr(w, "type", "object");
+    json_name(w, "required");
+    json_begin_array(w);
+    for (size_t i = 0; i < k->headers_required.n; i++)
+        json_put_string(w, k->headers_required.item[i]);
+    if (k->signing.required)
+        json_put_cstr(w, ASYNCAPI_SIGNATURE);
+    json_end_array(w);
+    json_name(w, "properties");
+    json_begin_object(w);
+    for (size_t i = 0; i < k->headers_required.n; i++)
+        put_header(w, k->headers_required.item[i], NULL);
+    if (k->signing.required)
+        put_header(w, SLICE_LIT(ASYNCAPI_SIGNATURE),
+                   "The record's signature: a detached JWS with an Ed25519 key");
+    json_end_object(w);
+    json_end_object(w);
+}
+
+static void put_examples(struct channel *c)
+{
+    const struct name_list *examples = &c->contract->value.examples;
+    size_t n = 0;
+    c->examples_exact = true;
+    for (size_t i = 0; i < examples->n; i++) /* a reader would follow it */
+        c->examples_exact &= !asyncapi_has_reference(examples->item[i]);
+    if (!examples->n || !c->examples_exact)
+        return;
+    json_name(c->w, "examples");
+    json_begin_array(c->w);
+    for (; n < examples->n; n++) {
+        json_begin_object(c->w);
+        json_member_cstr(c->w, "name", arena_printf(&c->arena, "example-%zu", n + 1));
+        json_name(c->w, "payload");
+        json_put_raw(c->w, examples->item[n]);
+        json_end_object(c->w);
+    }
+    json_end_array(c->w);
+}
+
+/* The binding takes JSON Schema, as an object. */
+static void put_key(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    struct slice schema = k->key.schema_text;
+    if (k->key.format == KEY_STRING || k->key.format == KEY_BYTES) {
+        json_name(c->w, "key");
+        json_begin_object(c->w);
+        json_member_cstr(c->w, "type", "string");
+        if (k->key.format == KEY_BYTES)
+            json_member_cstr(c->w, "format", "binary");
+        json_end_object(c->w);
+    } else if ((k->key.format == KEY_JSON || k->key.format == KEY_MSGPACK) &&
+               slice_find(schema, '{')) {
+        struct bytes text = {0};
+        const char *place =
+            arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/bindings/kafka/key",
+                         SLICE_FMT(k->name), SLICE_FMT(k->name));
+        (void)asyncapi_embed(schema, slice_str(place), &text); /* x-writ has it as it is */
+        json_name(c->w, "key");
+        json_put_raw(c->w, bytes_slice(&text));
+        bytes_free(&text);
+    }
+}
+
+static void put_message_binding(struct channel *c)
+{
+    enum framing framing = c->contract->value.framing;
+    json_name(c->w, "bindings");
+    json_begin_object(c->w);
+    json_name(c->w, "kafka");
+    json_begin_object(c->w);
+    put_key(c);
+    if (framing != FRAMING_NONE) {
+        bool payload = framing == FRAMING_CONFLUENT;
+        json_member_cstr(c->w, "schemaIdLocation", payload ? "payload" : "header");
+        if (payload)
+            json_member_cstr(c->w, "schemaIdPayloadEncoding", "confluent");
+        json_member_cstr(c->w, "schemaLookupStrategy", "TopicNameStrategy");
+    }
+    json_member_cstr(c->w, "bindingVersion", "0.5.0");
+    json_end_object(c->w);
+    json_end_object(c->w);
+}
+
+static void put_message(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    struct json_writer *w = c->w;
+    json_name(w, "messages");
+    json_begin_object(w);
+    json_name_slice(w, k->name);
+    json_begin_object(w);
+    if (k->type.n) {
+        json_name(w, "name");
+        json_put_string(w, k->type);
+    }
+    json_member_cstr(w, "contentType", content_type(k->value.format));
+    put_payload(c);
+    put_headers(c);
+    put_examples(c);
+    put_message_binding(c);
+    json_end_object(w);
+    json_end_object(w);
+}
+
+static void put_tag(struct channel *c, struct slice name, struct slice value, struct slice about)
+{
+    json_begin_object(c->w);
+    json_name(c->w, "name");
+    json_put_cstr(c->w, arena_printf(&c->arena, "%.*s:%.*s", SLICE_FMT(name), SLICE_FMT(value)));
+    if (about.n) {
+        json_name(c->w, "description");
+        json_put_string(c->w, about);
+    }
+    json_end_object(c->w);
+}
+
+/* The owner first, with the contact: where tools show it. */
+static void put_tags(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    const struct view_document *team = view_document_by_name(c->view, DOCUMENT_TEAM, k->team);
+    json_name(c->w, "tags");
+    json_begin_array(c->w);
+    put_tag(c, SLICE_LIT("team"), k->team, team ? team->document->team.contact : SLICE_NULL);
+    for (size_t i = 0; i < k->tag_names.n; i++)
+        if (!slice_eq_str(k->tag_names.item[i], "team"))
+            put_tag(c, k->tag_names.item[i], k->tag_values.item[i], SLICE_NULL);
+    json_end_array(c->w);
+}
+
+static void put_bindings(struct channel *c)
+{
+    static const char *const cleanups[][2] = {
+        [CLEANUP_DELETE] = {"delete"},
+        [CLEANUP_COMPACT] = {"compact"},
+        [CLEANUP_COMPACT_DELETE] = {"compact", "delete"},
+    };
+    const struct contract *k = c->contract;
+    struct json_writer *w = c->w;
+    json_name(w, "bindings");
+    json_begin_object(w);
+    json_name(w, "kafka");
+    json_begin_object(w);
+    json_name(w, "topic");
+    json_put_string(w, k->name);
+    json_member_int(w, "partitions", k->partitions);
+    json_member_int(w, "replicas", k->replicas);
+    json_name(w, "topicConfiguration");
+    json_begin_object(w);
+    json_name(w, "cleanup.policy");
+    json_begin_array(w);
+    for (size_t i = 0; i < 2 && cleanups[k->retention.cleanup][i]; i++)
+        json_put_cstr(w, cleanups[k->retention.cleanup][i]);
+    json_end_array(w);
+    json_member_int(w, "retention.ms", k->retention.time_ms);
+    json_member_int(w, "retention.bytes", k->retention.size_bytes);
+    json_end_object(w);
+    json_member_cstr(w, "bindingVersion", "0.5.0");
+    json_end_object(w);
+    json_end_object(w);
+}
+
+static bool is_empty(const struct json_doc *doc, uint32_t i)
+{
+    enum json_type type = json_type(doc, i);
+    return type == JSON_NULL || (type == JSON_STRING && !doc->node[i].length) ||
+           (type >= JSON_ARRAY && !doc->node[i].count);
+}
+
+static void put_raw(struct json_writer *w, const struct json_doc *doc, uint32_t i)
+{
+    struct slice raw = json_raw(doc, i);
+    if (json_type(doc, i) == JSON_STRING) /* with its quotes */
+        raw = slice_of(raw.p - 1, raw.n + 2);
+    json_put_raw(w, raw);
+}
+
+static bool is_elsewhere(struct slice name)
+{
+    static const char *const names[] = {"kind",    "name",       "description", "type",
+                                        "headers", "partitions", "replicas",    "retention"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (slice_eq_str(name, names[i]))
+            return true;
+    return false;
+}
+
+/* Members that say something, one or two levels deep. */
+static void put_members(struct json_writer *w, const struct json_doc *doc, uint32_t object,
+                        bool top)
+{
+    json_begin_object(w);
+    for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
+        uint32_t value = json_sibling(doc, object, i);
+        struct slice name = json_raw(doc, i); /* of a field: without escapes */
+        if (!is_empty(doc, value) && !(top && is_elsewhere(name))) {
+            json_name_slice(w, name);
+            if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))
+                put_members(w, doc, value, false);
+            else
+                put_raw(w, doc, value);
+        }
+        i = json_sibling(doc, object, value);
+    }
+    json_end_object(w);
+}
+
+/* The contract without what stands elsewhere in the channel. */
+static void put_rest(struct channel *c)
+{
+    struct document rest = *c->document; /* borrows all; never freed */
+    struct contract *k = &rest.topic;
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    bool tags_exact = true;
+    for (size_t i = 0; i < k->tag_names.n; i++)
+        tags_exact &=
+            !slice_find(k->tag_names.item[i], ':') && !slice_eq_str(k->tag_names.item[i], "team");
+    if (tags_exact)
+        k->tag_names.n = k->tag_values.n = 0;
+    if (c->schema_exact)
+        k->value.schema_text = SLICE_NULL;
+    if (c->examples_exact)
+        k->value.examples.n = 0;
+    document_write(&rest, &text);
+    json_name(c->w, "x-writ");
+    if (!json_parse(&doc, bytes_slice(&text), NULL, NULL))
+        put_members(c->w, &doc, 0, true);
+    else
+        json_put_null(c->w);
+    json_free(&doc);
+    bytes_free(&text);
+}
+
+void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct contract *k)
+{
+    struct channel c = {.view = v, .contract = k, .w = w};
+    arena_init(&c.arena, 0);
+    put_tags(&c);
+    arena_free(&c.arena);
+}
+
+void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t)
+{
+    struct channel c = {.view = v, .topic = t, .w = w};
+    arena_init(&c.arena, 0);
+    c.document = view_topic_document(t, &c.arena);
+    c.contract = &c.document->topic;
+    json_begin_object(w);
+    json_name(w, "address");
+    json_put_string(w, t->name);
+    if (c.contract->description.n) {
+        json_name(w, "description");
+        json_put_string(w, c.contract->description);
+    }
+    put_message(&c);
+    put_tags(&c);
+    put_bindings(&c);
+    put_rest(&c);
+    json_end_object(w);
+    arena_free(&c.arena);
+}

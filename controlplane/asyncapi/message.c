@@ -1,0 +1,220 @@
+/* Messages of a channel: what a record's value, key and headers are. A topic has one type; several
+ * messages become a schema that takes each of them. */
+#include "asyncapi/settings.h"
+#include "asyncapi/taking.h"
+
+enum { EXAMPLES_MAX = 16 };
+
+#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
+#define DRAFT_7  "http://json-schema.org/draft-07/schema#"
+
+struct kind {
+    const char *format; /* value.format */
+    const char *dialect;
+};
+
+static bool has(struct slice text, const char *word)
+{
+    return text.n && memmem(text.p, text.n, word, strlen(word)) != NULL;
+}
+
+/* The format of values without a schema, or under a JSON Schema. */
+static const char *format_of_type(struct slice type)
+{
+    if (!type.n || has(type, "json"))
+        return "json";
+    return has(type, "msgpack") ? "msgpack" : NULL;
+}
+
+/* Where the schema stands, and what it is. format NULL: of no kind that Writ judges. */
+static uint32_t find_schema(struct taking *t, uint32_t message, struct kind *kind)
+{
+    struct slice type = taking_text(t, message, "contentType");
+    struct slice format = taking_text(t, message, "schemaFormat"); /* AsyncAPI 2 */
+    uint32_t payload = taking_follow(t, json_get(t->doc, message, "payload"));
+    uint32_t inner = json_get(t->doc, payload, "schema");
+    if (!type.n)
+        type = taking_text(t, 0, "defaultContentType");
+    if (inner != JSON_NONE && taking_text(t, payload, "schemaFormat").n) {
+        format = taking_text(t, payload, "schemaFormat");
+        payload = inner;
+    }
+    *kind = (struct kind){.dialect = has(format, "2020-12") ? NULL : DRAFT_7};
+    if (payload == JSON_NONE)
+        kind->format = "bytes";
+    else if (has(format, "avro"))
+        kind->format = "avro";
+    else if (has(format, "protobuf"))
+        kind->format = "protobuf";
+    else if (!format.n || has(format, "application/schema") || has(format, "aai.asyncapi"))
+        kind->format = format_of_type(type);
+    return payload;
+}
+
+static void take_value(struct taking *t, struct settings *s, uint32_t channel,
+                       const uint32_t *message, size_t n)
+{
+    uint32_t schema[TAKING_MESSAGES_MAX];
+    struct kind kind = {.format = "bytes"}, other;
+    bool own = settings_have(s, "value.format");
+    for (size_t i = 0; i < n; i++) {
+        schema[i] = find_schema(t, message[i], i ? &other : &kind);
+        if (i && (!kind.format || !other.format || strcmp(kind.format, other.format) != 0 ||
+                  strcmp(kind.format, "protobuf") == 0)) {
+            taking_note(t, channel, true,
+                        "messages of several formats: the values of a topic have one");
+            return;
+        }
+    }
+    if (!kind.format)
+        taking_note(t, message[0], false,
+                    "its payload is not taken over: values of this type cannot be judged, so any "
+                    "bytes are taken");
+    else if (!own && strcmp(kind.format, "bytes") == 0)
+        taking_note(t, n ? message[0] : channel, false,
+                    "there is no payload here, so any bytes are taken");
+    const char *format = kind.format ? kind.format : "bytes";
+    settings_put_text(s, "value.format", slice_str(format));
+    if (strcmp(format, "bytes") == 0)
+        return;
+    if (strcmp(format, "protobuf") == 0)
+        settings_put_node(s, "value.schema", t->doc, schema[0]);
+    else if (!settings_have(s, "value.schema"))
+        settings_put_text(s, "value.schema",
+                          strcmp(format, "avro") == 0
+                              ? taking_avro(t, schema, n)
+                              : taking_schema(t, schema, n, own ? NULL : kind.dialect));
+}
+
+static void take_examples(struct taking *t, struct settings *s, const uint32_t *message, size_t n)
+{
+    static const char *const known[] = {"name", "summary", "payload"};
+    struct bytes text = {0};
+    struct json_writer w;
+    size_t found = 0;
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (size_t k = 0; k < n; k++) {
+        uint32_t list = json_get(t->doc, message[k], "examples");
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i)) {
+            uint32_t payload = json_get(t->doc, i, "payload");
+            taking_note_others(t, i, known, COUNT(known));
+            if (payload == JSON_NONE)
+                continue;
+            if (found++ == EXAMPLES_MAX)
+                taking_note(t, i, false, "of the examples %d are taken over", EXAMPLES_MAX);
+            if (found > EXAMPLES_MAX)
+                continue;
+            struct slice raw = json_raw(t->doc, payload);
+            if (json_type(t->doc, payload) == JSON_STRING)
+                raw = slice_of(raw.p - 1, raw.n + 2);
+            json_put_string(&w, raw);
+        }
+    }
+    json_end_array(&w);
+    if (found)
+        settings_put(s, "value.examples", bytes_slice(&text));
+    bytes_free(&text);
+}
+
+/* Does a header's schema ask for more than a text? */
+static bool is_plain(struct taking *t, uint32_t schema)
+{
+    static const char *const known[] = {"type", "description", "title"};
+    for (uint32_t i = json_first(t->doc, schema); i != JSON_NONE;) {
+        struct slice name = json_string(t->doc, i, &t->out->arena);
+        bool found = false;
+        for (size_t k = 0; k < COUNT(known); k++)
+            found |= slice_eq_str(name, known[k]);
+        if (!found)
+            return false;
+        i = json_sibling(t->doc, schema, json_sibling(t->doc, schema, i));
+    }
+    return true;
+}
+
+static bool is_required(struct taking *t, uint32_t message, struct slice name)
+{
+    uint32_t headers = taking_follow(t, json_get(t->doc, message, "headers"));
+    uint32_t list = json_get(t->doc, headers, "required");
+    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i))
+        if (json_type(t->doc, i) == JSON_STRING && json_string_is(t->doc, i, name))
+            return true;
+    return false;
+}
+
+/* The headers that all messages require. */
+static void take_headers(struct taking *t, struct settings *s, const uint32_t *message, size_t n)
+{
+    uint32_t headers = taking_follow(t, json_get(t->doc, message[0], "headers"));
+    uint32_t list = json_get(t->doc, headers, "required");
+    uint32_t all = json_get(t->doc, headers, "properties");
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i)) {
+        struct slice name = json_string(t->doc, i, &t->out->arena);
+        bool required = true;
+        for (size_t k = 1; k < n && required; k++)
+            required = is_required(t, message[k], name);
+        if (slice_eq_str(name, ASYNCAPI_SIGNATURE))
+            settings_put_bool(s, "signing.required", required);
+        else if (required)
+            json_put_string(&w, name);
+    }
+    json_end_array(&w);
+    if (text.n > 2)
+        settings_put(s, "headers.required", bytes_slice(&text));
+    bytes_free(&text);
+    for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;) {
+        uint32_t value = json_sibling(t->doc, all, i);
+        if (!is_required(t, message[0], json_string(t->doc, i, &t->out->arena)) ||
+            !is_plain(t, taking_follow(t, value)))
+            taking_note(
+                t, i, false,
+                "of a header only that it is required can be taken over, not what it holds");
+        i = json_sibling(t->doc, all, value);
+    }
+}
+
+static void take_key(struct taking *t, struct settings *s, uint32_t message)
+{
+    static const char *const known[] = {"key", "bindingVersion", "schemaIdLocation",
+                                        "schemaIdPayloadEncoding", "schemaLookupStrategy"};
+    uint32_t bindings = taking_follow(t, json_get(t->doc, message, "bindings"));
+    uint32_t kafka = taking_follow(t, json_get(t->doc, bindings, "kafka"));
+    uint32_t key = taking_follow(t, json_get(t->doc, kafka, "key"));
+    taking_note_others(t, kafka, known, COUNT(known));
+    if (key == JSON_NONE || settings_have(s, "key.format"))
+        return;
+    if (slice_eq_str(taking_text(t, key, "type"), "object")) {
+        settings_put_text(s, "key.format", SLICE_LIT("json"));
+        settings_put_text(s, "key.schema", taking_schema(t, &key, 1, DRAFT_7));
+        return;
+    }
+    if (slice_eq_str(taking_text(t, key, "type"), "string"))
+        settings_put_text(s, "key.format", SLICE_LIT("string"));
+    if (!is_plain(t, key) || !slice_eq_str(taking_text(t, key, "type"), "string"))
+        taking_note(t, key, false, "of the key only that it is a text can be taken over");
+}
+
+void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
+                     const uint32_t *message, size_t n)
+{
+    static const char *const known[] = {"name",     "title",        "summary",     "description",
+                                        "payload",  "schemaFormat", "contentType", "headers",
+                                        "examples", "bindings",     "messageId"};
+    for (size_t i = 0; i < n; i++)
+        taking_note_others(t, message[i], known, COUNT(known));
+    take_value(t, s, channel, message, n);
+    if (!n)
+        return;
+    struct slice name = taking_text(t, message[0], "name");
+    if (n == 1 && name.n)
+        settings_put_text(s, "type", name);
+    take_examples(t, s, message, n);
+    take_headers(t, s, message, n);
+    take_key(t, s, message[0]);
+}

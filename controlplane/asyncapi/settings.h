@@ -1,0 +1,35 @@
+/* The fields of a document under way, by their paths ("value.format"). What is put first stays. */
+#ifndef ASYNCAPI_SETTINGS_H
+#define ASYNCAPI_SETTINGS_H
+
+#include "base/arena.h"
+#include "base/json.h"
+
+enum { SETTINGS_MAX = 96 };
+
+struct settings {
+    struct arena *arena;
+    struct {
+        struct slice path, json;
+    } field[SETTINGS_MAX];
+    size_t n;
+};
+
+bool settings_have(const struct settings *s, const char *path);
+void settings_put(struct settings *s, const char *path, struct slice json); /* copied */
+void settings_put_text(struct settings *s, const char *path, struct slice text);
+void settings_put_bool(struct settings *s, const char *path, bool v);
+/* A value of a document as it is; nothing when node is JSON_NONE. */
+void settings_put_node(struct settings *s, const char *path, const struct json_doc *doc,
+                       uint32_t node);
+/* 5 -> "5ms"; -1 -> "forever". */
+void settings_put_amount(struct settings *s, const char *path, const struct json_doc *doc,
+                         uint32_t node, const char *unit, const char *without_end);
+/* ["compact", "delete"] -> "compact,delete" */
+void settings_put_words(struct settings *s, const char *path, const struct json_doc *doc,
+                        uint32_t node);
+/* An object's members and, but for tags, theirs. */
+void settings_put_members(struct settings *s, const struct json_doc *doc, uint32_t object);
+void settings_write(const struct settings *s, struct bytes *out);
+
+#endif

@@ -1,0 +1,265 @@
+/* The whole document, part after part: only the part at hand is held twice. */
+#include "asyncapi/internal.h"
+
+#include "base/codec.h"
+#include "base/yaml.h"
+
+#include <openssl/evp.h>
+#include <stdio.h>
+
+struct document_writer {
+    enum asyncapi_form form;
+    struct bytes *out;
+    struct bytes part; /* JSON */
+    struct json_doc doc;
+    bool first;
+};
+
+/* Schemas and examples stand in a contract as people wrote them, over many lines. */
+static void add_compact(struct bytes *out, struct slice json)
+{
+    bool inside = false; /* of a string */
+    bytes_reserve(out, json.n);
+    uint8_t *to = out->p + out->n;
+    for (size_t i = 0; i < json.n; i++) {
+        uint8_t c = json.p[i];
+        if (inside && c == '\\')
+            *to++ = json.p[i++];
+        else if (c == '"')
+            inside = !inside;
+        if (inside || !(c == ' ' || c == '\n' || c == '\r' || c == '\t'))
+            *to++ = json.p[i];
+    }
+    out->n = (size_t)(to - out->p);
+}
+
+/* Ends the part: a member of the root (depth 0) or of one of its groups. */
+static void put_part(struct document_writer *d, unsigned depth, struct slice name)
+{
+    static const struct json_limits limits = {.max_depth = ASYNCAPI_DEPTH_MAX + 16};
+    if (d->form == ASYNCAPI_JSON) {
+        struct json_writer w;
+        json_writer_init(&w, d->out);
+        w.depth = 1;
+        w.need_comma = !d->first;
+        json_name_slice(&w, name);
+        add_compact(d->out, bytes_slice(&d->part));
+    } else if (!json_parse(&d->doc, bytes_slice(&d->part), &limits, NULL)) {
+        yaml_write_member(&d->doc, 0, name, depth, d->out);
+    }
+    d->first = false;
+    bytes_clear(&d->part);
+}
+
+static void begin_group(struct document_writer *d, const char *name)
+{
+    if (d->form == ASYNCAPI_JSON)
+        bytes_printf(d->out, ",\"%s\":{", name);
+    else
+        bytes_printf(d->out, "%s:\n", name);
+    d->first = true;
+}
+
+static void end_group(struct document_writer *d)
+{
+    if (d->form == ASYNCAPI_JSON)
+        bytes_add_u8(d->out, '}');
+    else if (d->first) { /* an empty one */
+        d->out->n--;
+        bytes_add_str(d->out, " {}\n");
+    }
+    d->first = false;
+}
+
+static bool wanted(const struct asyncapi_scope *s, const struct view_topic *t)
+{
+    struct slice begin = s->topic;
+    bool prefix = begin.n && begin.p[begin.n - 1] == '*';
+    if (!t->contract || (s->team.p && !slice_eq(s->team, t->contract->team)))
+        return false;
+    begin.n -= prefix;
+    return !begin.p || (prefix ? slice_starts(t->name, begin) : slice_eq(t->name, begin));
+}
+
+static bool is_served(const struct view_node *n)
+{
+    return n->kafka_host.n && !view_node_is_gone(n) && !view_node_is_awaited(n);
+}
+
+static void put_text(struct document_writer *d, const char *name, const char *text)
+{
+    struct json_writer w;
+    json_writer_init(&w, &d->part);
+    json_put_cstr(&w, text);
+    put_part(d, 0, slice_str(name));
+}
+
+static void put_head(struct document_writer *d, const struct view *v, int64_t changed_ms)
+{
+    char text[160], when[TIME_TEXT_SIZE];
+    struct json_writer w;
+    time_text(changed_ms, when);
+    put_text(d, "asyncapi", "3.0.0");
+    (void)snprintf(text, sizeof text, "urn:writ:%.*s", SLICE_FMT(v->cluster_id));
+    put_text(d, "id", text);
+    json_writer_init(&w, &d->part);
+    json_begin_object(&w);
+    (void)snprintf(text, sizeof text, "Topics of Writ cluster %.*s", SLICE_FMT(v->cluster_id));
+    json_member_cstr(&w, "title", text);
+    json_member_cstr(&w, "version", changed_ms ? when : "0");
+    json_member_cstr(
+        &w, "description",
+        "The topics that have a contract. The version is the time of the last change.");
+    json_end_object(&w);
+    put_part(d, 0, SLICE_LIT("info"));
+    put_text(d, "defaultContentType", "application/json");
+}
+
+static void put_server(struct document_writer *d, const struct view_node *n)
+{
+    char name[32], text[320];
+    bool v6 = slice_find(n->kafka_host, ':') != NULL;
+    struct json_writer w;
+    json_writer_init(&w, &d->part);
+    json_begin_object(&w);
+    (void)snprintf(text, sizeof text, v6 ? "[%.*s]:%d" : "%.*s:%d", SLICE_FMT(n->kafka_host),
+                   n->kafka_port);
+    json_member_cstr(&w, "host", text);
+    json_member_cstr(&w, "protocol", "kafka");
+    if (n->admin_url.n) { /* every node is a schema registry, too */
+        json_name(&w, "bindings");
+        json_begin_object(&w);
+        json_name(&w, "kafka");
+        json_begin_object(&w);
+        json_member_text(&w, "schemaRegistryUrl", n->admin_url);
+        json_member_cstr(&w, "schemaRegistryVendor", "confluent");
+        json_member_cstr(&w, "bindingVersion", "0.5.0");
+        json_end_object(&w);
+        json_end_object(&w);
+    }
+    json_end_object(&w);
+    (void)snprintf(name, sizeof name, "node-%d", n->id);
+    put_part(d, 1, slice_str(name));
+}
+
+static void put_operation(struct document_writer *d, const struct view *v,
+                          const struct view_topic *t, const char *action)
+{
+    struct slice topic = t->name;
+    struct bytes name = {0}, to = {0};
+    struct json_writer w;
+    json_writer_init(&w, &d->part);
+    json_begin_object(&w);
+    json_member_cstr(&w, "action", action);
+    json_name(&w, "channel");
+    json_begin_object(&w);
+    bytes_printf(&to, "#/channels/%.*s", SLICE_FMT(topic));
+    json_member_text(&w, "$ref", bytes_slice(&to));
+    json_end_object(&w);
+    json_name(&w, "messages");
+    json_begin_array(&w);
+    json_begin_object(&w);
+    bytes_printf(&to, "/messages/%.*s", SLICE_FMT(topic));
+    json_member_text(&w, "$ref", bytes_slice(&to));
+    json_end_object(&w);
+    json_end_array(&w);
+    asyncapi_put_tags(&w, v, t->contract);
+    json_end_object(&w);
+    bytes_printf(&name, "%s.%.*s", action, SLICE_FMT(topic));
+    put_part(d, 1, bytes_slice(&name));
+    bytes_free(&name);
+    bytes_free(&to);
+}
+
+static int64_t last_change(const struct view *v, const struct asyncapi_scope *scope)
+{
+    int64_t last = 0;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (wanted(scope, t) && t->updated_ms > last)
+            last = t->updated_ms;
+    }
+    return last;
+}
+
+void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
+                    enum asyncapi_form form, struct bytes *out)
+{
+    struct document_writer d = {.form = form, .out = out, .first = true};
+    bytes_add_str(out, form == ASYNCAPI_JSON ? "{" : "");
+    put_head(&d, v, last_change(v, scope));
+    begin_group(&d, "servers");
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (is_served(&v->node[i]))
+            put_server(&d, &v->node[i]);
+    end_group(&d);
+    begin_group(&d, "channels");
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        struct json_writer w;
+        if (!wanted(scope, t))
+            continue;
+        json_writer_init(&w, &d.part);
+        asyncapi_put_channel(&w, v, t);
+        put_part(&d, 1, t->name);
+    }
+    end_group(&d);
+    begin_group(&d, "operations");
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (wanted(scope, t)) {
+            put_operation(&d, v, t, "send");
+            put_operation(&d, v, t, "receive");
+        }
+    }
+    end_group(&d);
+    bytes_add_str(out, form == ASYNCAPI_JSON ? "}" : "");
+    bytes_free(&d.part);
+    json_free(&d.doc);
+}
+
+/* ---- What it is made of ---- */
+
+static void hash(EVP_MD_CTX *c, struct slice s)
+{
+    uint64_t n = s.n;
+    EVP_DigestUpdate(c, &n, sizeof n);
+    EVP_DigestUpdate(c, s.p, s.n);
+}
+
+void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum asyncapi_form form,
+                  char tag[ASYNCAPI_TAG_SIZE])
+{
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    struct bytes text = {0};
+    EVP_MD_CTX *c = EVP_MD_CTX_new();
+    EVP_DigestInit_ex(c, EVP_sha256(), NULL);
+    hash(c, SLICE_LIT(WRIT_VERSION)); /* another program may write it otherwise */
+    hash(c, v->cluster_id);
+    hash(c, slice_of(&form, sizeof form));
+    for (size_t i = 0; i < v->nodes_n; i++) {
+        if (!is_served(&v->node[i]))
+            continue;
+        hash(c, slice_of(&v->node[i].id, sizeof v->node[i].id));
+        hash(c, v->node[i].kafka_host);
+        hash(c, v->node[i].admin_url);
+        hash(c, slice_of(&v->node[i].kafka_port, sizeof v->node[i].kafka_port));
+    }
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (!wanted(scope, t))
+            continue;
+        const struct view_document *team =
+            view_document_by_name(v, DOCUMENT_TEAM, t->contract->team);
+        hash(c, t->name);
+        hash(c, slice_of(&t->version, sizeof t->version));
+        if (team)
+            hash(c, team->document->team.contact);
+    }
+    EVP_DigestFinal_ex(c, digest, NULL);
+    EVP_MD_CTX_free(c);
+    hex_add(&text, slice_of(digest, (ASYNCAPI_TAG_SIZE - 1) / 2));
+    memcpy(tag, text.p, text.n);
+    tag[text.n] = '\0';
+    bytes_free(&text);
+}

@@ -1,0 +1,201 @@
+/* Who may do what: grants, and the switch. */
+#include "access/rules.h"
+#include "base/check.h"
+#include "catalogue/plan.h"
+#include "catalogue/tokens.h"
+
+static const char row_name[] = "access";
+
+/* As the documents would be: by them, is there somebody but root who could change them? */
+static bool has_administrator(struct plan *p)
+{
+    struct access_builder *b = access_begin(NULL);
+    for (size_t i = 0; i < p->r->documents_n; i++)
+        if (p->r->documents[i].document->kind == DOCUMENT_GRANT)
+            access_add(b, p->r->documents[i].document);
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        bool deleted = p->r->kind == REQUEST_DELETE && p->r->target_kind == d->kind &&
+                       slice_eq(p->r->name, d->name);
+        if (d->kind == DOCUMENT_GRANT && !deleted && !plan_document(p, d->kind, d->name) &&
+            !plan_goes(p, d->kind, d->name))
+            access_add(b, d->document);
+    }
+    struct access_rules *rules = access_end(b);
+    bool has = access_has_administrator(rules);
+    access_unref(rules);
+    return has;
+}
+
+static void guard(struct plan *p)
+{
+    if (!has_administrator(p))
+        plan_guard(p, -1, "no-administrator", "",
+                   "no Grant makes anybody an administrator: only the cluster's own token, and who "
+                   "may read a node's data folder, could change rights");
+}
+
+void grants_settle(struct plan *p)
+{
+    if (p->grants_moved && access_has_administrator(p->v->access))
+        guard(p);
+}
+
+bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
+{
+    const struct caller *c = &p->r->caller;
+    const struct view_token *t =
+        c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
+    const struct access_question q = {.principal = p->r->principal,
+                                      .need = {ACCESS_DELETE, access_resource_of(kind)},
+                                      .name = name,
+                                      .host = access_host(slice_str(c->address)),
+                                      .root = caller_is_root(c),
+                                      .bounds = t ? &t->bounds : NULL,
+                                      .rules = p->v->access,
+                                      .view = p->v};
+    /* While access is off nobody looks whose a document is: then a token is held by topics' names.
+     */
+    bool held = !t || p->v->access || kind == DOCUMENT_TOPIC ||
+                (t->bounds.role == ACCESS_ROLE_ADMINISTRATOR && !t->bounds.topics_n);
+    p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
+    if ((p->r->dry_run && t && view_token_only_looks(t)) || (held && access_allows(&q)))
+        return true;
+    plan_violation(p, -1, "access.denied", "",
+                   "%.*s lacks the right to delete %s, which the documents do not have",
+                   SLICE_FMT(p->r->principal), p->about);
+    return false;
+}
+
+/* "ada, team:pay and 3 more" */
+static const char *some_of(struct arena *a, const struct name_list *names)
+{
+    enum { NAMED = 3 };
+    const char *text = "";
+    for (size_t i = 0; i < names->n && i < NAMED; i++)
+        text = arena_printf(a, "%s%s%.*s", text, i ? ", " : "", SLICE_FMT(names->item[i]));
+    return names->n > NAMED ? arena_printf(a, "%s and %zu more", text, names->n - NAMED) : text;
+}
+
+static bool covers(const struct name_list *patterns, struct slice topic)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (access_pattern_fits(patterns->item[i], topic))
+            return true;
+    return false;
+}
+
+void plan_tell_opened(struct plan *p, const struct contract *k)
+{
+    enum { TOPICS_MAX = 500, WRITE = 1 << ACCESS_WRITE, READ = 1 << ACCESS_READ };
+    if (p->created > TOPICS_MAX) /* each looks at all documents */
+        return;
+    for (size_t i = 0; i < p->v->documents_n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
+        const struct view_document *v = view_document_at(p->v, i);
+        const struct document *d = v->document;
+        const struct grant *g = &d->grant;
+        uint32_t may = 0;
+        if (d->kind == DOCUMENT_PRODUCER && !slice_eq(d->producer.team, k->team) &&
+            covers(&d->producer.topics, k->name))
+            may = WRITE;
+        else if (d->kind == DOCUMENT_GRANT && !g->deny && covers(&g->topics, k->name))
+            may = g->role ? access_role_operations(g->role, ACCESS_TOPIC) : g->operations;
+        if (!(may & (WRITE | READ)) || plan_document(p, d->kind, d->name) ||
+            plan_goes(p, d->kind, d->name))
+            continue;
+        /* Without a Producer that names them, a contract takes from them only what is signed. */
+        bool by_signature = d->kind == DOCUMENT_GRANT && plan_is_judged(p, k);
+        const char *write = by_signature ? "write signed records to" : "write";
+        const char *both = by_signature ? "read it, and write signed records to" : "write and read";
+        plan_impact(p, "opened-by", DOCUMENT_TOPIC, k->name, -1,
+                    "the %s %.*s lets %s %s it from the start", document_kind_name(d->kind),
+                    SLICE_FMT(d->name),
+                    some_of(&p->arena,
+                            d->kind == DOCUMENT_GRANT ? &g->principals : &d->producer.principals),
+                    !(may & READ)    ? write
+                    : !(may & WRITE) ? "read"
+                                     : both);
+    }
+}
+
+struct slice plan_unchecked(const struct plan *p)
+{
+    bool checked = p->v->access || p->r->caller.via != CALLER_LISTENER;
+    return checked ? SLICE_LIT("") : p->r->principal;
+}
+
+/* Whoever reached a Kafka listener could have set an administrator's password. */
+static void guard_unchecked(struct plan *p)
+{
+    enum { NAMED = 3 };
+    struct view_unchecked u;
+    const char *named = "";
+    size_t n = 0;
+    for (size_t at = 0; view_next_unchecked(p->v, &at, &u); n++)
+        if (n < NAMED)
+            named = arena_printf(&p->arena, "%s%s%s/%.*s by %.*s", named, n ? ", " : "",
+                                 u.is_user ? "User" : "Grant", SLICE_FMT(u.name), SLICE_FMT(u.by));
+    if (n)
+        plan_guard(p, -1, "unchecked-changes", "",
+                   "%zu grant%s or password%s changed while everybody could do so (writ access "
+                   "status lists them): %s%s",
+                   n, n == 1 ? "" : "s", n == 1 ? " was" : "s were", named,
+                   n > NAMED ? ", ..." : "");
+}
+
+/* request.enable: on or off. */
+void decide_access(struct plan *p)
+{
+    struct row now;
+    bool found = meta_get(p->c, row_name, &now), on = found && now.cell[META_NUMBER].i != 0;
+    p->action = p->r->enable ? "access.on" : "access.off";
+    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->enable || !plan_all_newer(p))
+        return;
+    if (p->r->enable) {
+        guard(p);
+        guard_unchecked(p);
+    }
+    struct row row = meta_row(row_name, p->r->enable, SLICE_LIT(""));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    p->target = SLICE_LIT("Access/cluster");
+}
+
+static void put_document(struct plan *p, struct slice json)
+{
+    struct json_doc doc = {0};
+    struct document_errors errors = {0};
+    struct err err = {0};
+    struct document *d =
+        json_parse(&doc, json, NULL, &err) == 0 ? document_parse(&doc, 0, &errors) : NULL;
+    if (d && d->kind == p->r->target_kind)
+        plan_grant(p, -1, d);
+    else if (p->out->code == ERR_OK)
+        outcome_set(p->out, ERR_INVALID, "document.refused", "%s",
+                    errors.n ? errors.item[0].detail : err.msg);
+    document_errors_free(&errors);
+    document_free(d);
+    json_free(&doc);
+}
+
+/* request.config: the name of each document, and its text or, to delete it, none. */
+void decide_grants(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "delete";
+    for (size_t i = 0; i < r->config_n; i++) {
+        const struct view_document *d =
+            view_document_by_name(p->v, r->target_kind, r->config[i].name);
+        bool repeated = false;
+        for (size_t k = 0; k < i && !repeated; k++)
+            repeated = slice_eq(r->config[k].name, r->config[i].name);
+        if (repeated)
+            continue;
+        if (r->config[i].value.p) {
+            p->action = "apply";
+            put_document(p, r->config[i].value);
+        } else if (d) {
+            plan_mark_gone(p, d->kind, d->name);
+            plan_document_delete(p, -1, d);
+        }
+    }
+}

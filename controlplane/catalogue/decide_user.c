@@ -1,0 +1,101 @@
+/* Passwords are set and removed. Neither the answer nor the audit log says anything of them. */
+#include "catalogue/plan.h"
+
+#include "policy/caller.h"
+
+static bool refuse(struct plan *p, const char *reason, const char *why)
+{
+    outcome_set(p->out, ERR_INVALID, reason, "%s", why);
+    return false;
+}
+
+static bool set_ok(struct plan *p, const struct request_credential *k)
+{
+    const struct scram_keys *keys = &k->keys;
+    if (!caller_name_ok(k->user))
+        return refuse(p, "user.invalid",
+                      "a user's name has 1 to 127 bytes of UTF-8 without control characters, and "
+                      "is neither * nor begins with team:");
+    if (!scram_key_bytes(keys->hash))
+        return refuse(p, "mechanism.unknown", "SCRAM-SHA-256 and SCRAM-SHA-512 are known");
+    if (keys->iterations < SCRAM_ITERATIONS_MIN || keys->iterations > SCRAM_ITERATIONS_MAX)
+        return refuse(p, "iterations.invalid", "4096 to 16384 iterations are possible");
+    if (keys->salt_n == 0 || keys->salt_n > SCRAM_SALT_MAX)
+        return refuse(p, "salt.invalid", "a salt has 1 to 128 bytes");
+    if (view_credentials_n(p->v) >= CATALOGUE_CREDENTIALS_MAX &&
+        !view_credential(p->v, k->user, keys->hash)) {
+        outcome_set(p->out, ERR_LIMIT, "limit.credentials",
+                    "there are %d credentials already: remove users first",
+                    CATALOGUE_CREDENTIALS_MAX);
+        return false;
+    }
+    return true;
+}
+
+static void note(struct plan *p, const char *action, enum scram_hash hash)
+{
+    bytes_printf(&p->detail, "%s{\"%s\":\"SCRAM-SHA-%s\"}", p->created++ ? "," : "", action,
+                 hash == SCRAM_SHA_512 ? "512" : "256");
+}
+
+static void set(struct plan *p, const struct request_credential *k)
+{
+    const struct scram_keys *keys = &k->keys;
+    size_t n = scram_key_bytes(keys->hash);
+    struct row r = row_new(TABLE_CREDENTIAL);
+    r.cell[CREDENTIAL_USER].b = k->user;
+    r.cell[CREDENTIAL_MECHANISM].i = keys->hash;
+    r.cell[CREDENTIAL_ITERATIONS].i = keys->iterations;
+    r.cell[CREDENTIAL_SALT].b = slice_of(keys->salt, keys->salt_n);
+    r.cell[CREDENTIAL_STORED_KEY].b = slice_of(keys->stored_key, n);
+    r.cell[CREDENTIAL_SERVER_KEY].b = slice_of(keys->server_key, n);
+    r.cell[CREDENTIAL_UPDATED].i = p->r->now_ms;
+    r.cell[CREDENTIAL_UNCHECKED].b = plan_unchecked(p);
+    facts_put_any(&p->facts, &r);
+    note(p, "set", keys->hash);
+}
+
+static void drop(struct plan *p, const struct request_credential *k)
+{
+    for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
+        struct row r = row_new(TABLE_CREDENTIAL);
+        if ((k->keys.hash && (int)k->keys.hash != hash) ||
+            !view_credential(p->v, k->user, (enum scram_hash)hash))
+            continue;
+        r.cell[CREDENTIAL_USER].b = k->user;
+        r.cell[CREDENTIAL_MECHANISM].i = hash;
+        facts_delete_any(&p->facts, &r);
+        note(p, "removed", (enum scram_hash)hash);
+    }
+}
+
+/* When the user's password was last changed; 0: there is no such user. */
+static uint64_t version_of(const struct view *v, struct slice user)
+{
+    const struct view_credential *a = view_credential(v, user, SCRAM_SHA_256);
+    const struct view_credential *z = view_credential(v, user, SCRAM_SHA_512);
+    uint64_t old = a ? a->rev : 0, other = z ? z->rev : 0;
+    return old > other ? old : other;
+}
+
+void decide_credentials(struct plan *p)
+{
+    const struct request *r = p->r;
+    bool removes = true, one = r->credentials_n > 0;
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        removes &= r->credential[i].remove;
+        one &= slice_eq(r->credential[i].user, r->credential[0].user);
+        if (!r->credential[i].remove && !set_ok(p, &r->credential[i]))
+            return;
+    }
+    if (one && !plan_condition(p, version_of(p->v, r->credential[0].user)))
+        return;
+    p->action = removes ? "user.remove" : "user.password";
+    p->target =
+        one ? slice_str(arena_printf(&p->arena, "User/%.*s", SLICE_FMT(r->credential[0].user)))
+            : SLICE_LIT("");
+    bytes_add_str(&p->detail, ",\"credentials\":[");
+    for (size_t i = 0; i < r->credentials_n; i++)
+        (r->credential[i].remove ? drop : set)(p, &r->credential[i]);
+    bytes_add_str(&p->detail, "]");
+}

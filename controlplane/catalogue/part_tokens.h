@@ -1,0 +1,19 @@
+/* Named tokens inside of the catalogue: their part of a view, and the decisions. Internal. */
+#ifndef CATALOGUE_PART_TOKENS_H
+#define CATALOGUE_PART_TOKENS_H
+
+#include "catalogue/tokens.h"
+
+struct catalogue;
+struct part_tokens;
+struct plan;
+
+struct part_tokens *part_tokens_make(struct catalogue *c);
+struct part_tokens *part_tokens_ref(struct part_tokens *p); /* NULL is allowed, here and below */
+void part_tokens_unref(struct part_tokens *p);
+const struct view_token *part_tokens_list(const struct part_tokens *p, size_t *n);
+
+void decide_token_add(struct plan *p);
+void decide_token_revoke(struct plan *p);
+
+#endif

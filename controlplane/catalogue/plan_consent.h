@@ -1,0 +1,27 @@
+/* What somebody else has to agree to. Internal to the room. */
+#ifndef CATALOGUE_PLAN_CONSENT_H
+#define CATALOGUE_PLAN_CONSENT_H
+
+#include "catalogue/plan.h"
+
+/* A policy asks for a second person where records of this topic may be lost (deletion.approval). */
+bool consent_for_loss(struct plan *p, struct slice topic);
+void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what);
+/* A document opens topics to somebody: each of another team needs that team's consent. topics: what
+ * it opens, as grants name them; was: what it opened before. */
+void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,
+                        struct slice team, const struct name_list *topics,
+                        const struct name_list *was);
+/* The same of a Grant, which has no team: who is no administrator may only give what its teams own,
+ * or wait. was: as it is; NULL: it is new. */
+void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was);
+/* Is the Grant about topics alone, and who asks a member of the teams of all that it fits? */
+bool consent_owns_grant(struct plan *p, const struct grant *g);
+/* May the plan be carried out? False: it waits now (its facts are those of the change that does),
+ * or the result says why not. */
+bool consent_settle(struct plan *p);
+
+void decide_change_refuse(struct plan *p);
+void changes_expire(struct plan *p);
+
+#endif

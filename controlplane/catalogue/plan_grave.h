@@ -1,0 +1,24 @@
+/* Deleted topics: what becomes of their rows, and which can be brought back. Internal to the room.
+ */
+#ifndef CATALOGUE_PLAN_GRAVE_H
+#define CATALOGUE_PLAN_GRAVE_H
+
+#include "catalogue/plan.h"
+
+/* How long a topic of this name is kept when it is deleted now; 0: not at all. */
+int64_t grave_time(struct plan *p, struct slice name);
+/* The topic is deleted, but kept: false where it is not. */
+bool grave_keeps(struct plan *p, const struct view_topic *t);
+/* Its rows go for good, whether it lived or was kept. */
+void grave_end(struct plan *p, const struct view_topic *t);
+/* Is it the name of a deleted topic that is kept (topic_collision gives such)? Then the sentence
+ * that says so; else NULL. */
+const char *grave_says(struct plan *p, struct slice name);
+/* DELETE of a topic that is kept already: true when there is one, and it goes, or the result says
+ * what is missing. */
+bool grave_emptied(struct plan *p);
+
+void decide_undelete(struct plan *p);
+void decide_expired(struct plan *p);
+
+#endif

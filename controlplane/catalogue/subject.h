@@ -1,0 +1,120 @@
+/* The registry inside the catalogue: what stands in views for subjects, schemas with numbers and
+ * proposals. Internal to the room; subjects.h is for the others. */
+#ifndef CATALOGUE_SUBJECT_H
+#define CATALOGUE_SUBJECT_H
+
+#include "catalogue/internal.h"
+
+/* Behind the kinds of documents in what an entry touched, and in the order in which views are made:
+ * a subject's leaf points to schemas. */
+enum registry_kind { REGISTRY_SCHEMA = 64, REGISTRY_SUBJECT, REGISTRY_PROPOSAL };
+static inline bool is_registry(unsigned kind)
+{
+    return kind >= REGISTRY_SCHEMA;
+}
+
+enum { SUBJECT_KEY_MAX = 2 * CATALOGUE_SUBJECT_NAME_MAX_BYTES + 8 };
+
+/* A version that a schema refers to. */
+struct leaf_reference {
+    const struct view_reference *to;
+    const struct leaf_schema *from;
+};
+
+struct leaf_schema {
+    struct view_schema v; /* first */
+    _Atomic uint32_t refs;
+    atomic_bool broken;
+    _Atomic(struct schema *) compiled[2]; /* references; by contract_variant */
+    uint64_t rev;
+    uint8_t identity[DIGEST_BYTES];
+    struct packed_text text; /* n 0: no version has it, and nobody finds it */
+    bool is_value;           /* the text is a JSON value of a contract */
+    struct leaf_reference *reference;
+    _Alignas(16) uint8_t data[];
+};
+
+struct leaf_subject {
+    struct view_subject v; /* first; its versions hold references to their schemas */
+    _Atomic uint32_t refs;
+    struct view_version *version; /* the same, to be completed */
+    const int32_t *schema_id;     /* of each version */
+    int32_t last;                 /* version ever given */
+    _Alignas(16) uint8_t data[];
+};
+
+struct leaf_proposal {
+    struct view_proposal v; /* first */
+    _Atomic uint32_t refs;
+    uint64_t rev;
+    uint8_t identity[DIGEST_BYTES];
+    struct packed_text text;
+    _Alignas(16) uint8_t data[];
+};
+
+/* Shared by the views between which nothing of it changed. */
+struct part_subjects {
+    _Atomic uint32_t refs;
+    struct sorted subjects, schemas, proposals; /* hold the references */
+    struct sorted by_identity, by_guid;         /* struct leaf_schema */
+    struct sorted uses;                         /* struct view_version, by schema */
+    struct sorted references;                   /* struct leaf_reference, by what it refers to */
+};
+extern const struct sorted_kind kind_schema, kind_subject, kind_proposal, kind_identity, kind_guid,
+    kind_use, kind_reference;
+const struct part_subjects *subjects_of(const struct view *v); /* never NULL */
+struct part_subjects *subjects_ref(struct part_subjects *p);   /* NULL: there are none */
+void subjects_unref(struct part_subjects *p);
+struct part_subjects *subjects_all(struct catalogue *c);
+struct part_subjects *subjects_change(struct catalogue *c, const struct part_subjects *old,
+                                      const struct touched_name *name, size_t n);
+
+/* What an entry touched by writing the row: its name, in `key`. */
+struct slice subject_touched(const struct row *r, enum registry_kind *kind,
+                             uint8_t key[SUBJECT_KEY_MAX]);
+const void *subject_leaf_make(struct catalogue *c, enum registry_kind kind, struct slice name);
+void subject_leaf_unref(enum registry_kind kind, const void *leaf);
+
+/* Leaves of rows (subject_leaf.c). Of a subject: with its versions, as far as the statement has
+ * them: it stands on the next row, or *more is false. Their schemas are not set yet. */
+struct leaf_schema *leaf_schema_make(const struct row *r, const struct packed_text *text);
+struct leaf_subject *leaf_subject_make(const struct row *r, sqlite3_stmt *versions, bool *more);
+struct leaf_proposal *leaf_proposal_make(const struct row *r, const struct packed_text *text);
+void leaf_schema_unref(const void *schema);
+void leaf_subject_unref(const void *subject);
+void leaf_proposal_unref(const void *proposal);
+
+/* ":context:name", as rows have it. */
+struct slice subject_key(struct slice context, struct slice name, struct arena *a);
+void subject_split(struct slice key, struct slice *context, struct slice *name);
+/* References as rows have them, and back: false when they are out of form. */
+void references_pack(const struct view_reference *refs, size_t n, struct bytes *out);
+size_t references_count(struct slice packed);
+bool references_unpack(struct slice packed, struct view_reference *out, size_t n);
+
+const struct leaf_schema *schema_leaf(const struct view *v, struct slice context, int32_t id);
+const struct leaf_schema *schema_leaf_by_identity(const struct view *v, struct slice context,
+                                                  const uint8_t identity[DIGEST_BYTES]);
+/* Compiled as contracts ask, strictly or not: whether JSON Schema's "format" asserts, whether
+ * Protobuf values may have unknown fields. */
+static inline bool contract_variant(const struct contract *c, const struct view_schema *s)
+{
+    return s->format == SCHEMA_PROTOBUF ? c->value.unknown_fields == UNKNOWN_ACCEPT
+                                        : c->value.check_formats;
+}
+bool schema_leaf_compiled(const struct view *v, const struct leaf_schema *s, bool variant,
+                          struct schema **out);
+/* RFC 9562, version 8: made of what the schema is. */
+void schema_guid(const uint8_t identity[DIGEST_BYTES], uint8_t guid[16]);
+/* A contract's schema as its author wrote it, from the JSON value that is stored. */
+struct slice contract_text(struct slice value, struct arena *a);
+/* Members of an object: what a backup keeps of the registry; nothing when there is none. */
+void subjects_export(const struct view *v, struct json_writer *w);
+void check_subjects(struct catalogue *c);
+void check_none(struct catalogue *c, const char *sql); /* check.c: no row may come of it */
+void subject_prepare(struct request_subject *s);
+
+/* text.c: the row of a text whose digest is set. */
+void text_compress(struct text_part *part, struct arena *a);
+
+#endif

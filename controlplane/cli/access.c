@@ -1,0 +1,199 @@
+/* Who may do what: the switch, the dry run, and why somebody may or may not. */
+#include "cli/internal.h"
+
+#include <unistd.h>
+
+/* What strangers may have planted; false: nothing. */
+static bool tell_unchecked(const cJSON *access)
+{
+    static const struct column columns[] = {
+        {"KIND", "kind"}, {"NAME", "name"}, {"CHANGED BY", "by"}, {"AT", "updated_at"}};
+    const cJSON *items = cJSON_GetObjectItemCaseSensitive(access, "unchecked");
+    if (cJSON_GetArraySize(items) == 0)
+        return false;
+    (void)printf("\nThese grants and passwords were changed by Kafka's requests while everybody "
+                 "could do so:\n");
+    output_table(items, columns, sizeof columns / sizeof columns[0]);
+    return true;
+}
+
+static void tell_administrators(const cJSON *access)
+{
+    const cJSON *who;
+    const char *before = "Administrators: ";
+    cJSON_ArrayForEach(who, cJSON_GetObjectItemCaseSensitive(access, "administrators"))
+    {
+        (void)printf("%s%s", before, cJSON_GetStringValue(who));
+        before = ", ";
+    }
+    (void)printf(*before == ',' ? ".\n" : "Nobody is an administrator.\n");
+}
+
+static int tell(struct cli *c, struct answer *a)
+{
+    if (c->format != CLI_TABLE)
+        return output_value(c, bytes_slice(&a->body));
+    const cJSON *grants = cJSON_GetObjectItemCaseSensitive(a->json, "grants");
+    bool on = strcmp(answer_text(a->json, "access"), "on") == 0;
+    int n = cJSON_IsNumber(grants) ? grants->valueint : 0;
+    (void)printf("Access is %s: %s.\n%d grant%s. ", on ? "on" : "off",
+                 on ? "who has no right is refused"
+                    : "everybody may do everything that needs no token",
+                 n, n == 1 ? "" : "s");
+    tell_administrators(a->json);
+    (void)tell_unchecked(a->json);
+    return CLI_DONE;
+}
+
+/* Somebody at a terminal is shown what strangers changed, and asked. */
+static int ask(struct cli *c, bool *accepts)
+{
+    struct answer a;
+    char said[8] = "";
+    for (size_t i = 0; cli_value_at(c, "accept", i) != NULL; i++)
+        *accepts |= strcmp(cli_value_at(c, "accept", i), "unchecked-changes") == 0;
+    if (*accepts || c->format != CLI_TABLE || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+        return 0;
+    int rc = answer_get(c, "GET", "/v1/access", NULL, &a);
+    if (rc == 0 && tell_unchecked(a.json)) {
+        tell_administrators(a.json);
+        (void)printf("Shall they count from now on? [y/N] ");
+        (void)fflush(stdout);
+        *accepts = fgets(said, sizeof said, stdin) != NULL && (said[0] == 'y' || said[0] == 'Y');
+        rc = *accepts ? 0 : cli_fail(CLI_REFUSED, "access stays off");
+    }
+    answer_free(&a);
+    return rc;
+}
+
+static int put(struct cli *c, const char *wanted, bool accepts)
+{
+    struct bytes body = {0};
+    struct answer a;
+    bytes_printf(&body, "{\"access\":\"%s\",\"accept\":[%s", wanted,
+                 accepts ? "\"unchecked-changes\"" : "");
+    for (size_t i = 0; cli_value_at(c, "accept", i) != NULL; i++) {
+        struct json_writer w;
+        if (accepts || i > 0)
+            bytes_add_u8(&body, ',');
+        json_writer_init(&w, &body);
+        json_put_cstr(&w, cli_value_at(c, "accept", i));
+    }
+    bytes_add_str(&body, "]}");
+    int rc = answer_get(c, "PUT", "/v1/access", &body, &a);
+    if (rc == 0)
+        rc = tell(c, &a);
+    answer_free(&a);
+    bytes_free(&body);
+    return rc;
+}
+
+int cli_access_on(struct cli *c)
+{
+    bool accepts = false;
+    int rc = ask(c, &accepts);
+    return rc != 0 ? rc : put(c, "on", accepts);
+}
+
+int cli_access_off(struct cli *c)
+{
+    return put(c, "off", false);
+}
+
+int cli_access_status(struct cli *c)
+{
+    struct answer a;
+    int rc = answer_get(c, "GET", "/v1/access", NULL, &a);
+    if (rc == 0)
+        rc = tell(c, &a);
+    answer_free(&a);
+    return rc;
+}
+
+int cli_access_preview(struct cli *c)
+{
+    static const struct column columns[] = {{"PRINCIPAL", "principal"},
+                                            {"OPERATION", "operation"},
+                                            {"RESOURCE", "resource"},
+                                            {"NAME", "name"},
+                                            {"TIMES", "times"},
+                                            {"LAST", "last"},
+                                            {"WHY", "why"}};
+    struct answer a;
+    int rc = answer_get(c, "GET", "/v1/access/preview", NULL, &a);
+    const cJSON *items = cJSON_GetObjectItemCaseSensitive(a.json, "items"), *node;
+    const cJSON *seen = cJSON_GetObjectItemCaseSensitive(a.json, "seen");
+    const cJSON *refused = cJSON_GetObjectItemCaseSensitive(a.json, "refused");
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&a.body));
+    } else if (rc == 0) {
+        if (cJSON_GetArraySize(items) > 0)
+            output_table(items, columns, sizeof columns / sizeof columns[0]);
+        (void)printf("%s%d of %d things that clients did in the last 24 hours would be refused.\n",
+                     cJSON_GetArraySize(items) > 0 ? "\n" : "",
+                     cJSON_IsNumber(refused) ? refused->valueint : 0,
+                     cJSON_IsNumber(seen) ? seen->valueint : 0);
+        const char *last = answer_text(a.json, "anonymous_last");
+        (void)printf(*last != '\0'
+                         ? "A client without a login (anonymous) did something last at %s.\n"
+                         : "No client without a login (anonymous) did anything.%s\n",
+                     last);
+        cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(a.json, "missing"))(void)
+            fprintf(stderr, "writ: node %d did not answer: what its clients did is missing\n",
+                    node->valueint);
+    }
+    answer_free(&a);
+    return rc;
+}
+
+/* "shop.orders", "group/billing", "cluster". */
+static int add_resource(const struct cli *c, struct bytes *path, const char *text)
+{
+    static const char *const kinds[] = {"topic", "group",    "cluster", "transactional_id",
+                                        "team",  "producer", "policy",  "subject",
+                                        "grant", "quota",    "audit",   "secret"};
+    size_t n = strcspn(text, "/");
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        if (strlen(kinds[i]) == n && strncmp(text, kinds[i], n) == 0 &&
+            (text[n] == '/' || strcmp(text, "cluster") == 0 || i > 3)) {
+            query_add(path, "resource", kinds[i]);
+            query_add(path, "name", text[n] == '/' ? text + n + 1 : NULL);
+            return 0;
+        }
+    if (text[n] == '/')
+        return cli_known(c, "kind", slice_of(text, n), kinds, sizeof kinds / sizeof kinds[0]);
+    query_add(path, "resource", "topic");
+    query_add(path, "name", text);
+    return 0;
+}
+
+int cli_can(struct cli *c)
+{
+    struct bytes path = {0};
+    struct answer a;
+    bytes_add_str(&path, "/v1/access/can");
+    query_add(&path, "principal", c->argument[0]);
+    query_add(&path, "operation", c->argument[1]);
+    int rc = add_resource(c, &path, c->argument[2]);
+    query_add(&path, "host", cli_value(c, "host"));
+    if (rc != 0) {
+        bytes_free(&path);
+        return rc;
+    }
+    rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && c->format != CLI_TABLE)
+        rc = output_value(c, bytes_slice(&a.body));
+    else if (rc == 0)
+        (void)printf("%s: %s.%s\n",
+                     cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "allowed")) ? "yes"
+                                                                                       : "no",
+                     answer_text(a.json, "why"),
+                     strcmp(answer_text(a.json, "access"), "on") == 0
+                         ? ""
+                         : " (Access is off: nobody is refused yet.)");
+    if (rc == 0 && !cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "allowed")))
+        rc = CLI_REFUSED;
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}

@@ -1,0 +1,335 @@
+/* JSON Schema in several files. People refer to a file beside their own; a node never looks outside
+ * of a schema. So the files go along under $defs, and references lead there, or to the $id that a
+ * file has: where a base URI is known, RFC 3986 and the schema's own $id say what is meant. */
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/uri.h"
+#include "cli/bundle.h"
+#include "cli/internal.h"
+#include "cli/text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct part {
+    char *file, *real; /* as messages name it; which one it is */
+    struct slice key;  /* its name under $defs; of the first, the whole schema, NULL */
+    struct bytes text;
+    struct json_doc doc;
+    struct slice uri; /* by its own $id, or by those who refer to it; NULL: none */
+    bool names_itself;
+};
+
+struct reference {
+    size_t from, to;   /* parts; to REF_STAYS: it is no matter of files */
+    uint32_t node;     /* the text of $ref */
+    struct slice base; /* where it stands; NULL: there is none */
+    struct slice place, fragment;
+};
+
+struct bundle {
+    struct arena arena;
+    struct part *part;
+    size_t parts_n, parts_cap;
+    struct reference *ref;
+    size_t refs_n, refs_cap;
+    struct slice *id; /* every resource that the parts have */
+    size_t ids_n, ids_cap;
+    struct err *err;
+};
+
+enum { PARTS_MAX = 200 };
+static const struct json_limits limits = {.max_depth = 256};
+#define REF_STAYS SIZE_MAX
+
+/* ---- what refers to what ---- */
+
+static bool is_old(const struct json_doc *doc)
+{
+    uint32_t dialect = json_get(doc, 0, "$schema");
+    struct slice uri = json_type(doc, dialect) == JSON_STRING ? json_raw(doc, dialect) : SLICE_NULL;
+    return uri.n && memmem(uri.p, uri.n, "/draft-0", 8);
+}
+
+static bool is_one_of(struct slice name, const char *const *list)
+{
+    for (; *list; list++)
+        if (slice_eq_str(name, *list))
+            return true;
+    return false;
+}
+
+static void note_reference(struct bundle *b, size_t part, uint32_t node, struct slice base)
+{
+    struct reference r = {.from = part, .to = REF_STAYS, .node = node, .base = base};
+    struct slice text = json_string(&b->part[part].doc, node, &b->arena);
+    uri_split(text, &r.place, &r.fragment);
+    MEM_ROOM(b->ref, b->refs_n, b->refs_cap, 16);
+    b->ref[b->refs_n++] = r;
+}
+
+/* Positions of schemas; `names`: the members are names of people's own. The reader has bounded how
+ * deep a text is. */
+static void look_through(struct bundle *b, size_t part, uint32_t at, struct slice base, bool names)
+{
+    static const char *const maps[] = {"properties",  "patternProperties", "$defs",
+                                       "definitions", "dependentSchemas",  "dependencies",
+                                       NULL};
+    static const char *const data[] = {"enum", "const", "default", "example", "examples", NULL};
+    const struct json_doc *doc = &b->part[part].doc;
+    bool object = json_type(doc, at) == JSON_OBJECT;
+    if (!object && json_type(doc, at) != JSON_ARRAY)
+        return;
+    uint32_t id = object && !names ? json_get(doc, at, "$id") : JSON_NONE;
+    if (json_type(doc, id) == JSON_STRING) {
+        struct slice rest;
+        uri_split(uri_resolve(base, json_string(doc, id, &b->arena), &b->arena), &base, &rest);
+        MEM_ROOM(b->id, b->ids_n, b->ids_cap, 8);
+        b->id[b->ids_n++] = base;
+        if (at == 0)
+            b->part[part].uri = base;
+        b->part[part].names_itself |= at == 0;
+    }
+    for (uint32_t i = json_first(doc, at); i != JSON_NONE; i = json_sibling(doc, at, i)) {
+        struct slice name = SLICE_NULL;
+        if (object) {
+            name = json_string(doc, i, &b->arena);
+            i = json_sibling(doc, at, i);
+        }
+        if (object && !names && slice_eq_str(name, "$ref") && json_type(doc, i) == JSON_STRING)
+            note_reference(b, part, i, base);
+        else if (names || !object || !is_one_of(name, data))
+            look_through(b, part, i, base, object && !names && is_one_of(name, maps));
+    }
+}
+
+/* ---- files ---- */
+
+static struct slice key_of(struct bundle *b, struct slice path)
+{
+    while (slice_starts(path, SLICE_LIT("./")) || slice_starts(path, SLICE_LIT("../"))) {
+        size_t up = path.p[1] == '/' ? 2 : 3;
+        path = slice_of(path.p + up, path.n - up);
+    }
+    for (size_t i = 1; i < b->parts_n; i++)
+        if (slice_eq(b->part[i].key, path)) /* two folders have such a file */
+            return slice_str(arena_printf(&b->arena, "%.*s-%zu", SLICE_FMT(path), b->parts_n));
+    return path;
+}
+
+static int read_part(struct bundle *b, const char *name, struct part *p)
+{
+    int rc = file_read(name, CLI_FILE_MAX_BYTES, &p->text, b->err);
+    if (!rc)
+        rc = text_decode(name, &p->text, b->err);
+    if (!rc && json_parse(&p->doc, bytes_slice(&p->text), &limits, NULL) != 0)
+        rc = text_refuse_json(name, &p->doc, b->err);
+    return rc;
+}
+
+/* The part that is this file; a new one is read. What is no file is the node's to judge. */
+static int part_of(struct bundle *b, const char *from, struct slice path, size_t *out)
+{
+    struct bytes name = {0};
+    int rc = 0;
+    path_beside(from, path, &name);
+    char *real = realpath(bytes_cstr(&name), NULL);
+    *out = REF_STAYS;
+    for (size_t i = 0; real && i < b->parts_n && *out == REF_STAYS; i++)
+        if (strcmp(b->part[i].real, real) == 0)
+            *out = i;
+    if (real && *out == REF_STAYS) {
+        if (b->parts_n == PARTS_MAX) {
+            rc = err_set(b->err, ERR_LIMIT, "%s refers to more than %d files", from, PARTS_MAX);
+        } else {
+            struct slice key = key_of(b, path);
+            MEM_ROOM(b->part, b->parts_n, b->parts_cap, 4);
+            *out = b->parts_n++;
+            b->part[*out] = (struct part){
+                .file = mem_strdup(bytes_cstr(&name)), .real = mem_strdup(real), .key = key};
+            rc = read_part(b, bytes_cstr(&name), &b->part[*out]);
+        }
+    }
+    free(real);
+    bytes_free(&name);
+    return rc;
+}
+
+static bool has_id(const struct bundle *b, struct slice uri)
+{
+    for (size_t i = 0; i < b->ids_n; i++)
+        if (slice_eq(b->id[i], uri))
+            return true;
+    return false;
+}
+
+/* Where a reference of this part leads. */
+static int follow(struct bundle *b, struct reference *r)
+{
+    struct slice path;
+    if (!r->place.n) {
+        r->to = r->base.n ? REF_STAYS : r->from;
+        return 0;
+    }
+    if (r->place.p[0] == '/' || memchr(r->place.p, ':', r->place.n) ||
+        !uri_decode(r->place, &b->arena, &path) || memchr(path.p, 0, path.n) ||
+        has_id(b, uri_resolve(r->base, r->place, &b->arena)))
+        return 0;
+    int rc = part_of(b, b->part[r->from].file, path, &r->to);
+    if (rc == 0 && r->to != REF_STAYS && r->base.n && !b->part[r->to].uri.n)
+        b->part[r->to].uri = uri_resolve(r->base, r->place, &b->arena);
+    return rc;
+}
+
+static int gather(struct bundle *b)
+{
+    int rc = 0;
+    size_t next = 0;
+    for (size_t i = 0; i < b->parts_n && rc == 0; i++) {
+        look_through(b, i, 0, b->part[i].uri, false);
+        for (; next < b->refs_n && rc == 0; next++)
+            rc = follow(b, &b->ref[next]);
+    }
+    return rc;
+}
+
+/* ---- the new text ---- */
+
+/* A key as part of a pointer in a fragment. */
+static void put_key(struct bytes *out, struct slice key)
+{
+    for (size_t i = 0; i < key.n; i++) {
+        uint8_t c = key.p[i];
+        if (c == '~' || c == '/')
+            bytes_add_str(out, c == '~' ? "~0" : "~1");
+        else if (c <= ' ' || c >= 0x7f || strchr("\"%<>\\^`{|}#", c))
+            bytes_printf(out, "%%%02X", c);
+        else
+            bytes_add_u8(out, c);
+    }
+}
+
+static void put_reference(const struct bundle *b, const struct reference *r, const char *defs,
+                          struct bytes *out)
+{
+    const struct part *to = &b->part[r->to];
+    if (to->uri.n)
+        bytes_add_slice(out, to->uri);
+    bytes_add_str(out, "#");
+    if (!to->uri.n && r->to > 0 && (!r->fragment.n || r->fragment.p[0] == '/')) {
+        bytes_printf(out, "/%s/", defs);
+        put_key(out, to->key);
+    }
+    bytes_add_slice(out, r->fragment);
+}
+
+/* One part with its references as they are in the bundle. */
+static void put_part(struct bundle *b, size_t i, const char *defs, struct slice more,
+                     struct bytes *out)
+{
+    const struct part *p = &b->part[i];
+    struct splice *edit = arena_zalloc(&b->arena, b->refs_n + 2, sizeof *edit);
+    size_t n = 0;
+    for (size_t k = 0; k < b->refs_n; k++) {
+        const struct reference *r = &b->ref[k];
+        if (r->from != i || r->to == REF_STAYS || (r->to == i && (i == 0 || p->uri.n)))
+            continue;
+        const struct part *to = &b->part[r->to];
+        if (to->uri.n && slice_eq(uri_resolve(r->base, r->place, &b->arena), to->uri))
+            continue;
+        struct bytes text = {0};
+        put_reference(b, r, defs, &text);
+        const struct json_node *node = &p->doc.node[r->node];
+        edit[n++] =
+            (struct splice){node->start, node->length, arena_copy(&b->arena, bytes_slice(&text))};
+        bytes_free(&text);
+    }
+    size_t begin = p->doc.node[0].start + 1;
+    const char *comma = p->doc.node[0].count ? "," : "";
+    if (i > 0 && p->uri.n && !p->names_itself)
+        edit[n++] = (struct splice){begin, 0,
+                                    slice_str(arena_printf(&b->arena, "\"%s\":\"%.*s\"%s", "$id",
+                                                           SLICE_FMT(p->uri), comma))};
+    if (more.n)
+        edit[n++] = (struct splice){begin, 0, more};
+    splice_apply(p->doc.text, edit, n, out);
+}
+
+/* All parts but the first, as members of $defs. */
+static void put_others(struct bundle *b, const char *defs, struct bundles *made, struct bytes *out)
+{
+    for (size_t i = 1; i < b->parts_n; i++) {
+        struct json_writer w;
+        struct bytes key = {0}, pointer = {0};
+        json_writer_init(&w, &key);
+        json_put_string(&w, b->part[i].key);
+        bytes_printf(out, "%s%s:", i > 1 ? "," : "", bytes_cstr(&key));
+        put_part(b, i, defs, SLICE_NULL, out);
+        bytes_printf(&pointer, "/%s/", defs);
+        put_key(&pointer, b->part[i].key);
+        bundles_add(made, bytes_cstr(&pointer), b->part[i].file);
+        bytes_free(&key);
+        bytes_free(&pointer);
+    }
+}
+
+static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out)
+{
+    const struct json_doc *doc = &b->part[0].doc;
+    const char *defs = is_old(doc) ? "definitions" : "$defs";
+    uint32_t has = json_get(doc, 0, defs);
+    struct bytes others = {0}, more = {0};
+    put_others(b, defs, made, &others);
+    if (json_type(doc, has) == JSON_OBJECT) { /* beside those that are there */
+        struct bytes first = {0};
+        struct splice in = {0};
+        struct json_doc now = {0};
+        if (doc->node[has].count)
+            bytes_add_str(&others, ",");
+        put_part(b, 0, defs, SLICE_NULL, &first);
+        if (json_parse(&now, bytes_slice(&first), &limits, NULL) == 0)
+            in.from = now.node[json_get(&now, 0, defs)].start + 1;
+        in.with = bytes_slice(&others);
+        splice_apply(bytes_slice(&first), &in, 1, out);
+        json_free(&now);
+        bytes_free(&first);
+    } else {
+        bytes_printf(&more, "\"%s\":{%s}%s", defs, bytes_cstr(&others),
+                     doc->node[0].count ? "," : "");
+        put_part(b, 0, defs, bytes_slice(&more), out);
+    }
+    bytes_free(&others);
+    bytes_free(&more);
+}
+
+int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err)
+{
+    struct bundle b = {.err = err};
+    struct bytes out = {0};
+    char *real = realpath(file, NULL);
+    arena_init(&b.arena, 0);
+    MEM_ROOM(b.part, b.parts_n, b.parts_cap, 4);
+    b.part[b.parts_n++] =
+        (struct part){.file = mem_strdup(file), .real = mem_strdup(real ? real : file)};
+    free(real);
+    int rc = 0;
+    if (json_parse(&b.part[0].doc, bytes_slice(text), &limits, NULL) == 0)
+        rc = gather(&b); /* what is no JSON is told by others */
+    if (rc == 0 && b.parts_n > 1) {
+        put_bundle(&b, made, &out);
+        bytes_clear(text);
+        bytes_add_slice(text, bytes_slice(&out));
+    }
+    for (size_t i = 0; i < b.parts_n; i++) {
+        mem_free(b.part[i].file);
+        mem_free(b.part[i].real);
+        bytes_free(&b.part[i].text);
+        json_free(&b.part[i].doc);
+    }
+    mem_free(b.part);
+    mem_free(b.ref);
+    mem_free(b.id);
+    bytes_free(&out);
+    arena_free(&b.arena);
+    return rc;
+}

@@ -1,0 +1,74 @@
+/* Files that a .proto text imports. A node has one text for a schema, so they follow it, each
+ * behind a line "//// file common/money.proto". */
+#include "base/mem.h"
+#include "cli/bundle.h"
+#include "cli/internal.h"
+#include "cli/text.h"
+#include "schema/files.h"
+
+#include <limits.h>
+#include <stdlib.h>
+
+enum { FILES_MAX = 256, FILE_MAX_BYTES = 1024 * 1024 };
+
+struct files {
+    char *name[FILES_MAX]; /* owned; as imports write them */
+    size_t n;
+};
+
+static void note_import(struct files *f, struct slice name)
+{
+    if (slice_starts(name, SLICE_LIT("google/protobuf/")) || f->n == FILES_MAX || name.n == 0 ||
+        name.p[0] == '/')
+        return;
+    for (size_t i = 0; i < f->n; i++)
+        if (slice_eq_str(name, f->name[i]))
+            return;
+    f->name[f->n++] = mem_strndup((const char *)name.p, name.n);
+}
+
+static void note_imports(struct files *f, struct slice text)
+{
+    struct schema_imports imports = {.rest = text};
+    struct slice name;
+    while (schema_import_next(&imports, &name))
+        note_import(f, name);
+}
+
+/* Beside the schema's file, or in a folder above: imports are written from the folder that the
+ * compiler is told of. */
+static bool find_file(const char *file, const char *name, struct bytes *out)
+{
+    char folder[PATH_MAX];
+    struct bytes path = {0};
+    bool found = false;
+    if (!realpath(file, folder))
+        return false;
+    for (char *slash; !found && (slash = strrchr(folder, '/')) != NULL;) {
+        *slash = 0;
+        bytes_clear(&path);
+        bytes_printf(&path, "%s/%s", folder, name);
+        bytes_clear(out);
+        found = file_read(bytes_cstr(&path), FILE_MAX_BYTES, out, NULL) == 0 &&
+                text_decode(name, out, NULL) == 0;
+    }
+    bytes_free(&path);
+    return found;
+}
+
+void bundle_protobuf(const char *file, struct bytes *text)
+{
+    struct files f = {0};
+    struct bytes more = {0};
+    note_imports(&f, bytes_slice(text));
+    for (size_t i = 0; i < f.n; i++) {
+        if (find_file(file, f.name[i], &more)) { /* else the node says what is missing */
+            bytes_printf(text, "%s//// file %s\n",
+                         text->n > 0 && text->p[text->n - 1] == '\n' ? "\n" : "\n\n", f.name[i]);
+            bytes_add_slice(text, bytes_slice(&more));
+            note_imports(&f, bytes_slice(&more));
+        }
+        mem_free(f.name[i]);
+    }
+    bytes_free(&more);
+}

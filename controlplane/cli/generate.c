@@ -1,0 +1,162 @@
+/* Code from contracts: of the cluster, or of files. */
+#include "asyncapi/read.h"
+#include "cli/documents.h"
+#include "cli/internal.h"
+#include "generate/python.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const struct json_limits limits = {.max_depth = 512};
+
+/* The cluster's topics as documents, with commas between. */
+static int fetch(struct cli *c, struct bytes *out)
+{
+    struct answer a;
+    struct asyncapi_reading r;
+    struct json_doc doc = {0};
+    struct bytes path = {0};
+    bytes_add_str(&path, "/v1/asyncapi.json");
+    query_add(&path, "team", cli_value(c, "team"));
+    query_add(&path, "topic", cli_value(c, "topic"));
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && json_parse(&doc, bytes_slice(&a.body), &limits, NULL) != 0)
+        rc = cli_fail(CLI_UNREACHABLE, "the answer is no document: is this Writ's admin address?");
+    if (rc == 0) {
+        asyncapi_read(&doc, NULL, &r);
+        for (size_t i = 0; i < r.topics_n; i++) {
+            bytes_add_str(out, i > 0 ? "," : "");
+            bytes_add_slice(out, r.topic[i].json);
+        }
+        asyncapi_reading_free(&r);
+    }
+    json_free(&doc);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+static int read_files(struct cli *c, struct bytes *out)
+{
+    struct documents d = {.team = cli_value(c, "team")};
+    struct err err = {0};
+    const char *path;
+    int rc = 0;
+    if (cli_value(c, "topic") != NULL)
+        return cli_usage(c, "--topic chooses among the cluster's topics; with -f name the files");
+    for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
+        if (documents_add(&d, path, &err) != 0)
+            rc = cli_fail(CLI_USAGE, "%s", err.msg);
+    bytes_add_slice(out, bytes_slice(&d.json));
+    documents_free(&d);
+    return rc;
+}
+
+static int write_file(const char *folder, const struct generated_file *file)
+{
+    struct bytes path = {0};
+    bytes_printf(&path, "%s/%s", folder, file->path);
+    char *slash = strrchr(bytes_cstr(&path), '/');
+    *slash = '\0';
+    bool ok = mkdir((const char *)path.p, 0777) == 0 || errno == EEXIST;
+    *slash = '/';
+    int fd = ok ? open((const char *)path.p, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666) : -1;
+    ok = fd >= 0 && file_write_all(fd, file->text);
+    ok = (fd < 0 || close(fd) == 0) && ok;
+    int rc = ok ? 0 : cli_fail(CLI_REFUSED, "%s: %s", bytes_cstr(&path), strerror(errno));
+    bytes_free(&path);
+    return rc;
+}
+
+static bool is_made(const struct generated *g, const char *package, const char *name)
+{
+    for (size_t i = 0; i < g->files_n; i++) {
+        const char *path = g->file[i].path;
+        size_t n = strlen(package);
+        if (strncmp(path, package, n) == 0 && path[n] == '/' && strcmp(path + n + 1, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Modules of topics that are no more, which an earlier run has made. */
+static void remove_old(const char *folder, const struct generated *g)
+{
+    static const char mark[] = "Made from its contract by `writ generate python`";
+    struct bytes path = {0};
+    size_t n = strcspn(g->file[0].path, "/");
+    char package[128];
+    (void)snprintf(package, sizeof package, "%.*s", (int)n, g->file[0].path);
+    bytes_printf(&path, "%s/%s", folder, package);
+    DIR *d = opendir(bytes_cstr(&path));
+    for (struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+        struct bytes text = {0};
+        struct err err;
+        size_t length = strlen(e->d_name);
+        if (length < 4 || strcmp(e->d_name + length - 3, ".py") != 0 ||
+            is_made(g, package, e->d_name))
+            continue;
+        bytes_clear(&path);
+        bytes_printf(&path, "%s/%s/%s", folder, package, e->d_name);
+        if (file_read(bytes_cstr(&path), CLI_FILE_MAX_BYTES, &text, &err) == 0 &&
+            memmem(text.p, text.n, mark, sizeof mark - 1) != NULL)
+            (void)unlink(bytes_cstr(&path));
+        bytes_free(&text);
+    }
+    if (d != NULL)
+        (void)closedir(d);
+    bytes_free(&path);
+}
+
+static int write_all(const char *folder, const struct generated *g)
+{
+    if (mkdir(folder, 0777) != 0 && errno != EEXIST)
+        return cli_fail(CLI_REFUSED, "%s: %s", folder, strerror(errno));
+    for (size_t i = 0; i < g->files_n; i++) {
+        int rc = write_file(folder, &g->file[i]);
+        if (rc != 0)
+            return rc;
+    }
+    remove_old(folder, g);
+    (void)printf("%zu topics; install them with: pip install %s\n", g->topics_n, folder);
+    return CLI_DONE;
+}
+
+/* The last name of a path. */
+static struct slice last_name(const char *path)
+{
+    size_t n = strlen(path), from;
+    while (n > 1 && path[n - 1] == '/')
+        n--;
+    for (from = n; from > 0 && path[from - 1] != '/';)
+        from--;
+    return slice_of(path + from, n - from);
+}
+
+int cli_generate_python(struct cli *c)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct generated g;
+    const char *folder = c->argument[0], *package = cli_value(c, "package");
+    bytes_add_u8(&text, '[');
+    int rc = cli_value(c, "file") != NULL ? read_files(c, &text) : fetch(c, &text);
+    bytes_add_u8(&text, ']');
+    if (rc == 0 && json_parse(&doc, bytes_slice(&text), &limits, NULL) != 0)
+        rc = cli_fail(CLI_REFUSED, "the documents are nested too deep");
+    if (rc == 0) {
+        generate_python(&doc, package != NULL ? slice_str(package) : last_name(folder), &g);
+        for (size_t i = 0; i < g.notes_n; i++)
+            (void)fprintf(stderr, "%s\n", g.note[i]);
+        rc = g.topics_n > 0
+                 ? write_all(folder, &g)
+                 : cli_fail(CLI_REFUSED, "there are no topics with a contract to make it of");
+        generated_free(&g);
+    }
+    json_free(&doc);
+    bytes_free(&text);
+    return rc;
+}

@@ -1,0 +1,137 @@
+/* user add|passwd|list|remove. A password never stands in a command line, where others can read it:
+ * it comes from a file or standard input, or is made here and shown once. */
+#include "cli/internal.h"
+
+#include "base/codec.h"
+#include "base/json.h"
+
+#include <sodium.h>
+
+enum { PASSWORD_FILE_MAX = 4096, MADE_BYTES = 18 };
+
+static const struct column columns[] = {
+    {"USER", "name"}, {"MECHANISMS", "mechanisms"}, {"CHANGED", "updated_at"}};
+
+/* The names of the mechanisms in one text, as the table shows them. */
+static void add_mechanisms(cJSON *user)
+{
+    const cJSON *k;
+    struct bytes text = {0};
+    cJSON_ArrayForEach(k, cJSON_GetObjectItemCaseSensitive(user, "credentials"))
+        bytes_printf(&text, "%s%s", text.n ? ", " : "", answer_text(k, "mechanism"));
+    cJSON_AddStringToObject(user, "mechanisms", bytes_cstr(&text));
+    bytes_free(&text);
+}
+
+static void print_users(cJSON *list)
+{
+    cJSON *user;
+    cJSON_ArrayForEach(user, list) add_mechanisms(user);
+    output_table(list, columns, sizeof columns / sizeof columns[0]);
+}
+
+int cli_user_list(struct cli *c)
+{
+    struct bytes items = {0};
+    int rc = answer_list(c, "/v1/users", &items);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&items));
+    } else if (rc == 0) {
+        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
+        print_users(list);
+        cJSON_Delete(list);
+    }
+    bytes_free(&items);
+    return rc;
+}
+
+/* One line without its end, or a password that is made. */
+static int take_password(struct cli *c, struct bytes *password, bool *made)
+{
+    const char *path = cli_value(c, "password-file");
+    struct err err = {0};
+    *made = path == NULL;
+    if (path == NULL) {
+        uint8_t random[MADE_BYTES];
+        randombytes_buf(random, sizeof random);
+        base64url_add(password, slice_of(random, sizeof random));
+        return 0;
+    }
+    if (file_read(path, PASSWORD_FILE_MAX, password, &err) != 0)
+        return cli_fail(CLI_USAGE, "%s", err.msg);
+    while (password->n &&
+           (password->p[password->n - 1] == '\n' || password->p[password->n - 1] == '\r'))
+        password->n--;
+    if (password->n && !memchr(password->p, '\n', password->n) && utf8_valid(bytes_slice(password)))
+        return 0;
+    return cli_fail(CLI_USAGE, "%s holds no password: one line of UTF-8", path);
+}
+
+static void wipe(struct bytes *b)
+{
+    if (b->n)
+        sodium_memzero(b->p, b->cap);
+    bytes_free(b);
+}
+
+static int put_password(struct cli *c, bool is_new)
+{
+    struct bytes path = {0}, body = {0}, password = {0};
+    const char *iterations = cli_value(c, "iterations");
+    struct json_writer w;
+    struct answer a = {0};
+    bool made;
+    if (iterations && !cli_is_number(iterations))
+        return cli_usage(c, "--iterations takes a number from 4096 to 16384");
+    int rc = take_password(c, &password, &made);
+    if (rc == 0) {
+        json_writer_init(&w, &body);
+        json_begin_object(&w);
+        json_name(&w, "password");
+        json_put_string(&w, bytes_slice(&password));
+        json_name(&w, "new");
+        json_put_bool(&w, is_new);
+        if (iterations) {
+            json_name(&w, "iterations");
+            json_put_raw(&w, slice_str(iterations));
+        }
+        json_end_object(&w);
+        bytes_add_str(&path, "/v1/users");
+        path_add(&path, c->argument[0]);
+        rc = answer_get(c, "PUT", bytes_cstr(&path), &body, &a);
+        answer_free(&a);
+    }
+    if (rc == 0 && made) /* alone on standard output, so that a script can keep it */
+        (void)printf("%s\n", bytes_cstr(&password));
+    if (rc == 0)
+        (void)fprintf(stderr, "%s %s%s\n", is_new ? "added user" : "changed the password of",
+                      c->argument[0], made ? "; the password above is shown only now" : "");
+    wipe(&password);
+    wipe(&body);
+    bytes_free(&path);
+    return rc;
+}
+
+int cli_user_add(struct cli *c)
+{
+    return put_password(c, true);
+}
+
+int cli_user_passwd(struct cli *c)
+{
+    return put_password(c, false);
+}
+
+int cli_user_remove(struct cli *c)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/users");
+    path_add(&path, c->argument[0]);
+    int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
+    if (rc == 0)
+        (void)fprintf(stderr, "removed user %s; its connections have ended\n", c->argument[0]);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}

@@ -1,0 +1,88 @@
+/* writ change: what waits for somebody's consent. */
+#include "cli/internal.h"
+
+static void make_path(const struct cli *c, const char *more, struct bytes *path)
+{
+    bytes_add_str(path, "/v1/changes");
+    if (c->arguments_n > 0)
+        path_add(path, c->argument[0]);
+    bytes_add_str(path, more);
+}
+
+/* What one change does, in one line of the table. */
+static void join_lines(const cJSON *list)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, list)
+    {
+        char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "summary"));
+        for (; text != NULL && *text != '\0'; text++)
+            *text = *text == '\n' ? ',' : *text;
+    }
+}
+
+int cli_change_list(struct cli *c)
+{
+    static const struct column columns[] = {
+        {"ID", "id"},        {"WHO", "principal"},    {"NEEDS", "team"},
+        {"WHAT", "summary"}, {"SINCE", "created_at"}, {"UNTIL", "expires_at"}};
+    struct bytes path = {0}, items = {0};
+    make_path(c, "", &path);
+    int rc = answer_list(c, bytes_cstr(&path), &items);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&items));
+    } else if (rc == 0) {
+        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
+        if (cJSON_GetArraySize(list) == 0)
+            (void)printf("No change waits.\n");
+        join_lines(list);
+        if (cJSON_GetArraySize(list) > 0)
+            output_table(list, columns, sizeof columns / sizeof columns[0]);
+        cJSON_Delete(list);
+    }
+    bytes_free(&items);
+    bytes_free(&path);
+    return rc;
+}
+
+int cli_change_show(struct cli *c)
+{
+    struct bytes path = {0};
+    struct answer a;
+    make_path(c, "", &path);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
+    enum cli_format asked = c->format;
+    if (asked == CLI_TABLE)
+        c->format = CLI_YAML;
+    if (rc == 0)
+        rc = output_value(c, bytes_slice(&a.body));
+    c->format = asked;
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+static int decide(struct cli *c, const char *how, const char *said)
+{
+    struct bytes path = {0};
+    struct answer a;
+    make_path(c, how, &path);
+    int rc = answer_get(c, "POST", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && c->format != CLI_TABLE && a.body.n > 0)
+        rc = output_value(c, bytes_slice(&a.body));
+    else if (rc == 0)
+        (void)printf(said, c->argument[0]);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+int cli_change_accept(struct cli *c)
+{
+    return decide(c, "/accept", "Accepted: change %s is made.\n");
+}
+
+int cli_change_refuse(struct cli *c)
+{
+    return decide(c, "/refuse", "Refused: change %s is gone, and nothing was changed.\n");
+}

@@ -1,0 +1,104 @@
+#include "generate/module.h"
+
+void choices_add(struct choices *c, const char *type)
+{
+    if (strcmp(type, "Any") == 0 || c->n == CHOICES_MAX)
+        c->any = true;
+    for (size_t i = 0; i < c->n; i++)
+        if (strcmp(c->item[i], type) == 0)
+            return;
+    if (!c->any)
+        c->item[c->n++] = type;
+}
+
+const char *choices_type(struct choices *c, struct module *m)
+{
+    struct bytes text = {0};
+    bool none = false;
+    if (c->any || !c->n)
+        return "Any";
+    for (size_t i = 0; i < c->n; i++) {
+        bool is_none = strcmp(c->item[i], "None") == 0;
+        none |= is_none;
+        if (!is_none)
+            bytes_printf(&text, "%s%s", text.n ? " | " : "", c->item[i]);
+    }
+    if (none)
+        bytes_add_str(&text, text.n ? " | None" : "None");
+    const char *type = arena_strdup(m->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return type;
+}
+
+const char *type_or_none(const char *type, struct module *m)
+{
+    size_t n = strlen(type);
+    if (strcmp(type, "Any") == 0 || (n >= 4 && strcmp(type + n - 4, "None") == 0))
+        return type;
+    return arena_printf(m->arena, "%s | None", type);
+}
+
+static bool is_word_byte(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+           (uint8_t)c >= 0x80;
+}
+
+/* Does the word stand in the type, and not in one of its texts? */
+static bool has_word(const char *type, const char *word)
+{
+    bool quoted = false, inside = false; /* of a text, of another word */
+    size_t n = strlen(word);
+    for (const char *p = type; *p; p++) {
+        if (!quoted && !inside && strncmp(p, word, n) == 0 && !is_word_byte(p[n]))
+            return true;
+        inside = is_word_byte(*p);
+        if (*p == '"')
+            quoted = !quoted;
+        else if (quoted && *p == '\\')
+            p++;
+    }
+    return false;
+}
+
+void module_use(struct module *m, const char *type)
+{
+    m->any |= has_word(type, "Any");
+    m->literal |= has_word(type, "Literal");
+    m->date |= has_word(type, "date");
+    m->datetime |= has_word(type, "datetime");
+    m->decimal |= has_word(type, "Decimal");
+}
+
+void class_begin(struct module *m, struct bytes *out, struct slice name, struct slice about)
+{
+    (void)m;
+    bytes_printf(out, "\n\n@dataclass(kw_only=True)\nclass %.*s:\n    \"\"\"", SLICE_FMT(name));
+    size_t from = out->n;
+    python_sentence(about, 300, out);
+    if (out->n == from)
+        bytes_add_slice(out, name);
+    bytes_add_str(out, "\"\"\"\n\n");
+}
+
+void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
+                 const char *type, const char *standard, struct slice about)
+{
+    struct slice own = name_choose(scope, NAME_FIELD, name, m->arena);
+    module_use(m, type);
+    if (about.n) {
+        bytes_add_str(out, "    # ");
+        python_sentence(about, 200, out);
+        bytes_add_str(out, "\n");
+    }
+    bytes_printf(out, "    %.*s: %s", SLICE_FMT(own), type);
+    if (slice_eq(own, name)) {
+        bytes_printf(out, "%s%s\n", standard ? " = " : "", standard ? standard : "");
+        return;
+    }
+    m->field = true;
+    bytes_printf(out, " = field(%s%s%smetadata={\"name\": ", standard ? "default=" : "",
+                 standard ? standard : "", standard ? ", " : "");
+    python_string(name, out);
+    bytes_add_str(out, "})\n");
+}

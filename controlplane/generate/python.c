@@ -1,0 +1,272 @@
+#include "generate/python.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "generate/module.h"
+
+/* Made from python/ and the signing helper when Writ is built. */
+static const uint8_t runtime_text[] = {
+#include "runtime.inc"
+};
+static const uint8_t avro_text[] = {
+#include "avro.inc"
+};
+static const uint8_t registry_text[] = {
+#include "registry.inc"
+};
+static const uint8_t sign_text[] = {
+#include "sign.inc"
+};
+
+struct package {
+    struct generated *out;
+    struct slice name;
+    struct names modules;
+    bool avro, framed;
+};
+
+static void add_file(struct package *p, const char *name, struct slice text)
+{
+    struct generated *g = p->out;
+    g->file[g->files_n++] =
+        (struct generated_file){arena_printf(&g->arena, "%.*s/%s", SLICE_FMT(p->name), name), text};
+}
+
+static void add_note(struct package *p, struct slice topic, const char *text)
+{
+    p->out->note[p->out->notes_n++] =
+        arena_printf(&p->out->arena, "%.*s: %s", SLICE_FMT(topic), text);
+}
+
+/* ---- A contract's fields ---- */
+
+static uint32_t field(const struct json_doc *doc, uint32_t contract, const char *group,
+                      const char *name)
+{
+    return json_get(doc, json_get(doc, contract, group), name);
+}
+
+static struct slice text_of(const struct json_doc *doc, uint32_t i, struct arena *a)
+{
+    return i != JSON_NONE && json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
+}
+
+static bool is_true(const struct json_doc *doc, uint32_t i)
+{
+    return i != JSON_NONE && json_type(doc, i) == JSON_TRUE;
+}
+
+static void put_names(const struct json_doc *doc, uint32_t list, const char *name, struct arena *a,
+                      struct bytes *out)
+{
+    if (json_first(doc, list) == JSON_NONE)
+        return;
+    bytes_printf(out, "    %s=(", name);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        python_string(text_of(doc, i, a), out);
+        bytes_add_str(out, ", ");
+    }
+    if (out->p[out->n - 2] == ',' && doc->node[list].count > 1)
+        out->n -= 2;
+    else
+        out->n--; /* one: the comma makes it a tuple */
+    bytes_add_str(out, "),\n");
+}
+
+/* What the producer checks of a record besides its value. */
+static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
+{
+    int64_t most;
+    struct slice limit = text_of(doc, field(doc, k, "limits", "record"), a);
+    struct slice cleanup = text_of(doc, field(doc, k, "retention", "cleanup"), a);
+    if (slice_eq_str(text_of(doc, field(doc, k, "value", "formats"), a), "assert"))
+        bytes_add_str(out, "    formats_count=True,\n");
+    if (is_true(doc, field(doc, k, "key", "required")))
+        bytes_add_str(out, "    key_required=True,\n");
+    if (slice_eq_str(text_of(doc, field(doc, k, "key", "format"), a), "string"))
+        bytes_add_str(out, "    key_text=True,\n");
+    put_names(doc, field(doc, k, "headers", "required"), "headers", a, out);
+    if (is_true(doc, field(doc, k, "signing", "required")))
+        bytes_add_str(out, "    signed=True,\n");
+    put_names(doc, field(doc, k, "signing", "headers"), "signed_headers", a, out);
+    if (limit.p && size_parse(limit, &most) && most > 0)
+        bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
+    if (slice_starts(cleanup, SLICE_LIT("compact")))
+        bytes_add_str(out, "    deletes=True,\n");
+}
+
+static void put_head(const struct module *m, struct slice topic, struct slice about,
+                     struct bytes *out)
+{
+    bytes_printf(out, "\"\"\"Topic %.*s", SLICE_FMT(topic));
+    bytes_add_str(out, about.n ? ": " : "");
+    python_sentence(about, 1000, out);
+    bytes_add_str(out,
+                  "\n\nMade from its contract by `writ generate python`; changes would be lost.\n"
+                  "\"\"\"\nfrom __future__ import annotations\n\n");
+    if (m->classes.n)
+        bytes_printf(out, "from dataclasses import dataclass%s\n", m->field ? ", field" : "");
+    if (m->date || m->datetime)
+        bytes_printf(out, "from datetime import %s%s%s\n", m->date ? "date" : "",
+                     m->date && m->datetime ? ", " : "", m->datetime ? "datetime" : "");
+    if (m->decimal)
+        bytes_add_str(out, "from decimal import Decimal\n");
+    if (m->any || m->class_var || m->literal) {
+        bytes_add_str(out, "from typing import ");
+        bytes_add_str(out, m->any ? "Any" : "");
+        bytes_printf(out, "%s%s", m->any && m->class_var ? ", " : "",
+                     m->class_var ? "ClassVar" : "");
+        bytes_printf(out, "%s%s\n", m->literal && (m->any || m->class_var) ? ", " : "",
+                     m->literal ? "Literal" : "");
+    }
+    bytes_add_str(out, m->classes.n || m->date || m->datetime || m->decimal || m->any ||
+                               m->class_var || m->literal
+                           ? "\nfrom ._writ import Topic\n"
+                           : "from ._writ import Topic\n");
+}
+
+/* "com.example.shop.OrderPlaced" -> OrderPlaced; else the topic's name. */
+static struct slice root_name(struct slice type, struct slice topic)
+{
+    size_t from = type.n;
+    while (from > 0 && type.p[from - 1] != '.' && type.p[from - 1] != '/')
+        from--;
+    return from < type.n ? slice_of(type.p + from, type.n - from) : topic;
+}
+
+static void put_module(struct package *p, const struct json_doc *doc, uint32_t k,
+                       struct slice topic, struct slice format, struct slice framing,
+                       struct slice schema)
+{
+    struct arena *a = &p->out->arena;
+    struct module m = {.arena = a};
+    struct json_doc tree = {0};
+    struct bytes text = {0};
+    static const struct json_limits limits = {.max_depth = 512};
+    const char *type = "bytes";
+    struct slice hint = root_name(text_of(doc, json_get(doc, k, "type"), a), topic);
+    bool avro = slice_eq_str(format, "avro");
+    bool typed = avro || slice_eq_str(format, "json");
+    if (typed && schema.n && !json_parse(&tree, schema, &limits, NULL))
+        type = avro ? type_of_avro(&m, &tree, hint) : type_of_json(&m, &tree, hint);
+    module_use(&m, type);
+    put_head(&m, topic, text_of(doc, json_get(doc, k, "description"), a), &text);
+    bytes_add_slice(&text, bytes_slice(&m.text));
+    bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n    ", m.classes.n ? "\n\n" : "\n", type);
+    python_string(topic, &text);
+    bytes_printf(&text, ",\n    %s,\n", strcmp(type, "None") == 0 ? "type(None)" : type);
+    bytes_printf(&text, "    format=\"%.*s\",\n", SLICE_FMT(format));
+    if (framing.n)
+        bytes_printf(&text, "    framing=\"%.*s\",\n", SLICE_FMT(framing));
+    put_rules(doc, k, a, &text);
+    if (schema.n) {
+        bytes_add_str(&text, "    schema=");
+        python_string(schema, &text);
+        bytes_add_str(&text, ",\n");
+    }
+    bytes_add_str(&text, ")\n");
+    struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
+    add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
+    p->avro |= avro;
+    p->framed |= framing.n > 0;
+    names_free(&m.classes);
+    bytes_free(&m.text);
+    bytes_free(&text);
+    json_free(&tree);
+}
+
+static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
+{
+    struct arena *a = &p->out->arena;
+    struct slice topic = text_of(doc, json_get(doc, k, "name"), a);
+    struct slice format = text_of(doc, field(doc, k, "value", "format"), a);
+    struct slice framing = text_of(doc, field(doc, k, "value", "framing"), a);
+    uint32_t schema = field(doc, k, "value", "schema");
+    struct slice text = text_of(doc, schema, a);
+    if (!text.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
+        text = json_raw(doc, schema); /* JSON in place */
+    if (slice_eq_str(framing, "none"))
+        framing = SLICE_NULL;
+    if (slice_eq_str(format, "protobuf") && framing.n) {
+        add_note(p, topic,
+                 "its values are bytes here, as Protobuf serializers for registries write them");
+        framing = SLICE_NULL; /* they name the message, too */
+    } else if (slice_eq_str(format, "protobuf") || slice_eq_str(format, "msgpack")) {
+        add_note(p, topic, "its values are bytes here: only JSON and Avro become classes");
+    }
+    if (!slice_eq_str(format, "json") && !slice_eq_str(format, "avro") && !framing.n) {
+        text = SLICE_NULL;
+        format = SLICE_LIT("bytes");
+    }
+    put_module(p, doc, k, topic, format, framing, text);
+    p->out->topics_n++;
+}
+
+static const char project[] = "# Made by `writ generate python`; changes would be lost.\n"
+                              "[build-system]\n"
+                              "requires = [\"setuptools>=61\"]\n"
+                              "build-backend = \"setuptools.build_meta\"\n\n"
+                              "[project]\n"
+                              "name = \"%.*s\"\n"
+                              "version = \"0.1.0\"\n"
+                              "description = \"Topics as typed Python\"\n"
+                              "requires-python = \">=3.10\"\n"
+                              "dependencies = [\"confluent-kafka>=2\", \"cryptography\", "
+                              "\"jsonschema[format-nongpl]>=4.18\"%s]\n\n"
+                              "[tool.setuptools]\n"
+                              "packages = [\"%.*s\"]\n\n"
+                              "[tool.setuptools.package-data]\n"
+                              "\"%.*s\" = [\"py.typed\"]\n\n"
+                              "[tool.ruff.lint]\n"
+                              "ignore = [\"PYI030\"] # unions come as the schemas have them\n";
+
+static const char package_text[] =
+    "\"\"\"Topics as typed Python, a module for each. Made by `writ generate python`; changes "
+    "would be "
+    "lost.\"\"\"\n"
+    "from ._writ import Consumer, Invalid, NotSent, Producer, Record, Topic\n\n"
+    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", \"Topic\"]\n";
+
+static void put_rest(struct package *p)
+{
+    struct generated *g = p->out;
+    struct bytes text = {0};
+    add_file(p, "__init__.py", slice_str(package_text));
+    add_file(p, "py.typed", SLICE_LIT(""));
+    add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
+    if (p->avro)
+        add_file(p, "_avro.py", slice_of(avro_text, sizeof avro_text));
+    if (p->framed)
+        add_file(p, "_registry.py", slice_of(registry_text, sizeof registry_text));
+    bytes_add_str(&text, "# ruff: noqa\n"); /* it is written for older Pythons, too */
+    bytes_add(&text, sign_text, sizeof sign_text);
+    add_file(p, "_sign.py", arena_copy(&g->arena, bytes_slice(&text)));
+    bytes_free(&text);
+    g->file[g->files_n++] = (struct generated_file){
+        "pyproject.toml", slice_str(arena_printf(&g->arena, project, SLICE_FMT(p->name),
+                                                 p->avro ? ", \"fastavro\"" : "",
+                                                 SLICE_FMT(p->name), SLICE_FMT(p->name)))};
+}
+
+void generate_python(const struct json_doc *documents, struct slice package, struct generated *out)
+{
+    struct package p = {.out = out};
+    struct names scope = {0};
+    size_t n = documents->node[0].count;
+    *out = (struct generated){0};
+    arena_init(&out->arena, 0);
+    out->file = arena_alloc(&out->arena, (n + 8) * sizeof *out->file);
+    out->note = arena_alloc(&out->arena, (n + 1) * sizeof *out->note);
+    p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
+    for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
+        if (slice_eq_str(text_of(documents, json_get(documents, i, "kind"), &out->arena), "Topic"))
+            put_topic(&p, documents, i);
+    put_rest(&p);
+    names_free(&scope);
+    names_free(&p.modules);
+}
+
+void generated_free(struct generated *g)
+{
+    arena_free(&g->arena);
+}

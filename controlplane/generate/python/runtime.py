@@ -1,0 +1,427 @@
+"""What the topics' modules stand on: values are checked and signed as their contracts ask, before they are
+sent. Made by `writ generate python`; needs confluent-kafka, jsonschema and cryptography, and fastavro where a
+topic's format is Avro.
+
+    with Producer("127.0.0.1:9092", key_file="shop.key") as producer:
+        producer.send(orders.TOPIC, orders.Order(id="o-1"), key="o-1")
+    for record in Consumer("127.0.0.1:9092", "billing", orders.TOPIC):
+        print(record.value.id)
+
+Where values name their schema (a contract's framing), give both registry="http://node1:9192,http://node2:9192".
+"""
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import datetime
+import functools
+import importlib
+import json
+import types
+import typing
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from decimal import Decimal
+from typing import Any, Generic, Literal, TypeVar, Union
+
+import confluent_kafka
+import jsonschema  # type: ignore[import-untyped,unused-ignore]
+
+from ._sign import SIGNATURE_HEADER, Refusal, Signer, refusal
+
+T = TypeVar("T")
+_EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
+Headers = Mapping[str, str | bytes] | Sequence[tuple[str, str | bytes | None]]
+
+
+class Invalid(ValueError):
+    """The cluster would refuse it: code, place (a JSON Pointer) and words are those of Writ's own refusals."""
+
+    def __init__(self, code: str, path: str, why: str) -> None:
+        super().__init__(f"{code} at {path}: {why}" if path else f"{code}: {why}")
+        self.code, self.path, self.why = code, path, why
+
+
+class NotSent(Exception):
+    """The cluster has not taken some of what was sent; refusals says why and what to do about each."""
+
+    def __init__(self, refusals: list[Refusal]) -> None:
+        super().__init__(f"{len(refusals)} not taken, the first: {refusals[0]}")
+        self.refusals = refusals
+
+
+# ---- Values of classes as JSON has them, and back ----
+
+@functools.cache
+def _hints(kind: type) -> dict[str, Any]:
+    return typing.get_type_hints(kind)
+
+
+def _name(field: dataclasses.Field[Any]) -> str:
+    return str(field.metadata.get("name", field.name))
+
+
+def _plain(value: Any) -> Any:
+    """Members that are None and may be missing are left out."""
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        members = ((f, getattr(value, f.name)) for f in dataclasses.fields(value))
+        return {_name(f): _plain(v) for f, v in members if v is not None or f.default is not None}
+    if isinstance(value, datetime.datetime):
+        if value.tzinfo is None:
+            raise Invalid("payload.invalid", "", f"{value} has no time zone")
+        return value.isoformat().replace("+00:00", "Z")
+    if isinstance(value, datetime.date):
+        return value.isoformat()
+    if isinstance(value, Mapping):
+        return {str(k): _plain(v) for k, v in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_plain(v) for v in value]
+    return value
+
+
+def _text(value: Any) -> str:
+    """JSON in which decimals keep their digits, as json.dumps cannot write them."""
+    if isinstance(value, Decimal) and value.is_finite():
+        return str(value)
+    if isinstance(value, dict):
+        return "{" + ",".join(f"{json.dumps(k, ensure_ascii=False)}:{_text(v)}" for k, v in value.items()) + "}"
+    if isinstance(value, list):
+        return "[" + ",".join(map(_text, value)) + "]"
+    try:
+        return json.dumps(value, ensure_ascii=False, allow_nan=False)
+    except (TypeError, ValueError) as error:
+        raise Invalid("payload.malformed", "", str(error)) from None
+
+
+class _Unfit(Exception):
+    """A value is not of the type that was tried."""
+
+
+def _typed_class(kind: type, data: Any) -> Any:
+    if not isinstance(data, dict):
+        raise _Unfit
+    given = {}
+    for field in dataclasses.fields(kind):
+        if _name(field) in data:
+            given[field.name] = _typed(_hints(kind)[field.name], data[_name(field)])
+        elif field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING:
+            raise _Unfit
+    return kind(**given)
+
+
+def _typed_choice(choices: Sequence[Any], data: Any) -> Any:
+    """The first type that fits, and rather one that knows all members."""
+    def strangers(kind: Any) -> int:
+        if not dataclasses.is_dataclass(kind) or not isinstance(data, dict):
+            return 0
+        return len(data.keys() - {_name(f) for f in dataclasses.fields(kind)})
+    for kind in sorted(choices, key=strangers):
+        try:
+            return _typed(kind, data)
+        except _Unfit:
+            continue
+    raise _Unfit
+
+
+_SCALARS: dict[Any, tuple[type, ...]] = {
+    str: (str,), bool: (bool,), int: (int, Decimal), float: (int, float, Decimal), Decimal: (int, Decimal),
+    bytes: (bytes,), type(None): (type(None),)}
+
+
+def _typed_scalar(kind: Any, data: Any) -> Any:
+    if kind in (datetime.datetime, datetime.date):
+        if isinstance(data, kind):
+            return data
+        try:
+            return kind.fromisoformat(data[:-1] + "+00:00" if data[-1] in "Zz" else data)
+        except (TypeError, ValueError, IndexError):
+            raise _Unfit from None
+    known = _SCALARS.get(kind)
+    if known is None:
+        return data
+    if not isinstance(data, known) or (isinstance(data, bool) and kind is not bool):
+        raise _Unfit
+    return data if kind in (str, bool, bytes, type(None)) else kind(data)
+
+
+def _typed(kind: Any, data: Any) -> Any:
+    origin, arguments = typing.get_origin(kind), typing.get_args(kind)
+    if origin in (Union, types.UnionType):
+        return _typed_choice(arguments, data)
+    if origin is Literal:
+        if not any(data == a and isinstance(data, bool) == isinstance(a, bool) for a in arguments):
+            raise _Unfit
+        return data
+    if origin is list:
+        if not isinstance(data, list):
+            raise _Unfit
+        return [_typed(arguments[0], item) for item in data]
+    if origin is dict:
+        if not isinstance(data, dict):
+            raise _Unfit
+        return {name: _typed(arguments[1], item) for name, item in data.items()}
+    if dataclasses.is_dataclass(kind) and isinstance(kind, type):
+        return _typed_class(kind, data)
+    return _typed_scalar(kind, data)
+
+
+# ---- JSON Schema's verdicts in Writ's words ----
+
+_TYPES = ("null", "boolean", "integer", "number", "string", "array", "object")
+# In the order in which Writ tells what is wrong in one place.
+_WORDS = {
+    "false": "is not allowed here", "type": "", "enum": "must be equal to one of the allowed values",
+    "const": "must be equal to constant", "minimum": "must be >= {0}", "maximum": "must be <= {0}",
+    "exclusiveMinimum": "must be > {0}", "exclusiveMaximum": "must be < {0}", "multipleOf": "must be multiple of {0}",
+    "minLength": "must NOT have fewer than {0} characters", "maxLength": "must NOT have more than {0} characters",
+    "pattern": 'must match pattern "{0}"', "format": 'must match format "{0}"',
+    "required": "must have required property '{1}'", "additionalProperties": "must NOT have additional property '{1}'",
+    "unevaluatedProperties": "must NOT have unevaluated property '{1}'",
+    "minProperties": "must NOT have fewer than {0} properties", "maxProperties": "must NOT have more than {0} properties",
+    "dependentRequired": "must have property '{1}'", "items": "must NOT have more items",
+    "unevaluatedItems": "must NOT have unevaluated items", "minItems": "must NOT have fewer than {0} items",
+    "maxItems": "must NOT have more than {0} items", "uniqueItems": "must NOT have duplicate items",
+    "contains": "must contain at least 1 valid item(s)", "not": "must NOT be valid",
+    "anyOf": "must match a schema in anyOf", "oneOf": "must match exactly one schema in oneOf"}
+
+
+def _pointer(path: Iterable[Any]) -> str:
+    return "".join("/" + str(p).replace("~", "~0").replace("/", "~1") for p in path)
+
+
+def _place(data: Any, path: Sequence[Any]) -> list[int]:
+    """Where it stands in the text: what comes first is told first."""
+    place = []
+    for step in path:
+        place.append(step if isinstance(data, list) else list(data).index(step))
+        data = data[step]
+    return place
+
+
+def _named(error: Any) -> str:
+    """The property that an error is about."""
+    if error.validator == "required":
+        return next((str(n) for n in error.validator_value if n not in error.instance), "")
+    known = error.schema.get("properties", {}) if isinstance(error.schema, dict) else {}
+    return next((str(n) for n in error.instance if n not in known), "") if isinstance(error.instance, dict) else ""
+
+
+def _words(error: Any) -> str:
+    if error.validator == "type":
+        asked = [error.validator_value] if isinstance(error.validator_value, str) else error.validator_value
+        return "must be " + " or ".join(t for t in _TYPES if t in asked)
+    words = _WORDS.get(error.validator or "false")
+    return words.format(error.validator_value, _named(error)) if words else str(error.message)
+
+
+@dataclasses.dataclass(frozen=True)
+class Topic(Generic[T]):
+    """One topic's contract, and the type of its values."""
+
+    name: str
+    type: Any
+    format: str = "json"
+    framing: str = "none"
+    schema: str = "true"
+    formats_count: bool = False
+    key_required: bool = False
+    key_text: bool = False
+    headers: tuple[str, ...] = ()
+    signed: bool = False
+    signed_headers: tuple[str, ...] = ()
+    most_bytes: int = 1 << 20
+    deletes: bool = False
+
+    def encode(self, value: T) -> bytes:
+        """The record's value. Raises Invalid where the cluster would refuse it."""
+        if self.format == "avro":
+            return typing.cast(bytes, self._avro.encode(value))
+        if self.format != "json":
+            return typing.cast(bytes, value)
+        text = _text(_plain(value))
+        self.check(json.loads(text, parse_float=Decimal))
+        return text.encode()
+
+    def decode(self, data: bytes, written: str | None = None) -> T:
+        """What encode was given. Raises Invalid for a value that is not of the type. written: the schema that an
+        Avro value names, if it is another one."""
+        try:
+            if self.format == "avro":
+                return typing.cast(T, _typed(self.type, self._avro.decode(data, written)))
+            if self.format != "json":
+                return typing.cast(T, data)
+            return typing.cast(T, _typed(self.type, json.loads(data, parse_float=Decimal)))
+        except _Unfit:
+            raise Invalid("payload.invalid", "", f"is no {self.type}") from None
+        except ValueError as error:
+            raise Invalid("payload.malformed", "", str(error)) from None
+
+    @functools.cached_property
+    def _avro(self) -> Any:
+        return importlib.import_module("._avro", __package__).Codec(self.schema)  # only this needs fastavro
+
+    @functools.cached_property
+    def _validator(self) -> Any:
+        schema = json.loads(self.schema, parse_float=Decimal)
+        kind = jsonschema.validators.validator_for(schema, default=jsonschema.Draft202012Validator)
+        return kind(schema, format_checker=kind.FORMAT_CHECKER if self.formats_count else None)
+
+    def check(self, data: Any) -> None:
+        """Raises Invalid where JSON breaks the schema; data as json.loads gives it."""
+        errors = list(self._validator.iter_errors(data))
+        if errors:
+            rules = list(_WORDS)
+            first = min(errors, key=lambda e: (_place(data, e.absolute_path),
+                                               rules.index(e.validator) if e.validator in rules else -1))
+            raise Invalid("payload.invalid", _pointer(first.absolute_path), _words(first))
+
+
+# ---- Records ----
+
+def _registry(urls: str | None) -> Any:
+    return importlib.import_module("._registry", __package__).Registry(urls) if urls else None  # few topics need it
+
+
+def _needs_registry(topic: Topic[Any]) -> ValueError:
+    return ValueError(f"the values of {topic.name} name their schema: give registry=, the address of the cluster's "
+                      "schema registry")
+
+
+def _bytes(value: str | bytes | None) -> bytes | None:
+    return value.encode() if isinstance(value, str) else value
+
+
+class Producer(contextlib.AbstractContextManager["Producer"]):
+    """Sends values to topics. servers: "host:port,..." or the settings of confluent-kafka's Producer. Without a
+    key_file (`writ key new --out`) or signer, records are not signed."""
+
+    def __init__(self, servers: str | Mapping[str, Any], key_file: str | None = None, *,
+                 signer: Signer | None = None, registry: str | None = None) -> None:
+        own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
+        self._client = confluent_kafka.Producer({"enable.idempotence": True, **own})
+        self._signer = Signer.from_file(key_file) if key_file else signer
+        self._registry = _registry(registry)
+        self._refusals: list[Refusal] = []
+
+    def send(self, topic: Topic[T], value: T | None, key: str | bytes | None = None, headers: Headers = ()) -> None:
+        """Hands a record to the client, which sends it soon. value None: a tombstone. Raises Invalid, and sends
+        nothing, where the cluster would refuse it; what the cluster refuses all the same is told by flush."""
+        data = None if value is None else topic.encode(value)
+        pairs = headers.items() if isinstance(headers, Mapping) else headers
+        sent = [(name, _bytes(v)) for name, v in pairs]
+        if data is not None and topic.framing != "none":
+            if not self._registry:
+                raise _needs_registry(topic)
+            data = self._registry.add(topic.name, topic.format, topic.schema, topic.framing, data, sent)
+        self._check(topic, _bytes(key), data, sent)
+        if self._signer:
+            signature = self._signer.sign(topic.name, _bytes(key), data, sent, topic.signed_headers)
+            sent.append((SIGNATURE_HEADER, signature))
+        while True:
+            try:
+                self._client.produce(topic.name, value=data, key=_bytes(key), headers=typing.cast(Any, sent),
+                                     on_delivery=self._delivered)
+                break
+            except BufferError:  # the client has enough to do
+                self._client.poll(0.1)
+        self._client.poll(0)
+
+    def _check(self, topic: Topic[Any], key: bytes | None, data: bytes | None,
+               headers: list[tuple[str, bytes | None]]) -> None:
+        size = len(key or b"") + len(data or b"") + sum(len(n.encode()) + len(v or b"") for n, v in headers)
+        if size > topic.most_bytes:
+            raise Invalid("record.too-large", "", f"is {size} bytes; at most {topic.most_bytes}")
+        if data is None and not topic.deletes:
+            raise Invalid("tombstone.forbidden", "", "null values delete by key only where cleanup is compact")
+        if key is None and topic.key_required:
+            raise Invalid("key.required", "", "the contract requires a key")
+        for name in topic.headers:
+            if not any(n == name and v is not None for n, v in headers):
+                raise Invalid("header.missing", name, "the contract requires this header, with a value")
+        if topic.signed and not self._signer:
+            raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
+
+    def _delivered(self, error: Any, _message: Any) -> None:
+        if error is not None:
+            self._refusals.append(refusal(error))
+
+    def flush(self, timeout: float = 60) -> None:
+        """Waits until all is stored. Raises NotSent with what the cluster has refused since the last flush."""
+        left = self._client.flush(timeout)
+        refusals, self._refusals = self._refusals, []
+        if refusals:
+            raise NotSent(refusals)
+        if left:
+            raise TimeoutError(f"{left} records are still on their way")
+
+    def __exit__(self, kind: object, value: object, trace: object) -> None:
+        if kind is None:
+            self.flush()
+
+
+@dataclasses.dataclass(frozen=True)
+class Record(Generic[T]):
+    """One record as it was read. value is read when it is asked for, and raises Invalid where it is not of the
+    topic's type, as values from before a change of the contract may be."""
+
+    topic: Topic[T]
+    partition: int
+    offset: int
+    time: datetime.datetime
+    key: bytes | None
+    data: bytes | None
+    headers: tuple[tuple[str, bytes | None], ...]
+    registry: Any = dataclasses.field(default=None, repr=False, compare=False)
+
+    @functools.cached_property
+    def value(self) -> T:
+        """The value; a tombstone has none and raises Invalid (data is None)."""
+        if self.data is None:
+            raise Invalid("payload.invalid", "", "the value is null")
+        if self.topic.framing == "none":
+            return self.topic.decode(self.data)
+        split = importlib.import_module("._registry", __package__).split
+        name, data = split(self.topic.framing, self.data, self.headers)
+        return self.topic.decode(data, self.registry.schema(name) if self.topic.format == "avro" else None)
+
+
+class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
+    """Reads a topic as a member of a consumer group, from its beginning when the group is new. servers: as for
+    Producer. Ends when it is closed; positions are committed by the client."""
+
+    def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
+                 registry: str | None = None) -> None:
+        self._registry = _registry(registry)
+        if not registry and topic.framing != "none" and topic.format == "avro":
+            raise _needs_registry(topic)
+        own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
+        self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group})
+        self._client.subscribe([topic.name])
+        self._topic = topic
+        self._closed = False
+
+    def poll(self, timeout: float = 1) -> Record[T] | None:
+        """The next record, or None when there was none in time."""
+        message = self._client.poll(timeout)
+        if message is None:
+            return None
+        if message.error():
+            raise confluent_kafka.KafkaException(message.error())
+        time = _EPOCH + datetime.timedelta(milliseconds=message.timestamp()[1])
+        headers: Any = message.headers() or ()
+        return Record(self._topic, message.partition() or 0, message.offset() or 0,
+                      time, _bytes(message.key()), _bytes(message.value()), tuple((n, _bytes(v)) for n, v in headers),
+                      self._registry)
+
+    def __iter__(self) -> Iterator[Record[T]]:
+        while not self._closed:
+            record = self.poll()
+            if record is not None:
+                yield record
+
+    def close(self) -> None:
+        """Leaves the group."""
+        self._closed = True
+        self._client.close()
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

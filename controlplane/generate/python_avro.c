@@ -1,0 +1,207 @@
+/* Avro schemas -> types. */
+#include "generate/module.h"
+
+#include "base/mem.h"
+
+enum { DEPTH_MAX = 60 };
+
+struct named {
+    struct slice name; /* with its namespace */
+    const char *type;
+};
+
+struct typing {
+    struct module *m;
+    const struct json_doc *doc;
+    struct named *named; /* owned */
+    size_t n, cap;
+    unsigned depth;
+};
+
+static const char *type_of(struct typing *t, uint32_t node, struct slice space, struct slice hint);
+
+static struct slice text_at(struct typing *t, uint32_t node, const char *name)
+{
+    uint32_t i = json_get(t->doc, node, name);
+    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
+               ? json_string(t->doc, i, t->m->arena)
+               : SLICE_NULL;
+}
+
+static struct slice full_name(struct typing *t, struct slice name, struct slice space)
+{
+    if (!space.n || slice_find(name, '.'))
+        return name;
+    return slice_str(arena_printf(t->m->arena, "%.*s.%.*s", SLICE_FMT(space), SLICE_FMT(name)));
+}
+
+static struct slice last_word(struct slice name)
+{
+    size_t from = name.n;
+    while (from > 0 && name.p[from - 1] != '.')
+        from--;
+    return slice_of(name.p + from, name.n - from);
+}
+
+static void remember(struct typing *t, struct slice name, const char *type)
+{
+    MEM_ROOM(t->named, t->n, t->cap, 16);
+    t->named[t->n++] = (struct named){name, type};
+}
+
+static const char *type_by_name(struct typing *t, struct slice name, struct slice space)
+{
+    static const char *const primitives[][2] = {
+        {"null", "None"},   {"boolean", "bool"}, {"int", "int"},     {"long", "int"},
+        {"float", "float"}, {"double", "float"}, {"bytes", "bytes"}, {"string", "str"},
+    };
+    struct slice full = full_name(t, name, space);
+    for (size_t i = 0; i < sizeof primitives / sizeof primitives[0]; i++)
+        if (slice_eq_str(name, primitives[i][0]))
+            return primitives[i][1];
+    for (size_t i = 0; i < t->n; i++)
+        if (slice_eq(t->named[i].name, full) || slice_eq(t->named[i].name, name))
+            return t->named[i].type;
+    return "Any";
+}
+
+/* As fastavro reads and writes them; NULL: as the type below. */
+static const char *type_logical(struct slice logical)
+{
+    if (slice_eq_str(logical, "decimal"))
+        return "Decimal";
+    if (slice_eq_str(logical, "date"))
+        return "date";
+    if (slice_eq_str(logical, "timestamp-millis") || slice_eq_str(logical, "timestamp-micros"))
+        return "datetime";
+    return NULL;
+}
+
+/* A field's default, where Python can share it among all objects. */
+static const char *standard_of(struct typing *t, uint32_t node, const char *type)
+{
+    struct bytes text = {0};
+    if (node == JSON_NONE || strstr(type, "Decimal") || strstr(type, "date") ||
+        strstr(type, "bytes"))
+        return node != JSON_NONE && json_type(t->doc, node) == JSON_NULL ? "None" : NULL;
+    switch (json_type(t->doc, node)) {
+    case JSON_NULL:
+        return "None";
+    case JSON_TRUE:
+        return "True";
+    case JSON_FALSE:
+        return "False";
+    case JSON_NUMBER:
+        return arena_strdup(t->m->arena, json_raw(t->doc, node));
+    case JSON_STRING:
+        python_string(json_string(t->doc, node, t->m->arena), &text);
+        const char *found = arena_strdup(t->m->arena, bytes_slice(&text));
+        bytes_free(&text);
+        return found;
+    case JSON_ARRAY:
+    case JSON_OBJECT:
+        break;
+    }
+    return NULL;
+}
+
+static const char *type_of_record(struct typing *t, uint32_t node, struct slice full,
+                                  struct slice space)
+{
+    struct module *m = t->m;
+    struct names scope = {0};
+    struct bytes text = {0};
+    struct slice name = name_choose(&m->classes, NAME_CLASS, last_word(full), m->arena);
+    const char *type = arena_strdup(m->arena, name);
+    uint32_t fields = json_get(t->doc, node, "fields");
+    remember(t, full, type);
+    class_begin(m, &text, name, text_at(t, node, "doc"));
+    m->class_var = true;
+    bytes_add_str(&text, "    AVRO: ClassVar[str] = ");
+    python_string(full, &text);
+    bytes_add_str(&text, "\n");
+    for (uint32_t i = json_first(t->doc, fields); i != JSON_NONE;
+         i = json_sibling(t->doc, fields, i)) {
+        struct slice field = text_at(t, i, "name");
+        const char *of = type_of(t, json_get(t->doc, i, "type"), space, field);
+        class_field(m, &text, &scope, field, of, standard_of(t, json_get(t->doc, i, "default"), of),
+                    text_at(t, i, "doc"));
+    }
+    bytes_add_slice(&m->text, bytes_slice(&text));
+    bytes_free(&text);
+    names_free(&scope);
+    return type;
+}
+
+static const char *type_of_enum(struct typing *t, uint32_t node, struct slice full)
+{
+    struct bytes text = {0};
+    uint32_t symbols = json_get(t->doc, node, "symbols");
+    bytes_add_str(&text, "Literal[");
+    for (uint32_t i = json_first(t->doc, symbols); i != JSON_NONE;
+         i = json_sibling(t->doc, symbols, i)) {
+        bytes_add_str(&text, text.p[text.n - 1] == '[' ? "" : ", ");
+        python_string(json_string(t->doc, i, t->m->arena), &text);
+    }
+    bytes_add_str(&text, "]");
+    const char *type = arena_strdup(t->m->arena, bytes_slice(&text));
+    bytes_free(&text);
+    remember(t, full, type);
+    return type;
+}
+
+static const char *type_of_object(struct typing *t, uint32_t node, struct slice space,
+                                  struct slice hint)
+{
+    struct slice kind = text_at(t, node, "type"), own = text_at(t, node, "namespace");
+    struct slice name = text_at(t, node, "name");
+    const char *logical = type_logical(text_at(t, node, "logicalType"));
+    if (!kind.p) /* {"type": {...}} */
+        return type_of(t, json_get(t->doc, node, "type"), space, hint);
+    if (slice_eq_str(kind, "array") || slice_eq_str(kind, "map")) {
+        bool list = slice_eq_str(kind, "array");
+        const char *part =
+            type_of(t, json_get(t->doc, node, list ? "items" : "values"), space, hint);
+        return arena_printf(t->m->arena, list ? "list[%s]" : "dict[str, %s]", part);
+    }
+    if (!name.n)
+        return logical ? logical : type_by_name(t, kind, space);
+    struct slice full = full_name(t, name, own.p ? own : space), last = last_word(full);
+    space = last.n < full.n ? slice_of(full.p, full.n - last.n - 1) : SLICE_NULL;
+    if (slice_eq_str(kind, "enum"))
+        return type_of_enum(t, node, full);
+    if (slice_eq_str(kind, "fixed")) {
+        remember(t, full, logical ? logical : "bytes");
+        return logical ? logical : "bytes";
+    }
+    return type_of_record(t, node, full, space);
+}
+
+static const char *type_of(struct typing *t, uint32_t node, struct slice space, struct slice hint)
+{
+    struct choices c = {.n = 0};
+    const char *type = "Any";
+    if (node == JSON_NONE || t->depth == DEPTH_MAX)
+        return type;
+    t->depth++;
+    if (json_type(t->doc, node) == JSON_STRING) {
+        type = type_by_name(t, json_string(t->doc, node, t->m->arena), space);
+    } else if (json_type(t->doc, node) == JSON_ARRAY) {
+        for (uint32_t i = json_first(t->doc, node); i != JSON_NONE;
+             i = json_sibling(t->doc, node, i))
+            choices_add(&c, type_of(t, i, space, hint));
+        type = choices_type(&c, t->m);
+    } else if (json_type(t->doc, node) == JSON_OBJECT) {
+        type = type_of_object(t, node, space, hint);
+    }
+    t->depth--;
+    return type;
+}
+
+const char *type_of_avro(struct module *m, const struct json_doc *schema, struct slice hint)
+{
+    struct typing t = {.m = m, .doc = schema};
+    const char *type = type_of(&t, 0, SLICE_NULL, hint);
+    mem_free(t.named);
+    return type;
+}

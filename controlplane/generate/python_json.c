@@ -1,0 +1,332 @@
+/* JSON Schema -> types. What a type cannot say (lengths, patterns, conditions) is checked by the
+ * schema itself when a value is sent. */
+#include "generate/module.h"
+
+#include "base/mem.h"
+#include "base/uri.h"
+
+enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
+
+struct typing {
+    struct module *m;
+    const struct json_doc *doc;
+    const char **known; /* by node: types that are found, or are being found; owned */
+    unsigned depth;
+};
+
+static uint32_t get(const struct typing *t, uint32_t node, const char *name)
+{
+    return json_get(t->doc, node, name);
+}
+
+static struct slice text_at(struct typing *t, uint32_t node, const char *name)
+{
+    uint32_t i = get(t, node, name);
+    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
+               ? json_string(t->doc, i, t->m->arena)
+               : SLICE_NULL;
+}
+
+/* Where a "$ref" leads within the schema; JSON_NONE: it has none, or leads elsewhere. */
+static uint32_t refers_to(struct typing *t, uint32_t node, struct slice *last)
+{
+    struct slice to = text_at(t, node, "$ref"), pointer;
+    if (!to.n || to.p[0] != '#' || !uri_decode(slice_of(to.p + 1, to.n - 1), t->m->arena, &pointer))
+        return JSON_NONE;
+    size_t from = pointer.n;
+    while (from > 0 && pointer.p[from - 1] != '/')
+        from--;
+    if (pointer.n)
+        *last = slice_of(pointer.p + from, pointer.n - from);
+    return json_at(t->doc, 0, pointer);
+}
+
+static bool is_literal(const struct json_doc *doc, uint32_t i)
+{
+    enum json_type type = json_type(doc, i);
+    return type == JSON_STRING || type == JSON_TRUE || type == JSON_FALSE || type == JSON_NULL ||
+           (type == JSON_NUMBER && doc->node[i].integer);
+}
+
+static void add_literal(struct typing *t, uint32_t i, struct bytes *out, struct choices *c)
+{
+    if (json_type(t->doc, i) == JSON_NULL) {
+        choices_add(c, "None");
+        return;
+    }
+    bytes_add_str(out, out->n ? ", " : "");
+    if (json_type(t->doc, i) == JSON_STRING)
+        python_string(json_string(t->doc, i, t->m->arena), out);
+    else if (json_type(t->doc, i) == JSON_NUMBER)
+        bytes_add_slice(out, json_raw(t->doc, i));
+    else
+        bytes_add_str(out, json_type(t->doc, i) == JSON_TRUE ? "True" : "False");
+}
+
+/* The values of "enum" or "const"; false: there is none, or a type cannot hold them. */
+static bool take_literals(struct typing *t, uint32_t node, struct choices *c)
+{
+    uint32_t one = get(t, node, "const"), list = get(t, node, "enum");
+    struct bytes text = {0};
+    if (one != JSON_NONE) {
+        if (!is_literal(t->doc, one))
+            return false;
+        add_literal(t, one, &text, c);
+    } else {
+        if (json_first(t->doc, list) == JSON_NONE)
+            return false;
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i))
+            if (!is_literal(t->doc, i))
+                return false;
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i))
+            add_literal(t, i, &text, c);
+    }
+    if (text.n) {
+        choices_add(c, arena_printf(t->m->arena, "Literal[%.*s]", SLICE_FMT(bytes_slice(&text))));
+    }
+    bytes_free(&text);
+    return true;
+}
+
+static const char *type_of(struct typing *t, uint32_t node, struct slice hint);
+
+/* ---- Objects ---- */
+
+/* The schemas that say which members an object has; `sure`: all of them count, else one of several
+ * may. */
+struct sources {
+    struct {
+        uint32_t node;
+        bool sure;
+    } item[SOURCES_MAX];
+    size_t n;
+};
+
+static void gather(struct typing *t, uint32_t node, bool sure, struct sources *s)
+{
+    static const char *const lists[] = {"allOf", "anyOf", "oneOf"};
+    static const char *const branches[] = {"then", "else"};
+    struct slice ignored = SLICE_NULL;
+    if (node == JSON_NONE || json_type(t->doc, node) != JSON_OBJECT || s->n == SOURCES_MAX)
+        return;
+    for (size_t i = 0; i < s->n; i++)
+        if (s->item[i].node == node)
+            return;
+    s->item[s->n].sure = sure;
+    s->item[s->n++].node = node;
+    gather(t, refers_to(t, node, &ignored), sure, s);
+    for (size_t k = 0; k < 3; k++) {
+        uint32_t list = get(t, node, lists[k]);
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i))
+            gather(t, i, sure && k == 0, s);
+    }
+    for (size_t k = 0; k < 2; k++)
+        gather(t, get(t, node, branches[k]), false, s);
+}
+
+static bool is_required(struct typing *t, const struct sources *s, struct slice name)
+{
+    for (size_t k = 0; k < s->n; k++) {
+        uint32_t list = s->item[k].sure ? get(t, s->item[k].node, "required") : JSON_NONE;
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i))
+            if (json_type(t->doc, i) == JSON_STRING && json_string_is(t->doc, i, name))
+                return true;
+    }
+    return false;
+}
+
+/* Does an earlier source have the property, too? */
+static bool is_known(const struct typing *t, const struct sources *s, size_t before,
+                     struct slice name)
+{
+    for (size_t k = 0; k < before; k++) {
+        uint32_t all = get(t, s->item[k].node, "properties");
+        uint32_t found = json_get_slice(t->doc, all, name);
+        if (found != JSON_NONE && json_type(t->doc, found) != JSON_FALSE)
+            return true;
+    }
+    return false;
+}
+
+static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
+{
+    struct names scope = {0};
+    for (size_t k = 0; k < s->n; k++) {
+        uint32_t all = get(t, s->item[k].node, "properties");
+        for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;) {
+            uint32_t value = json_sibling(t->doc, all, i);
+            struct slice name = json_string(t->doc, i, t->m->arena);
+            if (json_type(t->doc, value) != JSON_FALSE && !is_known(t, s, k, name)) {
+                bool required = is_required(t, s, name);
+                const char *type = type_of(t, value, name);
+                class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
+                            required ? NULL : "None", text_at(t, value, "description"));
+            }
+            i = json_sibling(t->doc, all, value);
+        }
+    }
+    names_free(&scope);
+}
+
+static bool has_fields(struct typing *t, const struct sources *s, bool sure)
+{
+    for (size_t k = 0; k < s->n; k++) {
+        uint32_t all = get(t, s->item[k].node, "properties");
+        if ((!sure || s->item[k].sure) && json_first(t->doc, all) != JSON_NONE)
+            return true;
+    }
+    return false;
+}
+
+/* A class, or a dictionary where names are not told beforehand. */
+static const char *type_of_object(struct typing *t, uint32_t node, struct slice hint)
+{
+    struct sources s = {.n = 0};
+    uint32_t others = get(t, node, "additionalProperties");
+    bool typed = others != JSON_NONE && json_type(t->doc, others) == JSON_OBJECT;
+    gather(t, node, true, &s);
+    if (!has_fields(t, &s, false) || (typed && t->doc->node[others].count)) {
+        const char *type = typed && !has_fields(t, &s, false) ? type_of(t, others, hint) : "Any";
+        return arena_printf(t->m->arena, "dict[str, %s]", type);
+    }
+    struct bytes text = {0};
+    struct slice name = name_choose(&t->m->classes, NAME_CLASS, hint, t->m->arena);
+    struct slice about = text_at(t, node, "description");
+    t->known[node] = arena_strdup(t->m->arena, name);
+    class_begin(t->m, &text, name, about.n ? about : text_at(t, node, "title"));
+    put_fields(t, &s, &text);
+    bytes_add_slice(&t->m->text, bytes_slice(&text));
+    bytes_free(&text);
+    return t->known[node];
+}
+
+/* ---- Everything else ---- */
+
+static const char *type_of_text(struct typing *t, uint32_t node)
+{
+    struct slice format = text_at(t, node, "format");
+    return slice_eq_str(format, "date-time") ? "datetime"
+           : slice_eq_str(format, "date")    ? "date"
+                                             : "str";
+}
+
+/* Amounts of money and their like say how small their steps are. */
+static const char *type_of_number(struct typing *t, uint32_t node)
+{
+    uint32_t step = get(t, node, "multipleOf");
+    if (step == JSON_NONE || json_type(t->doc, step) != JSON_NUMBER || t->doc->node[step].integer)
+        return "float";
+    return "Decimal";
+}
+
+static const char *type_of_list(struct typing *t, uint32_t node, struct slice hint)
+{
+    uint32_t items = get(t, node, "items");
+    bool one = items != JSON_NONE && json_type(t->doc, items) == JSON_OBJECT &&
+               get(t, node, "prefixItems") == JSON_NONE;
+    const char *type = one ? type_of(t, items, hint) : "Any";
+    return arena_printf(t->m->arena, "list[%s]", type);
+}
+
+static const char *type_named(struct typing *t, uint32_t node, struct slice name, struct slice hint)
+{
+    if (slice_eq_str(name, "object"))
+        return type_of_object(t, node, hint);
+    if (slice_eq_str(name, "array"))
+        return type_of_list(t, node, hint);
+    if (slice_eq_str(name, "string"))
+        return type_of_text(t, node);
+    if (slice_eq_str(name, "number"))
+        return type_of_number(t, node);
+    return slice_eq_str(name, "integer")   ? "int"
+           : slice_eq_str(name, "boolean") ? "bool"
+           : slice_eq_str(name, "null")    ? "None"
+                                           : "Any";
+}
+
+/* One of several, where they do not only add to what the schema itself says of an object. */
+static bool take_branches(struct typing *t, uint32_t node, struct slice hint, struct choices *c)
+{
+    static const char *const lists[] = {"oneOf", "anyOf"};
+    struct sources s = {.n = 0};
+    gather(t, node, true, &s);
+    if (has_fields(t, &s, true))
+        return false;
+    for (size_t k = 0; k < 2; k++) {
+        uint32_t list = get(t, node, lists[k]);
+        if (json_first(t->doc, list) == JSON_NONE)
+            continue;
+        for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
+             i = json_sibling(t->doc, list, i))
+            choices_add(c, type_of(t, i, hint));
+        return true;
+    }
+    return false;
+}
+
+/* Without a "type": what the other keywords are about. */
+static const char *type_implied(struct typing *t, uint32_t node, struct slice hint)
+{
+    struct sources s = {.n = 0};
+    uint32_t all = get(t, node, "allOf");
+    gather(t, node, true, &s);
+    if (has_fields(t, &s, false))
+        return type_of_object(t, node, hint);
+    for (uint32_t i = json_first(t->doc, all); i != JSON_NONE; i = json_sibling(t->doc, all, i)) {
+        const char *type = type_of(t, i, hint);
+        if (strcmp(type, "Any") != 0)
+            return type;
+    }
+    return get(t, node, "items") != JSON_NONE ? type_of_list(t, node, hint) : "Any";
+}
+
+static const char *type_found(struct typing *t, uint32_t node, struct slice hint)
+{
+    struct choices c = {.n = 0};
+    struct slice last = hint;
+    uint32_t type = get(t, node, "type"), to = refers_to(t, node, &last);
+    if (to != JSON_NONE && get(t, node, "properties") == JSON_NONE &&
+        get(t, node, "allOf") == JSON_NONE)
+        return type_of(t, to, last);
+    if (take_literals(t, node, &c))
+        return choices_type(&c, t->m);
+    c = (struct choices){.n = 0};
+    if (take_branches(t, node, hint, &c))
+        return choices_type(&c, t->m);
+    if (type == JSON_NONE)
+        return type_implied(t, node, hint);
+    if (json_type(t->doc, type) == JSON_STRING)
+        return type_named(t, node, json_string(t->doc, type, t->m->arena), hint);
+    for (uint32_t i = json_first(t->doc, type); i != JSON_NONE; i = json_sibling(t->doc, type, i))
+        choices_add(&c, type_named(t, node, json_string(t->doc, i, t->m->arena), hint));
+    return choices_type(&c, t->m);
+}
+
+static const char *type_of(struct typing *t, uint32_t node, struct slice hint)
+{
+    const char *type = "Any";
+    if (node != JSON_NONE && t->known[node]) {
+        type = t->known[node];
+    } else if (node != JSON_NONE && json_type(t->doc, node) == JSON_OBJECT &&
+               t->depth < DEPTH_MAX) {
+        t->depth++;
+        t->known[node] = type; /* while it is open: only classes can refer to themselves */
+        type = type_found(t, node, hint);
+        t->known[node] = type;
+        t->depth--;
+    }
+    return type;
+}
+
+const char *type_of_json(struct module *m, const struct json_doc *schema, struct slice hint)
+{
+    struct typing t = {.m = m, .doc = schema};
+    t.known = mem_zalloc(schema->n, sizeof *t.known);
+    const char *type = type_of(&t, 0, hint);
+    mem_free(t.known);
+    return type;
+}

@@ -1,0 +1,301 @@
+/* What clients send: a schema with its references, metadata and rules. Members that are not known
+ * are passed over, for clients send new ones with each release. */
+#include "registry/internal.h"
+
+#include "schema/bundle.h"
+
+bool registry_body(struct registry_ctx *x, struct json_doc *doc)
+{
+    struct err err = {0};
+    if (json_parse(doc, x->call->body, NULL, &err)) {
+        registry_fail(x, BODY_WRONG, "The body is not acceptable JSON: %s", err.msg);
+        return false;
+    }
+    if (json_type(doc, 0) != JSON_OBJECT) {
+        registry_fail(x, BODY_WRONG, "The body must be a JSON object");
+        return false;
+    }
+    return true;
+}
+
+static struct slice text_of(struct registry_ctx *x, const struct json_doc *doc, uint32_t i)
+{
+    return json_type(doc, i) == JSON_STRING ? arena_copy(x->arena, json_string(doc, i, x->arena))
+                                            : SLICE_NULL;
+}
+
+static bool read_number(const struct json_doc *doc, uint32_t object, const char *name, int32_t *out)
+{
+    int64_t v = 0;
+    uint32_t i = json_get(doc, object, name);
+    if (json_type(doc, i) == JSON_NULL)
+        return true;
+    if (json_type(doc, i) != JSON_NUMBER || !json_int64(doc, i, &v) || v < -1 || v > INT32_MAX)
+        return false;
+    *out = v < 0 ? 0 : (int32_t)v;
+    return true;
+}
+
+static bool read_references(struct registry_ctx *x, const struct json_doc *doc,
+                            struct registration *out)
+{
+    uint32_t list = json_get(doc, 0, "references");
+    if (json_type(doc, list) == JSON_NULL)
+        return true;
+    if (json_type(doc, list) != JSON_ARRAY || doc->node[list].count > REGISTRY_REFERENCES_MAX) {
+        registry_fail(x, SCHEMA_WRONG, "references must be a list of at most %d",
+                      REGISTRY_REFERENCES_MAX);
+        return false;
+    }
+    out->reference = arena_zalloc(x->arena, doc->node[list].count + 1, sizeof *out->reference);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        struct view_reference *r = &out->reference[out->references_n++];
+        bool object = json_type(doc, i) == JSON_OBJECT;
+        r->name = object ? text_of(x, doc, json_get(doc, i, "name")) : SLICE_NULL;
+        r->subject = object ? text_of(x, doc, json_get(doc, i, "subject")) : SLICE_NULL;
+        if (!r->name.n || !r->subject.n || !read_number(doc, i, "version", &r->version)) {
+            registry_fail(x, SCHEMA_WRONG, "A reference needs a name, a subject and a version");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Equal ones are the same bytes. */
+static struct slice canonical(struct registry_ctx *x, const struct json_doc *doc, uint32_t i)
+{
+    struct bytes text = {0};
+    if (json_type(doc, i) != JSON_OBJECT || !doc->node[i].count)
+        return SLICE_NULL;
+    json_canonical(doc, i, &text);
+    struct slice out = arena_copy(x->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return out;
+}
+
+/* Rules are kept for clients, which carry them out; what they would stumble over is refused. */
+static const char *wrong_rules(const struct json_doc *doc, uint32_t set)
+{
+    static const struct {
+        const char *list, *modes;
+    } kinds[] = {{"migrationRules", "UPGRADE DOWNGRADE UPDOWN "},
+                 {"domainRules", "WRITE READ WRITEREAD "},
+                 {"encodingRules", "WRITE READ WRITEREAD "}};
+    for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
+        uint32_t list = json_get(doc, set, kinds[k].list);
+        if (json_type(doc, list) == JSON_NULL)
+            continue;
+        if (json_type(doc, list) != JSON_ARRAY)
+            return "rules must be lists";
+        if (doc->node[list].count > REGISTRY_RULES_MAX) /* each is compared with the others */
+            return "a list has at most 500 rules";
+        for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+            if (json_type(doc, i) != JSON_OBJECT)
+                return "a rule must be an object";
+            uint32_t name = json_get(doc, i, "name"), mode = json_get(doc, i, "mode");
+            if (json_type(doc, name) != JSON_STRING || !json_raw(doc, name).n)
+                return "each rule needs a name";
+            for (uint32_t o = json_first(doc, list); o != i; o = json_sibling(doc, list, o))
+                if (slice_eq(json_raw(doc, json_get(doc, o, "name")), json_raw(doc, name)))
+                    return "two rules have the same name";
+            struct slice word =
+                json_type(doc, mode) == JSON_STRING ? json_raw(doc, mode) : SLICE_NULL;
+            const char *at =
+                word.n ? memmem(kinds[k].modes, strlen(kinds[k].modes), word.p, word.n) : NULL;
+            if (word.p && (!at || at[word.n] != ' ' || (at != kinds[k].modes && at[-1] != ' ')))
+                return "migration rules have the modes UPGRADE, DOWNGRADE and UPDOWN, others "
+                       "WRITE, READ and WRITEREAD";
+        }
+    }
+    return NULL;
+}
+
+/* null is as good as nothing. */
+static bool is_or_none(const struct json_doc *doc, const char *member, enum json_type type)
+{
+    enum json_type got = json_type(doc, json_get(doc, 0, member));
+    return got == type || got == JSON_NULL;
+}
+
+bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, const char *member,
+                         struct slice *out)
+{
+    uint32_t set = json_get(doc, 0, member);
+    const char *wrong = is_or_none(doc, member, JSON_OBJECT) ? NULL : "it must be an object";
+    if (json_type(doc, set) == JSON_OBJECT)
+        wrong = wrong_rules(doc, set);
+    *out = canonical(x, doc, set);
+    if (wrong)
+        registry_fail(x, RULES_WRONG, "Invalid rule set: %s", wrong);
+    return !wrong;
+}
+
+bool registry_read_metadata(struct registry_ctx *x, const struct json_doc *doc,
+                            struct registration *out)
+{
+    if (!is_or_none(doc, "metadata", JSON_OBJECT)) {
+        registry_fail(x, SCHEMA_WRONG, "metadata must be an object");
+        return false;
+    }
+    out->metadata = canonical(x, doc, json_get(doc, 0, "metadata"));
+    return registry_read_rules(x, doc, "ruleSet", &out->rules);
+}
+
+static bool read_members(struct registry_ctx *x, const struct json_doc *doc,
+                         struct registration *out)
+{
+    if (!is_or_none(doc, "schema", JSON_STRING) || !is_or_none(doc, "schemaType", JSON_STRING) ||
+        !is_or_none(doc, "guid", JSON_STRING)) {
+        registry_fail(x, SCHEMA_WRONG, "schema, schemaType and guid must be texts");
+        return false;
+    }
+    struct slice type = text_of(x, doc, json_get(doc, 0, "schemaType"));
+    out->text = text_of(x, doc, json_get(doc, 0, "schema"));
+    out->format = SCHEMA_AVRO;
+    if (type.n && !registry_type_parse(type, &out->format)) {
+        registry_fail(x, SCHEMA_WRONG, "Invalid schema type %.*s", SLICE_FMT(type));
+        return false;
+    }
+    if (!read_number(doc, 0, "version", &out->version) || !read_number(doc, 0, "id", &out->id)) {
+        registry_fail(x, VERSION_WRONG, "version and id must be whole numbers");
+        return false;
+    }
+    uint8_t guid[16];
+    if (registry_guid_parse(text_of(x, doc, json_get(doc, 0, "guid")), guid))
+        memcpy(out->guid, guid, sizeof guid);
+    return registry_read_metadata(x, doc, out) && read_references(x, doc, out);
+}
+
+/* The latest version of a subject is meant where a reference has none. */
+static bool settle_references(struct registry_ctx *x, struct slice context,
+                              struct registration *out)
+{
+    for (size_t i = 0; i < out->references_n; i++) {
+        struct view_reference *r = &out->reference[i];
+        struct registry_name to = registry_name_parse(context, r->subject);
+        const struct view_subject *s = view_subject_by_name(x->view, to.context, to.name);
+        const struct view_version *latest = s ? registry_latest(s, false) : NULL;
+        bool there = r->version ? false : latest != NULL;
+        for (size_t k = 0; s && r->version && k < s->versions_n; k++)
+            there |= s->version[k].version == r->version;
+        if (!there) {
+            registry_fail(x, SCHEMA_WRONG,
+                          "Invalid schema: no schema reference found for subject \"%.*s\" and "
+                          "version %d",
+                          SLICE_FMT(r->subject), r->version);
+            return false;
+        }
+        if (!r->version)
+            r->version = latest->version;
+    }
+    return true;
+}
+
+bool registry_read(struct registry_ctx *x, struct slice context, struct registration *out)
+{
+    struct json_doc doc = {0};
+    *out = (struct registration){0};
+    bool good =
+        registry_body(x, &doc) && read_members(x, &doc, out) && settle_references(x, context, out);
+    json_free(&doc);
+    return good;
+}
+
+bool registry_compile(struct registry_ctx *x, struct slice context, const struct registration *r,
+                      struct schema **out)
+{
+    struct schema_reference *refs = NULL;
+    size_t refs_n = 0, missing = 0;
+    struct schema_problem problem = {0};
+    struct err err = {0};
+    if (!r->text.n) {
+        registry_fail(x, SCHEMA_WRONG, "Empty schema");
+        return false;
+    }
+    if (!schema_format_built(r->format)) {
+        registry_fail(x, SCHEMA_WRONG, "Schemas of type %s are not built yet",
+                      registry_type_name(r->format));
+        return false;
+    }
+    if (!view_references(x->view, context, r->reference, r->references_n, x->arena, &refs, &refs_n,
+                         &missing)) {
+        registry_fail(x, SCHEMA_WRONG,
+                      "Invalid schema: the reference to \"%.*s\" cannot be followed: it leads to "
+                      "too many others, or in a circle",
+                      SLICE_FMT(r->reference[missing].subject));
+        return false;
+    }
+    struct schema_options options = {.brief = !x->call->trusted, .no_values = true};
+    int rc = schema_compile(r->format, r->text, refs, refs_n, &options, out, &problem, &err);
+    if (rc)
+        registry_fail(x, rc == ERR_LIMIT ? SCHEMA_TOO_LARGE : SCHEMA_WRONG,
+                      "Invalid schema of type %s: %s%s%s", registry_type_name(r->format),
+                      problem.path, problem.path[0] ? ": " : "",
+                      problem.message[0] ? problem.message : err.msg);
+    return rc == 0;
+}
+
+/* ---- Is it there? ---- */
+
+static const struct view_schema *known(struct registry_ctx *x, const struct view_subject *s,
+                                       const struct registration *r, struct slice normal,
+                                       struct slice metadata, struct slice rules)
+{
+    uint8_t identity[32];
+    schema_identity_normal(r->format, normal, r->reference, r->references_n, metadata, rules,
+                           identity);
+    return view_schema_by_identity(x->view, s->context, identity);
+}
+
+static const struct view_version *same_registration(struct registry_ctx *x,
+                                                    const struct view_subject *s,
+                                                    const struct registration *r, bool deleted)
+{
+    struct bytes text = {0};
+    schema_normal(r->format, r->text, NULL, 0, &text);
+    struct slice normal = text.n ? arena_copy(x->arena, bytes_slice(&text)) : r->text;
+    bytes_free(&text);
+    const struct view_schema *plain = known(x, s, r, normal, r->metadata, r->rules), *found = plain;
+    struct slice metadata = r->metadata, rules = r->rules;
+    for (size_t i = s->versions_n; plain && i--;)
+        if (s->version[i].schema == plain && (deleted || !s->version[i].deleted))
+            return &s->version[i];
+    for (size_t i = s->versions_n; (!r->metadata.n || !r->rules.n) && i--;) {
+        const struct view_version *v = &s->version[i];
+        struct slice m = r->metadata.n ? r->metadata : v->schema->metadata;
+        struct slice u = r->rules.n ? r->rules : v->schema->rules;
+        if ((v->deleted && !deleted) || v->schema->format != r->format)
+            continue;
+        if (!slice_eq(m, metadata) || !slice_eq(u, rules)) {
+            metadata = m;
+            rules = u;
+            found = known(x, s, r, normal, m, u);
+        }
+        if (found && v->schema == found)
+            return v;
+    }
+    return NULL;
+}
+
+const struct view_version *registry_same(struct registry_ctx *x, const struct view_subject *s,
+                                         const struct registration *r, bool deleted)
+{
+    const struct view_version *v = same_registration(x, s, r, deleted);
+    struct schema_reference *refs = NULL;
+    size_t n = 0, missing = 0;
+    bool is_key;
+    if (v || !r->references_n || !view_subject_topic(x->view, s->context, s->name, &is_key) ||
+        !view_references(x->view, s->context, r->reference, r->references_n, x->arena, &refs, &n,
+                         &missing))
+        return v;
+    /* A contract has what its schema refers to in the text itself. */
+    struct bytes whole = {0};
+    struct registration one = *r;
+    one.references_n = 0;
+    if (schema_bundle(r->format, r->text, refs, n, &whole)) {
+        one.text = arena_copy(x->arena, bytes_slice(&whole));
+        v = same_registration(x, s, &one, deleted);
+    }
+    bytes_free(&whole);
+    return v;
+}

@@ -1,0 +1,68 @@
+/* A contract's Protobuf schema has what it imports in one text. Clients get it as they know it: the
+ * schema's own file, and references to subjects that hold the others. */
+#include "registry/internal.h"
+
+#include "schema/files.h"
+
+/* A version of a file's subject has the number of the contract's version that imports it. */
+static bool refer(struct registry_ctx *x, const struct view_version *v,
+                  const struct schema_file *file, size_t files_n, struct registry_files *out)
+{
+    struct schema_imports imports = {.rest = file[0].text};
+    struct slice name;
+    struct view_reference *refs = arena_zalloc(x->arena, files_n, sizeof *refs);
+    size_t n = 0;
+    while (schema_import_next(&imports, &name)) {
+        size_t i = 1;
+        while (i < files_n && !slice_eq(file[i].name, name))
+            i++;
+        if (i == files_n)
+            continue; /* Protobuf's own */
+        struct slice subject = slice_str(
+            arena_printf(x->arena, "%.*s/%.*s", SLICE_FMT(v->subject->name), SLICE_FMT(name)));
+        const struct view_subject *s = view_subject_by_name(x->view, v->subject->context, subject);
+        if (!s || !registry_version(s, v->version) || n == files_n)
+            return false;
+        refs[n++] = (struct view_reference){name, subject, v->version};
+    }
+    out->reference = refs;
+    out->n = n;
+    return n > 0;
+}
+
+void registry_files(struct registry_ctx *x, const struct view_schema *s,
+                    const struct view_version *version, struct slice text,
+                    struct registry_files *out)
+{
+    size_t n = s->format == SCHEMA_PROTOBUF && !s->references_n ? schema_files(text, NULL, 0) : 0;
+    *out = (struct registry_files){0};
+    if (n < 2)
+        return;
+    struct schema_file *file = arena_zalloc(x->arena, n, sizeof *file);
+    schema_files(text, file, n);
+    out->text = file[0].text;
+    if (version && refer(x, version, file, n, out))
+        return;
+    const struct view_version *v;
+    for (int deleted = 0; deleted < 2; deleted++)
+        for (size_t i = 0; (v = view_schema_use(x->view, s, i)); i++)
+            if (v->deleted == deleted && refer(x, v, file, n, out))
+                return;
+}
+
+const struct view_version *registry_file_user(struct registry_ctx *x,
+                                              const struct view_version *file)
+{
+    const struct view_subject *s = file->subject;
+    const uint8_t *slash = slice_find(s->name, '/');
+    struct slice name = slash ? slice_of(s->name.p, (size_t)(slash - s->name.p)) : SLICE_NULL;
+    const struct view_subject *by = slash ? view_subject_by_name(x->view, s->context, name) : NULL;
+    const struct view_version *v = by ? registry_version(by, file->version) : NULL;
+    struct registry_files files = {0};
+    if (v)
+        registry_files(x, v->schema, v, view_schema_text(v->schema, x->arena), &files);
+    for (size_t i = 0; i < files.n; i++)
+        if (slice_eq(files.reference[i].subject, s->name))
+            return v;
+    return NULL;
+}

@@ -1,0 +1,184 @@
+/* What the files of the registry room share. */
+#ifndef REGISTRY_INTERNAL_H
+#define REGISTRY_INTERNAL_H
+
+#include "registry/registry.h"
+
+#include "base/json.h"
+
+enum {
+    REGISTRY_SCHEMAS_MAX = 1000,           /* in one answer that has their texts */
+    REGISTRY_SCHEMAS_MAX_BYTES = 16 << 20, /* of the same: anybody may ask */
+    REGISTRY_NAMES_MAX = 100000,           /* in one answer that has names or numbers */
+    REGISTRY_REFERENCES_MAX = 64,
+    REGISTRY_RULES_MAX = 500,
+    REGISTRY_SUBJECT_MAX_BYTES = 600, /* the longest topic, with more around it than people write */
+    REGISTRY_CONFLICTS_MAX = 50,      /* told one by one */
+};
+
+/* Error codes: the first three digits are the HTTP status. */
+enum registry_error {
+    BODY_WRONG = 400,
+    TOKEN_NEEDED = 40101,
+    SUBJECT_UNKNOWN = 40401,
+    VERSION_UNKNOWN = 40402,
+    SCHEMA_UNKNOWN = 40403,
+    SUBJECT_DELETED = 40404,
+    SUBJECT_NOT_DELETED = 40405,
+    VERSION_DELETED = 40406,
+    VERSION_NOT_DELETED = 40407,
+    LEVEL_UNSET = 40408,
+    MODE_UNSET = 40409,
+    INCOMPATIBLE = 40901,
+    SCHEMA_WRONG = 42201,
+    VERSION_WRONG = 42202,
+    LEVEL_WRONG = 42203,
+    MODE_WRONG = 42204,
+    NOT_PERMITTED = 42205,
+    REFERENCED = 42206,
+    ID_WRONG = 42207,
+    SUBJECT_WRONG = 42208,
+    SCHEMA_TOO_LARGE = 42209,
+    RULES_WRONG = 42210,
+    STORE_FAILED = 50001,
+    TIMED_OUT = 50002,
+    NOT_FORWARDED = 50003,
+    NO_CONTROLLER = 50004,
+};
+
+struct registry_ctx {
+    const struct view *view;
+    const struct registry_call *call;
+    struct arena *arena;
+    struct registry_answer *out;
+};
+
+/* A subject in its context; name "" is the context itself. */
+struct registry_name {
+    struct slice context, name;
+    bool anywhere; /* ":*:prefix": in all contexts */
+};
+
+struct registry_files {
+    struct slice text;
+    struct view_reference *reference;
+    size_t n;
+};
+
+/* ---- name.c ---- */
+struct registry_name registry_name_parse(struct slice path_context, struct slice text);
+struct slice registry_name_text(struct slice context, struct slice name, struct arena *a);
+bool registry_sees(const struct registry_ctx *x, const struct view_subject *s);
+/* The subject of the path; answers and returns false when it cannot be one. */
+bool registry_subject(struct registry_ctx *x, struct registry_name *out);
+
+/* ---- query.c ---- */
+/* The i-th value of a parameter, decoded; SLICE_NULL: there are no more. */
+struct slice registry_query(const struct registry_ctx *x, const char *name, size_t i);
+bool registry_flag(const struct registry_ctx *x, const char *name); /* only "true" is */
+/* Which part of a list is wanted. */
+struct registry_page {
+    size_t skip, left;
+};
+struct registry_page registry_page(const struct registry_ctx *x, size_t most);
+bool registry_page_take(struct registry_page *p); /* is the next one in it? */
+/* A whole number from least to INT32_MAX. */
+bool registry_number(struct slice text, int32_t least, int32_t *out);
+
+/* ---- answer.c ---- */
+void registry_json(struct registry_ctx *x, struct json_writer *w); /* begins the body of a 200 */
+void registry_fail(struct registry_ctx *x, enum registry_error code, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void registry_need_token(struct registry_ctx *x);
+const char *registry_type_name(enum schema_format f); /* "AVRO"; NULL: a registry has none such */
+bool registry_type_parse(struct slice name, enum schema_format *out);
+/* In the form that the call asks for, and what it refers to beside its own references (files.c).
+ * version: whose it is, or NULL. */
+struct slice registry_schema_text(struct registry_ctx *x, const struct view_schema *schema,
+                                  const struct view_version *version, struct registry_files *files);
+/* The members of a schema; those of its place too, where `subject` is not NULL. Without the braces.
+ */
+void registry_put_schema(struct registry_ctx *x, struct json_writer *w,
+                         const struct view_subject *subject, const struct view_version *version,
+                         const struct view_schema *schema);
+void registry_put_version(struct registry_ctx *x, const struct view_subject *subject,
+                          const struct view_version *version);
+
+/* ---- find.c ---- */
+/* Living, or with deleted=true any; answers and returns NULL when there is none. */
+const struct view_subject *registry_find_subject(struct registry_ctx *x, struct registry_name *name,
+                                                 bool deleted);
+/* By its number, or "latest". */
+const struct view_version *registry_find_version(struct registry_ctx *x,
+                                                 const struct view_subject *s, struct slice text,
+                                                 bool deleted);
+const struct view_version *registry_version(const struct view_subject *s, int32_t number);
+const struct view_version *registry_latest(const struct view_subject *s, bool deleted);
+
+/* ---- files.c ---- */
+/* The schema's own file and what it refers to, where a contract has all in one text; in the arena.
+ * n 0: the text is all that there is. */
+void registry_files(struct registry_ctx *x, const struct view_schema *s,
+                    const struct view_version *version, struct slice text,
+                    struct registry_files *out);
+
+/* The contract's version that imports this version of a file; NULL: there is none. */
+const struct view_version *registry_file_user(struct registry_ctx *x,
+                                              const struct view_version *file);
+
+/* ---- body.c ---- */
+struct registration {
+    enum schema_format format;
+    struct slice text; /* NULL: none was sent */
+    struct view_reference *reference;
+    size_t references_n;
+    struct slice metadata, rules; /* canonical JSON, or NULL */
+    int32_t version, id;          /* 0: unset */
+    uint8_t guid[16];             /* counts with an id only; zeros: one is made */
+};
+bool registry_body(struct registry_ctx *x, struct json_doc *doc);
+bool registry_read(struct registry_ctx *x, struct slice context, struct registration *out);
+/* Compiles it with its references. Answers and returns false when it is no schema. */
+bool registry_compile(struct registry_ctx *x, struct slice context, const struct registration *r,
+                      struct schema **out);
+/* The version that has this schema already; where the metadata or rules were left out, those of the
+ * version count. */
+const struct view_version *registry_same(struct registry_ctx *x, const struct view_subject *s,
+                                         const struct registration *r, bool deleted);
+
+/* Metadata and rules alone. */
+bool registry_read_metadata(struct registry_ctx *x, const struct json_doc *doc,
+                            struct registration *out);
+/* The member as canonical JSON, or NULL; answers and returns false when a client would stumble. */
+bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, const char *member,
+                         struct slice *out);
+
+/* ---- register.c ---- */
+/* Asks the catalogue: out->change, to be filled in further. r and s may be NULL. */
+void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,
+                     const struct view_subject *s, const struct registration *r);
+
+/* ---- proposal.c ---- */
+void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id);
+/* Answered: the same was proposed a moment ago. */
+bool registry_proposed(struct registry_ctx *x, struct registry_name name,
+                       const struct registration *r);
+
+/* ---- schemas.c ---- */
+/* "4b0e..." with or without hyphens; false: out of form. */
+bool registry_guid_parse(struct slice text, uint8_t out[16]);
+void registry_put_text(struct registry_ctx *x, const struct view_schema *s);
+
+/* ---- level.c ---- */
+enum schema_level registry_level(const struct view *v, struct registry_name name);
+/* Beside the subject's living versions, or `only` one. Messages go into w, if not NULL. */
+bool registry_compatible(struct registry_ctx *x, struct registry_name name,
+                         const struct view_subject *s, const struct view_version *only,
+                         const struct schema *newer, struct bytes *reasons, struct json_writer *w);
+
+/* ---- the resources, one function for each row of routes.def ---- */
+#define REGISTRY_ROUTE(operation, ...) void registry_##operation(struct registry_ctx *x);
+#include "registry/routes.def"
+#undef REGISTRY_ROUTE
+
+#endif

@@ -1,0 +1,79 @@
+/* Names of subjects. In the default context a name is written as it is, elsewhere as
+ * ":.context:name"; a path below /contexts/{context} says it for names that do not. */
+#include "registry/internal.h"
+
+#include "base/codec.h"
+
+static struct slice from(struct slice s, size_t at)
+{
+    return slice_of(s.p + at, s.n - at);
+}
+
+/* ":.dev:", ".dev" and "dev" are the same; "." and "" the default one. */
+static struct slice context_name(struct slice s)
+{
+    if (s.n && s.p[0] == ':')
+        s = from(s, 1);
+    if (s.n && s.p[s.n - 1] == ':')
+        s.n--;
+    if (s.n && s.p[0] == '.')
+        s = from(s, 1);
+    return s.n ? s : SLICE_LIT("");
+}
+
+struct registry_name registry_name_parse(struct slice path_context, struct slice text)
+{
+    struct registry_name out = {.context = context_name(path_context), .name = text};
+    if (slice_starts(text, SLICE_LIT(":*:"))) {
+        out.anywhere = true;
+        out.name = from(text, 3);
+    } else if (slice_starts(text, SLICE_LIT(":."))) {
+        const uint8_t *end = memchr(text.p + 2, ':', text.n - 2);
+        size_t n = end ? (size_t)(end - text.p) : text.n;
+        out.context = context_name(slice_of(text.p, n));
+        out.name = end ? from(text, n + 1) : SLICE_LIT("");
+    }
+    return out;
+}
+
+struct slice registry_name_text(struct slice context, struct slice name, struct arena *a)
+{
+    if (!context.n)
+        return name;
+    return slice_str(arena_printf(a, ":.%.*s:%.*s", SLICE_FMT(context), SLICE_FMT(name)));
+}
+
+bool registry_sees(const struct registry_ctx *x, const struct view_subject *s)
+{
+    return !x->call->sees ||
+           x->call->sees(x->call->sees_arg, registry_name_text(s->context, s->name, x->arena));
+}
+
+struct slice registry_subject_name(const struct registry_call *call, struct arena *a)
+{
+    struct registry_name n = registry_name_parse(call->context, call->param[0]);
+    return registry_name_text(n.context, n.name, a);
+}
+
+/* No control characters: names stand in logs, and on terminals. */
+static bool is_name(struct slice s)
+{
+    bool good = s.n <= REGISTRY_SUBJECT_MAX_BYTES && utf8_valid(s);
+    for (size_t i = 0; i < s.n; i++)
+        good &= s.p[i] >= 0x20 && s.p[i] != 0x7f;
+    return good;
+}
+
+bool registry_subject(struct registry_ctx *x, struct registry_name *out)
+{
+    *out = registry_name_parse(x->call->context, x->call->param[0]);
+    bool context_good =
+        is_name(out->context) && out->context.n <= 249 && !slice_find(out->context, ':');
+    if (is_name(out->name) && context_good && !out->anywhere)
+        return true;
+    registry_fail(x, SUBJECT_WRONG,
+                  "The subject's name is not possible: it has at most %d bytes of UTF-8, without "
+                  "control characters, and the context no colon",
+                  REGISTRY_SUBJECT_MAX_BYTES);
+    return false;
+}

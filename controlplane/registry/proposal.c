@@ -1,0 +1,37 @@
+/* What a client is told whose schema is not one of the contract's. */
+#include "registry/internal.h"
+
+/* A client that tries again and again does not write into the catalogue each time. */
+enum { PROPOSAL_COUNTED_MS = 60 * 1000 };
+
+void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id)
+{
+    bool is_key = false;
+    const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
+    struct slice team = t && t->contract ? t->contract->team : SLICE_NULL;
+    registry_fail(
+        x, NOT_PERMITTED,
+        "The topic behind %.*s has a contract, and this schema is none of its versions. It "
+        "is now proposal %d%s%.*s: 'writ proposal show %d' shows it, 'writ proposal accept "
+        "%d' makes it the contract's. Until then use a version that is there "
+        "(auto.register.schemas=false, use.latest.version=true)",
+        SLICE_FMT(registry_name_text(name.context, name.name, x->arena)), id,
+        team.n ? ", for its team " : "", (int)team.n, team.n ? (const char *)team.p : "", id, id);
+}
+
+bool registry_proposed(struct registry_ctx *x, struct registry_name name,
+                       const struct registration *r)
+{
+    bool is_key = false;
+    const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
+    for (size_t i = view_proposals_n(x->view); t && i--;) {
+        const struct view_proposal *p = view_proposal_at(x->view, i);
+        if (p->is_key != is_key || p->format != r->format || !slice_eq(p->topic, t->name) ||
+            x->call->now_ms - p->last_ms > PROPOSAL_COUNTED_MS ||
+            !schema_same_text(r->format, view_proposal_text(p, x->arena), r->text))
+            continue;
+        registry_tell_proposal(x, name, p->id);
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,152 @@
+/* Schemas by their numbers: what deserializers ask. */
+#include "registry/internal.h"
+
+#include "base/codec.h"
+
+/* The context of the path, or that of the parameter `subject`, which clients send for this. */
+static struct slice context_of(struct registry_ctx *x)
+{
+    struct slice subject = registry_query(x, "subject", 0);
+    return registry_name_parse(x->call->context, subject.p ? subject : SLICE_LIT("")).context;
+}
+
+static const struct view_schema *by_id(struct registry_ctx *x)
+{
+    int32_t id = 0;
+    const struct view_schema *s = NULL;
+    if (registry_number(x->call->param[0], 0, &id))
+        s = view_schema_by_id(x->view, context_of(x), id);
+    if (!s)
+        registry_fail(x, SCHEMA_UNKNOWN, "Schema %.*s not found", SLICE_FMT(x->call->param[0]));
+    return s;
+}
+
+static int32_t last_id(struct registry_ctx *x, struct slice context)
+{
+    for (size_t i = view_schemas_n(x->view); i--;) {
+        const struct view_schema *s = view_schema_at(x->view, i);
+        if (s && slice_eq(s->context, context)) /* none: no version has it any more */
+            return s->id;
+    }
+    return 0;
+}
+
+static void put(struct registry_ctx *x, const struct view_schema *s)
+{
+    struct json_writer w;
+    registry_json(x, &w);
+    json_begin_object(&w);
+    registry_put_schema(x, &w, NULL, NULL, s);
+    if (registry_flag(x, "fetchMaxId"))
+        json_member_int(&w, "maxId", last_id(x, s->context));
+    json_end_object(&w);
+}
+
+void registry_get_schema(struct registry_ctx *x)
+{
+    const struct view_schema *s = by_id(x);
+    if (s)
+        put(x, s);
+}
+
+/* The text as it is: of Avro and JSON Schema it is JSON. */
+void registry_put_text(struct registry_ctx *x, const struct view_schema *s)
+{
+    struct registry_files files;
+    x->out->status = 200;
+    bytes_add_slice(&x->out->body, registry_schema_text(x, s, NULL, &files));
+}
+
+void registry_get_schema_text(struct registry_ctx *x)
+{
+    const struct view_schema *s = by_id(x);
+    if (s)
+        registry_put_text(x, s);
+}
+
+bool registry_guid_parse(struct slice text, uint8_t out[16])
+{
+    uint8_t hex[32];
+    size_t n = 0, got = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.p[i] == '-')
+            continue;
+        if (n == sizeof hex)
+            return false;
+        hex[n++] = text.p[i];
+    }
+    return hex_get(slice_of(hex, n), out, 16, &got) && got == 16;
+}
+
+static const struct view_schema *by_guid(struct registry_ctx *x)
+{
+    uint8_t guid[16];
+    const struct view_schema *s =
+        registry_guid_parse(x->call->param[0], guid) ? view_schema_by_guid(x->view, guid, 0) : NULL;
+    if (!s)
+        registry_fail(x, SCHEMA_UNKNOWN, "Schema %.*s not found", SLICE_FMT(x->call->param[0]));
+    return s;
+}
+
+void registry_get_schema_by_guid(struct registry_ctx *x)
+{
+    const struct view_schema *s = by_guid(x);
+    if (s)
+        put(x, s);
+}
+
+void registry_list_guid_ids(struct registry_ctx *x)
+{
+    const struct view_schema *s = by_guid(x);
+    if (!s)
+        return;
+    struct json_writer w;
+    registry_json(x, &w);
+    json_begin_array(&w);
+    for (size_t i = 1; s; i++) {
+        json_begin_object(&w);
+        json_member_cstr(&w, "context", arena_printf(x->arena, ".%.*s", SLICE_FMT(s->context)));
+        json_member_int(&w, "id", s->id);
+        json_end_object(&w);
+        s = view_schema_by_guid(x->view, s->guid, i);
+    }
+    json_end_array(&w);
+}
+
+static void put_uses(struct registry_ctx *x, bool with_version)
+{
+    const struct view_schema *schema = by_id(x);
+    if (!schema)
+        return;
+    bool deleted = registry_flag(x, "deleted");
+    struct registry_page page = registry_page(x, REGISTRY_NAMES_MAX);
+    const struct view_version *v;
+    struct json_writer w;
+    registry_json(x, &w);
+    json_begin_array(&w);
+    for (size_t i = 0; (v = view_schema_use(x->view, schema, i)); i++) {
+        if ((v->deleted && !deleted) || !registry_sees(x, v->subject) || !registry_page_take(&page))
+            continue;
+        struct slice name = registry_name_text(v->subject->context, v->subject->name, x->arena);
+        if (with_version) {
+            json_begin_object(&w);
+            json_name(&w, "subject");
+            json_put_string(&w, name);
+            json_member_int(&w, "version", v->version);
+            json_end_object(&w);
+        } else {
+            json_put_string(&w, name);
+        }
+    }
+    json_end_array(&w);
+}
+
+void registry_list_schema_subjects(struct registry_ctx *x)
+{
+    put_uses(x, false);
+}
+
+void registry_list_schema_versions(struct registry_ctx *x)
+{
+    put_uses(x, true);
+}

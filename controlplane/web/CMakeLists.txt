@@ -1,0 +1,1 @@
+writ_room(NAME web SOURCES https.c stream.c url.c USES base LIBS libssl libcrypto)

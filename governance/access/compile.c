@@ -1,0 +1,293 @@
+/* Documents -> rules. */
+#include "access/internal.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+#define BIT(operation) (UINT32_C(1) << (operation))
+
+/* An item before it is sorted into its subject. */
+struct raw {
+    struct slice principal;
+    unsigned part;
+    struct item item;
+};
+
+struct access_builder {
+    struct access_rules *rules;
+    struct raw *raw;
+    size_t n, cap;
+};
+
+struct access_builder *access_begin(access_team_of *team_of)
+{
+    struct access_builder *b = MEM_NEW(struct access_builder);
+    struct access_rules *r = b->rules = MEM_NEW(struct access_rules);
+    r->team_of = team_of;
+    atomic_init(&r->refs, 1);
+    arena_init(&r->arena, 0);
+    /* Names come from administrators and, as principals, from who has logged in: nobody who could
+     * aim at a bucket sees how long an answer takes. */
+    map_init(&r->subjects, 0x9e3779b97f4a7c15);
+    return b;
+}
+
+/* Kafka's: who may do this may look at it too. */
+static uint32_t with_implied(uint32_t operations)
+{
+    if (operations &
+        (BIT(ACCESS_READ) | BIT(ACCESS_WRITE) | BIT(ACCESS_DELETE) | BIT(ACCESS_ALTER)))
+        operations |= BIT(ACCESS_DESCRIBE);
+    if (operations & BIT(ACCESS_ALTER_CONFIGS))
+        operations |= BIT(ACCESS_DESCRIBE_CONFIGS);
+    return operations;
+}
+
+static void put(struct access_builder *b, const struct name_list *principals,
+                enum access_resource resource, struct slice pattern, struct item item)
+{
+    bool prefix = pattern.n > 0 && pattern.p[pattern.n - 1] == '*';
+    if (!item.operations)
+        return;
+    item.prefix = prefix;
+    item.text = slice_of(pattern.p, pattern.n - prefix);
+    if (!item.deny)
+        item.operations = with_implied(item.operations);
+    for (size_t i = 0; i < principals->n; i++) {
+        MEM_ROOM(b->raw, b->n, b->cap, 64);
+        b->raw[b->n++] = (struct raw){principals->item[i], part_of(resource), item};
+    }
+}
+
+static void put_names(struct access_builder *b, const struct name_list *principals,
+                      enum access_resource resource, const struct name_list *names, bool or_all,
+                      struct item item)
+{
+    for (size_t i = 0; i < names->n; i++)
+        put(b, principals, resource, names->item[i], item);
+    if (names->n == 0 && or_all)
+        put(b, principals, resource, SLICE_LIT("*"), item);
+}
+
+/* Resources that are not named one by one. */
+static const enum access_resource whole[] = {ACCESS_CLUSTER, ACCESS_TEAM,  ACCESS_PRODUCER,
+                                             ACCESS_POLICY,  ACCESS_GRANT, ACCESS_QUOTA,
+                                             ACCESS_AUDIT,   ACCESS_SECRET};
+enum { WHOLE_N = sizeof whole / sizeof *whole };
+
+static bool is_for_all(enum access_role role)
+{
+    return role != ACCESS_ROLE_OWNER && role != ACCESS_ROLE_PRODUCER &&
+           role != ACCESS_ROLE_CONSUMER;
+}
+
+static void add_role(struct access_builder *b, const struct grant *g, struct item item)
+{
+    bool all = is_for_all(g->role) && g->topics.n + g->groups.n + g->transactional_ids.n == 0;
+    const struct {
+        enum access_resource resource;
+        const struct name_list *names;
+    } named[] = {{ACCESS_TOPIC, &g->topics},
+                 {ACCESS_GROUP, &g->groups},
+                 {ACCESS_TRANSACTIONAL_ID, &g->transactional_ids}};
+    for (size_t i = 0; i < sizeof named / sizeof *named; i++) {
+        item.operations = access_role_operations(g->role, named[i].resource);
+        put_names(b, &g->principals, named[i].resource, named[i].names, all, item);
+    }
+    for (size_t i = 0; i < WHOLE_N; i++) {
+        item.operations = access_role_operations(g->role, whole[i]);
+        put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+    }
+}
+
+bool access_makes_administrators(const struct grant *g)
+{
+    bool all = g->role == ACCESS_ROLE_ADMINISTRATOR;
+    return !g->deny && g->principals.n &&
+           (all || (g->cluster && g->operations & BIT(ACCESS_ALTER)));
+}
+
+static void add_grant(struct access_builder *b, const struct grant *g)
+{
+    b->rules->administrated |= access_makes_administrators(g);
+    struct item item = {.deny = g->deny,
+                        .why = ACCESS_BY_GRANT,
+                        .rule = g->name,
+                        .host = g->hosts.item,
+                        .hosts_n = g->hosts.n};
+    if (g->role != ACCESS_ROLE_NONE) {
+        add_role(b, g, item);
+        return;
+    }
+    item.operations = g->operations;
+    put_names(b, &g->principals, ACCESS_TOPIC, &g->topics, false, item);
+    put_names(b, &g->principals, ACCESS_GROUP, &g->groups, false, item);
+    put_names(b, &g->principals, ACCESS_TRANSACTIONAL_ID, &g->transactional_ids, false, item);
+    /* In Kafka it is the cluster's rights that let somebody change ACLs, users and quotas. Programs
+     * that watch a cluster may describe it: that shows no secret, and no audit log. */
+    bool changes = g->deny || g->operations & BIT(ACCESS_ALTER);
+    for (size_t i = 0; g->cluster && i < WHOLE_N; i++)
+        if (changes || (whole[i] != ACCESS_SECRET && whole[i] != ACCESS_AUDIT))
+            put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
+}
+
+static void add_producer(struct access_builder *b, const struct producer *p)
+{
+    struct item item = {.why = ACCESS_BY_PRODUCER,
+                        .rule = p->name,
+                        .operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_TOPIC)};
+    put_names(b, &p->principals, ACCESS_TOPIC, &p->topics, false, item);
+    item.operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_CLUSTER);
+    put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
+}
+
+static struct subject *subject_of(struct access_rules *set, struct slice principal)
+{
+    struct subject *s = map_get(&set->subjects, principal);
+    if (s)
+        return s;
+    s = arena_zalloc(&set->arena, 1, sizeof *s);
+    map_put(&set->subjects, principal, s);
+    return s;
+}
+
+static void add_team(struct access_builder *b, const struct team *t)
+{
+    struct access_rules *set = b->rules;
+    struct slice key = slice_str(arena_printf(&set->arena, "team:%.*s", SLICE_FMT(t->name)));
+    struct subject *team = subject_of(set, key);
+    for (size_t i = 0; i < t->members.n; i++) {
+        struct subject *s = subject_of(set, t->members.item[i]);
+        if (s->teams_n == s->teams_cap) {
+            size_t cap = s->teams_cap ? 2 * s->teams_cap : 2;
+            struct subject **teams = arena_zalloc(&set->arena, cap, sizeof(struct subject *));
+            struct slice *names = arena_zalloc(&set->arena, cap, sizeof *names);
+            for (size_t k = 0; k < s->teams_n; k++) {
+                teams[k] = s->team[k];
+                names[k] = s->team_name[k];
+            }
+            s->team = teams;
+            s->team_name = names;
+            s->teams_cap = cap;
+        }
+        s->team[s->teams_n] = team;
+        s->team_name[s->teams_n++] = slice_of(key.p + 5, key.n - 5);
+    }
+}
+
+void access_add(struct access_builder *b, const struct document *d)
+{
+    if (d->kind == DOCUMENT_GRANT)
+        add_grant(b, &d->grant);
+    else if (d->kind == DOCUMENT_PRODUCER)
+        add_producer(b, &d->producer);
+    else if (d->kind == DOCUMENT_TEAM)
+        add_team(b, &d->team);
+}
+
+static int compare_raw(const void *a, const void *b)
+{
+    const struct raw *x = *(const struct raw *const *)a, *y = *(const struct raw *const *)b;
+    int cmp = slice_cmp(x->principal, y->principal);
+    if (cmp == 0)
+        cmp = (x->part > y->part) - (x->part < y->part);
+    if (cmp == 0)
+        cmp = slice_cmp(x->item.text, y->item.text);
+    return cmp ? cmp : slice_cmp(x->item.rule, y->item.rule);
+}
+
+/* Every pattern that fits a name stands on the way up from the last item that is not behind it. */
+static void link_items(struct part *p)
+{
+    for (size_t i = 1; i < p->n; i++) {
+        const struct item *it = &p->item[i];
+        size_t k = i;
+        while (k > 0) {
+            const struct item *before = &p->item[k - 1];
+            if (slice_eq(before->text, it->text) ||
+                (before->prefix && slice_starts(it->text, before->text)))
+                break;
+            k = before->up;
+        }
+        p->item[i].up = (uint32_t)k;
+    }
+}
+
+static void keep(struct arena *a, struct item *it)
+{
+    struct slice *host = it->hosts_n ? arena_zalloc(a, it->hosts_n, sizeof *host) : NULL;
+    it->text = arena_copy(a, it->text);
+    it->rule = arena_copy(a, it->rule);
+    for (size_t i = 0; i < it->hosts_n; i++)
+        host[i] = arena_copy(a, it->host[i]);
+    it->host = host;
+}
+
+struct access_rules *access_end(struct access_builder *b)
+{
+    struct access_rules *rules = b->rules;
+    const struct raw **raw = mem_alloc((b->n + 1) * sizeof(struct raw *));
+    for (size_t i = 0; i < b->n; i++)
+        raw[i] = &b->raw[i];
+    if (b->n)
+        qsort(raw, b->n, sizeof(struct raw *), compare_raw);
+    for (size_t from = 0, to; from < b->n; from = to) {
+        const struct raw *first = raw[from];
+        for (to = from + 1; to < b->n && raw[to]->part == first->part &&
+                            slice_eq(raw[to]->principal, first->principal);
+             to++)
+            ;
+        struct part *p = &subject_of(rules, first->principal)->part[first->part];
+        p->item = arena_zalloc(&rules->arena, to - from, sizeof *p->item);
+        for (size_t i = from; i < to; i++) {
+            struct item *it = &p->item[p->n++];
+            *it = raw[i]->item;
+            keep(&rules->arena, it);
+            p->denies |= it->deny;
+            p->operations |= it->deny ? 0 : it->operations;
+        }
+        link_items(p);
+    }
+    rules->items_n = b->n;
+    rules->everybody = map_get(&rules->subjects, SLICE_LIT("*"));
+    mem_free(raw);
+    mem_free(b->raw);
+    mem_free(b);
+    return rules;
+}
+
+struct access_rules *access_ref(const struct access_rules *r)
+{
+    struct access_rules *mine = (struct access_rules *)(uintptr_t)r;
+    if (mine)
+        atomic_fetch_add_explicit(&mine->refs, 1, memory_order_relaxed);
+    return mine;
+}
+
+void access_unref(const struct access_rules *r)
+{
+    struct access_rules *mine = (struct access_rules *)(uintptr_t)r;
+    if (!mine || atomic_fetch_sub_explicit(&mine->refs, 1, memory_order_acq_rel) != 1)
+        return;
+    map_free(&mine->subjects);
+    arena_free(&mine->arena);
+    mem_free(mine);
+}
+
+size_t access_rules_n(const struct access_rules *r)
+{
+    return r ? r->items_n : 0;
+}
+
+bool access_has_administrator(const struct access_rules *r)
+{
+    return r && r->administrated;
+}
+
+struct slice access_team(const struct access_rules *r, struct slice principal, size_t i)
+{
+    const struct subject *s = r ? map_get(&r->subjects, principal) : NULL;
+    return s && i < s->teams_n ? s->team_name[i] : SLICE_NULL;
+}

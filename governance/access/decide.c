@@ -1,0 +1,222 @@
+/* One question, one answer. */
+#include "access/internal.h"
+
+#define BIT(operation) (UINT32_C(1) << (operation))
+
+/* What a subject of the schema registry is about: ":context:shop.orders-value" is of shop.orders.
+ */
+static struct slice topic_of_subject(struct slice name)
+{
+    if (name.n > 1 && name.p[0] == ':') {
+        const uint8_t *end = memchr(name.p + 1, ':', name.n - 1);
+        if (end)
+            name = slice_of(end + 1, name.n - (size_t)(end + 1 - name.p));
+    }
+    static const char *const ends[] = {"-value", "-key"};
+    for (size_t i = 0; i < 2; i++) {
+        size_t n = strlen(ends[i]);
+        if (name.n > n && memcmp(name.p + name.n - n, ends[i], n) == 0)
+            return slice_of(name.p, name.n - n);
+    }
+    return name;
+}
+
+/* Who has rights over a topic has them over its subjects. */
+static struct access_question settled(const struct access_question *q)
+{
+    struct access_question out = *q;
+    if (q->need.resource == ACCESS_SUBJECT) {
+        out.need.resource = ACCESS_TOPIC;
+        out.name = q->name.p ? topic_of_subject(q->name) : SLICE_NULL;
+    }
+    if (part_of(out.need.resource) >= PARTS)
+        out.need.resource = ACCESS_CLUSTER;
+    return out;
+}
+
+static bool is_from(const struct item *it, struct slice host)
+{
+    for (size_t i = 0; i < it->hosts_n; i++)
+        if (slice_eq(it->host[i], host) || slice_eq_str(it->host[i], "*"))
+            return true;
+    return it->hosts_n == 0;
+}
+
+/* The last item whose text is not behind the name, plus one. */
+static size_t find(const struct part *p, struct slice name)
+{
+    size_t from = 0, to = p->n;
+    while (from < to) {
+        size_t mid = from + (to - from) / 2;
+        if (slice_cmp(p->item[mid].text, name) <= 0)
+            from = mid + 1;
+        else
+            to = mid;
+    }
+    return from;
+}
+
+/* The first item that fits and denies or, if there is none, one that allows. */
+static const struct item *search(const struct part *p, const struct access_question *q)
+{
+    const struct item *found = NULL;
+    uint32_t bit = BIT(q->need.operation);
+    for (size_t k = find(p, q->name); k > 0; k = p->item[k - 1].up) {
+        const struct item *it = &p->item[k - 1];
+        if (!(it->operations & bit) || (found && !it->deny) ||
+            !(it->prefix ? slice_starts(q->name, it->text) : slice_eq(q->name, it->text)) ||
+            !is_from(it, q->host))
+            continue;
+        if (it->deny)
+            return it;
+        found = it;
+        if (!p->denies)
+            break;
+    }
+    return found;
+}
+
+/* The parts that count for the principal: its own, everybody's, its teams'. */
+enum { SOURCES_MAX = 2 + 64 };
+
+static size_t sources(const struct access_question *q, const struct part *out[SOURCES_MAX])
+{
+    const struct access_rules *set = q->rules;
+    const struct subject *own = map_get(&set->subjects, q->principal);
+    unsigned part = part_of(q->need.resource);
+    size_t n = 0;
+    if (own)
+        out[n++] = &own->part[part];
+    if (set->everybody)
+        out[n++] = &set->everybody->part[part];
+    for (size_t i = 0; own && i < own->teams_n && n < SOURCES_MAX; i++)
+        out[n++] = &own->team[i]->part[part];
+    return n;
+}
+
+static const struct item *search_all(const struct access_question *q,
+                                     const struct part *const *source, size_t n)
+{
+    const struct item *found = NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (!source[i]->n || (found && !source[i]->denies))
+            continue;
+        const struct item *it = search(source[i], q);
+        if (it && it->deny)
+            return it;
+        found = found ? found : it;
+    }
+    return found;
+}
+
+/* May it do this with any one of that type? Yes, when something is allowed that is not denied. */
+static const struct item *search_any(const struct access_question *q,
+                                     const struct part *const *source, size_t n)
+{
+    const struct item *denied = NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (!(source[i]->operations & BIT(q->need.operation)))
+            continue;
+        for (size_t k = 0; k < source[i]->n; k++) {
+            const struct item *it = &source[i]->item[k];
+            if (it->deny || !(it->operations & BIT(q->need.operation)) || !is_from(it, q->host))
+                continue;
+            struct access_question one = *q;
+            one.name = it->text;
+            const struct item *answer = search_all(&one, source, n);
+            if (answer && !answer->deny)
+                return answer;
+            denied = denied ? denied : answer;
+        }
+    }
+    return denied;
+}
+
+/* What the members of teams may do without a Grant. */
+static bool by_team(const struct access_question *q, struct access_answer *out)
+{
+    const struct subject *own = map_get(&q->rules->subjects, q->principal);
+    enum access_resource resource = q->need.resource;
+    bool known = true, is_topic = resource == ACCESS_TOPIC;
+    if (!own || !own->teams_n || resource == ACCESS_GROUP || resource == ACCESS_TRANSACTIONAL_ID ||
+        !(access_role_operations(ACCESS_ROLE_OWNER, resource) & BIT(q->need.operation)))
+        return false;
+    struct slice team = is_topic && q->name.p && q->rules->team_of
+                            ? q->rules->team_of(q->view, q->name, &known)
+                            : SLICE_NULL;
+    for (size_t i = 0; i < own->teams_n; i++) {
+        /* A contract for a new topic names its team: the catalogue looks at that. */
+        bool any = !is_topic || !q->name.p || (!known && q->need.operation == ACCESS_ALTER);
+        if (!any && !slice_eq(team, own->team_name[i]))
+            continue;
+        *out = (struct access_answer){true, ACCESS_BY_TEAM, own->team_name[i]};
+        return true;
+    }
+    return false;
+}
+
+static void by_rules(const struct access_question *q, struct access_answer *out)
+{
+    const struct part *source[SOURCES_MAX];
+    size_t n = sources(q, source);
+    bool named = q->name.p || q->need.resource == ACCESS_CLUSTER ||
+                 q->need.resource >= ACCESS_TEAM; /* all of these have rules for all or none */
+    const struct item *it = named ? search_all(q, source, n) : search_any(q, source, n);
+    if (it)
+        *out = (struct access_answer){!it->deny, it->why, it->rule};
+    else if (!by_team(q, out))
+        *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
+}
+
+static bool is_within(const struct access_bounds *b, const struct access_question *q)
+{
+    enum access_role role = b->role;
+    if (role == ACCESS_ROLE_ADMINISTRATOR && b->topics_n)
+        role = ACCESS_ROLE_OWNER; /* of some topics: else it could make itself a token for all */
+    if (!(access_role_operations(role, q->need.resource) & BIT(q->need.operation)))
+        return false;
+    if (q->need.resource != ACCESS_TOPIC || !q->name.p || b->topics_n == 0)
+        return true;
+    for (size_t i = 0; i < b->topics_n; i++)
+        if (access_pattern_fits(b->topics[i], q->name))
+            return true;
+    return false;
+}
+
+enum access_resource access_resource_of(enum document_kind kind)
+{
+    static const enum access_resource resources[DOCUMENT_KINDS] = {
+        [DOCUMENT_TOPIC] = ACCESS_TOPIC,       [DOCUMENT_TEAM] = ACCESS_TEAM,
+        [DOCUMENT_PRODUCER] = ACCESS_PRODUCER, [DOCUMENT_POLICY] = ACCESS_POLICY,
+        [DOCUMENT_GRANT] = ACCESS_GRANT,       [DOCUMENT_QUOTA] = ACCESS_QUOTA};
+    return resources[kind];
+}
+
+void access_decide(const struct access_question *question, struct access_answer *out)
+{
+    struct access_question q = settled(question);
+    *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_ROOT};
+    if (q.root)
+        return;
+    *out = (struct access_answer){.why = q.bounds ? ACCESS_BY_TOKEN : ACCESS_BY_NOTHING};
+    if (q.bounds && !is_within(q.bounds, &q))
+        return;
+    if (q.rules)
+        by_rules(&q, out);
+    if (!q.bounds || (!out->allowed && out->why == ACCESS_BY_GRANT))
+        return;
+    *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_TOKEN};
+}
+
+bool access_allows(const struct access_question *q)
+{
+    struct access_answer answer;
+    if (q->root || (!q->bounds && !q->rules))
+        return true;
+    if (q->bounds && !q->rules) {
+        struct access_question alone = settled(q);
+        return is_within(q->bounds, &alone);
+    }
+    access_decide(q, &answer);
+    return answer.allowed;
+}

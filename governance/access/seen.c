@@ -1,0 +1,210 @@
+#include "access/seen.h"
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "base/crc32c.h"
+#include "base/map.h"
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+struct kept {
+    struct access_seen_row row; /* its texts stand in `text` */
+    uint32_t key_n;
+    uint8_t text[]; /* the key: need, lengths, principal, host, name */
+};
+
+struct access_seen {
+    struct map rows;
+    struct kept **row;
+    size_t n;
+    int64_t swept_ms;
+    uint64_t moves;
+    struct bytes key;
+};
+
+struct access_seen *access_seen_new(uint64_t seed)
+{
+    struct access_seen *s = MEM_NEW(struct access_seen);
+    map_init(&s->rows, seed);
+    s->row = mem_zalloc(ACCESS_SEEN_MAX, sizeof(struct kept *));
+    return s;
+}
+
+void access_seen_free(struct access_seen *s)
+{
+    if (!s)
+        return;
+    for (size_t i = 0; i < s->n; i++)
+        mem_free(s->row[i]);
+    mem_free(s->row);
+    map_free(&s->rows);
+    bytes_free(&s->key);
+    mem_free(s);
+}
+
+static int compare_last(const void *a, const void *b)
+{
+    const struct kept *x = *(struct kept *const *)a, *y = *(struct kept *const *)b;
+    return (x->row.last_ms < y->row.last_ms) - (x->row.last_ms > y->row.last_ms);
+}
+
+/* Keeps so many at most, and nothing that is old. */
+static void drop(struct access_seen *s, int64_t now_ms, size_t most)
+{
+    if (s->n)
+        qsort(s->row, s->n, sizeof(struct kept *), compare_last);
+    size_t keep = 0;
+    while (keep < s->n && keep < most && now_ms - s->row[keep]->row.last_ms < ACCESS_SEEN_MS)
+        keep++;
+    while (s->n > keep) {
+        struct kept *k = s->row[--s->n];
+        map_remove(&s->rows, slice_of(k->text, k->key_n));
+        mem_free(k);
+    }
+}
+
+/* When it is full the older half goes: names that a client makes up push out others for a minute at
+ * most, and cost a sort then. */
+static void sweep(struct access_seen *s, int64_t now_ms)
+{
+    enum { EACH_MS = 60000 };
+    if (s->swept_ms && now_ms - s->swept_ms < EACH_MS)
+        return;
+    s->swept_ms = now_ms;
+    drop(s, now_ms, ACCESS_SEEN_MAX / 2);
+}
+
+void access_seen_forget_old(struct access_seen *s, int64_t now_ms)
+{
+    drop(s, now_ms, ACCESS_SEEN_MAX);
+}
+
+static struct slice key_of(struct bytes *out, const struct access_question *q)
+{
+    bytes_clear(out);
+    bytes_add_u8(out, (uint8_t)q->need.operation);
+    bytes_add_u8(out, (uint8_t)q->need.resource);
+    bytes_add_u8(out, q->name.p != NULL);
+    bytes_add_be32(out, (uint32_t)q->principal.n);
+    bytes_add_be32(out, (uint32_t)q->host.n);
+    bytes_add_slice(out, q->principal);
+    bytes_add_slice(out, q->host);
+    bytes_add_slice(out, q->name);
+    return bytes_slice(out);
+}
+
+static struct kept *add_row(struct access_seen *s, const struct access_question *q,
+                            struct slice key)
+{
+    struct kept *k = mem_alloc(sizeof *k + key.n);
+    const uint8_t *p = k->text + key.n - q->name.n - q->host.n - q->principal.n;
+    memcpy(k->text, key.p, key.n);
+    k->key_n = (uint32_t)key.n;
+    k->row = (struct access_seen_row){
+        .principal = slice_of(p, q->principal.n),
+        .host = slice_of(p + q->principal.n, q->host.n),
+        .name = q->name.p ? slice_of(p + q->principal.n + q->host.n, q->name.n) : SLICE_NULL,
+        .need = q->need,
+    };
+    map_put(&s->rows, slice_of(k->text, key.n), k);
+    s->row[s->n++] = k;
+    return k;
+}
+
+void access_seen_add(struct access_seen *s, const struct access_question *q, uint64_t times,
+                     int64_t now_ms)
+{
+    if (q->name.n > ACCESS_SEEN_NAME_MAX)
+        return;
+    struct slice key = key_of(&s->key, q);
+    struct kept *k = map_get(&s->rows, key);
+    if (!k && s->n == ACCESS_SEEN_MAX)
+        sweep(s, now_ms);
+    if (!k && s->n == ACCESS_SEEN_MAX)
+        return;
+    if (!k)
+        k = add_row(s, q, key);
+    s->moves++;
+    k->row.times += times;
+    k->row.last_ms = now_ms;
+}
+
+uint64_t access_seen_moves(const struct access_seen *s)
+{
+    return s->moves;
+}
+
+bool access_seen_next(const struct access_seen *s, size_t *at, struct access_seen_row *out)
+{
+    if (*at >= s->n)
+        return false;
+    *out = s->row[(*at)++]->row;
+    return true;
+}
+
+/* ---- as bytes: a head, then rows; numbers big-endian ---- */
+
+static const char magic[8] = {'W', 'R', 'I', 'T', 's', 'e', 'e', '1'};
+enum {
+    HEAD_BYTES = sizeof magic + 8, /* how long the rows are, and their CRC */
+    ROW_BYTES = 3 + 3 + 2 * 8,     /* without its texts */
+};
+
+void access_seen_write(const struct access_seen *s, struct bytes *out)
+{
+    size_t from = out->n;
+    bytes_add(out, magic, sizeof magic);
+    bytes_add_be64(out, 0);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct access_seen_row *r = &s->row[i]->row;
+        const uint8_t word[] = {(uint8_t)r->need.operation, (uint8_t)r->need.resource,
+                                r->name.p != NULL,          (uint8_t)r->principal.n,
+                                (uint8_t)r->host.n,         (uint8_t)r->name.n};
+        bytes_add(out, word, sizeof word);
+        bytes_add_be64(out, r->times);
+        bytes_add_be64(out, (uint64_t)r->last_ms);
+        bytes_add_slice(out, r->principal);
+        bytes_add_slice(out, r->host);
+        bytes_add_slice(out, r->name);
+    }
+    uint8_t *head = out->p + from;
+    size_t n = out->n - from - HEAD_BYTES;
+    be32_put(head + sizeof magic, (uint32_t)n);
+    be32_put(head + sizeof magic + 4, crc32c(0, head + HEAD_BYTES, n));
+}
+
+/* One row at p, of n bytes at most; 0: it is none. */
+static size_t read_row(const uint8_t *p, size_t n, struct access_seen_row *r)
+{
+    if (n < ROW_BYTES || n - ROW_BYTES < (size_t)p[3] + p[4] + p[5] || p[0] < ACCESS_READ ||
+        p[0] >= ACCESS_OPERATIONS_END)
+        return 0;
+    const uint8_t *text = p + ROW_BYTES;
+    *r = (struct access_seen_row){
+        .need = {(enum access_operation)p[0], (enum access_resource)p[1]},
+        .principal = slice_of(text, p[3]),
+        .host = slice_of(text + p[3], p[4]),
+        .name = p[2] ? slice_of(text + p[3] + p[4], p[5]) : SLICE_NULL,
+        .times = be64_get(p + 6),
+        .last_ms = (int64_t)be64_get(p + 14),
+    };
+    return ROW_BYTES + (size_t)p[3] + p[4] + p[5];
+}
+
+bool access_seen_read(struct access_seen *s, struct slice in)
+{
+    if (in.n < HEAD_BYTES || memcmp(in.p, magic, sizeof magic) != 0)
+        return false;
+    size_t n = be32_get(in.p + sizeof magic), at = 0;
+    const uint8_t *rows = in.p + HEAD_BYTES;
+    if (n > in.n - HEAD_BYTES || crc32c(0, rows, n) != be32_get(in.p + sizeof magic + 4))
+        return false;
+    struct access_seen_row r;
+    for (size_t size; at < n && (size = read_row(rows + at, n - at, &r)); at += size) {
+        struct access_question q = {
+            .principal = r.principal, .need = r.need, .name = r.name, .host = r.host};
+        access_seen_add(s, &q, r.times, r.last_ms);
+    }
+    return true;
+}

@@ -1,0 +1,529 @@
+/* The goals of a comparison. Each is tried once; one that comes up again below itself, in a part of
+ * the value, may be taken for granted, since values end (induction over their depth). */
+#include "json/compare.h"
+
+#include "base/mem.h"
+#include "json/limits.h"
+
+enum state { OPEN = 1, HOLDS, FAILS };
+
+/* Of what nests; a level takes 1 KB of the stack, and threads have 512. */
+enum { COMPARE_DEPTH_MAX = 120 };
+
+struct goal {
+    uint64_t facts, rule;
+    uint32_t types, strict;
+};
+
+static struct goal goal_of(const struct compare *v, const struct facts *f, uint64_t rule)
+{
+    struct goal g = {.rule = rule, .types = f->types, .strict = v->strict};
+    for (uint32_t i = 0; i < f->is_n; i++)
+        g.facts += json_hash_mix(class_of(v, f->is[i]), 1);
+    for (uint32_t i = 0; i < f->isnt_n; i++)
+        g.facts += json_hash_mix(class_of(v, f->isnt[i]), 2);
+    for (uint32_t i = 0; i < f->done_n; i++)
+        g.facts += json_hash_mix((uintptr_t)f->done[i], 3);
+    return g;
+}
+
+static void *state_of(enum state s, uint32_t level, uint32_t depth)
+{
+    return (void *)((uintptr_t)depth << 32 | (uintptr_t)level << 2 | s);
+}
+
+/* Does f have an operation that says the same? */
+static bool has_op(const struct compare *v, const struct facts *f, uint64_t class)
+{
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *r = rule_at(v, f->is[i]);
+        for (uint32_t k = 0; k < r->ops_n; k++)
+            if (op_class(v->side[f->is[i].side].classes, &r->ops[k]) == class)
+                return true;
+    }
+    return false;
+}
+
+static bool excludes(struct compare *v, const struct facts *f, struct part r)
+{
+    for (uint32_t i = 0; i < f->isnt_n; i++)
+        if (class_of(v, f->isnt[i]) == class_of(v, r))
+            return true;
+    struct facts *both = facts_new(v, f);
+    facts_add(v, both, r);
+    bool ok = is_impossible(v, both);
+    facts_done(v, both);
+    return ok;
+}
+
+/* oneOf: one branch takes all, and the others take none of it. */
+static bool is_only(struct compare *v, const struct facts *f, uint32_t side,
+                    const struct rule_op *op, uint32_t branch)
+{
+    for (uint32_t i = 0; i < op->branches_n; i++)
+        if (i != branch && !excludes(v, f, (struct part){side, op->branches[i]}))
+            return false;
+    return true;
+}
+
+static bool union_meets(struct compare *v, const struct facts *f, struct part r,
+                        const struct rule_op *op)
+{
+    const char *keyword = op->kind == OP_ONE ? "oneOf" : "anyOf";
+    struct schema_conflicts *found = v->found;
+    uint32_t candidate = 0, candidates = 0;
+    bool overlap = false;
+    v->found = NULL;
+    for (uint32_t i = 0; i < op->branches_n && !v->over; i++) {
+        struct part b = {r.side, op->branches[i]};
+        if (fits(v, f, b)) {
+            if (op->kind == OP_ANY || is_only(v, f, r.side, op, i)) {
+                v->found = found;
+                return true;
+            }
+            overlap = true;
+        }
+        if (found && !excludes(v, f, b)) {
+            candidate = i;
+            candidates++;
+        }
+    }
+    v->found = found;
+    if (overlap)
+        return conflict(v, f, r, keyword, "may take with two branches what may be written");
+    if (candidates == 1)
+        return fits(v, f, (struct part){r.side, op->branches[candidate]});
+    return conflict(v, f, r, keyword,
+                    candidates == 0 ? "has no branch that takes what may be written"
+                                    : "has no branch that surely takes all that may be written");
+}
+
+static bool if_meets(struct compare *v, const struct facts *f, struct part r,
+                     const struct rule_op *op)
+{
+    struct facts *yes = facts_new(v, f), *no = facts_new(v, f);
+    facts_add(v, yes, (struct part){r.side, op->rule});
+    facts_deny(v, no, (struct part){r.side, op->rule});
+    bool ok = op->then_rule == RULE_NONE || fits(v, yes, (struct part){r.side, op->then_rule});
+    if (op->else_rule != RULE_NONE && (ok || v->found))
+        ok = fits(v, no, (struct part){r.side, op->else_rule}) && ok;
+    facts_done(v, no);
+    facts_done(v, yes);
+    return ok;
+}
+
+static bool choice_meets(struct compare *v, const struct facts *f, struct part r,
+                         const struct rule_op *op)
+{
+    struct part p = {r.side, op->rule};
+    if (op->kind == OP_ANY || op->kind == OP_ONE)
+        return union_meets(v, f, r, op);
+    if (op->kind == OP_IF)
+        return if_meets(v, f, r, op);
+    if (op->kind == OP_DEPENDENT)
+        return !may_have(v, f, op->name) || fits(v, f, p);
+    return excludes(v, f, p) ||
+           conflict(v, f, r, "not", "may refuse something that may be written");
+}
+
+static bool op_meets(struct compare *v, const struct facts *f, struct part r,
+                     const struct rule_op *op)
+{
+    bool must = v->must;
+    if (has_op(v, f, op_class(v->side[r.side].classes, op)))
+        return true;
+    if (op->kind == OP_MUST || op->kind == OP_DYNAMIC)
+        return fits(v, f, (struct part){r.side, op->rule});
+    v->must = false;
+    bool ok = choice_meets(v, f, r, op);
+    v->must = must;
+    return ok;
+}
+
+static void type_names(uint8_t types, char out[80])
+{
+    static const char *const names[] = {"null",   "boolean", "whole numbers", "fractions",
+                                        "string", "array",   "object"};
+    size_t n = 0;
+    out[0] = '\0';
+    for (int i = 0; i < 7; i++) {
+        if (!(types >> i & 1))
+            continue;
+        const char *name = i == 2 && types & TYPE_NUMBER ? "number" : names[i];
+        size_t length = strlen(name);
+        if (i == 3 && types & TYPE_INTEGER)
+            continue;
+        memcpy(out + n, n ? ", " : "", n ? 2 : 0);
+        n += n ? 2 : 0;
+        memcpy(out + n, name, length + 1);
+        n += length;
+    }
+}
+
+static bool types_meet(struct compare *v, const struct facts *f, struct part r)
+{
+    char names[80];
+    uint8_t missing = f->types & (uint8_t)~types_of(rule_at(v, r)->types);
+    if (missing == 0)
+        return true;
+    if (!v->found)
+        return false;
+    type_names(missing, names);
+    return conflict(v, f, r, "type", "does not take %s, which may be written", names);
+}
+
+static bool few_meet(struct compare *v, const struct facts *f, struct part r, const struct few *few)
+{
+    bool ok = true;
+    const struct rule *rule = rule_at(v, r);
+    for (uint32_t i = 0; i < few->n && (ok || v->found) && !v->over; i++) {
+        if (!few_value(v, f, few, i) || text_is_valid(v, r, v->found ? &v->problem : NULL))
+            continue;
+        const char *keyword = rule->constant ? "const" : rule->values ? "enum" : v->problem.rule;
+        ok = conflict(v, f, r, keyword, "does not take %.*s, which may be written",
+                      (int)(v->text.n < 80 ? v->text.n : 80), (const char *)v->text.p);
+    }
+    return ok;
+}
+
+/* Each keyword for itself; all are looked at when somebody wants to hear the reasons. */
+static bool meets(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule *rule = rule_at(v, r);
+    struct few few;
+    if (facts_few(v, f, &few))
+        return few_meet(v, f, r, &few);
+    if (rule->never)
+        return conflict(v, f, r, NULL, "takes nothing; something may be written");
+    bool ok = types_meet(v, f, r);
+    if (!ok && (!v->found || (f->types & types_of(rule->types)) == 0))
+        return false;
+    if (rule->constant || rule->values)
+        ok = conflict(v, f, r, rule->constant ? "const" : "enum",
+                      "takes certain values only; others may be written");
+    ok = (ok || v->found) && leaf_meets(v, f, r) && ok;
+    if (f->types & TYPE_OBJECT && (ok || v->found))
+        ok = object_meets(v, f, r) && ok;
+    if (f->types & TYPE_ARRAY && (ok || v->found))
+        ok = array_meets(v, f, r) && ok;
+    for (uint32_t i = 0; i < rule->ops_n && (ok || v->found); i++)
+        ok = op_meets(v, f, r, &rule->ops[i]) && ok;
+    return ok;
+}
+
+static bool few_impossible(struct compare *v, const struct facts *f, const struct few *few)
+{
+    for (uint32_t i = 0; i < few->n && !v->over; i++)
+        if (few_value(v, f, few, i))
+            return false;
+    return !v->over;
+}
+
+static bool object_impossible(struct compare *v, const struct facts *f)
+{
+    struct facts *member = facts_new(v, NULL);
+    bool never = false;
+    for (uint32_t i = 0; i < f->is_n && !never; i++) {
+        const struct rule_object *o = rule_at(v, f->is[i])->object;
+        for (uint32_t k = 0; o && k < o->properties_n && !never; k++) {
+            if (!o->properties[k].required || !compare_charge(v, f->is_n) ||
+                !facts_member(v, f, o->properties[k].name, member))
+                continue;
+            v->level++;
+            never = is_impossible(v, member);
+            v->level--;
+        }
+    }
+    facts_done(v, member);
+    return never;
+}
+
+static bool each_type_impossible(struct compare *v, const struct facts *f)
+{
+    struct facts *one = facts_new(v, f);
+    bool never = true;
+    for (uint32_t bit = 1; bit < TYPE_ANY && never; bit *= 2) {
+        one->types = f->types & (uint8_t)bit;
+        never = is_impossible(v, one);
+    }
+    facts_done(v, one);
+    return never;
+}
+
+/* Does it fit what it is not? */
+static bool contradicts(struct compare *v, const struct facts *f)
+{
+    struct facts *rest = facts_new(v, f);
+    bool never = false;
+    for (uint32_t i = 0; i < f->isnt_n && !never; i++) {
+        *rest = *f;
+        rest->isnt[i] = rest->isnt[--rest->isnt_n];
+        never = fits(v, rest, f->isnt[i]);
+    }
+    facts_done(v, rest);
+    return never;
+}
+
+bool is_impossible(struct compare *v, const struct facts *f)
+{
+    struct few few;
+    if (f->types == 0)
+        return true;
+    if (v->depth >= COMPARE_DEPTH_MAX || !compare_charge(v, 1 + f->is_n))
+        return false;
+    if (facts_few(v, f, &few))
+        return few_impossible(v, f, &few);
+    struct schema_conflicts *found = v->found;
+    bool strict = v->strict, must = v->must;
+    v->depth++;
+    v->found = NULL;
+    v->strict = true;
+    v->must = false;
+    bool never = f->types & (f->types - 1) ? each_type_impossible(v, f)
+                                           : f->types == TYPE_OBJECT && object_impossible(v, f);
+    never = never || contradicts(v, f);
+    v->found = found;
+    v->strict = strict;
+    v->must = must;
+    v->depth--;
+    return never;
+}
+
+/* The i-th of the cases that op tells apart. */
+static bool add_case(struct compare *v, uint32_t side, const struct rule_op *op, uint32_t i,
+                     struct facts *f)
+{
+    if (op->kind == OP_IF) {
+        uint32_t next = i == 0 ? op->then_rule : op->else_rule;
+        if (i == 0)
+            facts_add(v, f, (struct part){side, op->rule});
+        else
+            facts_deny(v, f, (struct part){side, op->rule});
+        if (next != RULE_NONE)
+            facts_add(v, f, (struct part){side, next});
+        return i < 2;
+    }
+    if (i >= op->branches_n)
+        return false;
+    facts_add(v, f, (struct part){side, op->branches[i]});
+    for (uint32_t k = 0; op->kind == OP_ONE && k < op->branches_n; k++)
+        if (k != i)
+            facts_deny(v, f, (struct part){side, op->branches[k]});
+    return true;
+}
+
+static bool is_choice(const struct facts *f, const struct rule_op *op)
+{
+    for (uint32_t i = 0; i < f->done_n; i++)
+        if (f->done[i] == op)
+            return false;
+    return op->kind == OP_ANY || op->kind == OP_ONE || op->kind == OP_IF;
+}
+
+static bool case_fits(struct compare *v, const struct facts *f, struct part r, uint32_t side,
+                      const struct rule_op *op)
+{
+    struct facts *next = facts_new(v, f);
+    bool ok = true;
+    for (uint32_t i = 0; (ok || v->found) && !v->over; i++) {
+        *next = *f;
+        next->done[next->done_n++] = op;
+        if (!add_case(v, side, op, i, next))
+            break;
+        ok = fits(v, next, r) && ok;
+    }
+    facts_done(v, next);
+    return ok;
+}
+
+static bool each_type_fits(struct compare *v, const struct facts *f, struct part r)
+{
+    if ((f->types & (f->types - 1)) == 0)
+        return false;
+    struct facts *one = facts_new(v, f);
+    bool ok = true;
+    for (uint32_t bit = 1; bit < TYPE_ANY && ok; bit *= 2) {
+        one->types = f->types & (uint8_t)bit;
+        ok = one->types == 0 || fits(v, one, r);
+    }
+    facts_done(v, one);
+    return ok;
+}
+
+/* Telling apart what the writer tells apart: the branches of a union, conditions, types. */
+static bool fits_by_cases(struct compare *v, const struct facts *f, struct part r)
+{
+    for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
+        const struct rule *rule = rule_at(v, f->is[i]);
+        for (uint32_t k = 0; k < rule->ops_n && !v->over; k++)
+            if (is_choice(f, &rule->ops[k]) && case_fits(v, f, r, f->is[i].side, &rule->ops[k]))
+                return true;
+    }
+    return !v->over && rule_at(v, r)->ops_n > 0 && each_type_fits(v, f, r);
+}
+
+/* Says why not, for the first union's branches each, since people think in these. */
+static void explain(struct compare *v, const struct facts *f, struct part r)
+{
+    struct goal g = goal_of(v, f, ~(class_of(v, r) + r.rule));
+    struct slice key = slice_of(&g, sizeof g);
+    if (map_put(&v->told, key, v) != NULL)
+        return;
+    for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
+        const struct rule *rule = rule_at(v, f->is[i]);
+        for (uint32_t k = 0; k < rule->ops_n; k++) {
+            if (is_choice(f, &rule->ops[k])) {
+                case_fits(v, f, r, f->is[i].side, &rule->ops[k]);
+                return;
+            }
+        }
+    }
+    meets(v, f, r);
+}
+
+static bool settle(struct compare *v, const struct facts *f, struct part r, struct slice key)
+{
+    uint32_t outer = v->assumed, depth = v->depth;
+    struct schema_conflicts *found = v->found;
+    v->assumed = UINT32_MAX;
+    v->found = NULL;
+    map_put(&v->known, key, state_of(OPEN, v->level, depth));
+    bool ok = meets(v, f, r) || (!v->over && (is_impossible(v, f) || fits_by_cases(v, f, r)));
+    v->found = found;
+    if (!ok)
+        map_put(&v->known, key, state_of(FAILS, 0, 0));
+    else if (v->assumed >= depth)
+        map_put(&v->known, key, state_of(HOLDS, 0, 0));
+    else
+        map_remove(&v->known, key); /* it holds if an outer one does */
+    v->assumed = ok && v->assumed < depth && v->assumed < outer ? v->assumed : outer;
+    return ok;
+}
+
+/* By itself, with all that it needs below it. */
+static bool fits_nested(struct compare *v, const struct facts *f, struct part r)
+{
+    if (v->depth >= COMPARE_DEPTH_MAX) {
+        v->deep = true;
+        return false;
+    }
+    struct goal g = goal_of(v, f, class_of(v, r));
+    struct slice key = slice_of(&g, sizeof g);
+    uintptr_t known = (uintptr_t)map_get(&v->known, key);
+    if ((known & 3) == HOLDS)
+        return true;
+    if ((known & 3) == OPEN) {
+        if (v->level <= (uint32_t)known >> 2)
+            return false; /* about the same value: that would prove nothing */
+        uint32_t depth = (uint32_t)(known >> 32);
+        v->assumed = depth < v->assumed ? depth : v->assumed;
+        return true;
+    }
+    v->depth++;
+    bool ok = known == 0 && settle(v, f, r, key);
+    if (!ok && v->found && !v->over)
+        explain(v, f, r);
+    v->depth--;
+    return ok;
+}
+
+/* All that must hold may be taken for granted while the rest is looked at. */
+static bool wait(struct compare *v, const struct facts *f, struct part r)
+{
+    struct goal g = goal_of(v, f, class_of(v, r) + r.rule);
+    if (map_put(&v->told, slice_of(&g, sizeof g), v) == NULL && compare_charge(v, 60)) {
+        MEM_ROOM(v->waiting, v->waiting_n, v->waiting_cap, 16);
+        v->waiting[v->waiting_n++] = (struct waiting){*f, r};
+    }
+    return !v->over;
+}
+
+bool fits(struct compare *v, const struct facts *f, struct part r)
+{
+    if (f->types == 0 || facts_have(v, f, r))
+        return true;
+    if (!compare_charge(v, 2 + f->is_n))
+        return false;
+    return v->must ? wait(v, f, r) : fits_nested(v, f, r);
+}
+
+bool child_fits(struct compare *v, const struct facts *f, struct part r)
+{
+    v->level++;
+    bool ok = fits(v, f, r);
+    v->level--;
+    return ok;
+}
+
+/* Is there nothing to tell apart? Then each keyword must hold by itself. */
+static bool is_plain(struct compare *v, const struct facts *f, struct part r)
+{
+    if (rule_at(v, r)->ops_n > 0 && f->types & (f->types - 1))
+        return false;
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *rule = rule_at(v, f->is[i]);
+        for (uint32_t k = 0; k < rule->ops_n; k++)
+            if (is_choice(f, &rule->ops[k]))
+                return false;
+    }
+    return !is_impossible(v, f);
+}
+
+static bool fits_all(struct compare *v, const struct facts *f, struct part root)
+{
+    struct facts *at = facts_new(v, f);
+    bool ok = true;
+    v->must = true;
+    fits(v, f, root);
+    for (uint32_t i = 0; i < v->waiting_n && (ok || v->found) && !v->over; i++) {
+        struct part r = v->waiting[i].rule;
+        *at = v->waiting[i].facts; /* the list may move */
+        v->must = is_plain(v, at, r);
+        ok = (v->must ? meets(v, at, r) : fits_nested(v, at, r)) && ok;
+    }
+    v->must = false;
+    facts_done(v, at);
+    return ok && !v->over;
+}
+
+static void end(struct compare *v)
+{
+    for (int k = 0; k < 2; k++) {
+        for (uint32_t i = 0; v->side[k].doc && i < v->side[k].program->sources_n; i++)
+            json_free(&v->side[k].doc[i]);
+        mem_free(v->side[k].doc);
+    }
+    for (uint32_t i = 0; i < v->spare_cap; i++)
+        mem_free(v->spare[i]);
+    mem_free(v->spare);
+    mem_free(v->waiting);
+    mem_free(v->side[0].classes);
+    map_free(&v->known);
+    map_free(&v->told);
+    bytes_free(&v->text);
+    json_scratch_free(v->scratch);
+}
+
+bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
+                        bool strict, struct schema_conflicts *found)
+{
+    struct compare v = {.side = {{.program = reader}, {.program = writer}},
+                        .scratch = json_scratch_new(),
+                        .steps = JSON_COMPARE_STEPS,
+                        .assumed = UINT32_MAX,
+                        .strict = strict,
+                        .found = found};
+    struct part root = {READER, reader->root};
+    struct facts f = {.types = TYPE_ANY};
+    size_t before = found ? found->n : 0;
+    v.over = !rule_classes(v.side);
+    facts_add(&v, &f, (struct part){WRITER, writer->root});
+    bool ok = !v.over && fits_all(&v, &f, root);
+    if (found && !ok && (v.over || v.deep)) {
+        found->unknown |= found->n == before;
+    } else if (found && !ok && found->n == before) {
+        conflict(&v, &f, root, NULL, "whether it takes all that may be written cannot be told");
+    }
+    end(&v);
+    return ok;
+}

@@ -1,0 +1,258 @@
+/* Members: which must be there, which may, and what they are. */
+#include "json/compare.h"
+
+/* Do r's keywords look at the member, whatever else is in the value? */
+static bool is_evaluated(struct compare *v, struct part r, struct slice name, uint32_t depth)
+{
+    enum { DEPTH_MAX = 60 };
+    const struct rule *rule = rule_at(v, r);
+    const struct property *p = find_property(rule, name);
+    if ((p && p->rule != RULE_NONE) || (rule->object && rule->object->additional != RULE_NONE))
+        return true;
+    for (uint32_t i = 0; rule->object && i < rule->object->patterns_n; i++)
+        if (name_matches(v, rule->object->patterns[i].pattern, name))
+            return true;
+    for (uint32_t i = 0; i < rule->ops_n && depth < DEPTH_MAX; i++)
+        if (rule->ops[i].kind == OP_MUST && compare_charge(v, 1) &&
+            is_evaluated(v, (struct part){r.side, rule->ops[i].rule}, name, depth + 1))
+            return true;
+    return false;
+}
+
+static bool has_same_op(const struct compare *v, struct part r, uint64_t class)
+{
+    const struct rule *rule = rule_at(v, r);
+    for (uint32_t i = 0; i < rule->ops_n; i++)
+        if (op_class(v->side[r.side].classes, &rule->ops[i]) == class)
+            return true;
+    return false;
+}
+
+/* Is the member looked at under the same conditions as in a rule that the value met before, which
+ * asks the same of all others? */
+static bool is_evaluated_alike(struct compare *v, const struct facts *f, struct part r,
+                               struct slice name)
+{
+    struct part rest = {r.side, rule_at(v, r)->object->unevaluated};
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *w = rule_at(v, f->is[i]);
+        uint32_t side = f->is[i].side;
+        if (!w->object || w->object->unevaluated == RULE_NONE ||
+            class_of(v, (struct part){side, w->object->unevaluated}) != class_of(v, rest) ||
+            is_evaluated(v, f->is[i], name, 0))
+            continue;
+        bool alike = true;
+        for (uint32_t k = 0; k < w->ops_n && alike; k++)
+            alike = has_same_op(v, r, op_class(v->side[side].classes, &w->ops[k])) ||
+                    !op_may_evaluate(v, side, &w->ops[k], name, 0);
+        if (alike)
+            return true;
+    }
+    return false;
+}
+
+static bool name_fits(struct compare *v, const struct facts *f, const struct facts *member,
+                      struct part r, struct slice name)
+{
+    const struct rule *rule = rule_at(v, r);
+    const struct rule_object *o = rule->object;
+    const struct property *p = find_property(rule, name);
+    bool matched = p && p->rule != RULE_NONE, ok = true;
+    if (matched)
+        ok = child_fits(v, member, (struct part){r.side, p->rule});
+    for (uint32_t i = 0; i < o->patterns_n; i++) {
+        if (name_matches(v, o->patterns[i].pattern, name)) {
+            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+            matched = true;
+        }
+    }
+    bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE;
+    struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
+    if (matched || rest.rule == RULE_NONE ||
+        (unevaluated && (is_evaluated(v, r, name, 0) || is_evaluated_alike(v, f, r, name))))
+        return ok;
+    if (rule_at(v, rest)->never && !is_impossible(v, member))
+        return conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
+                        "does not take the member %.*s, which may be written", SLICE_FMT(name));
+    return child_fits(v, member, rest) && ok;
+}
+
+/* Names that are in neither schema. */
+static bool others_fit(struct compare *v, const struct facts *f, const struct facts *member,
+                       struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE, ok = true;
+    struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
+    if (rest.rule != RULE_NONE && rule_at(v, rest)->never && !is_impossible(v, member))
+        ok = conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
+                      "takes no members but those that it names; others may be written");
+    else if (rest.rule != RULE_NONE)
+        ok = child_fits(v, member, rest);
+    for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++)
+        if (v->strict || member->is_n > 0)
+            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+    return ok;
+}
+
+/* Names of one of the writer's patterns, which no property has. */
+static bool pattern_fits(struct compare *v, const struct pattern *pattern,
+                         const struct facts *member, struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    uint32_t rest = o->additional != RULE_NONE ? o->additional : o->unevaluated;
+    bool same = false, ok = true;
+    for (uint32_t i = 0; i < o->patterns_n; i++) {
+        same |= slice_eq(o->patterns[i].pattern->source, pattern->source);
+        ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+    }
+    return same || rest == RULE_NONE ? ok
+                                     : child_fits(v, member, (struct part){r.side, rest}) && ok;
+}
+
+static bool patterns_fit(struct compare *v, const struct facts *f, struct part r)
+{
+    bool ok = true;
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *w = rule_at(v, f->is[i])->object;
+        for (uint32_t k = 0; w && k < w->patterns_n && (ok || v->found); k++) {
+            struct facts *member = facts_new(v, NULL);
+            facts_add(v, member, (struct part){f->is[i].side, w->patterns[k].rule});
+            ok = pattern_fits(v, w->patterns[k].pattern, member, r) && ok;
+            facts_done(v, member);
+        }
+    }
+    return ok;
+}
+
+static bool members_fit(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule *rule = rule_at(v, r);
+    const struct rule_object *o = rule->object;
+    struct facts *member = facts_new(v, NULL);
+    bool ok = true;
+    bool rest = o->additional != RULE_NONE || o->patterns_n > 0 || o->unevaluated != RULE_NONE;
+    /* the names of the reader's rule, then those of the writer's that it lacks */
+    for (uint32_t i = 0; i <= f->is_n && (i == 0 || rest); i++) {
+        const struct rule_object *names = i == 0 ? o : rule_at(v, f->is[i - 1])->object;
+        for (uint32_t k = 0; names && k < names->properties_n && (ok || v->found) && !v->over;
+             k++) {
+            struct slice name = names->properties[k].name;
+            const struct property *p = find_property(rule, name);
+            if ((i == 0) == (p && p->rule != RULE_NONE) &&
+                (facts_member(v, f, name, member) || v->strict) && member->types != 0)
+                ok = name_fits(v, f, member, r, name) && ok;
+        }
+    }
+    if (rest && (ok || v->found)) {
+        facts_others(v, f, member);
+        ok = others_fit(v, f, member, r) && ok;
+        ok = (ok || v->found) && patterns_fit(v, f, r) && ok;
+    }
+    facts_done(v, member);
+    return ok;
+}
+
+static bool required_meet(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    bool ok = true;
+    for (uint32_t i = 0; i < o->properties_n && compare_charge(v, f->is_n); i++)
+        if (o->properties[i].required && !facts_require(v, f, o->properties[i].name))
+            ok = conflict(v, f, r, "required",
+                          "asks for %.*s, which may be missing in what is written",
+                          SLICE_FMT(o->properties[i].name));
+    return ok;
+}
+
+static bool dependent_meets(struct compare *v, const struct facts *f,
+                            const struct dependent_required *d, struct slice needed)
+{
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *w = rule_at(v, f->is[i])->object;
+        for (uint32_t k = 0; w && k < w->dependents_n && compare_charge(v, 1); k++)
+            for (uint32_t n = 0; slice_eq(w->dependents[k].name, d->name) && n < w->dependents[k].n;
+                 n++)
+                if (slice_eq(w->dependents[k].required[n], needed))
+                    return true;
+    }
+    return facts_require(v, f, needed);
+}
+
+static bool dependents_meet(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    bool ok = true;
+    for (uint32_t i = 0; i < o->dependents_n; i++) {
+        const struct dependent_required *d = &o->dependents[i];
+        if (!may_have(v, f, d->name))
+            continue;
+        for (uint32_t k = 0; k < d->n; k++)
+            if (!dependent_meets(v, f, d, d->required[k]))
+                ok = conflict(v, f, r, "dependentRequired",
+                              "asks for %.*s beside %.*s, where it may be missing",
+                              SLICE_FMT(d->required[k]), SLICE_FMT(d->name));
+    }
+    return ok;
+}
+
+/* How many members there may be, as far as single rules say it. */
+static void count_members(struct compare *v, const struct facts *f, uint32_t *min, uint32_t *max)
+{
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *o = rule_at(v, f->is[i])->object;
+        if (!o)
+            continue;
+        uint32_t least = o->min > o->required_n ? o->min : o->required_n;
+        bool closed = o->additional != RULE_NONE && o->patterns_n == 0 &&
+                      rule_at(v, (struct part){f->is[i].side, o->additional})->never;
+        uint32_t most = closed && o->properties_n < o->max ? o->properties_n : o->max;
+        *min = least > *min ? least : *min;
+        *max = most < *max ? most : *max;
+    }
+}
+
+static bool counts_meet(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    uint32_t min = 0, max = UINT32_MAX;
+    bool ok = true;
+    if (o->min == 0 && o->max == UINT32_MAX)
+        return true;
+    count_members(v, f, &min, &max);
+    if (min < o->min)
+        ok = conflict(v, f, r, "minProperties",
+                      "does not take less than %u members, which may be written", o->min);
+    if (max > o->max)
+        ok = conflict(v, f, r, "maxProperties",
+                      "does not take more than %u members, which may be written", o->max);
+    return ok;
+}
+
+static bool names_meet(struct compare *v, const struct facts *f, struct part r)
+{
+    struct part names = {r.side, rule_at(v, r)->object->names};
+    if (names.rule == RULE_NONE)
+        return true;
+    struct facts *name = facts_new(v, NULL);
+    name->types = TYPE_STRING;
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *o = rule_at(v, f->is[i])->object;
+        if (o && o->names != RULE_NONE)
+            facts_add(v, name, (struct part){f->is[i].side, o->names});
+    }
+    bool ok = child_fits(v, name, names);
+    facts_done(v, name);
+    return ok;
+}
+
+bool object_meets(struct compare *v, const struct facts *f, struct part r)
+{
+    if (!rule_at(v, r)->object)
+        return true;
+    bool ok = required_meet(v, f, r);
+    ok = (ok || v->found) && members_fit(v, f, r) && ok;
+    ok = (ok || v->found) && dependents_meet(v, f, r) && ok;
+    ok = (ok || v->found) && counts_meet(v, f, r) && ok;
+    return (ok || v->found) && names_meet(v, f, r) && ok;
+}

@@ -1,0 +1,215 @@
+/* What is known of a value, and of its members and items by that. */
+#include "json/compare.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+
+uint8_t types_of(uint8_t types)
+{
+    return types & TYPE_NUMBER ? types | TYPE_INTEGER : types;
+}
+
+struct facts *facts_new(struct compare *v, const struct facts *like)
+{
+    if (v->spare_n == v->spare_cap) {
+        v->spare = mem_realloc(v->spare, (v->spare_cap + 1) * sizeof(struct facts *));
+        v->spare[v->spare_cap++] = MEM_NEW(struct facts);
+    }
+    struct facts *f = v->spare[v->spare_n++];
+    if (like) {
+        *f = *like;
+    } else {
+        f->is_n = f->isnt_n = f->done_n = 0;
+        f->types = TYPE_ANY;
+    }
+    return f;
+}
+
+void facts_done(struct compare *v, struct facts *f)
+{
+    ASSERT(v->spare_n > 0 && v->spare[v->spare_n - 1] == f);
+    v->spare_n--;
+}
+
+bool facts_have(const struct compare *v, const struct facts *f, struct part p)
+{
+    uint64_t class = class_of(v, p);
+    for (uint32_t i = 0; i < f->is_n; i++)
+        if (class_of(v, f->is[i]) == class)
+            return true;
+    return false;
+}
+
+void facts_add(struct compare *v, struct facts *f, struct part p)
+{
+    const struct rule *r = rule_at(v, p);
+    if (f->is_n == FACTS_IS_MAX || facts_have(v, f, p) || !compare_charge(v, 1))
+        return;
+    f->is[f->is_n++] = p;
+    f->types &= r->never ? 0 : types_of(r->types);
+    if (r->values)
+        f->types &= types_of(r->values->types);
+    if (r->constant)
+        f->types &= types_of(r->constant->types);
+    for (uint32_t i = 0; i < r->ops_n; i++) {
+        struct part q = {p.side, r->ops[i].rule};
+        if (r->ops[i].kind == OP_MUST || r->ops[i].kind == OP_DYNAMIC ||
+            (r->ops[i].kind == OP_DEPENDENT && f->types == TYPE_OBJECT &&
+             facts_require(v, f, r->ops[i].name)))
+            facts_add(v, f, q);
+        else if (r->ops[i].kind == OP_NOT)
+            facts_deny(v, f, q);
+    }
+}
+
+void facts_deny(struct compare *v, struct facts *f, struct part p)
+{
+    const struct rule *r = rule_at(v, p);
+    bool only_types = !r->never && r->leaf == 0 && r->frames == 0;
+    if (only_types)
+        f->types &= (uint8_t)~types_of(r->types);
+    else if (f->isnt_n < FACTS_ISNT_MAX)
+        f->isnt[f->isnt_n++] = p;
+    (void)v;
+}
+
+const struct property *find_property(const struct rule *r, struct slice name)
+{
+    const struct rule_object *o = r->object;
+    if (!o || o->properties_n == 0)
+        return NULL;
+    uint32_t hash = json_name_hash(name);
+    for (uint32_t slot = hash & o->mask; o->table[slot] != 0; slot = (slot + 1) & o->mask) {
+        const struct property *p = &o->properties[o->table[slot] - 1];
+        if (p->hash == hash && slice_eq(p->name, name))
+            return p;
+    }
+    return NULL;
+}
+
+bool facts_require(const struct compare *v, const struct facts *f, struct slice name)
+{
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct property *p = find_property(rule_at(v, f->is[i]), name);
+        if (p && p->required)
+            return true;
+    }
+    return false;
+}
+
+bool name_matches(struct compare *v, const struct pattern *pattern, struct slice name)
+{
+    enum { STEPS = 5000 };
+    struct json_scratch_run *s = v->scratch;
+    compare_charge(v, 50 + (int64_t)name.n / 8);
+    enum regex_result result = regex_match(pattern->code, name, STEPS, s->match, s->context);
+    v->over |= result == REGEX_LIMIT;
+    return result == REGEX_YES;
+}
+
+bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t depth)
+{
+    enum { DEPTH_MAX = 60 };
+    const struct rule *r = rule_at(v, p);
+    const struct rule_object *o = r->object;
+    const struct property *known = find_property(r, name);
+    if (depth == DEPTH_MAX || !compare_charge(v, 1) || (known && known->rule != RULE_NONE) ||
+        (o && (o->additional != RULE_NONE || (depth > 0 && o->unevaluated != RULE_NONE))))
+        return true;
+    for (uint32_t i = 0; o && i < o->patterns_n; i++)
+        if (name_matches(v, o->patterns[i].pattern, name))
+            return true;
+    for (uint32_t i = 0; i < r->ops_n; i++)
+        if (op_may_evaluate(v, p.side, &r->ops[i], name, depth))
+            return true;
+    return false;
+}
+
+bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
+                     uint32_t depth)
+{
+    const uint32_t list[3] = {op->rule, op->then_rule, op->else_rule};
+    bool branches = op->kind == OP_ANY || op->kind == OP_ONE;
+    uint32_t n = branches ? op->branches_n : op->kind == OP_IF ? 3 : op->kind != OP_NOT;
+    for (uint32_t k = 0; k < n; k++) {
+        uint32_t next = branches ? op->branches[k] : list[k];
+        if (next != RULE_NONE && may_evaluate(v, (struct part){side, next}, name, depth + 1))
+            return true;
+    }
+    return false;
+}
+
+static void begin(struct facts *out)
+{
+    out->is_n = out->isnt_n = out->done_n = 0;
+    out->types = TYPE_ANY;
+}
+
+static void add_rule(struct compare *v, struct facts *out, uint32_t side, uint32_t rule)
+{
+    if (rule != RULE_NONE)
+        facts_add(v, out, (struct part){side, rule});
+}
+
+bool facts_member(struct compare *v, const struct facts *f, struct slice name, struct facts *out)
+{
+    bool spoken = false;
+    begin(out);
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *r = rule_at(v, f->is[i]);
+        const struct rule_object *o = r->object;
+        const struct property *p = find_property(r, name);
+        bool matched = p && p->rule != RULE_NONE;
+        uint32_t side = f->is[i].side;
+        if (!o)
+            continue;
+        if (matched)
+            add_rule(v, out, side, p->rule);
+        for (uint32_t k = 0; k < o->patterns_n; k++) {
+            if (name_matches(v, o->patterns[k].pattern, name)) {
+                add_rule(v, out, side, o->patterns[k].rule);
+                matched = true;
+            }
+        }
+        if (!matched)
+            add_rule(v, out, side, o->additional);
+        if (!matched && o->unevaluated != RULE_NONE && !may_evaluate(v, f->is[i], name, 0))
+            add_rule(v, out, side, o->unevaluated);
+        spoken |= p != NULL || matched;
+    }
+    return spoken || out->is_n > 0;
+}
+
+/* May a value have the member at all, or somebody write it who was not told of it? */
+bool may_have(struct compare *v, const struct facts *f, struct slice name)
+{
+    struct facts *member = facts_new(v, NULL);
+    bool ok = (facts_member(v, f, name, member) || v->strict) && member->types != 0;
+    facts_done(v, member);
+    return ok;
+}
+
+void facts_others(struct compare *v, const struct facts *f, struct facts *out)
+{
+    begin(out);
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *o = rule_at(v, f->is[i])->object;
+        if (!o)
+            continue;
+        add_rule(v, out, f->is[i].side, o->additional);
+        /* a name that no property has, and no pattern that people write */
+        static const struct slice nobodys = {(const uint8_t *)"\x01", 1};
+        if (o->unevaluated != RULE_NONE && !may_evaluate(v, f->is[i], nobodys, 0))
+            add_rule(v, out, f->is[i].side, o->unevaluated);
+    }
+}
+
+void facts_item(struct compare *v, const struct facts *f, uint32_t index, struct facts *out)
+{
+    begin(out);
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_array *a = rule_at(v, f->is[i])->array;
+        if (a)
+            add_rule(v, out, f->is[i].side, index < a->prefix_n ? a->prefix[index] : a->items);
+    }
+}

@@ -1,0 +1,72 @@
+/* Values that are known one by one, by enum, const, or their type: these are simply judged. */
+#include "json/compare.h"
+
+#include "base/mem.h"
+
+bool facts_few(const struct compare *v, const struct facts *f, struct few *out)
+{
+    *out = (struct few){.words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *r = rule_at(v, f->is[i]);
+        const struct rule_values *values = r->constant ? r->constant : r->values;
+        if (values && (!out->program || values->n < out->n)) {
+            out->program = v->side[f->is[i].side].program;
+            out->values = values;
+            out->n = values->n;
+        }
+    }
+    if (!out->program && (f->types & ~(TYPE_NULL | TYPE_BOOLEAN)) == 0)
+        out->n = 3;
+    return out->program != NULL || out->n > 0;
+}
+
+bool text_is_valid(struct compare *v, struct part p, struct schema_problem *problem)
+{
+    struct json_program part = *v->side[p.side].program;
+    part.root = p.rule;
+    bool valid = json_program_run(&part, bytes_slice(&v->text), v->scratch, problem,
+                                  problem ? 1 : 0, NULL) == SCHEMA_VALID;
+    compare_charge(v, 10 + (int64_t)v->text.n / 8 + v->scratch->spent);
+    return valid;
+}
+
+static bool put_text(struct compare *v, const struct few *few, uint32_t i)
+{
+    static const char *const words[] = {"null", "true", "false"};
+    bytes_clear(&v->text);
+    if (!few->program) {
+        bytes_add_str(&v->text, words[i]);
+        return few->words & (i == 0 ? TYPE_NULL : TYPE_BOOLEAN);
+    }
+    const struct json_doc *doc = &few->program->constants;
+    uint32_t node = few->values->list[i].node;
+    const char *quote = json_type(doc, node) == JSON_STRING ? "\"" : "";
+    bytes_add_str(&v->text, quote);
+    bytes_add_slice(&v->text, json_raw(doc, node));
+    bytes_add_str(&v->text, quote);
+    return true;
+}
+
+static uint8_t type_of(const struct few *few, uint32_t i)
+{
+    const struct json_doc *doc = &few->program->constants;
+    uint32_t node = few->values->list[i].node;
+    struct decimal d = {0};
+    if (json_type(doc, node) != JSON_NUMBER)
+        return node_type_bit(&doc->node[node]);
+    d = decimal_of(json_raw(doc, node));
+    return decimal_is_integer(&d) ? TYPE_INTEGER : TYPE_NUMBER;
+}
+
+bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i)
+{
+    if (!put_text(v, few, i) || (few->program && !(f->types & type_of(few, i))))
+        return false;
+    for (uint32_t k = 0; k < f->is_n && !v->over; k++)
+        if (!text_is_valid(v, f->is[k], NULL))
+            return false;
+    for (uint32_t k = 0; k < f->isnt_n && !v->over; k++)
+        if (text_is_valid(v, f->isnt[k], NULL))
+            return false;
+    return true;
+}

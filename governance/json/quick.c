@@ -1,0 +1,197 @@
+/* Judges a JSON text while it reads it, as plain.h has it.
+ *
+ * Functions take the place in the text and return the one behind what they have read, or NULL: no
+ * verdict. */
+#include "json/plain.h"
+
+#include "base/codec.h"
+#include "base/json_scan.h"
+#include "json/internal.h"
+
+struct quick {
+    struct plain p;
+    const uint8_t *begin, *end;
+};
+
+/* ---- texts ---- */
+
+/* p is behind the opening quote; returns the closing one. */
+static inline const uint8_t *end_of_string(const struct quick *q, const uint8_t *p, bool *escaped)
+{
+    const char *rule;
+    *escaped = false;
+    while ((p = json_scan_plain(q->begin, p, q->end)) != q->end && *p != '"') {
+        if (*p == '\\') {
+            *escaped = true;
+            p = json_check_escape(p, q->end, &rule);
+            if (p == NULL)
+                return NULL;
+            continue;
+        }
+        size_t n = *p < 0x80 ? 0 : utf8_sequence(p, q->end);
+        if (n == 0)
+            return NULL;
+        p += n;
+    }
+    return p != q->end ? p : NULL;
+}
+
+static inline const uint8_t *take_string(const struct quick *q, const struct rule *r,
+                                         const uint8_t *p)
+{
+    bool escaped;
+    const uint8_t *end = end_of_string(q, p, &escaped);
+    if (end == NULL || (r->types & TYPE_STRING) == 0)
+        return NULL;
+    if ((r->leaf & TYPE_STRING) != 0 &&
+        (escaped || !plain_text_fits(&q->p, r, slice_of(p, (size_t)(end - p)))))
+        return NULL;
+    return end + 1;
+}
+
+/* ---- numbers ---- */
+
+enum { DIGITS_MAX = 17 }; /* twice as much is below PLAIN_TWICE_MAX */
+
+static inline const uint8_t *take_digits(const uint8_t *p, const uint8_t *end, uint64_t *out)
+{
+    uint64_t v = 0;
+    uint8_t digit;
+    for (; p != end && (digit = (uint8_t)(*p - '0')) < 10; p++)
+        v = v * 10 + digit;
+    *out = v;
+    return p;
+}
+
+static const uint8_t *take_number(const struct quick *q, const struct rule *r, const uint8_t *from)
+{
+    const uint8_t *end = q->end, *first = from + (*from == '-');
+    uint64_t whole, part = 0;
+    const uint8_t *p = take_digits(first, end, &whole);
+    bool integer = p == end || *p != '.';
+    size_t digits = (size_t)(p - first);
+    if (digits == 0 || (*first == '0' && digits > 1))
+        return NULL;
+    if (!integer) {
+        const uint8_t *point = p;
+        p = take_digits(p + 1, end, &part);
+        if (p == point + 1)
+            return NULL;
+        digits += (size_t)(p - point - 1);
+    }
+    if ((p != end && (*p | 0x20) == 'e') ||
+        (r->types & (integer ? TYPE_NUMBER | TYPE_INTEGER : TYPE_NUMBER)) == 0)
+        return NULL;
+    if ((r->leaf & TYPE_NUMBER) == 0)
+        return p;
+    int64_t twice = (int64_t)(2 * whole + (part != 0));
+    if (digits <= DIGITS_MAX && plain_in_range(r, first != from ? -twice : twice))
+        return p;
+    return plain_number_fits(r, slice_of(from, (size_t)(p - from)), integer) ? p : NULL;
+}
+
+/* ---- values ---- */
+
+static inline const uint8_t *take_word(const struct quick *q, const struct rule *r,
+                                       const uint8_t *p, const char *word, size_t n, uint8_t type)
+{
+    return (size_t)(q->end - p) >= n && memcmp(p, word, n) == 0 && (r->free & type) != 0 ? p + n
+                                                                                         : NULL;
+}
+
+/* The first member or element is next, or the place behind an empty one. */
+static const uint8_t *open_container(struct quick *q, const struct rule *r, const uint8_t *p)
+{
+    bool object = *p == '{';
+    if (!plain_open(&q->p, r, object))
+        return NULL;
+    p = json_skip_space(p + 1, q->end);
+    if (p == q->end || *p != (object ? '}' : ']'))
+        return p;
+    return q->p.top->min == 0 && plain_close(&q->p) ? p + 1 : NULL;
+}
+
+static inline const uint8_t *take_value(struct quick *q, const struct rule *r, const uint8_t *p)
+{
+    if (p == q->end || r->never)
+        return NULL;
+    switch (*p) {
+    case '"':
+        return take_string(q, r, p + 1);
+    case '{':
+    case '[':
+        return open_container(q, r, p);
+    case 't':
+        return take_word(q, r, p, "true", 4, TYPE_BOOLEAN);
+    case 'f':
+        return take_word(q, r, p, "false", 5, TYPE_BOOLEAN);
+    case 'n':
+        return take_word(q, r, p, "null", 4, TYPE_NULL);
+    default:
+        return take_number(q, r, p);
+    }
+}
+
+/* Behind a value: the comma, or the ends of what it was the last of. */
+static inline const uint8_t *after_value(struct quick *q, const uint8_t *p)
+{
+    while (q->p.top != &q->p.level[0]) {
+        struct plain_level *l = q->p.top;
+        l->n++;
+        p = json_skip_space(p, q->end);
+        if (p == q->end)
+            return NULL;
+        if (*p == ',')
+            return json_skip_space(p + 1, q->end);
+        if (*p != (l->items ? ']' : '}') || l->n < l->min || l->n > l->max || !plain_close(&q->p))
+            return NULL;
+        p++;
+    }
+    return p;
+}
+
+/* A member's name and its colon; *r gets the rule of its value. */
+static inline const uint8_t *take_name(struct quick *q, const uint8_t *p, const struct rule **r)
+{
+    bool escaped;
+    if (p == q->end || *p != '"')
+        return NULL;
+    const struct property *is = plain_expected(&q->p, ++p, q->end);
+    if (is != NULL && p[is->name.n] == '"') {
+        *r = plain_property(&q->p, is);
+        p += is->name.n + 1;
+    } else {
+        const uint8_t *end = end_of_string(q, p, &escaped);
+        if (end == NULL || escaped)
+            return NULL;
+        *r = plain_member(&q->p, slice_of(p, (size_t)(end - p)));
+        p = end + 1;
+    }
+    p = json_skip_space(p, q->end);
+    return *r != NULL && p != q->end && *p == ':' ? json_skip_space(p + 1, q->end) : NULL;
+}
+
+bool quick_is_valid_json(const struct json_program *program, struct slice payload,
+                         struct json_scratch_run *scratch)
+{
+    struct quick q;
+    const struct rule *r = plain_begin(&q.p, program, scratch);
+    if (r == NULL || payload.n == 0 || payload.n > INT32_MAX)
+        return false;
+    q.begin = payload.p;
+    q.end = slice_end(payload);
+    const uint8_t *p = json_skip_space(q.begin, q.end);
+    for (;;) {
+        const struct plain_level *before = q.p.top;
+        p = take_value(&q, r, p);
+        if (p != NULL && q.p.top == before)
+            p = after_value(&q, p);
+        if (p == NULL)
+            return false;
+        if (q.p.top == &q.p.level[0])
+            return json_skip_space(p, q.end) == q.end;
+        r = q.p.top->items;
+        if (r == NULL && (p = take_name(&q, p, &r)) == NULL)
+            return false;
+    }
+}

@@ -1,0 +1,1 @@
+writ_room(NAME jwt PURE SOURCES jws.c jwt.c keys.c USES base LIBS libcrypto)

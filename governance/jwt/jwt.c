@@ -1,0 +1,175 @@
+/* Tokens. */
+#include "jwt/jwt.h"
+
+#include "base/mem.h"
+#include "jwt/jws.h"
+
+#include <stdatomic.h>
+
+struct jwt_rules {
+    atomic_uint holders;
+    char *issuer, *audience, *claim, *scope;
+    int64_t clock_skew_ms;
+    struct jwt_keys *keys;
+};
+
+struct jwt_rules *jwt_rules_new(const struct jwt_terms *terms, struct jwt_keys *keys)
+{
+    struct jwt_rules *r = MEM_NEW(struct jwt_rules);
+    atomic_init(&r->holders, 1);
+    r->issuer = mem_strdup(terms->issuer);
+    r->audience = mem_strdup(terms->audience);
+    r->claim = mem_strdup(terms->claim);
+    r->scope = mem_strdup(terms->scope);
+    r->clock_skew_ms = terms->clock_skew_ms;
+    r->keys = keys;
+    return r;
+}
+
+struct jwt_rules *jwt_rules_hold(struct jwt_rules *r)
+{
+    atomic_fetch_add(&r->holders, 1);
+    return r;
+}
+
+void jwt_rules_drop(struct jwt_rules *r)
+{
+    if (r == NULL || atomic_fetch_sub(&r->holders, 1) > 1)
+        return;
+    jwt_keys_free(r->keys);
+    mem_free(r->issuer);
+    mem_free(r->audience);
+    mem_free(r->claim);
+    mem_free(r->scope);
+    mem_free(r);
+}
+
+/* ---- the claims ---- */
+
+struct token {
+    struct json_doc claims;
+    struct arena arena;
+};
+
+/* A member's text; p is NULL when it has none. */
+static struct slice text_of(struct token *t, const char *name)
+{
+    uint32_t i = json_get(&t->claims, 0, name);
+    return json_type(&t->claims, i) == JSON_STRING ? json_string(&t->claims, i, &t->arena)
+                                                   : SLICE_NULL;
+}
+
+/* Seconds since the epoch, perhaps with a fraction. False: it is something else. */
+static bool time_of(const struct json_doc *d, uint32_t i, int64_t *ms)
+{
+    double s;
+    if (json_type(d, i) != JSON_NUMBER || !json_double(d, i, &s) || !(s >= 0 && s < 1e11))
+        return false;
+    *ms = (int64_t)(s * 1000);
+    return true;
+}
+
+static int check_times(const struct jwt_rules *r, struct token *t, int64_t now_ms,
+                       struct jwt_who *out, struct err *err)
+{
+    static const char *const since[] = {"nbf", "iat"};
+    int64_t ms;
+    if (!time_of(&t->claims, json_get(&t->claims, 0, "exp"), &out->expires_ms))
+        return err_set(err, ERR_DENIED, "the token does not say when it ends");
+    if (out->expires_ms + r->clock_skew_ms <= now_ms)
+        return err_set(err, ERR_DENIED, "the token has expired");
+    for (size_t i = 0; i < 2; i++) {
+        uint32_t at = json_get(&t->claims, 0, since[i]);
+        if (at != JSON_NONE && !time_of(&t->claims, at, &ms))
+            return err_set(err, ERR_DENIED, "the token's claim \"%s\" is no time", since[i]);
+        if (at != JSON_NONE && ms - r->clock_skew_ms > now_ms)
+            return err_set(err, ERR_DENIED, "the token is not valid yet: see \"%s\"", since[i]);
+    }
+    return 0;
+}
+
+/* Is the claim this text, or a list that has it? */
+static bool has(const struct json_doc *d, const char *claim, const char *text)
+{
+    uint32_t at = json_get(d, 0, claim);
+    struct slice want = slice_str(text);
+    if (json_type(d, at) == JSON_STRING)
+        return json_string_is(d, at, want);
+    if (json_type(d, at) != JSON_ARRAY)
+        return false;
+    for (uint32_t i = json_first(d, at); i != JSON_NONE; i = json_sibling(d, at, i))
+        if (json_type(d, i) == JSON_STRING && json_string_is(d, i, want))
+            return true;
+    return false;
+}
+
+/* Is it among the words of the claim's text? */
+static bool has_word(struct token *t, const char *claim, const char *word)
+{
+    struct slice text = text_of(t, claim);
+    for (size_t i = 0; i < text.n;) {
+        const uint8_t *blank = memchr(text.p + i, ' ', text.n - i);
+        size_t n = blank ? (size_t)(blank - text.p) - i : text.n - i;
+        if (slice_eq_str(slice_of(text.p + i, n), word))
+            return true;
+        i += n + 1;
+    }
+    return false;
+}
+
+static int take_principal(const struct jwt_rules *r, struct token *t, struct jwt_who *out,
+                          struct err *err)
+{
+    struct slice name = text_of(t, r->claim);
+    if (name.n == 0 || name.n > JWT_PRINCIPAL_MAX)
+        return err_set(err, ERR_DENIED, "the token's claim \"%s\" is no name of 1 to %d bytes",
+                       r->claim, JWT_PRINCIPAL_MAX);
+    for (size_t i = 0; i < name.n; i++)
+        if (name.p[i] < ' ' || name.p[i] == 0x7f)
+            return err_set(err, ERR_DENIED, "the token's claim \"%s\" has control characters",
+                           r->claim);
+    memcpy(out->principal, name.p, name.n);
+    out->principal[name.n] = '\0';
+    return 0;
+}
+
+static int check_claims(const struct jwt_rules *r, struct token *t, int64_t now_ms,
+                        struct jwt_who *out, struct err *err)
+{
+    struct slice issuer = text_of(t, "iss");
+    if (!slice_eq_str(issuer, r->issuer))
+        return err_set(err, ERR_DENIED, "the token is of another issuer: \"%.*s\"",
+                       (int)(issuer.n < 200 ? issuer.n : 200), (const char *)issuer.p);
+    if (!has(&t->claims, "aud", r->audience))
+        return err_set(err, ERR_DENIED, "the token is not for the audience \"%s\"", r->audience);
+    if (*r->scope != '\0' && !has_word(t, "scope", r->scope) && !has_word(t, "scp", r->scope) &&
+        !has(&t->claims, "scp", r->scope) && !has(&t->claims, "scope", r->scope))
+        return err_set(err, ERR_DENIED, "the token lacks the scope \"%s\"", r->scope);
+    int rc = check_times(r, t, now_ms, out, err);
+    return rc != 0 ? rc : take_principal(r, t, out, err);
+}
+
+int jwt_verify(const struct jwt_rules *rules, struct slice token, int64_t now_ms,
+               struct jwt_who *out, struct err *err)
+{
+    struct token t = {0};
+    struct jws s;
+    *out = (struct jwt_who){0};
+    if (token.n == 0 || token.n > JWT_TOKEN_MAX_BYTES)
+        return err_set(err, ERR_DENIED, "a token has 1 to %d bytes", JWT_TOKEN_MAX_BYTES);
+    arena_init(&t.arena, 0);
+    int rc = jws_read(token, &t.arena, &s, err);
+    if (rc == 0 && (json_parse(&t.claims, s.payload, &jws_json_limits, NULL) != 0 ||
+                    json_type(&t.claims, 0) != JSON_OBJECT))
+        rc = err_set(err, ERR_DENIED, "the token's claims are no JSON object");
+    /* The cheap part first: what has expired costs no signature. */
+    if (rc == 0)
+        rc = check_claims(rules, &t, now_ms, out, err);
+    if (rc == 0)
+        rc = jws_verify(&s, rules->keys, err);
+    if (rc != 0)
+        *out = (struct jwt_who){0};
+    json_free(&t.claims);
+    arena_free(&t.arena);
+    return rc;
+}

@@ -1,0 +1,169 @@
+/* An example or a value that people write as JSON. Texts become str, whatever they stand for: bytes
+ * and extensions read as the same JSON, so the verdict is the same. */
+#include "msgpack/internal.h"
+
+#include "base/codec.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct encoder {
+    struct json_doc doc;
+    struct arena arena; /* unescaped texts */
+    struct bytes *out;
+};
+
+/* The shortest of the forms with 1, 2 and 4 bytes for n; `mark` is that of 1 byte, 0: there is
+ * none. */
+static void put_length(struct bytes *out, uint32_t n, uint8_t short_mark, uint32_t short_max,
+                       uint8_t mark8, uint8_t mark16)
+{
+    if (n <= short_max) {
+        bytes_add_u8(out, (uint8_t)(short_mark | n));
+    } else if (mark8 != 0 && n <= UINT8_MAX) {
+        bytes_add_u8(out, mark8);
+        bytes_add_u8(out, (uint8_t)n);
+    } else if (n <= UINT16_MAX) {
+        bytes_add_u8(out, mark16);
+        bytes_add_be16(out, (uint16_t)n);
+    } else {
+        bytes_add_u8(out, (uint8_t)(mark16 + 1));
+        bytes_add_be32(out, n);
+    }
+}
+
+static void put_unsigned(struct bytes *out, uint64_t v)
+{
+    if (v <= UINT32_MAX) {
+        put_length(out, (uint32_t)v, 0, 0x7f, 0xcc, 0xcd);
+        return;
+    }
+    bytes_add_u8(out, 0xcf);
+    bytes_add_be64(out, v);
+}
+
+static void put_negative(struct bytes *out, int64_t v)
+{
+    if (v >= -32) {
+        bytes_add_u8(out, (uint8_t)v);
+    } else if (v >= INT8_MIN) {
+        bytes_add_u8(out, 0xd0);
+        bytes_add_u8(out, (uint8_t)v);
+    } else if (v >= INT16_MIN) {
+        bytes_add_u8(out, 0xd1);
+        bytes_add_be16(out, (uint16_t)v);
+    } else if (v >= INT32_MIN) {
+        bytes_add_u8(out, 0xd2);
+        bytes_add_be32(out, (uint32_t)v);
+    } else {
+        bytes_add_u8(out, 0xd3);
+        bytes_add_be64(out, (uint64_t)v);
+    }
+}
+
+/* False: beyond what 64 bits can say. */
+static bool put_number(struct encoder *e, uint32_t i)
+{
+    const struct json_node *node = &e->doc.node[i];
+    char text[64];
+    int64_t v;
+    if (json_int64(&e->doc, i, &v)) {
+        if (v < 0)
+            put_negative(e->out, v);
+        else
+            put_unsigned(e->out, (uint64_t)v);
+        return true;
+    }
+    if (node->integer) {
+        char *end;
+        if (node->negative || node->length >= sizeof text)
+            return false;
+        memcpy(text, json_raw(&e->doc, i).p, node->length);
+        text[node->length] = '\0';
+        errno = 0;
+        unsigned long long u = strtoull(text, &end, 10);
+        put_unsigned(e->out, u);
+        return errno == 0;
+    }
+    double real;
+    uint64_t bits;
+    if (!json_double(&e->doc, i, &real) || !isfinite(real))
+        return false;
+    memcpy(&bits, &real, sizeof bits);
+    bytes_add_u8(e->out, 0xcb);
+    bytes_add_be64(e->out, bits);
+    return true;
+}
+
+static void put_text(struct encoder *e, uint32_t i)
+{
+    struct slice s = json_string(&e->doc, i, &e->arena);
+    put_length(e->out, (uint32_t)s.n, 0xa0, 31, 0xd9, 0xda);
+    bytes_add_slice(e->out, s);
+}
+
+/* The tape has the values in the order in which MessagePack has them. */
+static bool put_node(struct encoder *e, uint32_t i)
+{
+    const struct json_node *node = &e->doc.node[i];
+    switch ((enum json_type)node->type) {
+    case JSON_NULL:
+        bytes_add_u8(e->out, 0xc0);
+        return true;
+    case JSON_FALSE:
+    case JSON_TRUE:
+        bytes_add_u8(e->out, node->type == JSON_TRUE ? 0xc3 : 0xc2);
+        return true;
+    case JSON_NUMBER:
+        return put_number(e, i);
+    case JSON_STRING:
+        put_text(e, i);
+        return true;
+    case JSON_ARRAY:
+        put_length(e->out, node->count, 0x90, 15, 0, 0xdc);
+        return true;
+    case JSON_OBJECT:
+        put_length(e->out, node->count, 0x80, 15, 0, 0xde);
+        return true;
+    }
+    return false;
+}
+
+static void describe(struct schema_problem *problem, const char *rule, struct slice path,
+                     const char *message)
+{
+    if (problem == NULL)
+        return;
+    *problem = (struct schema_problem){0};
+    (void)snprintf(problem->path, sizeof problem->path, "%.*s", SLICE_FMT(path));
+    (void)snprintf(problem->rule, sizeof problem->rule, "%s", rule);
+    (void)snprintf(problem->message, sizeof problem->message, "%s", message);
+}
+
+enum schema_verdict encode_json(struct slice json, struct bytes *out,
+                                struct schema_problem *problem)
+{
+    static const struct json_limits limits = {.max_depth = MSGPACK_DEPTH_MAX};
+    struct encoder e = {.out = out};
+    struct err err;
+    enum schema_verdict verdict = SCHEMA_VALID;
+    arena_init(&e.arena, 0);
+    if (json_parse(&e.doc, json, &limits, &err) != 0) {
+        describe(problem, "malformed", SLICE_NULL, err.msg);
+        verdict = SCHEMA_MALFORMED;
+    }
+    for (uint32_t i = 0; i < e.doc.n && verdict == SCHEMA_VALID; i++) {
+        if (put_node(&e, i))
+            continue;
+        struct bytes path = {0};
+        json_pointer(&e.doc, i, &path);
+        describe(problem, "type", bytes_slice(&path), "is a number that 64 bits cannot hold");
+        bytes_free(&path);
+        verdict = SCHEMA_INVALID;
+    }
+    json_free(&e.doc);
+    arena_free(&e.arena);
+    return verdict;
+}

@@ -1,0 +1,15 @@
+// The C++ library has the shortest decimals (Ryu), C has them by trying only.
+#include <charconv>
+#include <cstddef>
+
+enum { REAL_BYTES = 32 };
+
+extern "C" size_t real_text(double v, char *out)
+{
+    return static_cast<size_t>(std::to_chars(out, out + REAL_BYTES, v).ptr - out);
+}
+
+extern "C" size_t real_text_single(float v, char *out)
+{
+    return static_cast<size_t>(std::to_chars(out, out + REAL_BYTES, v).ptr - out);
+}

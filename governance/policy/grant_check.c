@@ -1,0 +1,84 @@
+/* What a Grant and a Quota must be beside what their field tables say. */
+#include "policy/parse.h"
+
+static void check_topics(struct parse *p, const struct name_list *topics)
+{
+    for (size_t i = 0; i < topics->n; i++) {
+        struct slice stem = topics->item[i];
+        char at[POINTER_MAX];
+        pointer_item(at, "/topics", (uint32_t)i);
+        if (stem.p[stem.n - 1] == '*')
+            stem.n--;
+        if (stem.n > 0 && !field_name_valid(stem))
+            parse_invalid(p, at, "must be a topic name, or a prefix that ends in *");
+    }
+}
+
+static bool is_for_whole_cluster(enum access_role role)
+{
+    return role == ACCESS_ROLE_ADMINISTRATOR || role == ACCESS_ROLE_OPERATOR ||
+           role == ACCESS_ROLE_AUDITOR;
+}
+
+static void check_names(struct parse *p, const struct grant *g)
+{
+    size_t names = g->topics.n + g->groups.n + g->transactional_ids.n;
+    if (is_for_whole_cluster(g->role) && names > 0)
+        parse_invalid(p, "/role",
+                      "is for the whole cluster: leave topics, groups and "
+                      "transactional_ids out, or take another role");
+    else if (g->role == ACCESS_ROLE_CONSUMER && (g->topics.n == 0 || g->groups.n == 0))
+        parse_invalid(p, g->topics.n == 0 ? "/topics" : "/groups",
+                      "a consumer reads topics as a member of a group: name both (\"*\" is any)");
+    else if ((g->role == ACCESS_ROLE_PRODUCER || g->role == ACCESS_ROLE_OWNER) && g->topics.n == 0)
+        parse_invalid(p, "/topics", "which ones? (\"*\" is every topic)");
+    if (g->role != ACCESS_ROLE_NONE && g->cluster)
+        parse_invalid(p, "/cluster", "goes with operations, not with a role");
+    if (g->operations != 0 && names == 0 && !g->cluster)
+        parse_invalid(p, "/operations",
+                      "on what? Name topics, groups or transactional_ids, or set "
+                      "cluster: true");
+}
+
+/* The names as bits: what is decided by. */
+static uint32_t operations_of(const struct field_choice *known, const struct name_list *names)
+{
+    uint32_t out = 0;
+    for (size_t i = 0; i < names->n; i++)
+        for (const struct field_choice *c = known; c->name != NULL; c++)
+            if (slice_eq_str(names->item[i], c->name))
+                out |= c->value ? UINT32_C(1) << c->value : ACCESS_ALL_OPERATIONS;
+    return out;
+}
+
+static const struct field_choice *operation_choices(void)
+{
+    size_t i = 0;
+    while (strcmp(grant_table.field[i].path, "operations") != 0)
+        i++;
+    return grant_table.field[i].choices;
+}
+
+void check_grant(struct parse *p, struct grant *g)
+{
+    g->operations = operations_of(operation_choices(), &g->operation_names);
+    check_topics(p, &g->topics);
+    if (g->principals.n == 0)
+        parse_invalid(p, "/principals", "names nobody");
+    if ((g->role == ACCESS_ROLE_NONE) == (g->operations == 0))
+        parse_invalid(p, "/role", "give a role or operations, one of the two");
+    check_names(p, g);
+}
+
+void check_quota(struct parse *p, const struct quota *q)
+{
+    if (q->principal.n + q->client_id.n + q->address.n == 0)
+        parse_invalid(p, "/principal", "whom is it for? Set principal, client_id or address");
+    if ((q->connections > 0) != (q->address.n > 0))
+        parse_invalid(p, q->address.n ? "/address" : "/connections",
+                      "connections, and nothing else, are counted by address: set both or neither");
+    if (q->produce < 0 && q->fetch < 0 && q->requests < 0 && q->connections < 0 && q->mutations < 0)
+        parse_invalid(p, "",
+                      "limits nothing: set produce, fetch, requests, connections or "
+                      "mutations");
+}

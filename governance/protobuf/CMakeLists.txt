@@ -1,0 +1,9 @@
+# libprotobuf is C++, and known to text.cc only. Linked in whole: its shared library takes a
+# millisecond of each start.
+add_library(writ_protobuf_text STATIC text.cc)
+target_link_libraries(writ_protobuf_text PUBLIC writ_base PRIVATE -l:libprotobuf.a z Threads::Threads)
+target_include_directories(writ_protobuf_text PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
+set_property(GLOBAL APPEND PROPERTY WRIT_ROOMS writ_protobuf_text)
+
+writ_room(NAME protobuf PURE SOURCES compare.c compile.c encode.c fault.c judge.c known.c names.c print.c record_format.c tables.c USES base)
+target_link_libraries(writ_protobuf PUBLIC writ_protobuf_text)

@@ -1,0 +1,310 @@
+/* Two schemas beside each other: can one read what was written under the other, and does a value
+ * stay valid as it stands? Fields meet by their numbers. Messages may hold themselves, so pairs of
+ * them wait in a list, each once. */
+#include "protobuf/internal.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+struct pair {
+    const struct proto_message *reader, *writer;
+};
+
+struct comparison {
+    bool as_it_stands; /* the question is whether the reader's schema takes the values */
+    struct map seen;
+    struct pair *pair;
+    uint32_t n, cap, next;
+    int64_t steps; /* that are left */
+    struct schema_conflicts *found;
+    bool fits;
+};
+
+/* What a conflict is about; a field may be missing on one side. */
+struct place {
+    const struct pair *in;
+    const struct proto_field *reader, *writer;
+};
+
+static struct slice short_name(const struct proto_field *f)
+{
+    struct slice name = f->message   ? f->message->name
+                        : f->symbols ? f->symbols->name
+                                     : slice_str(proto_type_names[f->type]);
+    for (size_t i = name.n; i > 0; i--)
+        if (name.p[i - 1] == '.')
+            return slice_of(name.p + i, name.n - i);
+    return name;
+}
+
+/* "repeated Line lines = 3" */
+static void put_field(const struct proto_field *f, char *out, size_t size)
+{
+    if (f->message && f->message->entry)
+        (void)snprintf(out, size, "map<%.*s, %.*s> %.*s = %u",
+                       SLICE_FMT(short_name(proto_field_at(f->message, 1))),
+                       SLICE_FMT(short_name(proto_field_at(f->message, 2))), SLICE_FMT(f->name),
+                       f->number);
+    else
+        (void)snprintf(out, size, "%s%.*s %.*s = %u",
+                       f->repeated   ? "repeated "
+                       : f->required ? "required "
+                                     : "",
+                       SLICE_FMT(short_name(f)), SLICE_FMT(f->name), f->number);
+}
+
+static void put_place(const struct proto_message *m, const struct proto_field *f, char *path,
+                      size_t path_size, char *text, size_t text_size)
+{
+    struct bytes place = {0};
+    if (m)
+        proto_place(m, f, &place);
+    (void)snprintf(path, path_size, "%s", bytes_cstr(&place));
+    if (f)
+        put_field(f, text, text_size);
+    bytes_free(&place);
+}
+
+static void conflict(struct comparison *c, const struct place *at, const char *rule,
+                     const char *remedy, const char *fmt, ...)
+    __attribute__((format(printf, 5, 6)));
+
+static void conflict(struct comparison *c, const struct place *at, const char *rule,
+                     const char *remedy, const char *fmt, ...)
+{
+    c->fits = false;
+    if (!c->found || c->found->n++ >= c->found->cap)
+        return;
+    struct schema_conflict *to = &c->found->item[c->found->n - 1];
+    *to = (struct schema_conflict){.forward = c->found->forward};
+    (void)snprintf(to->rule, sizeof to->rule, "%s", rule);
+    (void)snprintf(to->remedy, sizeof to->remedy, "%s", remedy);
+    put_place(at->in->reader, at->reader, to->path, sizeof to->path, to->text, sizeof to->text);
+    put_place(at->in->writer, at->writer, to->other_path, sizeof to->other_path, to->other_text,
+              sizeof to->other_text);
+    va_list ap;
+    va_start(ap, fmt);
+    (void)vsnprintf(to->message, sizeof to->message, fmt, ap);
+    va_end(ap);
+}
+
+/* What the newer schema should do: it is mostly the reader's. */
+static const char *remedy(const struct comparison *c, const char *reader, const char *writer)
+{
+    return c->found && c->found->forward ? writer : reader;
+}
+
+static void add_pair(struct comparison *c, const struct proto_message *reader,
+                     const struct proto_message *writer)
+{
+    const struct proto_message *key[2] = {reader, writer};
+    if (map_put(&c->seen, slice_of(key, sizeof key), c) != NULL)
+        return;
+    MEM_ROOM(c->pair, c->n, c->cap, 32);
+    c->pair[c->n++] = (struct pair){reader, writer};
+}
+
+/* --- types ---------------------------------------------------------------------------------------
+ */
+
+/* Types of one kind look the same on the wire and are read as each other; a number is then cut to
+ * the reader's. Of how many bits it may be, below zero and above, says whether it has to be. */
+static const struct {
+    char kind;
+    uint8_t below, above;
+} types[PROTO_TYPES] = {
+    [PROTO_DOUBLE] = {'d', 0, 0},     [PROTO_FLOAT] = {'f', 0, 0},
+    [PROTO_INT64] = {'v', 63, 63},    [PROTO_UINT64] = {'v', 0, 64},
+    [PROTO_INT32] = {'v', 31, 31},    [PROTO_FIXED64] = {'8', 0, 64},
+    [PROTO_FIXED32] = {'4', 0, 32},   [PROTO_BOOL] = {'v', 0, 1},
+    [PROTO_STRING] = {'s', 0, 0},     [PROTO_GROUP] = {'g', 0, 0},
+    [PROTO_MESSAGE] = {'m', 0, 0},    [PROTO_BYTES] = {'s', 0, 1},
+    [PROTO_UINT32] = {'v', 0, 32},    [PROTO_ENUM] = {'v', 31, 31},
+    [PROTO_SFIXED32] = {'4', 31, 31}, [PROTO_SFIXED64] = {'8', 63, 63},
+    [PROTO_SINT32] = {'z', 31, 31},   [PROTO_SINT64] = {'z', 63, 63},
+};
+
+static void compare_symbols(struct comparison *c, const struct place *at)
+{
+    const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
+    if (!writer || !writer->closed) {
+        conflict(c, at, "enum", "keep the type",
+                 "takes the symbols of %.*s only, and any number may be written",
+                 SLICE_FMT(reader->name));
+        return;
+    }
+    c->steps -= writer->n / 8;
+    for (uint32_t i = 0; i < writer->n; i++)
+        if (!proto_symbol_at(reader, writer->symbol[i].number))
+            conflict(c, at, "enum", remedy(c, "keep the symbol", "add it when all readers know it"),
+                     "lacks %.*s = %d, which may be written", SLICE_FMT(writer->symbol[i].name),
+                     (int)writer->symbol[i].number);
+}
+
+static void compare_types(struct comparison *c, const struct place *at)
+{
+    const struct proto_field *r = at->reader, *w = at->writer;
+    char other[160];
+    (void)snprintf(other, sizeof other,
+                   "give the new field a number of its own, and say: reserved %u", w->number);
+    if (types[r->type].kind != types[w->type].kind) {
+        conflict(c, at, "type", other, "is %.*s, and is written as %.*s", SLICE_FMT(short_name(r)),
+                 SLICE_FMT(short_name(w)));
+        return;
+    }
+    if (r->message) {
+        add_pair(c, r->message, w->message);
+        return;
+    }
+    if (r->symbols && r->symbols->closed)
+        compare_symbols(c, at);
+    else if (c->as_it_stands && (types[r->type].below < types[w->type].below ||
+                                 types[r->type].above < types[w->type].above))
+        conflict(c, at, "type", other, "is %s, which does not take all of %s",
+                 proto_type_names[r->type], proto_type_names[w->type]);
+}
+
+/* --- fields --------------------------------------------------------------------------------------
+ */
+
+static void compare_field(struct comparison *c, const struct place *at)
+{
+    const struct proto_field *r = at->reader, *w = at->writer;
+    compare_types(c, at);
+    if (r->required && !w->required)
+        conflict(c, at, "required", remedy(c, "make it optional", "keep it required"),
+                 "is required, and may have been left out when it was not");
+    if (!r->repeated && w->repeated && (c->as_it_stands || w->packs))
+        conflict(c, at, "repeated", remedy(c, "keep it repeated", "keep it a single value"),
+                 "is one value, and is written as any number of them");
+}
+
+static const struct proto_field *by_name(const struct proto_message *m, const struct proto_field *f)
+{
+    uint32_t i = proto_find_name(m->by_name, m->by_name_n, f->name);
+    return i == UINT32_MAX ? NULL : &m->field[i];
+}
+
+static void only_reader(struct comparison *c, const struct place *at)
+{
+    const struct proto_field *other = by_name(at->in->writer, at->reader);
+    if (at->reader->required)
+        conflict(c, at, "required", remedy(c, "make it optional", "keep the field"),
+                 "is required, and is not written");
+    else if (other && !proto_field_at(at->in->reader, other->number))
+        conflict(c, &(struct place){at->in, at->reader, other}, "number", "keep the number",
+                 "has the number %u, and is written with %u", at->reader->number, other->number);
+}
+
+/* Readers pass over what they do not know; here it is refused, unless the contract has it taken. */
+static void only_writer(struct comparison *c, const struct place *at)
+{
+    const struct proto_message *m = at->in->reader;
+    uint32_t number = at->writer->number;
+    if (c->as_it_stands && !m->schema->unknown && !proto_in_ranges(m->open, m->open_n, number))
+        conflict(c, at, "unknown", "keep the field, as deprecated, until nobody writes it",
+                 "is gone, and may still be written");
+}
+
+/* Of a oneof one member stays, so no two of them may be written together. */
+static void compare_oneofs(struct comparison *c, const struct pair *in)
+{
+    const struct proto_message *r = in->reader;
+    const struct proto_field **first = mem_zalloc(r->oneofs_n + 1, sizeof(void *));
+    for (uint32_t i = 0; i < r->n; i++) {
+        const struct proto_field *f = &r->field[i], *w = proto_field_at(in->writer, f->number);
+        if (f->oneof == 0 || !w)
+            continue;
+        if (!first[f->oneof])
+            first[f->oneof] = w;
+        else if (w->oneof == 0 || w->oneof != first[f->oneof]->oneof)
+            conflict(c, &(struct place){in, f, w}, "oneof",
+                     remedy(c, "keep the field where it is, and give the oneof a new one",
+                            "keep the field in the oneof"),
+                     "is in the oneof %.*s, and may be written together with %.*s",
+                     SLICE_FMT(r->oneof[f->oneof - 1]), SLICE_FMT(first[f->oneof]->name));
+    }
+    mem_free(first);
+}
+
+static void compare_messages(struct comparison *c, struct pair in)
+{
+    const struct proto_message *r = in.reader, *w = in.writer;
+    uint32_t i = 0, k = 0;
+    c->steps -= 1 + (r->n + w->n) / 4;
+    while (i < r->n || k < w->n) {
+        struct place at = {&in, i < r->n ? &r->field[i] : NULL, k < w->n ? &w->field[k] : NULL};
+        if (at.reader && at.writer && at.reader->number != at.writer->number) {
+            if (at.reader->number < at.writer->number)
+                at.writer = NULL;
+            else
+                at.reader = NULL;
+        }
+        i += at.reader != NULL;
+        k += at.writer != NULL;
+        if (at.reader && at.writer)
+            compare_field(c, &at);
+        else if (at.reader)
+            only_reader(c, &at);
+        else
+            only_writer(c, &at);
+    }
+    if (r->oneofs_n > 0)
+        compare_oneofs(c, &in);
+}
+
+/* Where no type names the one message that values are, they may be any that is no part of others.
+ */
+static void add_others(struct comparison *c, const struct proto_schema *reader,
+                       const struct proto_schema *writer)
+{
+    for (uint32_t i = 0; i < writer->top_n; i++) {
+        const struct proto_message *w = writer->top[i], *r = proto_find_message(reader, w->name);
+        if (w->held || w == writer->root)
+            continue;
+        if (r)
+            add_pair(c, r, w);
+        else
+            conflict(c, &(struct place){.in = &(struct pair){NULL, w}}, "message",
+                     remedy(c, "keep the message", "add it when all readers know it"),
+                     "the message %.*s is not there", SLICE_FMT(w->name));
+    }
+}
+
+static bool compare(const struct proto_message *reader, const struct proto_message *writer,
+                    bool as_it_stands, struct schema_conflicts *found)
+{
+    struct comparison c = {
+        .as_it_stands = as_it_stands, .steps = PROTO_COMPARE_STEPS, .found = found, .fits = true};
+    const struct proto_message *same = reader->schema->named && !writer->schema->named
+                                           ? proto_find_message(writer->schema, reader->name)
+                                           : NULL;
+    add_pair(&c, reader, same ? same : writer);
+    if (!reader->schema->named && !writer->schema->named)
+        add_others(&c, reader->schema, writer->schema);
+    while (c.next < c.n && c.steps >= 0 && (c.fits || found))
+        compare_messages(&c, c.pair[c.next++]);
+    if (c.steps < 0) {
+        c.fits = false;
+        if (found)
+            found->unknown = true;
+    }
+    map_free(&c.seen);
+    mem_free(c.pair);
+    return c.fits;
+}
+
+bool proto_reads(const struct proto_message *reader, const struct proto_message *writer,
+                 struct schema_conflicts *found)
+{
+    return compare(reader, writer, false, found);
+}
+
+bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
+                 struct schema_conflicts *found)
+{
+    return compare(newer, older, true, found);
+}

@@ -1,0 +1,524 @@
+/* From JSON, in Protobuf's own mapping, to a value: what people write as an example. Fields are
+ * written by number, as Protobuf's own writers do. Nesting is bounded by that of the JSON text. */
+#include "protobuf/known.h"
+#include "protobuf/wire.h"
+
+#include "base/json.h"
+
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct encoder {
+    const struct json_doc *doc;
+    struct arena *arena;
+    struct bytes *out;
+    struct schema_problem *problem; /* NULL: only the verdict */
+};
+
+/* A member of an object, and the field that it names. */
+struct member {
+    const struct proto_field *field;
+    uint32_t node;
+};
+
+static bool encode_message(struct encoder *e, const struct proto_message *m, uint32_t node);
+
+static bool fail(struct encoder *e, uint32_t node, const char *rule, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
+static bool fail(struct encoder *e, uint32_t node, const char *rule, const char *fmt, ...)
+{
+    if (e->problem == NULL)
+        return false;
+    struct bytes path = {0};
+    va_list ap;
+    *e->problem = (struct schema_problem){0};
+    json_pointer(e->doc, node, &path);
+    snprintf(e->problem->path, sizeof e->problem->path, "%s", bytes_cstr(&path));
+    snprintf(e->problem->rule, sizeof e->problem->rule, "%s", rule);
+    va_start(ap, fmt);
+    vsnprintf(e->problem->message, sizeof e->problem->message, fmt, ap);
+    va_end(ap);
+    bytes_free(&path);
+    return false;
+}
+
+static void put_varint(struct bytes *out, uint64_t v)
+{
+    uint8_t text[10];
+    bytes_add(out, text, varint_put(text, v));
+}
+
+static void put_tag(struct encoder *e, uint32_t number, enum wire_kind kind)
+{
+    put_varint(e->out, (uint64_t)number << 3 | kind);
+}
+
+/* Puts the length of what was written from `start` on before it. */
+static void put_length(struct bytes *out, size_t start)
+{
+    uint8_t text[10];
+    size_t n = out->n - start, k = varint_put(text, n);
+    bytes_reserve(out, k);
+    memmove(out->p + start + k, out->p + start, n);
+    memcpy(out->p + start, text, k);
+    out->n += k;
+}
+
+/* --- scalars -------------------------------------------------------------------------------------
+ */
+
+/* The number that a text or a JSON number says, if it is whole and fits 64 bits with its sign. */
+static bool read_whole(struct slice s, bool *negative, uint64_t *out)
+{
+    *out = 0;
+    *negative = s.n > 0 && s.p[0] == '-';
+    size_t i = *negative;
+    if (i == s.n)
+        return false;
+    for (; i < s.n; i++) {
+        uint64_t digit = (uint64_t)s.p[i] - '0';
+        if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
+            return false;
+        *out = *out * 10 + digit;
+    }
+    return true;
+}
+
+static bool whole_of(struct encoder *e, uint32_t node, bool *negative, uint64_t *out)
+{
+    double v;
+    enum json_type type = json_type(e->doc, node);
+    if (type == JSON_STRING)
+        return read_whole(json_string(e->doc, node, e->arena), negative, out);
+    if (type != JSON_NUMBER)
+        return false;
+    if (read_whole(json_raw(e->doc, node), negative, out))
+        return true;
+    if (!json_double(e->doc, node, &v) || v != floor(v) || fabs(v) > 9007199254740992.0)
+        return false; /* 1e3 and 2.0 are whole */
+    *negative = v < 0;
+    *out = (uint64_t)fabs(v);
+    return true;
+}
+
+static bool encode_whole(struct encoder *e, const struct proto_field *f, uint32_t node,
+                         uint64_t *bits)
+{
+    bool negative, small = f->type == PROTO_INT32 || f->type == PROTO_SINT32 ||
+                           f->type == PROTO_SFIXED32 || f->type == PROTO_ENUM;
+    bool without_sign = f->type == PROTO_UINT32 || f->type == PROTO_FIXED32 ||
+                        f->type == PROTO_UINT64 || f->type == PROTO_FIXED64;
+    uint64_t v, most = small ? INT32_MAX : INT64_MAX;
+    if (f->type == PROTO_UINT32 || f->type == PROTO_FIXED32)
+        most = UINT32_MAX;
+    else if (without_sign)
+        most = UINT64_MAX;
+    if (!whole_of(e, node, &negative, &v))
+        return fail(e, node, proto_type_names[f->type], "must be a whole number");
+    if (negative && v > 0 ? without_sign || v > most + 1 : v > most)
+        return fail(e, node, proto_type_names[f->type], "does not fit %s",
+                    proto_type_names[f->type]);
+    *bits = negative ? 0 - v : v;
+    if (f->type == PROTO_SINT32 || f->type == PROTO_SINT64)
+        *bits = zigzag_encode((int64_t)*bits);
+    return true;
+}
+
+static bool encode_real(struct encoder *e, const struct proto_field *f, uint32_t node,
+                        uint64_t *bits)
+{
+    double v = 0;
+    if (json_type(e->doc, node) == JSON_STRING) {
+        char *end, *text = json_cstr(e->doc, node, e->arena);
+        if (strcmp(text, "NaN") == 0)
+            v = (double)NAN;
+        else if (strcmp(text, "Infinity") == 0 || strcmp(text, "-Infinity") == 0)
+            v = *text == '-' ? -(double)INFINITY : (double)INFINITY;
+        else if (strspn(text, "0123456789+-.eE") != strlen(text) || !*text ||
+                 (v = strtod(text, &end), *end))
+            return fail(e, node, proto_type_names[f->type], "must be a number");
+    } else if (!json_double(e->doc, node, &v)) {
+        return fail(e, node, proto_type_names[f->type], "must be a number");
+    }
+    *bits = 0;
+    if (f->type == PROTO_DOUBLE) {
+        memcpy(bits, &v, sizeof v);
+        return true;
+    }
+    float small = (float)v;
+    if (isinf(small) && !isinf(v))
+        return fail(e, node, "float", "does not fit float");
+    memcpy(bits, &small, sizeof small);
+    return true;
+}
+
+static bool encode_symbol(struct encoder *e, const struct proto_field *f, uint32_t node,
+                          uint64_t *bits)
+{
+    const struct proto_enum *s = f->symbols;
+    if (json_type(e->doc, node) == JSON_NULL) { /* only NullValue comes here with it */
+        *bits = 0;
+        return true;
+    }
+    if (json_type(e->doc, node) == JSON_STRING) {
+        uint32_t i = proto_find_name(s->by_name, s->n, json_string(e->doc, node, e->arena));
+        if (i != UINT32_MAX) {
+            *bits = (uint64_t)(int64_t)s->symbol[i].number;
+            return true;
+        }
+        return fail(e, node, "enum", "is none of %.*s", SLICE_FMT(s->name));
+    }
+    if (!encode_whole(e, f, node, bits))
+        return false;
+    return !s->closed || proto_symbol_at(s, (int32_t)*bits) ||
+           fail(e, node, "enum", "is none of %.*s", SLICE_FMT(s->name));
+}
+
+/* Base64 with either alphabet, with padding or without. */
+static bool bytes_of(struct encoder *e, uint32_t node, struct slice *out)
+{
+    struct slice text = json_string(e->doc, node, e->arena);
+    uint8_t *plain = arena_alloc(e->arena, text.n + 1), *made = arena_alloc(e->arena, text.n + 1);
+    size_t n = text.n, made_n = 0;
+    while (n > 0 && text.n - n < 2 && text.p[n - 1] == '=')
+        n--;
+    for (size_t i = 0; i < n; i++)
+        plain[i] = text.p[i] == '+' ? '-' : text.p[i] == '/' ? '_' : text.p[i];
+    if (!base64url_get(slice_of(plain, n), made, text.n + 1, &made_n))
+        return fail(e, node, "bytes", "must be base64");
+    *out = slice_of(made, made_n);
+    return true;
+}
+
+static bool encode_text(struct encoder *e, const struct proto_field *f, uint32_t node,
+                        struct slice *out)
+{
+    if (json_type(e->doc, node) != JSON_STRING)
+        return fail(e, node, proto_type_names[f->type], "must be a text%s",
+                    f->type == PROTO_BYTES ? ", in base64" : "");
+    if (f->type == PROTO_BYTES)
+        return bytes_of(e, node, out);
+    *out = json_string(e->doc, node, e->arena);
+    return true;
+}
+
+static bool bits_of(struct encoder *e, const struct proto_field *f, uint32_t node, uint64_t *bits)
+{
+    enum json_type type = json_type(e->doc, node);
+    switch ((enum proto_type)f->type) {
+    case PROTO_DOUBLE:
+    case PROTO_FLOAT:
+        return encode_real(e, f, node, bits);
+    case PROTO_ENUM:
+        return encode_symbol(e, f, node, bits);
+    case PROTO_BOOL:
+        *bits = type == JSON_TRUE || json_string_is(e->doc, node, SLICE_LIT("true"));
+        return type == JSON_TRUE || type == JSON_FALSE ||
+               (e->doc->node[node].is_name &&
+                (*bits || json_string_is(e->doc, node, SLICE_LIT("false")))) ||
+               fail(e, node, "bool", "must be true or false");
+    default:
+        return encode_whole(e, f, node, bits);
+    }
+}
+
+static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bits)
+{
+    if (f->wire == WIRE_VARINT) {
+        put_varint(e->out, bits);
+        return;
+    }
+    for (int i = 0; i < (f->wire == WIRE_64 ? 8 : 4); i++)
+        bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
+}
+
+/* --- fields --------------------------------------------------------------------------------------
+ */
+
+/* One value with its tag. `zero`: also if it is what stands for nothing. */
+static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t node, bool zero)
+{
+    uint64_t bits = 0;
+    struct slice text = SLICE_NULL;
+    if (f->message) {
+        put_tag(e, f->number, (enum wire_kind)f->wire);
+        size_t start = e->out->n;
+        if (!encode_message(e, f->message, node))
+            return false;
+        if (f->type == PROTO_GROUP)
+            put_tag(e, f->number, WIRE_END);
+        else
+            put_length(e->out, start);
+        return true;
+    }
+    if (f->wire == WIRE_SIZED) {
+        if (!encode_text(e, f, node, &text))
+            return false;
+        if (zero || text.n > 0) {
+            put_tag(e, f->number, WIRE_SIZED);
+            put_varint(e->out, text.n);
+            bytes_add_slice(e->out, text);
+        }
+        return true;
+    }
+    if (!bits_of(e, f, node, &bits))
+        return false;
+    if (zero || bits != 0) {
+        put_tag(e, f->number, (enum wire_kind)f->wire);
+        put_bits(e, f, bits);
+    }
+    return true;
+}
+
+/* Null is no value, but for the types that have one for it. */
+static bool takes_null(const struct proto_field *f)
+{
+    return (f->message && f->message->known == KNOWN_VALUE) ||
+           (f->symbols && slice_eq_str(f->symbols->name, "google.protobuf.NullValue"));
+}
+
+static bool encode_list(struct encoder *e, const struct proto_field *f, uint32_t node)
+{
+    uint64_t bits;
+    if (json_type(e->doc, node) != JSON_ARRAY)
+        return fail(e, node, "repeated", "must be an array");
+    if (f->packed && e->doc->node[node].count > 0)
+        put_tag(e, f->number, WIRE_SIZED);
+    size_t start = e->out->n;
+    for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
+        if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
+            return fail(e, i, "repeated", "may not be null");
+        if (!f->packed && !encode_one(e, f, i, true))
+            return false;
+        if (f->packed) {
+            if (!bits_of(e, f, i, &bits))
+                return false;
+            put_bits(e, f, bits);
+        }
+    }
+    if (f->packed && e->doc->node[node].count > 0)
+        put_length(e->out, start);
+    return true;
+}
+
+static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t node)
+{
+    const struct proto_field *key = proto_field_at(f->message, 1),
+                             *value = proto_field_at(f->message, 2);
+    if (json_type(e->doc, node) != JSON_OBJECT)
+        return fail(e, node, "map", "must be an object");
+    for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
+        put_tag(e, f->number, WIRE_SIZED);
+        size_t start = e->out->n;
+        if (!encode_one(e, key, i, true))
+            return false;
+        i = json_sibling(e->doc, node, i);
+        if (json_type(e->doc, i) == JSON_NULL && !takes_null(value))
+            return fail(e, i, "map", "may not be null");
+        if (!encode_one(e, value, i, true))
+            return false;
+        put_length(e->out, start);
+    }
+    return true;
+}
+
+static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
+{
+    if (f->repeated && f->message && f->message->entry)
+        return encode_map(e, f, node);
+    return f->repeated ? encode_list(e, f, node) : encode_one(e, f, node, f->presence);
+}
+
+static int by_number(const void *a, const void *b)
+{
+    const struct member *x = a, *y = b;
+    return (x->field->number > y->field->number) - (x->field->number < y->field->number);
+}
+
+static int by_value(const void *a, const void *b)
+{
+    const uint32_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+/* The members that stand for something, by number. */
+static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
+                         bool in_any, struct member *list, uint32_t *n)
+{
+    uint32_t *oneof = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *oneof);
+    uint32_t oneofs_n = 0;
+    for (uint32_t i = json_first(e->doc, node); i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
+        struct slice name = json_string(e->doc, i, e->arena);
+        uint32_t at = proto_find_name(m->by_name, m->by_name_n, name);
+        i = json_sibling(e->doc, node, i);
+        if (in_any && slice_eq_str(name, "@type"))
+            continue;
+        if (at == UINT32_MAX)
+            return fail(e, i, "unknown", "is no field of %.*s", SLICE_FMT(m->name));
+        const struct proto_field *f = &m->field[at];
+        if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
+            continue;
+        list[(*n)++] = (struct member){f, i};
+        if (f->oneof > 0)
+            oneof[oneofs_n++] = f->oneof;
+    }
+    qsort(list, *n, sizeof *list, by_number);
+    for (uint32_t i = 1; i < *n; i++)
+        if (list[i].field == list[i - 1].field)
+            return fail(e, list[i].node, "duplicate", "stands there twice, with both of its names");
+    qsort(oneof, oneofs_n, sizeof *oneof, by_value);
+    for (uint32_t i = 1; i < oneofs_n; i++)
+        if (oneof[i] == oneof[i - 1])
+            return fail(e, node, "oneof", "has two members of the oneof %.*s",
+                        SLICE_FMT(m->oneof[oneof[i] - 1]));
+    return true;
+}
+
+static bool encode_fields(struct encoder *e, const struct proto_message *m, uint32_t node,
+                          bool in_any)
+{
+    if (json_type(e->doc, node) != JSON_OBJECT)
+        return fail(e, node, "message", "must be an object: a %.*s", SLICE_FMT(m->name));
+    uint32_t n = 0;
+    struct member *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
+    if (!find_members(e, m, node, in_any, list, &n))
+        return false;
+    for (uint32_t i = 0; i < n; i++)
+        if (!encode_field(e, list[i].field, list[i].node))
+            return false;
+    return true;
+}
+
+/* --- types with a JSON of their own --------------------------------------------------------------
+ */
+
+static bool encode_time(struct encoder *e, const struct proto_message *m, uint32_t node)
+{
+    int64_t seconds;
+    int32_t nanos;
+    bool stamp = m->known == KNOWN_TIMESTAMP;
+    struct slice text = json_string(e->doc, node, e->arena);
+    if (!(stamp ? known_timestamp_read : known_duration_read)(text, &seconds, &nanos))
+        return fail(e, node, stamp ? "Timestamp" : "Duration", "must be a %s",
+                    stamp ? "time such as 2026-01-31T09:30:00Z" : "number of seconds such as 1.5s");
+    if (seconds != 0) {
+        put_tag(e, 1, WIRE_VARINT);
+        put_varint(e->out, (uint64_t)seconds);
+    }
+    if (nanos != 0) {
+        put_tag(e, 2, WIRE_VARINT);
+        put_varint(e->out, (uint64_t)(int64_t)nanos);
+    }
+    return true;
+}
+
+static bool encode_mask(struct encoder *e, uint32_t node)
+{
+    struct slice s = json_string(e->doc, node, e->arena);
+    while (s.n > 0) {
+        const uint8_t *comma = memchr(s.p, ',', s.n);
+        size_t n = comma ? (size_t)(comma - s.p) : s.n;
+        put_tag(e, 1, WIRE_SIZED);
+        size_t start = e->out->n;
+        if (!known_mask_read(slice_of(s.p, n), e->out))
+            return fail(e, node, "FieldMask", "must be paths in lowerCamelCase, with commas");
+        put_length(e->out, start);
+        s = comma ? slice_of(comma + 1, s.n - n - 1) : SLICE_NULL;
+    }
+    return true;
+}
+
+static bool encode_value(struct encoder *e, const struct proto_message *m, uint32_t node)
+{
+    static const uint32_t numbers[] = {
+        [JSON_NULL] = 1,   [JSON_FALSE] = 4, [JSON_TRUE] = 4,   [JSON_NUMBER] = 2,
+        [JSON_STRING] = 3, [JSON_ARRAY] = 6, [JSON_OBJECT] = 5,
+    };
+    const struct proto_field *f = proto_field_at(m, numbers[json_type(e->doc, node)]);
+    return f && encode_one(e, f, node, true);
+}
+
+static bool encode_any(struct encoder *e, const struct proto_message *any, uint32_t node)
+{
+    uint32_t type = json_get(e->doc, node, "@type");
+    if (json_type(e->doc, type) != JSON_STRING)
+        return fail(e, node, "Any", "needs the text \"@type\"");
+    struct slice url = json_string(e->doc, type, e->arena), name = url;
+    for (size_t i = url.n; i > 0 && name.n == url.n; i--)
+        if (url.p[i - 1] == '/')
+            name = slice_of(url.p + i, url.n - i);
+    const struct proto_message *m = name.n < url.n ? proto_find_message(any->schema, name) : NULL;
+    if (!m)
+        return fail(e, type, "Any",
+                    "is no type of the schema, such as \"type.googleapis.com/%.*s\"",
+                    SLICE_FMT(any->schema->root->name));
+    put_tag(e, 1, WIRE_SIZED);
+    put_varint(e->out, url.n);
+    bytes_add_slice(e->out, url);
+    put_tag(e, 2, WIRE_SIZED);
+    size_t start = e->out->n;
+    uint32_t value = json_get(e->doc, node, "value");
+    if (m->known && value == JSON_NONE)
+        return fail(e, node, "Any", "needs \"value\"");
+    if (!(m->known ? encode_message(e, m, value) : encode_fields(e, m, node, true)))
+        return false;
+    put_length(e->out, start);
+    return true;
+}
+
+static bool encode_message(struct encoder *e, const struct proto_message *m, uint32_t node)
+{
+    enum json_type type = json_type(e->doc, node);
+    const struct proto_field *only = m->n > 0 ? &m->field[0] : NULL;
+    switch ((enum proto_known)m->known) {
+    case KNOWN_TIMESTAMP:
+    case KNOWN_DURATION:
+        if (type == JSON_STRING)
+            return encode_time(e, m, node);
+        break; /* what cannot stand so is an ordinary message */
+    case KNOWN_FIELD_MASK:
+        if (type == JSON_STRING)
+            return encode_mask(e, node);
+        break;
+    case KNOWN_ANY:
+        if (type == JSON_OBJECT && json_get(e->doc, node, "@type") != JSON_NONE)
+            return encode_any(e, m, node);
+        break;
+    case KNOWN_VALUE:
+        return encode_value(e, m, node);
+    case KNOWN_STRUCT:
+    case KNOWN_LIST:
+    case KNOWN_WRAPPER:
+        return only && encode_field(e, only, node);
+    default:
+        break;
+    }
+    return encode_fields(e, m, node, false);
+}
+
+enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
+                                 struct bytes *out, struct schema_problem *problem)
+{
+    static const struct json_limits limits = {.max_depth = PROTO_JSON_DEPTH_MAX};
+    struct json_doc doc = {0};
+    struct arena arena;
+    struct encoder e = {.doc = &doc, .arena = &arena, .out = out, .problem = problem};
+    enum schema_verdict verdict = SCHEMA_VALID;
+    arena_init(&arena, 0);
+    if (json_parse(&doc, json, &limits, NULL) != 0) {
+        if (problem) {
+            *problem = (struct schema_problem){.rule = "malformed"};
+            snprintf(problem->message, sizeof problem->message, "is no JSON: %s at byte %u",
+                     doc.error, doc.error_offset);
+        }
+        verdict = SCHEMA_MALFORMED;
+    } else if (!encode_message(&e, m, 0)) {
+        verdict = SCHEMA_INVALID;
+    }
+    json_free(&doc);
+    arena_free(&arena);
+    return verdict;
+}

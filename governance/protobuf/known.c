@@ -1,0 +1,175 @@
+#include "protobuf/known.h"
+
+#include <stdio.h>
+
+enum { BILLION = 1000000000 };
+static const int64_t first_second = -62135596800, last_second = 253402300799; /* years 1 to 9999 */
+static const int64_t longest = 315576000000;                                  /* 10,000 years */
+
+/* ".5" as ".500": with 3, 6 or 9 digits, or nothing. */
+static void add_nanos(char *out, size_t size, int64_t nanos)
+{
+    if (nanos == 0)
+        *out = 0;
+    else if (nanos % 1000000 == 0)
+        snprintf(out, size, ".%03d", (int)(nanos / 1000000));
+    else if (nanos % 1000 == 0)
+        snprintf(out, size, ".%06d", (int)(nanos / 1000));
+    else
+        snprintf(out, size, ".%09d", (int)nanos);
+}
+
+/* Days since 1970-01-01 of a day of the Gregorian calendar, and back (Howard Hinnant's way: years
+ * begin in March). */
+static int64_t days_of(int64_t y, int m, int d)
+{
+    y -= m <= 2;
+    int64_t era = (y >= 0 ? y : y - 399) / 400, year = y - era * 400;
+    int64_t day = (153 * (m + (m > 2 ? -3 : 9)) + 2) / 5 + d - 1;
+    return era * 146097 + year * 365 + year / 4 - year / 100 + day - 719468;
+}
+
+static void date_of(int64_t days, int *y, int *m, int *d)
+{
+    int64_t z = days + 719468, era = (z >= 0 ? z : z - 146096) / 146097, day = z - era * 146097;
+    int64_t year = (day - day / 1460 + day / 36524 - day / 146096) / 365;
+    int64_t in_year = day - (365 * year + year / 4 - year / 100), month = (5 * in_year + 2) / 153;
+    *d = (int)(in_year - (153 * month + 2) / 5 + 1);
+    *m = (int)(month < 10 ? month + 3 : month - 9);
+    *y = (int)(year + era * 400 + (*m <= 2));
+}
+
+bool known_timestamp_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZE])
+{
+    int y, m, d;
+    char part[12];
+    if (seconds < first_second || seconds > last_second || nanos < 0 || nanos >= BILLION)
+        return false;
+    int64_t days = (seconds - first_second) / 86400 + first_second / 86400;
+    int in_day = (int)(seconds - days * 86400);
+    date_of(days, &y, &m, &d);
+    add_nanos(part, sizeof part, nanos);
+    snprintf(out, KNOWN_TEXT_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d%sZ", y, m, d, in_day / 3600,
+             in_day / 60 % 60, in_day % 60, part);
+    return true;
+}
+
+bool known_duration_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZE])
+{
+    char part[12];
+    bool negative = seconds < 0 || nanos < 0;
+    if (seconds < -longest || seconds > longest || nanos <= -BILLION || nanos >= BILLION ||
+        (seconds > 0 && nanos < 0) || (seconds < 0 && nanos > 0))
+        return false;
+    add_nanos(part, sizeof part, nanos < 0 ? -nanos : nanos);
+    snprintf(out, KNOWN_TEXT_SIZE, "%s%lld%ss", negative ? "-" : "",
+             (long long)(seconds < 0 ? -seconds : seconds), part);
+    return true;
+}
+
+/* Up to n digits; how many there were. */
+static size_t read_digits(struct slice *s, size_t n, int64_t *out)
+{
+    size_t i = 0;
+    for (*out = 0; i < n && i < s->n && s->p[i] >= '0' && s->p[i] <= '9'; i++)
+        *out = *out * 10 + (s->p[i] - '0');
+    *s = slice_of(s->p + i, s->n - i);
+    return i;
+}
+
+static bool take(struct slice *s, const char *any_of)
+{
+    if (s->n == 0 || s->p[0] == 0 || !strchr(any_of, s->p[0]))
+        return false;
+    *s = slice_of(s->p + 1, s->n - 1);
+    return true;
+}
+
+static bool read_nanos(struct slice *s, int32_t *nanos)
+{
+    int64_t v = 0;
+    size_t n = 9;
+    if (take(s, ".") && (n = read_digits(s, 9, &v)) == 0)
+        return false;
+    for (; n < 9; n++)
+        v *= 10;
+    *nanos = (int32_t)v;
+    return true;
+}
+
+/* "Z", "+02:00". */
+static bool read_zone(struct slice *s, int64_t *seconds)
+{
+    int64_t hours, minutes;
+    bool west = s->n > 0 && s->p[0] == '-';
+    *seconds = 0;
+    if (take(s, "Z"))
+        return true;
+    if (!take(s, "+-") || read_digits(s, 2, &hours) != 2 || !take(s, ":") ||
+        read_digits(s, 2, &minutes) != 2 || hours > 23 || minutes > 59)
+        return false;
+    *seconds = (west ? -1 : 1) * (hours * 3600 + minutes * 60);
+    return true;
+}
+
+bool known_timestamp_read(struct slice s, int64_t *seconds, int32_t *nanos)
+{
+    int64_t part[6], zone;
+    int y, m, d;
+    static const char *const between[] = {"-", "-", "T", ":", ":"};
+    for (int i = 0; i < 6; i++)
+        if (read_digits(&s, i == 0 ? 4 : 2, &part[i]) != (i == 0 ? 4 : 2) ||
+            (i < 5 && !take(&s, between[i])))
+            return false;
+    if (!read_nanos(&s, nanos) || !read_zone(&s, &zone) || s.n > 0 || part[1] < 1 || part[1] > 12 ||
+        part[3] > 23 || part[4] > 59 || part[5] > 59)
+        return false;
+    int64_t days = days_of(part[0], (int)part[1], (int)part[2]);
+    date_of(days, &y, &m, &d);
+    *seconds = days * 86400 + part[3] * 3600 + part[4] * 60 + part[5] - zone;
+    return d == part[2] && m == part[1] && *seconds >= first_second && *seconds <= last_second;
+}
+
+bool known_duration_read(struct slice s, int64_t *seconds, int32_t *nanos)
+{
+    bool negative = take(&s, "-");
+    if (read_digits(&s, 12, seconds) == 0 || !read_nanos(&s, nanos) || !take(&s, "s") || s.n > 0 ||
+        *seconds > longest)
+        return false;
+    if (negative) {
+        *seconds = -*seconds;
+        *nanos = -*nanos;
+    }
+    return true;
+}
+
+bool known_mask_put(struct slice path, struct bytes *out)
+{
+    for (size_t i = 0; i < path.n; i++) {
+        uint8_t c = path.p[i];
+        if ((c >= 'A' && c <= 'Z') || c == ',')
+            return false;
+        if (c == '_') {
+            if (++i == path.n || path.p[i] < 'a' || path.p[i] > 'z')
+                return false;
+            c = (uint8_t)(path.p[i] - 'a' + 'A');
+        }
+        bytes_add_u8(out, c);
+    }
+    return true;
+}
+
+bool known_mask_read(struct slice path, struct bytes *out)
+{
+    for (size_t i = 0; i < path.n; i++) {
+        uint8_t c = path.p[i];
+        if (c == '_')
+            return false;
+        if (c >= 'A' && c <= 'Z') {
+            bytes_add_u8(out, '_');
+            c = (uint8_t)(c - 'A' + 'a');
+        }
+        bytes_add_u8(out, c);
+    }
+    return true;
+}

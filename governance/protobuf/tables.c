@@ -1,0 +1,385 @@
+/* From a FileDescriptorSet to the tables of a schema. libprotobuf has made and judged it, so it is
+ * read as it stands. */
+#include "protobuf/internal.h"
+#include "protobuf/wire.h"
+
+#include "base/map.h"
+#include "base/mem.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A message whose fields are made when all types are known; or an extension. */
+struct pending {
+    struct proto_message *m; /* of an extension: NULL */
+    struct slice raw;
+    struct slice scope;
+    bool proto3;
+};
+
+struct builder {
+    struct proto_schema *schema;
+    struct arena *a;
+    struct map messages, enums; /* ".shop.v1.Order" -> what is made of it */
+    struct pending *pending;
+    size_t pending_n, pending_cap;
+    struct bytes name; /* scratch */
+    bool proto3;       /* of the file at hand */
+    bool own;          /* it is one of Protobuf's own */
+    bool last;         /* it is the text itself */
+    uint32_t local;    /* where names go on behind its package */
+};
+
+/* The last item of a number: descriptors hold none twice that stands alone. */
+static struct wire_item get(struct slice raw, uint32_t number)
+{
+    struct wire w = wire_of(raw);
+    struct wire_item item, found = {0};
+    while (wire_next(&w, &item))
+        if (item.number == number)
+            found = item;
+    return found;
+}
+
+static uint32_t count(struct slice raw, uint32_t number)
+{
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    uint32_t n = 0;
+    while (wire_next(&w, &item))
+        n += item.number == number;
+    return n;
+}
+
+/* ".scope.name", good until the next call. */
+static struct slice join(struct builder *b, struct slice scope, struct slice name)
+{
+    bytes_clear(&b->name);
+    bytes_printf(&b->name, "%s%.*s.%.*s", scope.n > 0 ? "." : "", SLICE_FMT(scope),
+                 SLICE_FMT(name));
+    return bytes_slice(&b->name);
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct proto_name *x = a, *y = b;
+    int order = slice_cmp(x->name, y->name);
+    return order ? order : (x->index > y->index) - (x->index < y->index);
+}
+
+static int by_number(const void *a, const void *b)
+{
+    const struct proto_field *x = a, *y = b;
+    return (x->number > y->number) - (x->number < y->number);
+}
+
+/* Of equal numbers the one that was declared first: names lie in the arena in that order. */
+static int by_value(const void *a, const void *b)
+{
+    const struct proto_symbol *x = a, *y = b;
+    if (x->number != y->number)
+        return x->number > y->number ? 1 : -1;
+    return (x->name.p > y->name.p) - (x->name.p < y->name.p);
+}
+
+static int by_full_name(const void *a, const void *b)
+{
+    const struct proto_message *const *x = a, *const *y = b;
+    return slice_cmp((*x)->name, (*y)->name);
+}
+
+static void add_enum(struct builder *b, struct slice raw, struct slice scope)
+{
+    struct proto_enum *e = arena_zalloc(b->a, 1, sizeof *e);
+    struct slice full = join(b, scope, get(raw, 1).bytes);
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    map_put(&b->enums, full, e);
+    e->name = arena_copy(b->a, slice_of(full.p + 1, full.n - 1));
+    e->closed = !b->proto3;
+    e->n = count(raw, 2);
+    e->symbol = arena_zalloc(b->a, e->n + 1, sizeof *e->symbol);
+    e->by_name = arena_zalloc(b->a, e->n + 1, sizeof *e->by_name);
+    /* All names in one piece, so that their places tell the order. */
+    uint8_t *names = arena_alloc(b->a, raw.n + 1);
+    for (uint32_t i = 0; wire_next(&w, &item);) {
+        if (item.number != 2)
+            continue;
+        struct slice name = get(item.bytes, 1).bytes;
+        memcpy(names, name.p, name.n);
+        e->symbol[i++] =
+            (struct proto_symbol){slice_of(names, name.n), (int32_t)get(item.bytes, 2).value};
+        names += name.n;
+    }
+    qsort(e->symbol, e->n, sizeof *e->symbol, by_value);
+    e->dense = e->n > 0;
+    for (uint32_t i = 0; i < e->n; i++) {
+        e->by_name[i] = (struct proto_name){e->symbol[i].name, i};
+        e->dense = e->dense && e->symbol[i].number - (int64_t)e->symbol[0].number == i;
+    }
+    qsort(e->by_name, e->n, sizeof *e->by_name, by_name);
+}
+
+static enum proto_known known_kind(struct slice name)
+{
+    static const struct {
+        const char *name;
+        enum proto_known known;
+    } list[] = {
+        {"Any", KNOWN_ANY},
+        {"Timestamp", KNOWN_TIMESTAMP},
+        {"Duration", KNOWN_DURATION},
+        {"FieldMask", KNOWN_FIELD_MASK},
+        {"Struct", KNOWN_STRUCT},
+        {"Value", KNOWN_VALUE},
+        {"ListValue", KNOWN_LIST},
+        {"DoubleValue", KNOWN_WRAPPER},
+        {"FloatValue", KNOWN_WRAPPER},
+        {"Int64Value", KNOWN_WRAPPER},
+        {"UInt64Value", KNOWN_WRAPPER},
+        {"Int32Value", KNOWN_WRAPPER},
+        {"UInt32Value", KNOWN_WRAPPER},
+        {"BoolValue", KNOWN_WRAPPER},
+        {"StringValue", KNOWN_WRAPPER},
+        {"BytesValue", KNOWN_WRAPPER},
+    };
+    for (size_t i = 0; i < sizeof list / sizeof *list; i++)
+        if (slice_eq_str(name, list[i].name))
+            return list[i].known;
+    return KNOWN_NONE;
+}
+
+static void add_pending(struct builder *b, struct proto_message *m, struct slice raw,
+                        struct slice scope)
+{
+    MEM_ROOM(b->pending, b->pending_n, b->pending_cap, 64);
+    b->pending[b->pending_n++] = (struct pending){m, raw, scope, b->proto3};
+}
+
+/* The ranges of one kind; a message's end is the first number behind them. */
+static struct proto_range *ranges(struct builder *b, struct slice raw, uint32_t number, uint32_t *n)
+{
+    struct proto_range *list = arena_zalloc(b->a, count(raw, number) + 1, sizeof *list);
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    while (wire_next(&w, &item))
+        if (item.number == number)
+            list[(*n)++] = (struct proto_range){(int32_t)get(item.bytes, 1).value,
+                                                (int32_t)get(item.bytes, 2).value - 1};
+    return list;
+}
+
+static struct slice *texts(struct builder *b, struct slice raw, uint32_t number, uint32_t *n,
+                           bool named)
+{
+    struct slice *list = arena_zalloc(b->a, count(raw, number) + 1, sizeof *list);
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    while (wire_next(&w, &item))
+        if (item.number == number)
+            list[(*n)++] = arena_copy(b->a, named ? get(item.bytes, 1).bytes : item.bytes);
+    return list;
+}
+
+/* With all that stands within; nesting is bounded by text.cc. */
+static struct proto_message *add_message(struct builder *b, struct slice raw, struct slice scope)
+{
+    struct proto_message *m = arena_zalloc(b->a, 1, sizeof *m);
+    struct slice name = get(raw, 1).bytes, full = join(b, scope, name);
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    map_put(&b->messages, full, m);
+    m->schema = b->schema;
+    m->name = arena_copy(b->a, slice_of(full.p + 1, full.n - 1));
+    m->local = b->local;
+    m->imported = !b->last;
+    m->entry = get(get(raw, 7).bytes, 7).value != 0;
+    m->known = (uint8_t)(b->own ? known_kind(name) : KNOWN_NONE);
+    m->open = ranges(b, raw, 5, &m->open_n);
+    m->reserved = ranges(b, raw, 9, &m->reserved_n);
+    m->reserved_name = texts(b, raw, 10, &m->reserved_names_n, false);
+    m->oneof = texts(b, raw, 8, &m->oneofs_n, true);
+    m->inner = arena_zalloc(b->a, count(raw, 3) + 1, sizeof(void *));
+    add_pending(b, m, raw, scope);
+    while (wire_next(&w, &item)) {
+        if (item.number == 3)
+            m->inner[m->inner_n++] = add_message(b, item.bytes, m->name);
+        else if (item.number == 4)
+            add_enum(b, item.bytes, m->name);
+        else if (item.number == 6)
+            add_pending(b, NULL, item.bytes, m->name);
+    }
+    return m;
+}
+
+/* Files of these names are always libprotobuf's. Anybody may give a type the name of one in them.
+ */
+static bool is_own(struct slice file)
+{
+    static const char *const list[] = {
+        "google/protobuf/any.proto",        "google/protobuf/duration.proto",
+        "google/protobuf/field_mask.proto", "google/protobuf/struct.proto",
+        "google/protobuf/timestamp.proto",  "google/protobuf/wrappers.proto",
+    };
+    for (size_t i = 0; i < sizeof list / sizeof *list; i++)
+        if (slice_eq_str(file, list[i]))
+            return true;
+    return false;
+}
+
+static void add_file(struct builder *b, struct slice raw, bool last)
+{
+    struct slice package = arena_copy(b->a, get(raw, 2).bytes);
+    struct wire w = wire_of(raw);
+    struct wire_item item;
+    b->proto3 = slice_eq_str(get(raw, 12).bytes, "proto3");
+    b->own = is_own(get(raw, 1).bytes);
+    b->last = last;
+    b->local = last && package.n > 0 ? (uint32_t)package.n + 1 : 0;
+    b->schema->top = arena_zalloc(b->a, count(raw, 4) + 1, sizeof(void *));
+    b->schema->top_n = 0; /* that of the last file stays */
+    while (wire_next(&w, &item)) {
+        if (item.number == 4)
+            b->schema->top[b->schema->top_n++] = add_message(b, item.bytes, package);
+        else if (item.number == 5)
+            add_enum(b, item.bytes, package);
+        else if (item.number == 7)
+            add_pending(b, NULL, item.bytes, package);
+    }
+}
+
+static enum wire_kind kind_of(uint8_t type)
+{
+    switch ((enum proto_type)type) {
+    case PROTO_DOUBLE:
+    case PROTO_FIXED64:
+    case PROTO_SFIXED64:
+        return WIRE_64;
+    case PROTO_FLOAT:
+    case PROTO_FIXED32:
+    case PROTO_SFIXED32:
+        return WIRE_32;
+    case PROTO_STRING:
+    case PROTO_BYTES:
+    case PROTO_MESSAGE:
+        return WIRE_SIZED;
+    case PROTO_GROUP:
+        return WIRE_BEGIN;
+    default:
+        return WIRE_VARINT;
+    }
+}
+
+static void add_field(struct builder *b, struct proto_message *m, const struct pending *from,
+                      struct slice raw)
+{
+    struct proto_field *f = &m->field[m->n++];
+    struct slice type = get(raw, 6).bytes, options = get(raw, 8).bytes;
+    uint64_t label = get(raw, 4).value;
+    bool optional3 = get(raw, 17).value != 0;
+    f->name = get(raw, 1).bytes;
+    f->json = get(raw, 10).bytes;
+    if (from->m == NULL) {
+        struct slice full = join(b, from->scope, f->name);
+        f->name = f->json =
+            slice_str(arena_printf(b->a, "[%.*s]", (int)(full.n - 1), (const char *)full.p + 1));
+    } else {
+        f->name = arena_copy(b->a, f->name);
+        f->json = slice_eq(f->json, f->name) ? f->name : arena_copy(b->a, f->json);
+    }
+    f->number = (uint32_t)get(raw, 3).value;
+    f->type = (uint8_t)get(raw, 5).value;
+    f->wire = (uint8_t)kind_of(f->type);
+    f->repeated = label == 3;
+    f->required = label == 2;
+    f->oneof = count(raw, 9) > 0 && !optional3 ? (uint32_t)get(raw, 9).value + 1 : 0;
+    f->packs = f->repeated && f->wire != WIRE_SIZED && f->wire != WIRE_BEGIN;
+    f->packed = f->packs && (count(options, 2) > 0 ? get(options, 2).value != 0 : from->proto3);
+    f->text = f->type == PROTO_STRING && from->proto3;
+    if (f->type == PROTO_ENUM) {
+        f->symbols = map_get(&b->enums, type);
+    } else if (f->type == PROTO_MESSAGE || f->type == PROTO_GROUP) {
+        struct proto_message *of = map_get(&b->messages, type);
+        of->held = true;
+        f->message = of;
+    }
+    f->presence = !f->repeated && (!from->proto3 || f->oneof > 0 || optional3 || f->message);
+}
+
+/* Small numbers are found at once, as long as the list has not many holes. */
+static void index_numbers(struct builder *b, struct proto_message *m)
+{
+    uint32_t most = 4 * m->n + 16;
+    for (uint32_t i = 0; i < m->n && m->field[i].number < most; i++)
+        m->near_n = m->field[i].number + 1;
+    m->near = arena_zalloc(b->a, m->near_n + 1, sizeof(void *));
+    for (uint32_t i = 0; i < m->n && m->field[i].number < m->near_n; i++)
+        m->near[m->field[i].number] = &m->field[i];
+}
+
+static void finish_message(struct builder *b, struct proto_message *m)
+{
+    qsort(m->field, m->n, sizeof *m->field, by_number);
+    m->by_name = arena_zalloc(b->a, 2 * (size_t)m->n + 1, sizeof *m->by_name);
+    for (uint32_t i = 0; i < m->n; i++) {
+        const struct proto_field *f = &m->field[i];
+        if (f->required)
+            m->field[i].bit = m->required_n++;
+        m->by_name[m->by_name_n++] = (struct proto_name){f->name, i};
+        if (f->json.p != f->name.p)
+            m->by_name[m->by_name_n++] = (struct proto_name){f->json, i};
+    }
+    qsort(m->by_name, m->by_name_n, sizeof *m->by_name, by_name);
+    index_numbers(b, m);
+}
+
+/* Extensions stand among the fields of what they extend. */
+static void add_fields(struct builder *b)
+{
+    struct wire_item item;
+    for (size_t i = 0; i < b->pending_n; i++) {
+        const struct pending *p = &b->pending[i];
+        struct proto_message *m = p->m ? p->m : map_get(&b->messages, get(p->raw, 2).bytes);
+        m->n += p->m ? count(p->raw, 2) : 1;
+    }
+    for (size_t i = 0; i < b->pending_n; i++) {
+        struct proto_message *m = b->pending[i].m;
+        if (m) {
+            m->field = arena_zalloc(b->a, m->n + 1, sizeof *m->field);
+            m->n = 0;
+        }
+    }
+    for (size_t i = 0; i < b->pending_n; i++) {
+        const struct pending *p = &b->pending[i];
+        struct wire w = wire_of(p->raw);
+        if (!p->m)
+            add_field(b, map_get(&b->messages, get(p->raw, 2).bytes), p, p->raw);
+        while (p->m && wire_next(&w, &item))
+            if (item.number == 2)
+                add_field(b, p->m, p, item.bytes);
+    }
+}
+
+struct proto_schema *proto_tables(struct slice set)
+{
+    struct proto_schema *s = MEM_NEW(struct proto_schema);
+    struct builder b = {.schema = s, .a = &s->arena};
+    struct wire w = wire_of(set);
+    struct wire_item item;
+    arena_init(&s->arena, 0);
+    while (wire_next(&w, &item))
+        add_file(&b, item.bytes, w.p == w.end);
+    add_fields(&b);
+    s->message = arena_zalloc(&s->arena, b.pending_n + 1, sizeof(void *));
+    for (size_t i = 0; i < b.pending_n; i++)
+        if (b.pending[i].m) {
+            finish_message(&b, b.pending[i].m);
+            s->message[s->messages_n++] = b.pending[i].m;
+        }
+    qsort(s->message, s->messages_n, sizeof(void *), by_full_name);
+    map_free(&b.messages);
+    map_free(&b.enums);
+    mem_free(b.pending);
+    bytes_free(&b.name);
+    return s;
+}

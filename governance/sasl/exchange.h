@@ -1,0 +1,27 @@
+/* Between the files of this room. */
+#ifndef SASL_EXCHANGE_H
+#define SASL_EXCHANGE_H
+
+#include "sasl/sasl.h"
+
+enum sasl_step {
+    STEP_FIRST,   /* nothing has come */
+    STEP_LOOK_UP, /* SCRAM: waits for keys */
+    STEP_FINAL,   /* SCRAM: the client's proof is to come */
+    STEP_CHECK,   /* password or token are being checked */
+    STEP_REFUSED, /* OAUTHBEARER: the client knows that its token is refused, and must say so */
+    STEP_OVER,
+};
+
+#define SASL_WRONG      "user or password is wrong"
+#define SASL_OTHER_USER "nobody logs in for another user (authorization identity)"
+
+enum sasl_next sasl_fail(struct sasl *s, const char *why);
+bool sasl_set_user(struct sasl *s, struct slice name);
+/* "n,[a=NAME]," (RFC 5801): without channel binding. The name is still escaped. */
+bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest);
+
+enum sasl_next scram_first(struct sasl *s, struct slice message);
+enum sasl_next scram_final(struct sasl *s, struct slice message, struct bytes *out);
+
+#endif

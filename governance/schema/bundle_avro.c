@@ -1,0 +1,178 @@
+/* An Avro schema must define a type before it names it. So a type from elsewhere goes where it is
+ * named first, and is only named after that. */
+#include "base/json.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "schema/bundle.h"
+
+/* Types within one another, of all texts together: compilers take fewer, and threads have small
+ * stacks. */
+enum { DEPTH_MAX = 256 };
+
+struct walk {
+    struct arena arena;
+    uint32_t depth;
+    const struct avro_source *from; /* NULL: names are spelled out, and nothing is taken */
+    struct map defined;             /* names of types */
+};
+
+/* A text on its way into the whole. */
+struct text {
+    const struct json_doc *doc;
+    struct slice pointer; /* where in the whole it begins */
+    struct splice *edit;
+    size_t n, cap;
+};
+
+static struct slice member(struct walk *b, const struct json_doc *doc, uint32_t object,
+                           const char *name)
+{
+    uint32_t i = json_type(doc, object) == JSON_OBJECT ? json_get(doc, object, name) : JSON_NONE;
+    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, &b->arena) : SLICE_NULL;
+}
+
+static struct slice space_of(struct slice name)
+{
+    while (name.n && name.p[name.n - 1] != '.')
+        name.n--;
+    return slice_of(name.p, name.n ? name.n - 1 : 0);
+}
+
+static struct slice full_name(struct walk *b, struct slice name, struct slice space)
+{
+    if (!space.n || slice_find(name, '.'))
+        return name;
+    return slice_str(arena_printf(&b->arena, "%.*s.%.*s", SLICE_FMT(space), SLICE_FMT(name)));
+}
+
+static bool is_primitive(struct slice name)
+{
+    static const char *const names[] = {"null",  "boolean", "int",   "long",
+                                        "float", "double",  "bytes", "string"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (slice_eq_str(name, names[i]))
+            return true;
+    return false;
+}
+
+/* ---- types ---- */
+
+static void add_edit(struct text *t, size_t from, size_t n, struct slice with)
+{
+    MEM_ROOM(t->edit, t->n, t->cap, 8);
+    t->edit[t->n++] = (struct splice){from, n, with};
+}
+
+static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space);
+
+/* A type by its name: what nobody has is refused when the schema is compiled. */
+static void take_name(struct walk *b, struct text *t, uint32_t at, struct slice space)
+{
+    struct slice name = json_string(t->doc, at, &b->arena), found;
+    struct slice full = full_name(b, name, space);
+    if (!b->from && !is_primitive(name))
+        add_edit(t, t->doc->node[at].start - 1, t->doc->node[at].length + 2,
+                 slice_str(arena_printf(&b->arena, "\"%.*s\"", SLICE_FMT(full))));
+    if (!b->from || is_primitive(name) || map_get(&b->defined, full) ||
+        !b->from->find(b->from->arg, full, &found))
+        return;
+    struct json_doc doc = {0};
+    struct bytes out = {0}, pointer = {0};
+    bytes_add_slice(&pointer, t->pointer);
+    json_pointer(t->doc, at, &pointer);
+    if (json_parse(&doc, found, NULL, NULL) == 0) {
+        struct text inner = {.doc = &doc, .pointer = arena_copy(&b->arena, bytes_slice(&pointer))};
+        if (b->from->placed)
+            b->from->placed(b->from->arg, full, inner.pointer);
+        walk(b, &inner, 0, SLICE_LIT(""));
+        splice_apply(found, inner.edit, inner.n, &out);
+        const struct json_node *node = &t->doc->node[at];
+        add_edit(t, node->start - 1, node->length + 2, arena_copy(&b->arena, bytes_slice(&out)));
+        mem_free(inner.edit);
+    }
+    json_free(&doc);
+    bytes_free(&pointer);
+    bytes_free(&out);
+}
+
+static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slice space)
+{
+    const struct json_doc *doc = t->doc;
+    struct slice type = member(b, doc, at, "type"), name = member(b, doc, at, "name");
+    if (slice_eq_str(type, "array") || slice_eq_str(type, "map")) {
+        walk(b, t, json_get(doc, at, slice_eq_str(type, "map") ? "values" : "items"), space);
+        return;
+    }
+    bool record = slice_eq_str(type, "record") || slice_eq_str(type, "error");
+    if (!record && !slice_eq_str(type, "enum") && !slice_eq_str(type, "fixed")) {
+        walk(b, t, json_get(doc, at, "type"), space);
+        return;
+    }
+    if (json_get(doc, at, "namespace") != JSON_NONE)
+        space = member(b, doc, at, "namespace");
+    else if (!b->from && space.n && !slice_find(name, '.'))
+        add_edit(t, doc->node[at].start + 1, 0,
+                 slice_str(arena_printf(&b->arena, "\"namespace\":\"%.*s\",", SLICE_FMT(space))));
+    struct slice full = full_name(b, name, space);
+    map_put(&b->defined, full, b);
+    uint32_t fields = record ? json_get(doc, at, "fields") : JSON_NONE;
+    for (uint32_t i = json_type(doc, fields) == JSON_ARRAY ? json_first(doc, fields) : JSON_NONE;
+         i != JSON_NONE; i = json_sibling(doc, fields, i))
+        if (json_type(doc, i) == JSON_OBJECT)
+            walk(b, t, json_get(doc, i, "type"), space_of(full));
+}
+
+/* In the order of the text, as a compiler goes. Each type is taken once. */
+static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space)
+{
+    if (at == JSON_NONE || b->depth == DEPTH_MAX)
+        return;
+    b->depth++;
+    if (json_type(t->doc, at) == JSON_STRING)
+        take_name(b, t, at, space);
+    else if (json_type(t->doc, at) == JSON_OBJECT)
+        walk_object(b, t, at, space);
+    else if (json_type(t->doc, at) == JSON_ARRAY)
+        for (uint32_t i = json_first(t->doc, at); i != JSON_NONE; i = json_sibling(t->doc, at, i))
+            walk(b, t, i, space);
+    b->depth--;
+}
+
+bool avro_bundle(struct slice text, const struct avro_source *from, struct bytes *out)
+{
+    struct walk b = {.from = from};
+    struct json_doc doc = {0};
+    struct text t = {.doc = &doc};
+    arena_init(&b.arena, 0);
+    if (json_parse(&doc, text, NULL, NULL) == 0)
+        walk(&b, &t, 0, SLICE_LIT(""));
+    bool more = t.n > 0;
+    if (more)
+        splice_apply(text, t.edit, t.n, out);
+    map_free(&b.defined);
+    mem_free(t.edit);
+    json_free(&doc);
+    arena_free(&b.arena);
+    return more;
+}
+
+void avro_spell_out(struct slice text, struct bytes *out)
+{
+    if (!avro_bundle(text, NULL, out))
+        bytes_add_slice(out, text);
+}
+
+bool avro_type_name(struct slice text, struct bytes *out)
+{
+    struct walk b = {0};
+    struct json_doc doc = {0};
+    arena_init(&b.arena, 0);
+    if (json_parse(&doc, text, NULL, NULL) == 0) {
+        struct slice name = member(&b, &doc, 0, "name");
+        if (name.n)
+            bytes_add_slice(out, full_name(&b, name, member(&b, &doc, 0, "namespace")));
+    }
+    json_free(&doc);
+    arena_free(&b.arena);
+    return out->n > 0;
+}

@@ -1,0 +1,35 @@
+/* What clients of this node have done lately. */
+#include "admin/ask.h"
+
+#include "access/seen.h"
+#include "base/codec.h"
+#include "broker/broker.h"
+
+int answer_seen(struct ask *a, struct broker *b, struct err *err)
+{
+    const struct access_seen *seen = broker_seen(b);
+    struct access_seen_row row;
+    char last[TIME_TEXT_SIZE];
+    (void)err;
+    for (size_t at = 0; access_seen_next(seen, &at, &row);) {
+        struct json_writer w;
+        if (a->reply->body.n)
+            bytes_add_u8(&a->reply->body, ',');
+        json_writer_init(&w, &a->reply->body);
+        json_begin_object(&w);
+        json_member_text(&w, "principal", row.principal);
+        json_member_cstr(&w, "operation", access_operation_name(row.need.operation));
+        json_member_cstr(&w, "resource", access_resource_name(row.need.resource));
+        json_name(&w, "name");
+        if (row.name.p)
+            json_put_string(&w, row.name);
+        else
+            json_put_null(&w);
+        json_member_text(&w, "host", row.host);
+        json_member_int(&w, "times", (int64_t)row.times);
+        time_text(row.last_ms, last);
+        json_member_cstr(&w, "last", last);
+        json_end_object(&w);
+    }
+    return 0;
+}

@@ -1,0 +1,26 @@
+/* The catalogue as an AsyncAPI document: too long a work for the thread that serves all calls. */
+#include "admin/ask.h"
+
+#include "asyncapi/write.h"
+
+static int answer(struct ask *a, enum asyncapi_form form)
+{
+    const struct api_question *q = a->question;
+    struct asyncapi_scope scope = {.team = q->team, .topic = q->name};
+    asyncapi_write(q->view, &scope, form, &a->reply->body);
+    return 0;
+}
+
+int answer_asyncapi_json(struct ask *a, struct ledger *l, struct err *err)
+{
+    (void)l;
+    (void)err;
+    return answer(a, ASYNCAPI_JSON);
+}
+
+int answer_asyncapi_yaml(struct ask *a, struct ledger *l, struct err *err)
+{
+    (void)l;
+    (void)err;
+    return answer(a, ASYNCAPI_YAML);
+}

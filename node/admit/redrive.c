@@ -1,0 +1,28 @@
+/* Records that come back from the quarantine: as they lie there, with the headers that were added.
+ * These say when they came first and who sent them; without them the record is what it was. */
+#include "admit/scratch.h"
+
+#include "base/codec.h"
+
+bool admit_returned(struct admit_returned *r, struct err *err)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct wire_record *record = &r->record;
+    int32_t own = record->headers_count - QUARANTINE_HEADERS;
+    int known = 0;
+    wire_header_iter_init(&it, record);
+    for (int32_t i = 0; i < own; i++)
+        wire_header_next(&it, &h);
+    struct slice headers = slice_of(record->headers.p, (size_t)(it.p - record->headers.p));
+    while (own >= 0 && wire_header_next(&it, &h) &&
+           slice_eq_str(h.key, quarantine_header_name[known]))
+        r->said[known++] = h.value;
+    if (known < QUARANTINE_HEADERS || !time_parse(r->said[QUARANTINE_TIME], &r->came_ms)) {
+        err_set(err, ERR_INVALID, "record %d does not come from a quarantine", (int)record->index);
+        return false;
+    }
+    record->headers_count = own;
+    record->headers = headers;
+    return true;
+}

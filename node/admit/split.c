@@ -1,0 +1,139 @@
+/* Mode quarantine: a batch becomes two. The records that break the contract go away with headers
+ * that say why; the others keep their places, and so the offsets that their producer expects: where
+ * a refused one stood there is no record, as in a log that Kafka has compacted. */
+#include "admit/scratch.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "policy/quarantine.h"
+#include "wire/error.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* So many bytes at least a record gets in addition, for its reasons. */
+enum { REASONS_BYTES = 200 };
+
+void admit_split_begin(struct admit_split *s, struct admit_job *job, const struct wire_batch *batch)
+{
+    *s = (struct admit_split){.job = job, .batch = batch};
+    s->gone = mem_zalloc((size_t)batch->records_count, sizeof *s->gone);
+    wire_batch_builder_init(&s->away, wire_batch_codec(batch));
+    s->away.producer_id = batch->producer_id;
+    s->away.producer_epoch = batch->producer_epoch;
+    s->away.base_sequence = -1; /* admit_split_end */
+    s->set = (uint64_t)batch->base_sequence;
+    /* The quarantine is kept by when its records came there, whatever times they have. */
+    s->away.times_given = true;
+    s->away.base_timestamp = s->away.max_timestamp = job->now_ms;
+}
+
+/* What was said when it came first: of the place, the time and the sender that stays true. */
+static void keep_said(struct slice value[QUARANTINE_HEADERS], const struct admit_returned *r)
+{
+    static const enum quarantine_header kept[] = {QUARANTINE_TOPIC, QUARANTINE_PARTITION,
+                                                  QUARANTINE_TIME, QUARANTINE_PRINCIPAL,
+                                                  QUARANTINE_CLIENT};
+    for (size_t i = 0; r && i < sizeof kept / sizeof *kept; i++)
+        value[kept[i]] = r->said[kept[i]];
+}
+
+void admit_split_off(struct admit_split *s, const struct wire_record *record,
+                     const struct verdict *v, const struct admit_returned *returned)
+{
+    const struct admit_job *job = s->job;
+    char partition[16], contract[24], time[TIME_TEXT_SIZE];
+    s->gone[record->index] = true;
+    s->set = hash_bytes(record->bytes, s->set);
+    if (s->too_large || record->headers_count > WIRE_RECORD_HEADERS_MAX - QUARANTINE_HEADERS ||
+        s->away.records.n + record->bytes.n + REASONS_BYTES > ADMIT_RECORDS_MAX_BYTES) {
+        s->too_large = true;
+        return;
+    }
+    snprintf(partition, sizeof partition, "%d", job->partition);
+    snprintf(contract, sizeof contract, "%" PRIu64, job->topic->version);
+    time_text(job->now_ms, time);
+    struct slice value[QUARANTINE_HEADERS] = {
+        [QUARANTINE_CODE] = slice_str(verdict_code_name(v->code)),
+        [QUARANTINE_PATH] = slice_str(v->path),
+        [QUARANTINE_RULE] = slice_str(v->rule),
+        [QUARANTINE_DETAIL] = slice_str(v->detail),
+        [QUARANTINE_TOPIC] = job->topic->name,
+        [QUARANTINE_PARTITION] = slice_str(partition),
+        [QUARANTINE_CONTRACT] = slice_str(contract),
+        [QUARANTINE_TIME] = slice_str(time),
+        [QUARANTINE_PRINCIPAL] = job->principal,
+        [QUARANTINE_CLIENT] = slice_str(job->client_text),
+    };
+    keep_said(value, returned);
+    struct wire_record_header header[QUARANTINE_HEADERS];
+    for (int i = 0; i < QUARANTINE_HEADERS; i++)
+        header[i] = (struct wire_record_header){slice_str(quarantine_header_name[i]), value[i]};
+    wire_batch_builder_copy(&s->away, s->batch, record, header, QUARANTINE_HEADERS);
+}
+
+/* The others, each in its place. */
+static int split_keep(struct admit_split *s, struct slice records, struct err *err)
+{
+    struct wire_batch_builder bb;
+    struct wire_record_iter it;
+    struct admit_returned was;
+    struct bytes out = {0};
+    wire_batch_builder_init(&bb, wire_batch_codec(s->batch));
+    bb.attributes = (int16_t)(s->batch->attributes & ~WIRE_BATCH_CODEC_MASK);
+    bb.producer_id = s->batch->producer_id;
+    bb.producer_epoch = s->batch->producer_epoch;
+    bb.base_sequence = s->batch->base_sequence;
+    bb.base_timestamp = bb.max_timestamp = s->job->now_ms; /* of an empty one */
+    wire_record_iter_init(&it, records, s->batch, true);
+    while (wire_record_next(&it, &was.record, NULL) == 1) {
+        if (s->gone[was.record.index]) {
+            wire_batch_builder_skip(&bb);
+            continue;
+        }
+        if (s->job->redrives)
+            admit_returned(&was, NULL);
+        wire_batch_builder_copy(&bb, s->batch, &was.record, NULL, 0);
+    }
+    s->job->max_timestamp_ms = bb.max_timestamp;
+    int code = wire_batch_builder_finish(&bb, &out, err);
+    wire_batch_builder_free(&bb);
+    if (!code)
+        s->job->kept = buf_from(out.p, out.n);
+    bytes_free(&out);
+    return code;
+}
+
+void admit_split_end(struct admit_split *s, struct slice records)
+{
+    struct admit_job *job = s->job;
+    struct bytes out = {0};
+    struct err err = {0};
+    int code = 0;
+    if (!records.p || (s->away.records_count == 0 && !s->too_large)) {
+        code = records.p && job->redrives ? split_keep(s, records, &err) : 0;
+        s->too_large = false;
+    } else if (!s->too_large) {
+        if (s->away.producer_id >= 0)
+            s->away.base_sequence = (int32_t)(s->set & INT32_MAX);
+        code = wire_batch_builder_finish(&s->away, &out, &err);
+        s->too_large = !code && out.n > job->away_max_bytes;
+        if (!code && !s->too_large)
+            code = split_keep(s, records, &err);
+        if (!code && !s->too_large) {
+            job->away = buf_from(out.p, out.n);
+            job->away_set = s->set | 1;
+        }
+    }
+    if (code || s->too_large) {
+        /* Clients that can split the batch do; one record alone is refused for good. */
+        job->error = s->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD;
+        snprintf(job->message, sizeof job->message,
+                 "records that break the contract are too large for the quarantine, with the "
+                 "reasons that are added%s%s",
+                 code ? ": " : "", code ? err.msg : "");
+    }
+    bytes_free(&out);
+    mem_free(s->gone);
+    wire_batch_builder_free(&s->away);
+}

@@ -1,0 +1,360 @@
+/* writ registry import: subjects, ids, levels and modes from another registry, by its own API. What
+ * is there already is left as it is, so it can be repeated. */
+#include "backup/backup.h"
+#include "web/https.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+enum { ANSWER_MOST = 64 << 20, VERSIONS_MAX = 1000000 };
+
+/* One version, as the other registry has it. */
+struct found {
+    size_t subject;
+    int id, version;
+    bool done;
+    cJSON *schema;
+};
+
+struct import {
+    struct cli *c;
+    struct https *from;
+    char base[512]; /* of its paths */
+    struct bytes fields;
+    cJSON *subjects;
+    struct found *item;
+    size_t n, cap;
+    bool *skipped; /* for each subject: a contract's, which says itself what it has */
+    unsigned made, contracts;
+};
+
+/* ---- the other registry ---- */
+
+/* NULL: nothing of this name (*status says so), or a failure that was told (*status 0). */
+static cJSON *ask(struct import *m, const char *path, int *status)
+{
+    struct bytes whole = {0}, answer = {0};
+    struct err err = {0};
+    bytes_printf(&whole, "%s%s", m->base, path);
+    int rc = https_call(m->from, "GET", bytes_cstr(&whole), bytes_slice(&m->fields), SLICE_NULL,
+                        ANSWER_MOST, status, &answer, &err);
+    cJSON *json =
+        rc == 0 && *status == 200 ? cJSON_ParseWithLength((const char *)answer.p, answer.n) : NULL;
+    if (rc != 0 || (*status != 404 && json == NULL)) {
+        if (rc != 0)
+            (void)cli_fail(CLI_UNREACHABLE, "%s", err.msg);
+        else
+            (void)cli_fail(CLI_UNREACHABLE, "%s answers %s with %d and no JSON of a registry",
+                           https_host(m->from), bytes_cstr(&whole), *status);
+        *status = 0;
+    }
+    bytes_free(&whole);
+    bytes_free(&answer);
+    return json;
+}
+
+static const char *subject_name(const struct import *m, size_t i)
+{
+    const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(m->subjects, (int)i));
+    return name ? name : "";
+}
+
+static int number_of(const cJSON *object, const char *member)
+{
+    const cJSON *v = cJSON_GetObjectItemCaseSensitive(object, member);
+    return cJSON_IsNumber(v) ? v->valueint : 0;
+}
+
+static bool keep(struct import *m, size_t subject, cJSON *schema)
+{
+    if (m->n == VERSIONS_MAX)
+        return false;
+    if (m->n == m->cap) {
+        m->cap = m->cap ? m->cap * 2 : 256;
+        m->item = mem_realloc(m->item, m->cap * sizeof *m->item);
+    }
+    m->item[m->n++] = (struct found){.subject = subject,
+                                     .id = number_of(schema, "id"),
+                                     .version = number_of(schema, "version"),
+                                     .schema = schema};
+    return true;
+}
+
+static int read_subject(struct import *m, size_t i)
+{
+    struct bytes path = {0};
+    int status = 0;
+    bytes_add_str(&path, "/subjects");
+    path_add(&path, subject_name(m, i));
+    bytes_add_str(&path, "/versions");
+    size_t base_n = path.n;
+    cJSON *list = ask(m, bytes_cstr(&path), &status);
+    const cJSON *v;
+    cJSON_ArrayForEach(v, list)
+    {
+        path.n = base_n;
+        bytes_printf(&path, "/%d", v->valueint);
+        cJSON *schema = ask(m, bytes_cstr(&path), &status);
+        if (schema == NULL && status == 0)
+            break;
+        if (schema != NULL && !keep(m, i, schema))
+            break;
+    }
+    cJSON_Delete(list);
+    bytes_free(&path);
+    return status == 0 ? CLI_UNREACHABLE : 0;
+}
+
+/* References lead to schemas that were there before, mostly with smaller ids. */
+static int by_id(const void *a, const void *b)
+{
+    const struct found *l = a, *r = b;
+    if (l->id != r->id)
+        return l->id < r->id ? -1 : 1;
+    return l->version < r->version ? -1 : l->version > r->version;
+}
+
+static int read_all(struct import *m)
+{
+    int status = 0, rc = 0;
+    struct progress progress;
+    m->subjects = ask(m, "/subjects", &status);
+    if (!cJSON_IsArray(m->subjects))
+        return status ? cli_fail(CLI_UNREACHABLE, "%s is no schema registry", https_host(m->from))
+                      : CLI_UNREACHABLE;
+    size_t n = (size_t)cJSON_GetArraySize(m->subjects);
+    m->skipped = mem_zalloc(n + 1, sizeof *m->skipped);
+    progress_start(&progress, "Reading subjects");
+    for (size_t i = 0; i < n && rc == 0; i++) {
+        rc = read_subject(m, i);
+        progress_step(&progress, i + 1, n);
+    }
+    progress_end(&progress);
+    if (m->n)
+        qsort(m->item, m->n, sizeof *m->item, by_id);
+    return rc;
+}
+
+/* ---- this one ---- */
+
+/* Its status, or 0 after a failure that was told. */
+static int tell(struct import *m, const char *method, const char *root, size_t subject,
+                const char *more, cJSON *body, struct answer *a)
+{
+    struct bytes path = {0}, text = {0};
+    char *json = body ? cJSON_PrintUnformatted(body) : NULL;
+    bytes_add_str(&path, root);
+    path_add(&path, subject_name(m, subject));
+    bytes_add_str(&path, more);
+    if (json)
+        bytes_add_str(&text, json);
+    cJSON_free(json);
+    int rc = answer_any(m->c, method, bytes_cstr(&path), json ? &text : NULL, a);
+    bytes_free(&path);
+    bytes_free(&text);
+    return rc == 0 ? a->status : 0;
+}
+
+/* 0, or CLI_REFUSED after it was said why. */
+static int must(int status, const struct answer *a, const char *what, const char *name)
+{
+    if (status >= 200 && status <= 299)
+        return 0;
+    if (status == 0)
+        return CLI_UNREACHABLE;
+    return cli_fail(CLI_REFUSED, "%s of %s: %s", what, name, answer_text(a->json, "message"));
+}
+
+static int set_mode(struct import *m, size_t subject, const char *mode)
+{
+    struct answer a = {0};
+    cJSON *body = mode ? cJSON_CreateObject() : NULL;
+    if (body)
+        cJSON_AddStringToObject(body, "mode", mode);
+    int status =
+        tell(m, mode ? "PUT" : "DELETE", "/mode", subject, mode ? "?force=true" : "", body, &a);
+    cJSON_Delete(body);
+    int rc = must(status, &a, "the mode", subject_name(m, subject));
+    answer_free(&a);
+    return rc;
+}
+
+/* Subjects of contracts are left out: a contract says itself what it has. */
+static int open_subjects(struct import *m)
+{
+    int n = cJSON_GetArraySize(m->subjects), rc = 0;
+    for (size_t i = 0; i < (size_t)n && rc == 0; i++) {
+        struct answer a = {0};
+        cJSON *body = cJSON_CreateObject();
+        cJSON_AddStringToObject(body, "mode", "IMPORT");
+        int status = tell(m, "PUT", "/mode", i, "?force=true", body, &a);
+        const char *why = answer_text(a.json, "message");
+        m->skipped[i] = status == 422 && strstr(why, "has a contract") != NULL;
+        if (m->skipped[i]) {
+            m->contracts++;
+            (void)fprintf(stderr, "left out: %s: its topic has a contract\n", subject_name(m, i));
+        } else {
+            rc = must(status, &a, "the mode", subject_name(m, i));
+        }
+        cJSON_Delete(body);
+        answer_free(&a);
+    }
+    return rc;
+}
+
+/* *waits: it refers to one that comes later, and `last` is not set. */
+static int write_version(struct import *m, struct found *f, bool last, bool *waits)
+{
+    struct answer a = {0};
+    int status = tell(m, "POST", "/subjects", f->subject, "/versions", f->schema, &a);
+    const char *why = answer_text(a.json, "message");
+    *waits = !last && status == 422 && strstr(why, "no schema reference found") != NULL;
+    int rc = *waits ? 0 : must(status, &a, "a version", subject_name(m, f->subject));
+    f->done = rc == 0 && !*waits;
+    m->made += f->done;
+    answer_free(&a);
+    return rc;
+}
+
+static int write_versions(struct import *m)
+{
+    struct progress progress;
+    int rc = 0;
+    progress_start(&progress, "Writing versions");
+    for (size_t waiting = m->n, before = m->n + 1; waiting > 0 && rc == 0;) {
+        bool last = waiting == before; /* the round before has brought nothing */
+        before = waiting;
+        waiting = 0;
+        for (size_t i = 0; i < m->n && rc == 0; i++) {
+            bool waits = false;
+            if (m->item[i].done || m->skipped[m->item[i].subject])
+                continue;
+            rc = write_version(m, &m->item[i], last, &waits);
+            waiting += waits;
+            progress_step(&progress, m->made, m->n);
+        }
+    }
+    progress_end(&progress);
+    return rc;
+}
+
+/* The subject's own level, where it has one. */
+static int copy_level(struct import *m, size_t i)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    int status = 0, rc = 0;
+    bytes_add_str(&path, "/config");
+    path_add(&path, subject_name(m, i));
+    cJSON *config = ask(m, bytes_cstr(&path), &status);
+    const char *level = answer_text(config, "compatibilityLevel");
+    if (config != NULL && level[0] != '\0') {
+        cJSON *body = cJSON_CreateObject();
+        cJSON_AddStringToObject(body, "compatibility", level);
+        rc = must(tell(m, "PUT", "/config", i, "", body, &a), &a, "the level", subject_name(m, i));
+        cJSON_Delete(body);
+        answer_free(&a);
+    }
+    cJSON_Delete(config);
+    bytes_free(&path);
+    return status == 0 ? CLI_UNREACHABLE : rc;
+}
+
+/* From IMPORT to what the subject had there. */
+static int copy_mode(struct import *m, size_t i)
+{
+    struct bytes path = {0};
+    int status = 0;
+    bytes_add_str(&path, "/mode");
+    path_add(&path, subject_name(m, i));
+    cJSON *mode = ask(m, bytes_cstr(&path), &status);
+    const char *word = answer_text(mode, "mode");
+    bool own = word[0] != '\0' && strcmp(word, "READWRITE") != 0 && strcmp(word, "FORWARD") != 0;
+    int rc = set_mode(m, i, own ? word : NULL);
+    cJSON_Delete(mode);
+    bytes_free(&path);
+    return status == 0 ? CLI_UNREACHABLE : rc;
+}
+
+static int copy_settings(struct import *m)
+{
+    struct progress progress;
+    size_t n = (size_t)cJSON_GetArraySize(m->subjects);
+    int rc = 0;
+    progress_start(&progress, "Copying levels and modes");
+    for (size_t i = 0; i < n; i++) {
+        int level = m->skipped[i] ? 0 : copy_level(m, i);
+        int mode = m->skipped[i] ? 0 : copy_mode(m, i);
+        rc = rc ? rc : level ? level : mode;
+        progress_step(&progress, i + 1, n);
+    }
+    progress_end(&progress);
+    return rc;
+}
+
+/* ---- the command ---- */
+
+static int add_credentials(struct import *m)
+{
+    const char *file = cli_value(m->c, "credentials-file");
+    struct bytes text = {0};
+    struct err err = {0};
+    bytes_add_str(&m->fields, "Accept: application/json\r\n");
+    if (file == NULL)
+        return 0;
+    if (file_read(file, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
+        return cli_fail(CLI_USAGE, "%s", err.msg);
+    while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
+        text.n--;
+    bytes_add_str(&m->fields, "Authorization: Basic ");
+    base64_add(&m->fields, bytes_slice(&text));
+    bytes_add_str(&m->fields, "\r\n");
+    bytes_free(&text);
+    return 0;
+}
+
+/* "http://host:8080/apis/ccompat/v7" is a server and where its paths begin. */
+static int open_source(struct import *m)
+{
+    const char *url = m->c->argument[0], *host = strstr(url, "://");
+    struct err err = {0};
+    char server[512];
+    host = host ? host + 3 : url;
+    size_t n = (size_t)(host - url) + strcspn(host, "/");
+    (void)snprintf(server, sizeof server, "%.*s", (int)n, url);
+    (void)snprintf(m->base, sizeof m->base, "%s", url + n);
+    size_t base_n = strlen(m->base);
+    while (base_n > 0 && m->base[base_n - 1] == '/')
+        m->base[--base_n] = '\0';
+    if (https_new(server, NULL, &m->from, &err) != 0)
+        return cli_fail(CLI_USAGE, "%s", err.msg);
+    return add_credentials(m);
+}
+
+int registry_import_run(struct cli *c)
+{
+    struct import m = {.c = c};
+    int rc = open_source(&m);
+    if (rc == 0)
+        rc = read_all(&m);
+    if (rc == 0) {
+        rc = open_subjects(&m);
+        rc = rc ? rc : write_versions(&m);
+        int settings = copy_settings(&m); /* no subject stays in mode IMPORT */
+        rc = rc ? rc : settings;
+    }
+    if (rc == 0)
+        (void)printf("%u versions of %d subjects are here with their ids%s.\n", m.made,
+                     cJSON_GetArraySize(m.subjects) - (int)m.contracts,
+                     m.contracts ? "; the others have contracts" : "");
+    for (size_t i = 0; i < m.n; i++)
+        cJSON_Delete(m.item[i].schema);
+    cJSON_Delete(m.subjects);
+    mem_free(m.item);
+    mem_free(m.skipped);
+    bytes_free(&m.fields);
+    https_free(m.from);
+    return rc;
+}

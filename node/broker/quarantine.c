@@ -1,0 +1,231 @@
+/* Mode quarantine. Whoever leads the topic's partition asks who leads the same partition of its
+ * quarantine, another node or this one, with a Produce that no client may send. It stands in no
+ * line: a node fetches over the same connection, and the records may wait for that very Fetch. */
+#include "broker/quarantine.h"
+#include "broker/rebuild.h"
+#include "broker/sequence.h"
+
+#include "base/codec.h"
+#include "policy/quarantine.h"
+
+#include <stdio.h>
+
+enum { PRODUCE_VERSION = 10, REQUEST_HEAD_BYTES = 1024 /* with the topic's name */ };
+
+/* ---- who leads the topic ---- */
+
+static const struct topic_row *quarantine_of(const struct broker *b, const struct topic_row *t)
+{
+    char name[BROKER_TOPIC_NAME_MAX + 1];
+    int n = snprintf(name, sizeof name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(t->name));
+    const struct topic_row *q =
+        n < (int)sizeof name ? topic_by_name(b, slice_of(name, (size_t)n)) : NULL;
+    return q && view_is_quarantine(q->view) && q->view->partitions_n > 0 ? q : NULL;
+}
+
+bool quarantine_exists(const struct broker *b, const struct topic_row *t)
+{
+    return t->view->contract && quarantine_of(b, t) != NULL;
+}
+
+size_t quarantine_max_bytes(const struct broker *b)
+{
+    size_t room = (size_t)store_room_max(b->store), request = (size_t)b->config.max_request_bytes;
+    size_t most = room < request ? room : request;
+    return most > REQUEST_HEAD_BYTES ? most - REQUEST_HEAD_BYTES : 0;
+}
+
+/* The request with its length. */
+static struct buf *quarantine_request(struct broker *b, const struct produce_part *part,
+                                      struct slice topic, int32_t partition, int32_t correlation_id)
+{
+    struct wire_produce_request_partition p = wire_produce_request_partition_default;
+    struct wire_produce_request_topic t = wire_produce_request_topic_default;
+    struct wire_produce_request req = wire_produce_request_default;
+    struct wire_request_header h = {.api_key = WIRE_PRODUCE,
+                                    .api_version = PRODUCE_VERSION,
+                                    .correlation_id = correlation_id,
+                                    .client_id = SLICE_LIT("writ-quarantine")};
+    p.index = partition;
+    p.records = buf_bytes(part->job->away);
+    t.name = topic;
+    t.partition_data = &p;
+    t.partition_data_n = 1;
+    req.topic_data = &t;
+    req.topic_data_n = 1;
+    req.acks = part->acks == 1 ? 1 : -1;
+    req.timeout_ms = BROKER_QUARANTINE_WAIT_MS;
+    req.from_partition = part->partition->index;
+    req.from_epoch = part->partition->leader_epoch;
+    bytes_clear(&b->out);
+    size_t start = wire_begin_request(&b->out, &h);
+    int code = wire_encode_request(WIRE_PRODUCE, PRODUCE_VERSION, &req, &b->out);
+    ASSERT(code == 0);
+    wire_end_frame(&b->out, start, 0);
+    return buf_from(b->out.p, b->out.n);
+}
+
+static void quarantine_send_to(struct broker *b, const struct view_node *to, struct buf *request)
+{
+    struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
+    e->node = to->id;
+    e->host = arena_copy(&b->fx->arena, to->replica_host);
+    e->port = to->replica_port;
+    e->parts_n = 1;
+    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
+    e->part->buf = request;
+    e->part->bytes = buf_bytes(request);
+}
+
+const char *quarantine_send(struct broker *b, struct produce_part *part)
+{
+    const struct topic_row *q = quarantine_of(b, part->partition->topic);
+    if (!q)
+        return "the topic has no quarantine yet; try again";
+    int32_t index = part->partition->index % q->view->partitions_n;
+    int32_t leader = q->view->partition[index].leader;
+    const struct view_node *to = view_node_by_id(b->view, leader);
+    bool own = leader == b->config.node_id;
+    if (!own && (!to || to->replica_port <= 0))
+        return "nobody leads the quarantine's partition; try again";
+    b->next_away_id = b->next_away_id % INT32_MAX + 1; /* one that comes round again is answered */
+    part->away_id = b->next_away_id;
+    part->away_node = leader;
+    part->state = PART_QUARANTINING;
+    idmap_put(&b->away, part->away_id, part);
+    produce_set_time(b, part, BROKER_QUARANTINE_WAIT_MS);
+    struct buf *request = quarantine_request(b, part, q->name, index, -(int32_t)part->away_id);
+    if (own) {
+        row_begin_own(b, buf_from(request->data + 4, request->n - 4));
+        buf_unref(request);
+    } else {
+        quarantine_send_to(b, to, request);
+    }
+    return NULL;
+}
+
+static int16_t quarantine_answer(struct slice frame, struct arena *a)
+{
+    struct slice body;
+    int32_t correlation_id;
+    void *resp;
+    if (wire_decode_response_header(frame, WIRE_PRODUCE, PRODUCE_VERSION, &correlation_id, &body,
+                                    NULL) ||
+        wire_decode_response(WIRE_PRODUCE, PRODUCE_VERSION, body, a, &resp, NULL))
+        return WIRE_E_UNKNOWN_SERVER_ERROR;
+    const struct wire_produce_response *r = resp;
+    if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
+        return WIRE_E_UNKNOWN_SERVER_ERROR;
+    return r->responses[0].partition_responses[0].error_code;
+}
+
+bool quarantine_response(struct broker *b, struct buf *frame)
+{
+    int32_t correlation_id = frame->n >= 4 ? (int32_t)be32_get(frame->data) : 0;
+    if (correlation_id >= 0)
+        return false;
+    struct produce_part *part = idmap_remove(&b->away, (uint64_t) - (int64_t)correlation_id);
+    if (part) { /* else nobody waits for it any more */
+        arena_reset(&b->replica_arena);
+        produce_quarantined(b, part, quarantine_answer(buf_bytes(frame), &b->replica_arena));
+    }
+    buf_unref(frame);
+    return true;
+}
+
+void quarantine_closed(struct broker *b, int32_t node)
+{
+    size_t at = 0;
+    struct produce_part *part;
+    while ((part = idmap_next(&b->away, &at))) {
+        if (part->away_node != node)
+            continue;
+        idmap_remove(&b->away, part->away_id);
+        produce_quarantined(b, part, WIRE_E_NETWORK_EXCEPTION);
+        at = 0; /* the map changed */
+    }
+}
+
+bool quarantine_take_own(struct broker *b)
+{
+    bool any = b->own_answers_n > 0;
+    while (b->own_answers_n > 0) {
+        struct buf *frame = b->own_answer[--b->own_answers_n];
+        bool known = quarantine_response(b, frame);
+        ASSERT(known);
+    }
+    return any;
+}
+
+/* ---- who leads the quarantine ---- */
+
+bool quarantine_by(const struct broker *b, const struct request_row *row)
+{
+    const struct conn *c = row->conn_id ? idmap_get(&b->conns, row->conn_id) : NULL;
+    return !row->conn_id || (c && peer_is_node(c->node));
+}
+
+static void quarantine_append(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    const struct wire_batch *batch = &part->batch;
+    struct store_batch in = {
+        .buf = part->row->frame,
+        .bytes = batch->bytes,
+        .records_n = wire_batch_offsets(batch),
+        .max_timestamp_ms = batch->max_timestamp,
+        .producer_id = batch->producer_id,
+        .producer_epoch = batch->producer_epoch,
+        .base_sequence = batch->base_sequence,
+    };
+    part->base_offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+    part->needed_offset = part->base_offset + in.records_n;
+    sequence_appended(b, p, batch, part->base_offset);
+    rebuild_appended(b, p, batch->bytes.n);
+    p->topic->counters.batches_in++;
+    p->topic->counters.records_in += (uint64_t)batch->records_count;
+    p->topic->counters.bytes_in += batch->bytes.n;
+}
+
+/* Does its sender lead the topic's partition? What a leader sent before it died may come long
+ * after its successor has sent the same, when no sequence tells it any more. */
+static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
+{
+    const struct wire_produce_request *req = part->row->request;
+    struct slice name;
+    if (req->from_epoch < 0 || !quarantine_name(part->partition->topic->name, &name))
+        return req->from_epoch < 0;
+    const struct topic_row *t = topic_by_name(b, name);
+    int32_t i = req->from_partition;
+    return t && i >= 0 && i < t->view->partitions_n &&
+           t->view->partition[i].leader_epoch == req->from_epoch;
+}
+
+/* What a producer sends again after a lost answer comes here again with the same sequence. Those
+ * between are not missing: they had nothing to refuse. */
+bool quarantine_decide(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    struct txn_stored stored;
+    struct err why = {0};
+    if (wire_batch_parse(part->batch.bytes, &part->batch, &why) ||
+        wire_batch_check(&part->batch, &why)) {
+        produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
+    } else if (!quarantine_is_from_leader(b, part)) {
+        produce_refuse(b, part, WIRE_E_NOT_LEADER_OR_FOLLOWER, NULL);
+    } else if (sequence_is_stored(b, p, &part->batch, &stored)) {
+        p->topic->counters.duplicates++;
+        part->base_offset = stored.base_offset;
+        part->needed_offset = stored.last_offset + 1;
+        produce_wait(b, part);
+    } else if ((part->acks == -1 && !replica_leader_accepts(p->lead)) || store_is_full(b->store) ||
+               part->batch.bytes.n > store_room_max(b->store)) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, NULL);
+    } else if (store_room(b->store) < part->batch.bytes.n) {
+        return false;
+    } else {
+        quarantine_append(b, part);
+        produce_wait(b, part);
+    }
+    return true;
+}

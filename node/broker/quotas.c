@@ -1,0 +1,99 @@
+#include "broker/quotas.h"
+
+#include "wire/describe.h"
+
+/* Clients give a request up after 30 s: what is owed beyond that is paid by the next pauses. */
+enum { PAUSE_MAX_MS = 25000 };
+
+static struct quota_rule rule_of(const struct quota *q)
+{
+    return (struct quota_rule){.principal = q->principal,
+                               .client_id = q->client_id,
+                               .address = q->address,
+                               .rate = {[QUOTA_PRODUCE] = q->produce,
+                                        [QUOTA_FETCH] = q->fetch,
+                                        [QUOTA_REQUESTS] = q->requests,
+                                        [QUOTA_MUTATIONS] = q->mutations,
+                                        [QUOTA_CONNECTIONS] = q->connections}};
+}
+
+void quotas_view_moved(struct broker *b)
+{
+    const struct view *v = b->view;
+    size_t from = v->documents_n, n;
+    uint64_t newest = 0;
+    while (from > 0 && view_document_at(v, from - 1)->kind == DOCUMENT_QUOTA) {
+        const struct view_document *d = view_document_at(v, --from);
+        newest = d->version > newest ? d->version : newest;
+    }
+    n = v->documents_n - from;
+    if (n == b->quotas_n && newest == b->quotas_newest)
+        return;
+    struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);
+    for (size_t i = 0; i < n; i++)
+        rule[i] = rule_of(&view_document_at(v, from + i)->document->quota);
+    quota_set_rules(b->quotas, rule, n);
+    mem_free(rule);
+    b->quotas_n = n;
+    b->quotas_newest = newest;
+}
+
+/* NULL: it has no quota. */
+static struct quota_payer *payer_of(struct broker *b, struct conn *c)
+{
+    if (!c || c->node != PEER_CLIENT)
+        return NULL;
+    if (quota_is_empty(b->quotas) && !c->payer.edition)
+        return NULL;
+    quota_enter(b->quotas, &c->payer, slice_of(c->principal, c->principal_n),
+                slice_str(c->client_id), access_host(c->peer), b->now_ms);
+    return &c->payer;
+}
+
+void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
+{
+    struct quota_payer *p = payer_of(b, c);
+    if (p)
+        quota_charge(p, kind, amount, b->now_ms);
+}
+
+int32_t quotas_pause_ms(struct broker *b, struct conn *c)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    int64_t ms = p ? quota_pause_ms(p, b->now_ms) : 0;
+    return ms < PAUSE_MAX_MS ? (int32_t)ms : PAUSE_MAX_MS;
+}
+
+uint64_t quotas_fetch_most(struct broker *b, struct conn *c)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    return p ? quota_most(p, QUOTA_FETCH) : UINT64_MAX;
+}
+
+void quotas_rest(struct broker *b, struct conn *c)
+{
+    int64_t from_ms = c->rest.place ? c->rest.at_ms : b->now_ms;
+    int64_t until_ms = b->now_ms + quotas_pause_ms(b, c);
+    if (until_ms <= from_ms)
+        return;
+    /* What had come already when the rest began was served, and makes it longer. */
+    b->metrics.throttled += !c->rest.place;
+    b->metrics.throttled_ms += (uint64_t)(until_ms - from_ms);
+    deadlines_remove(&b->rests, &c->rest);
+    deadlines_add(&b->rests, &c->rest, until_ms);
+}
+
+void quotas_tick(struct broker *b)
+{
+    struct deadline *d;
+    while ((d = deadlines_pop(&b->rests, b->now_ms))) {
+        const struct conn *c = (const struct conn *)((char *)d - offsetof(struct conn, rest));
+        broker_effect(b, EFFECT_RESUME)->conn = c->id;
+    }
+}
+
+void quotas_conn_gone(struct broker *b, struct conn *c)
+{
+    deadlines_remove(&b->rests, &c->rest);
+    quota_leave(&c->payer);
+}

@@ -1,0 +1,14 @@
+/* What costs more than a step of the broker may: done on a thread of the judge pool. */
+#ifndef BROKER_WORK_H
+#define BROKER_WORK_H
+
+#include <stdint.h>
+
+/* First in a struct of whoever wants it done. Pure: `run` touches nothing but that struct. */
+struct work {
+    uint64_t id; /* comes back with it */
+    void (*run)(struct work *w);
+    void (*free)(struct work *w); /* when nobody waits for it any more */
+};
+
+#endif

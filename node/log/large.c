@@ -1,0 +1,173 @@
+/* Large groups are written once: what waits of a partition goes to its segment and is synced there,
+ * then the journal refers to it. The write and its sync are a *run*, one at a time for a partition;
+ * what comes behind it of the same partition waits for its end, so that the journal has everything
+ * in order. Two things must be so before, or the batches go through the journal like small ones:
+ *
+ * - A checkpoint covers the segment's name. So the name is on disk, and no replay will write what
+ *   an earlier replica of that name had over bytes that the journal does not have.
+ * - The journal's file says that it may hold such records, so that no older program opens it. */
+#include "log/internal.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+
+void log_run_waits(struct store *s, struct plog *p, uint64_t bytes)
+{
+    p->waiting_bytes += bytes;
+    if (p->large || !s->config.stored_from_bytes ||
+        p->waiting_bytes < s->config.stored_from_bytes) {
+        return;
+    }
+    MEM_ROOM(s->large, s->large_n, s->large_cap, 16); /* NOLINT(bugprone-sizeof-expression) */
+    s->large[s->large_n++] = p;
+    p->large = true;
+    p->holds++;
+}
+
+/* Its header must say the time that the books have: a reference says no other. */
+static bool may_join(const struct log_entry *e, const struct log_entry *first)
+{
+    struct log_batch b;
+    return e->segment == first->segment && e->generation == first->generation &&
+           log_batch_parse(e->bytes.p, &b) && b.max_timestamp == e->max_timestamp;
+}
+
+/* The first batches that wait of a partition, as far as one run can take them. */
+struct run {
+    size_t from; /* place in the queue */
+    const struct log_entry *first, *last;
+    size_t n;
+    uint64_t bytes;
+};
+
+static struct run find_run(struct store *s, const struct plog *p)
+{
+    struct run r = {0};
+    for (size_t i = 0; i < s->entries_n && r.n < LOG_RUN_BATCHES_MAX; i++) {
+        const struct log_entry *e = log_entry_at(s, i);
+        if (e->plog != p || e->kind != LOG_BATCH || e->in_run) {
+            continue;
+        }
+        if (!r.first) {
+            r.first = e;
+            r.from = i;
+        }
+        if (!may_join(e, r.first)) {
+            break;
+        }
+        r.last = e;
+        r.n++;
+        r.bytes += e->bytes.n;
+    }
+    return r;
+}
+
+static void begin(struct store *s, struct plog *p, struct disk_ops *ops)
+{
+    struct run run = find_run(s, p);
+    if (run.bytes < s->config.stored_from_bytes) {
+        return;
+    }
+    const struct log_segment *g = log_segment_find(p, run.first->segment, run.first->generation);
+    ASSERT(g);
+    if (g->began > s->snapshot_kept) {
+        s->names_wanted = true;
+        return;
+    }
+    const struct log_row *before = s->file_last;
+    p->run_from = run.first->serial;
+    p->run_to = run.last->serial;
+    s->runs_n++;
+    for (size_t i = run.from; i < s->entries_n; i++) {
+        struct log_entry *e = log_entry_at(s, i);
+        if (e->plog != p) {
+            continue;
+        }
+        s->held_n++;
+        if (e->serial <= p->run_to && e->kind == LOG_BATCH) {
+            log_pack_segment(s, e, e->buf, e->bytes);
+            e->in_run = true;
+        }
+    }
+    ASSERT(p->row_pack == p->row_last && p->row_last->bytes == run.bytes);
+    p->row_last->run = true;
+    log_pack_issue(s, before, ops);
+}
+
+void log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops)
+{
+    const struct log_journal *j = &s->journal;
+    size_t n = 0;
+    if (!s->large_n) {
+        return;
+    }
+    s->journal.stored = true;
+    bool may = j->current >= 0 && j->slot[j->current].stored && !s->rows_failed && !s->runs_pause &&
+               !log_checkpoint_wanted(s, now_ms);
+    for (size_t i = 0; i < s->large_n; i++) {
+        struct plog *p = s->large[i];
+        if (may && s->runs_n < LOG_RUNS_MAX && !p->deleted && !p->run_from &&
+            p->waiting_bytes >= s->config.stored_from_bytes) {
+            begin(s, p, ops);
+        }
+        if (!p->deleted && p->waiting_bytes >= s->config.stored_from_bytes) {
+            s->large[n++] = p;
+            continue;
+        }
+        p->large = false;
+        p->holds--;
+        log_plog_release(s, p);
+    }
+    s->large_n = n;
+}
+
+void log_run_written(struct store *s, const struct log_row *r, struct disk_ops *ops)
+{
+    char path[DISK_PATH_MAX];
+    const struct plog *p = r->plog;
+    log_path_segment(&p->id, r->segment, r->generation, ".log", path);
+    struct log_row *sync = log_row_new(s, ROW_RUN_SYNC);
+    sync->position = p->no;
+    enum disk_queue queue = (enum disk_queue)(DISK_DATA + p->no % DISK_DATA_N);
+    disk_ops_add(ops, queue, DISK_SYNC, path)->id = sync->id;
+}
+
+/* What waited for it is free; its own batches need no body in the journal if they are stored. */
+static void end(struct store *s, struct plog *p, bool stored)
+{
+    uint64_t from = p->run_from, to = p->run_to;
+    ASSERT(from && s->runs_n);
+    p->run_from = p->run_to = 0;
+    s->runs_n--;
+    for (size_t i = 0; i < s->entries_n; i++) {
+        struct log_entry *e = log_entry_at(s, i);
+        if (e->plog != p || e->serial < from) {
+            continue;
+        }
+        s->held_n--;
+        if (stored && e->serial <= to && e->kind == LOG_BATCH) {
+            e->kind = LOG_STORED;
+            e->size_bytes = (uint32_t)e->bytes.n;
+            e->crc = be32_get(e->bytes.p + 17);
+            e->bytes = SLICE_NULL;
+            buf_unref(e->buf);
+            e->buf = NULL;
+        }
+    }
+}
+
+void log_run_synced(struct store *s, const struct log_row *r, int status)
+{
+    if (status) {
+        log_store_fail(s, "sync of a segment", status);
+        return;
+    }
+    struct plog *p = log_plog_by_no(s, r->position);
+    ASSERT(p); /* its deletion waits for this */
+    end(s, p, true);
+}
+
+void log_run_failed(struct store *s, struct plog *p)
+{
+    end(s, p, false);
+}

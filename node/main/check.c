@@ -1,0 +1,244 @@
+/* writ check: a folder of documents judged without a node. A catalogue of its own and the admin API
+ * over it answer as a cluster would, so there is one set of rules, of words and of exit codes. */
+#include "main/check.h"
+
+#include "api/api.h"
+#include "base/check.h"
+#include "cli/documents.h"
+
+#include <sodium.h>
+
+enum { NODES = 32 }; /* as many as a contract may ask for replicas */
+
+struct judge {
+    struct catalogue *catalogue;
+    struct api *api;
+    uint64_t index;
+    int64_t now_ms; /* of all that happens here */
+    bool alone;     /* there is nothing before the change */
+};
+
+static void decide(struct judge *j, struct request *r, struct result *out)
+{
+    struct bytes facts = {0};
+    catalogue_decide(j->catalogue, r, &facts, out);
+    if (facts.n > 0) {
+        struct bytes line = {0};
+        result_free(out);
+        catalogue_apply(j->catalogue, ++j->index, bytes_slice(&facts), r, out, &line);
+        bytes_free(&line);
+    }
+    bytes_free(&facts);
+    request_free(r);
+}
+
+static void begin_request(struct judge *j, struct request *r)
+{
+    struct result out;
+    r->principal = SLICE_LIT("check");
+    r->now_ms = j->now_ms;
+    randombytes_buf(r->random, sizeof r->random);
+    decide(j, r, &out);
+    result_free(&out);
+}
+
+static void begin(struct judge *j)
+{
+    struct api_config config = {.node_id = 1};
+    struct err err = {0};
+    *j = (struct judge){.api = api_new(&config), .now_ms = clock_now_ms()};
+    ASSERT(catalogue_open(&j->catalogue, &err) == 0);
+    begin_request(j, request_new(REQUEST_BOOTSTRAP));
+    for (int32_t id = 1; id <= NODES; id++) {
+        struct request *r = request_new(REQUEST_NODE_REGISTER);
+        r->node = (struct view_node){.id = id,
+                                     .kafka_host = SLICE_LIT("check"),
+                                     .kafka_port = 9092,
+                                     .raft_id = (uint64_t)id,
+                                     .role = SLICE_LIT("voter"),
+                                     .state = SLICE_LIT("active")};
+        r->clean = true;
+        begin_request(j, r);
+    }
+}
+
+static void end(struct judge *j)
+{
+    catalogue_close(j->catalogue);
+    api_free(j->api);
+}
+
+/* What all nodes know is what this program knows. */
+static void ask_itself(struct judge *j, const struct view *v, struct api_outcome *o)
+{
+    for (size_t i = 0; i < o->parts_n; i++) {
+        struct api_call call = {
+            .method = SLICE_LIT("GET"), .path = o->part[i].path, .controller = 1};
+        struct api_outcome its;
+        api_call(j->api, v, &call, &its);
+        ASSERT(its.next == API_ANSWERED);
+        o->part[i].status = its.response.status;
+        o->part[i].body = its.response.body;
+        its.response.body = (struct bytes){0};
+        api_response_free(&its.response);
+    }
+}
+
+static void begin_call(const struct judge *j, struct api_call *call)
+{
+    call->now_ms = j->now_ms;
+    call->controller = 1;
+    randombytes_buf(call->random, sizeof call->random);
+}
+
+static void answer_call(struct judge *j, const char *path, struct slice body,
+                        struct api_response *out)
+{
+    struct api_call call = {.method = SLICE_LIT("POST"), .path = slice_str(path), .body = body};
+    const struct view *v = catalogue_view(j->catalogue);
+    struct api_field field[API_PASSED_FIELDS];
+    struct bytes again = {0};
+    struct api_outcome o;
+    begin_call(j, &call);
+    api_call(j->api, v, &call, &o);
+    if (o.next == API_GATHER) {
+        ask_itself(j, v, &o);
+        api_gathered(j->api, v, o.pending, &o.response, &again);
+        o.next = API_ANSWERED;
+        if (again.n > 0 && api_call_decode(bytes_slice(&again), &call, field)) {
+            begin_call(j, &call);
+            api_call(j->api, v, &call, &o);
+        }
+    }
+    if (o.next == API_CATALOGUE) {
+        struct result result;
+        decide(j, o.request, &result);
+        api_result(j->api, v, o.pending, &result, &o.response);
+        result_free(&result);
+    }
+    *out = o.response;
+    bytes_free(&again);
+    view_unref(v);
+}
+
+/* Alone a folder may name teams that are described elsewhere. One whose name is none is told of
+ * with its document. */
+static void put_teams(struct judge *j, struct slice request)
+{
+    struct json_doc doc = {0};
+    struct json_limits limits = {.max_depth = 128};
+    bool ok = json_parse(&doc, request, &limits, NULL) == 0;
+    uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
+    for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
+        uint32_t team = json_type(&doc, i) == JSON_OBJECT ? json_get(&doc, i, "team") : JSON_NONE;
+        const struct view *v = catalogue_view(j->catalogue);
+        bool known = json_type(&doc, team) != JSON_STRING ||
+                     view_document_by_name(v, DOCUMENT_TEAM, json_raw(&doc, team));
+        view_unref(v);
+        if (known)
+            continue;
+        struct bytes body = {0};
+        struct api_response r = {0};
+        bytes_printf(&body, "{\"documents\":[{\"kind\":\"Team\",\"name\":\"%.*s\"}]}",
+                     SLICE_FMT(json_raw(&doc, team)));
+        answer_call(j, "/v1/apply", bytes_slice(&body), &r);
+        api_response_free(&r);
+        bytes_free(&body);
+    }
+    json_free(&doc);
+}
+
+static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint32_t list)
+{
+    json_begin_array(w);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+        if (json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("schema.warning")))
+            json_put_raw(w, json_raw(doc, i));
+    json_end_array(w);
+}
+
+/* Where there is nothing before, all is new: what that means for others says nothing. */
+static void leave_news_out(struct bytes *body)
+{
+    struct json_doc doc = {0};
+    struct json_limits limits = {.max_depth = 128};
+    struct bytes out = {0};
+    struct json_writer w;
+    if (json_parse(&doc, bytes_slice(body), &limits, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_OBJECT) {
+        json_writer_init(&w, &out);
+        json_begin_object(&w);
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i + 1)) {
+            json_name_slice(&w, json_raw(&doc, i));
+            if (json_string_is(&doc, i, SLICE_LIT("impact")))
+                put_warnings(&w, &doc, i + 1);
+            else if (json_string_is(&doc, i, SLICE_LIT("changes")))
+                json_put_raw(&w, SLICE_LIT("[]"));
+            else
+                json_put_raw(&w, json_raw(&doc, i + 1));
+        }
+        json_end_object(&w);
+        bytes_clear(body);
+        bytes_add_slice(body, bytes_slice(&out));
+    }
+    bytes_free(&out);
+    json_free(&doc);
+}
+
+/* As a node would answer it. */
+static int answer(void *of, const char *method, const char *path, const struct bytes *body,
+                  struct answer *a)
+{
+    struct judge *j = of;
+    struct api_response r = {0};
+    (void)method;
+    if (j->alone)
+        put_teams(j, bytes_slice(body));
+    answer_call(j, path, bytes_slice(body), &r);
+    a->status = r.status;
+    a->body = r.body;
+    r.body = (struct bytes){0};
+    api_response_free(&r);
+    if (j->alone && a->status == 200)
+        leave_news_out(&a->body);
+    return 0;
+}
+
+/* What is in force before the change: documents that are taken as they are. */
+static int put_before(struct judge *j, const char *against)
+{
+    struct documents d = {0};
+    struct err err = {0};
+    struct bytes body = {0};
+    struct api_response r = {0};
+    int rc = documents_add(&d, against, &err) ? cli_fail(CLI_USAGE, "%s", err.msg) : 0;
+    if (rc == 0) {
+        bytes_printf(&body, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
+        answer_call(j, "/v1/apply", bytes_slice(&body), &r);
+        if (r.status != 200)
+            rc = cli_fail(CLI_REFUSED, "%s is no catalogue that can be in force: %.*s", against,
+                          SLICE_FMT(bytes_slice(&r.body)));
+    }
+    api_response_free(&r);
+    bytes_free(&body);
+    documents_free(&d);
+    return rc;
+}
+
+int check_run(struct cli *c)
+{
+    const char *against = cli_value(c, "against");
+    struct judge j;
+    if (sodium_init() < 0)
+        return cli_fail(CLI_REFUSED, "no random numbers");
+    begin(&j);
+    j.alone = against == NULL;
+    int rc = against ? put_before(&j, against) : 0;
+    if (rc == 0) {
+        c->instead = answer;
+        c->of = &j;
+        rc = cli_plan(c);
+    }
+    end(&j);
+    return rc;
+}

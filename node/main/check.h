@@ -1,0 +1,9 @@
+/* writ check: documents, schemas and examples judged without a node. */
+#ifndef MAIN_CHECK_H
+#define MAIN_CHECK_H
+
+#include "cli/tool.h"
+
+int check_run(struct cli *c);
+
+#endif

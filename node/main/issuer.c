@@ -1,0 +1,88 @@
+#include "main/issuer.h"
+
+#include "base/codec.h"
+#include "base/log.h"
+#include "oidc/oidc.h"
+#include "runtime/thread.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+int issuer_start(struct node *n, struct err *err)
+{
+    const struct config *c = &n->config;
+    struct oidc_config config = {.issuer = c->oauth_issuer,
+                                 .keys = c->oauth_jwks,
+                                 .terms = {.audience = c->oauth_audience,
+                                           .claim = c->oauth_principal_claim,
+                                           .scope = c->oauth_scope,
+                                           .clock_skew_ms = c->oauth_clock_skew_ms}};
+    return *c->oauth_issuer ? oidc_start(&n->oidc, &config, err) : 0;
+}
+
+bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user[128],
+                  int64_t *expires_ms)
+{
+    struct jwt_who who;
+    if (oidc_verify((struct oidc *)arg, token, now_ms, &who, NULL))
+        return false;
+    if (!caller_name_ok(slice_str(who.principal))) { /* in Grants it would be several: team:shop */
+        log_event(LOG_WARN, "main", "a token is of nobody", LOG_T("principal", who.principal));
+        return false;
+    }
+    memcpy(user, who.principal, sizeof who.principal);
+    *expires_ms = who.expires_ms;
+    return true;
+}
+
+void issuer_enter(const struct node *n, struct slice token, struct caller *c)
+{
+    struct jwt_who who;
+    if (n->oidc && memchr(token.p, '.', token.n) &&
+        !oidc_verify(n->oidc, token, thread_time_ms(), &who, NULL))
+        (void)caller_enter(c, CALLER_OAUTH, slice_str(who.principal));
+}
+
+void issuer_alarm(const struct node *n, struct json_writer *w)
+{
+    struct oidc_facts f;
+    char text[512], time[TIME_TEXT_SIZE];
+    if (!n->oidc)
+        return;
+    oidc_facts(n->oidc, &f);
+    if (!*f.problem)
+        return;
+    time_text(f.fetched_ms, time);
+    if (f.keys)
+        (void)snprintf(text, sizeof text,
+                       "the issuer's keys cannot be fetched, those of %s still count: %s", time,
+                       f.problem);
+    else
+        (void)snprintf(text, sizeof text,
+                       "nobody can log in with a token: the issuer's keys cannot be fetched: %s",
+                       f.problem);
+    json_put_cstr(w, text);
+}
+
+void issuer_metrics(const struct node *n, struct bytes *out)
+{
+    struct oidc_facts f;
+    if (!n->oidc)
+        return;
+    oidc_facts(n->oidc, &f);
+    bytes_printf(out,
+                 "# HELP writ_oauth_issuer_reachable 1 when the issuer's keys came at the last "
+                 "attempt.\n# TYPE writ_oauth_issuer_reachable gauge\n"
+                 "writ_oauth_issuer_reachable %d\n"
+                 "# HELP writ_oauth_keys Public keys of the issuer that count.\n"
+                 "# TYPE writ_oauth_keys gauge\nwrit_oauth_keys %zu\n"
+                 "# HELP writ_oauth_keys_age_seconds Time since the keys came.\n"
+                 "# TYPE writ_oauth_keys_age_seconds gauge\nwrit_oauth_keys_age_seconds %.0f\n"
+                 "# HELP writ_oauth_tokens_total Tokens that were judged.\n"
+                 "# TYPE writ_oauth_tokens_total counter\n"
+                 "writ_oauth_tokens_total{result=\"accepted\"} %" PRIu64 "\n"
+                 "writ_oauth_tokens_total{result=\"refused\"} %" PRIu64 "\n",
+                 f.fetched_ms && !*f.problem, f.keys,
+                 f.fetched_ms ? (double)(thread_wall_ms() - f.fetched_ms) / 1000 : 0, f.accepted,
+                 f.refused);
+}

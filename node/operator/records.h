@@ -1,0 +1,29 @@
+/* Record batches of one partition, read and written by an operator. Each call asks the partition's
+ * leader once; after an ERR_UNAVAILABLE kafka_again says whether to try again. */
+#ifndef OPERATOR_RECORDS_H
+#define OPERATOR_RECORDS_H
+
+#include "operator/kafka.h"
+
+enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* in one answer, or a single batch that is larger */
+
+/* Whole batches from the one that holds `offset` on; valid until the next call. None: nothing came
+ * for half a second. ERR_LIMIT: the log does not have it (any more). */
+int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                  struct slice *records, struct err *err);
+
+/* The first offset of that time or later; that of the next record when there is none. */
+int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
+                      int64_t *offset, struct err *err);
+
+/* One batch as a client would send it, judged by the topic's contract; while a backup is being
+ * restored one or more that keep their offsets. ERR_CONFLICT: refused, with the node's words.
+ * `answer` (NULL: not wanted) then names the records; valid until the next call. A batch that may
+ * have arrived although the answer did not is known again only by its producer's id and sequence.
+ */
+int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batches,
+                    const struct wire_produce_response_partition **answer, struct err *err);
+/* A new id for an idempotent producer; its epoch is 0. */
+int records_producer_id(struct kafka *k, int64_t *id, struct err *err);
+
+#endif

@@ -1,0 +1,1 @@
+writ_room(NAME quota PURE SOURCES quota.c USES base)

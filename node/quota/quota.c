@@ -1,0 +1,249 @@
+#include "quota/quota.h"
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/map.h"
+#include "base/mem.h"
+
+enum { PURSES_SWEPT_FROM = 1024 };
+
+#define US_PER_MS 1000
+#define US_PER_S  1000000
+/* No debt is longer than a day: sums stay far from the end of 64 bits. */
+#define DEBT_MAX_US (86400ll * US_PER_S)
+
+struct quota_purse {
+    struct slice key; /* owned */
+    int64_t rate;
+    int64_t paid_us; /* what was taken is paid for at this time */
+    uint32_t refs;
+};
+
+struct rate {
+    int64_t of[QUOTA_KINDS];
+};
+
+struct quota_book {
+    struct map rules;  /* names -> struct rate, owned */
+    struct map purses; /* kind and names -> struct quota_purse, owned */
+    struct bytes key;  /* scratch */
+    uint64_t edition;
+    size_t sweep_from;
+};
+
+struct quota_book *quota_book_new(uint64_t seed)
+{
+    struct quota_book *q = MEM_NEW(struct quota_book);
+    map_init(&q->rules, seed);
+    map_init(&q->purses, seed);
+    q->edition = 1;
+    q->sweep_from = PURSES_SWEPT_FROM;
+    return q;
+}
+
+static void purse_free(struct quota_purse *p)
+{
+    mem_free((void *)p->key.p);
+    mem_free(p);
+}
+
+static void rules_clear(struct quota_book *q)
+{
+    struct map_iter it = {0};
+    uint64_t seed = q->rules.seed;
+    while (map_next(&q->rules, &it))
+        mem_free(it.value);
+    map_free(&q->rules);
+    map_init(&q->rules, seed);
+}
+
+void quota_book_free(struct quota_book *q)
+{
+    if (!q)
+        return;
+    struct map_iter it = {0};
+    while (map_next(&q->purses, &it)) {
+        ASSERT(((struct quota_purse *)it.value)->refs == 0);
+        purse_free(it.value);
+    }
+    map_free(&q->purses);
+    rules_clear(q);
+    map_free(&q->rules);
+    bytes_free(&q->key);
+    mem_free(q);
+}
+
+/* Lengths stand in front, so that no two sets of names give the same key. */
+static struct slice key_of(struct quota_book *q, int kind, const struct slice *name)
+{
+    bytes_clear(&q->key);
+    bytes_add_u8(&q->key, (uint8_t)kind);
+    for (int i = 0; i < 3; i++) {
+        bytes_add_be32(&q->key, (uint32_t)name[i].n);
+        bytes_add_slice(&q->key, name[i]);
+    }
+    return bytes_slice(&q->key);
+}
+
+void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t n)
+{
+    rules_clear(q);
+    q->edition++;
+    for (size_t i = 0; i < n; i++) {
+        struct slice name[3] = {rule[i].principal, rule[i].client_id, rule[i].address};
+        struct slice key = key_of(q, 0, name);
+        struct rate *rate = map_get(&q->rules, key);
+        if (!rate) {
+            rate = MEM_NEW(struct rate);
+            for (int k = 0; k < QUOTA_KINDS; k++)
+                rate->of[k] = -1;
+            map_put(&q->rules, key, rate);
+        }
+        /* Two documents about the same: the smaller limit counts, whatever their order. */
+        for (int k = 0; k < QUOTA_KINDS; k++)
+            if (rule[i].rate[k] > 0 && (rate->of[k] < 0 || rule[i].rate[k] < rate->of[k]))
+                rate->of[k] = rule[i].rate[k];
+    }
+}
+
+bool quota_is_empty(const struct quota_book *q)
+{
+    return q->rules.n == 0;
+}
+
+/* Purses that nobody holds are kept while they are not full, so that a client does not get rid of
+ * its debt by connecting anew. */
+static void sweep(struct quota_book *q, int64_t now_us)
+{
+    struct quota_purse **full = mem_zalloc(q->purses.n + 1, sizeof(struct quota_purse *));
+    struct map_iter it = {0};
+    size_t n = 0;
+    while (map_next(&q->purses, &it)) {
+        struct quota_purse *p = it.value;
+        if (!p->refs && p->paid_us + QUOTA_BURST_MS * US_PER_MS <= now_us)
+            full[n++] = p;
+    }
+    for (size_t i = 0; i < n; i++) {
+        map_remove(&q->purses, full[i]->key);
+        purse_free(full[i]);
+    }
+    mem_free(full);
+    q->sweep_from = 2 * q->purses.n < PURSES_SWEPT_FROM ? PURSES_SWEPT_FROM : 2 * q->purses.n;
+}
+
+static struct quota_purse *purse_get(struct quota_book *q, int kind, const struct slice *name,
+                                     int64_t rate, int64_t now_ms)
+{
+    struct slice key = key_of(q, kind, name);
+    struct quota_purse *p = map_get(&q->purses, key);
+    if (!p) {
+        if (q->purses.n >= q->sweep_from) {
+            sweep(q, now_ms * US_PER_MS);
+            key = key_of(q, kind, name);
+        }
+        p = MEM_NEW(struct quota_purse);
+        uint8_t *copy = mem_alloc(key.n);
+        memcpy(copy, key.p, key.n);
+        p->key = slice_of(copy, key.n);
+        p->paid_us = (now_ms - QUOTA_BURST_MS) * US_PER_MS;
+        map_put(&q->purses, p->key, p);
+    }
+    p->rate = rate;
+    p->refs++;
+    return p;
+}
+
+/* The order in which Kafka looks. In a rule a name is the client's own, "*", or not asked. */
+static const struct {
+    char principal, client_id;
+} order[] = {{'=', '='}, {'=', '*'}, {'=', 0}, {'*', '='},
+             {'*', '*'}, {'*', 0},   {0, '='}, {0, '*'}};
+
+static struct slice asked(char how, struct slice own)
+{
+    return how == '=' ? own : how == '*' ? SLICE_LIT("*") : SLICE_LIT("");
+}
+
+static const struct rate *rule_at(struct quota_book *q, int kind, const struct slice *name)
+{
+    const struct rate *r = map_get(&q->rules, key_of(q, 0, name));
+    return r && r->of[kind] > 0 ? r : NULL;
+}
+
+static struct quota_purse *find(struct quota_book *q, int kind, const struct slice *own,
+                                int64_t now_ms)
+{
+    for (size_t i = 0; kind != QUOTA_CONNECTIONS && i < sizeof order / sizeof *order; i++) {
+        char how[2] = {order[i].principal, order[i].client_id};
+        struct slice rule[3] = {asked(how[0], own[0]), asked(how[1], own[1]), SLICE_LIT("")};
+        const struct rate *r = rule_at(q, kind, rule);
+        /* Of "*" each one has his own purse. */
+        struct slice payer[3] = {how[0] ? own[0] : SLICE_LIT(""), how[1] ? own[1] : SLICE_LIT(""),
+                                 SLICE_LIT("")};
+        if (r)
+            return purse_get(q, kind, payer, r->of[kind], now_ms);
+    }
+    for (int i = 0; kind == QUOTA_CONNECTIONS && i < 2; i++) {
+        struct slice rule[3] = {SLICE_LIT(""), SLICE_LIT(""), i ? SLICE_LIT("*") : own[2]};
+        const struct rate *r = rule_at(q, kind, rule);
+        struct slice payer[3] = {SLICE_LIT(""), SLICE_LIT(""), own[2]};
+        if (r)
+            return purse_get(q, kind, payer, r->of[kind], now_ms);
+    }
+    return NULL;
+}
+
+void quota_enter(struct quota_book *q, struct quota_payer *p, struct slice principal,
+                 struct slice client_id, struct slice address, int64_t now_ms)
+{
+    if (p->edition == q->edition)
+        return;
+    struct slice own[3] = {principal, client_id, address};
+    struct quota_payer now = {.edition = q->edition};
+    for (int k = 0; k < QUOTA_KINDS; k++)
+        now.purse[k] = find(q, k, own, now_ms);
+    quota_leave(p);
+    *p = now;
+}
+
+void quota_leave(struct quota_payer *p)
+{
+    for (int k = 0; k < QUOTA_KINDS; k++)
+        if (p->purse[k])
+            p->purse[k]->refs--;
+    *p = (struct quota_payer){0};
+}
+
+/* Microseconds in which the rate brings so much. */
+static int64_t worth_us(const struct quota_purse *p, enum quota_kind kind, uint64_t amount)
+{
+    double per_s = kind == QUOTA_REQUESTS ? (double)p->rate * US_PER_S / 100 : (double)p->rate;
+    double us = (double)amount * US_PER_S / per_s;
+    return us < (double)DEBT_MAX_US ? (int64_t)us : DEBT_MAX_US;
+}
+
+void quota_charge(struct quota_payer *payer, enum quota_kind kind, uint64_t amount, int64_t now_ms)
+{
+    struct quota_purse *p = payer->purse[kind];
+    if (!p)
+        return;
+    int64_t now_us = now_ms * US_PER_MS, full_us = now_us - QUOTA_BURST_MS * US_PER_MS;
+    p->paid_us = (p->paid_us > full_us ? p->paid_us : full_us) + worth_us(p, kind, amount);
+    if (p->paid_us > now_us + DEBT_MAX_US)
+        p->paid_us = now_us + DEBT_MAX_US;
+}
+
+int64_t quota_pause_ms(const struct quota_payer *payer, int64_t now_ms)
+{
+    int64_t until_us = now_ms * US_PER_MS;
+    for (int k = 0; k < QUOTA_KINDS; k++)
+        if (payer->purse[k] && payer->purse[k]->paid_us > until_us)
+            until_us = payer->purse[k]->paid_us;
+    return until_us / US_PER_MS - now_ms;
+}
+
+uint64_t quota_most(const struct quota_payer *payer, enum quota_kind kind)
+{
+    const struct quota_purse *p = payer->purse[kind];
+    return p ? (uint64_t)p->rate * (QUOTA_BURST_MS / 1000) : UINT64_MAX;
+}

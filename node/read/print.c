@@ -1,0 +1,223 @@
+#include "read/print.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+
+enum { SHOWN_MAX_BYTES = 16 << 10 }; /* of a value, to people */
+
+static struct sign_record take_record(struct printer *p, const struct reader_record *r)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    size_t n = 0;
+    wire_header_iter_init(&it, &r->wire);
+    while (wire_header_next(&it, &h)) {
+        MEM_ROOM(p->header, n, p->headers_cap, 16);
+        p->header[n++] = (struct sign_header){h.key, h.value};
+    }
+    return (struct sign_record){p->origin, r->wire.key, r->wire.value, p->header, n};
+}
+
+/* ---- for people ---- */
+
+/* As some languages write bytes: \xNN is one, so each can be told again. */
+static void add_bytes(struct bytes *out, struct slice s)
+{
+    bytes_add_str(out, "b\"");
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '\\' || s.p[i] == '"')
+            bytes_printf(out, "\\%c", s.p[i]);
+        else if (s.p[i] >= 0x20 && s.p[i] < 0x7F)
+            bytes_add_u8(out, s.p[i]);
+        else
+            bytes_printf(out, "\\x%02x", s.p[i]);
+    }
+    bytes_add_u8(out, '"');
+}
+
+/* Terminals obey DEL and U+0080 to U+009F, as they do the controls below, which are no text. */
+static bool is_obeyed(struct slice s)
+{
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] == 0x7F || (s.p[i] == 0xC2 && i + 1 < s.n && s.p[i + 1] < 0xA0))
+            return true;
+    return false;
+}
+
+/* Only a record's first line begins in the first column, so no value can pretend to be one. */
+static void add_lines(struct bytes *out, struct slice s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        bytes_add_u8(out, s.p[i]);
+        if (s.p[i] == '\n')
+            bytes_add_str(out, "  ");
+    }
+}
+
+static void add_shown(struct bytes *out, enum shown kind, struct slice s)
+{
+    struct slice part = s;
+    if (part.n > SHOWN_MAX_BYTES) {
+        part.n = SHOWN_MAX_BYTES;
+        while (kind != SHOWN_BINARY && (part.p[part.n] & 0xC0) == 0x80)
+            part.n--;
+    }
+    if (kind == SHOWN_NULL)
+        bytes_add_str(out, "null");
+    else if (kind == SHOWN_BINARY || is_obeyed(part))
+        add_bytes(out, part);
+    else
+        add_lines(out, part);
+    if (part.n < s.n) {
+        char size[TIME_TEXT_SIZE];
+        size_text((int64_t)s.n, size);
+        bytes_printf(out, " ... (%s in all; -o json has them)", size);
+    }
+}
+
+/* A key, a header's name or its value, on the line where it stands. */
+static void add_short(struct bytes *out, enum shown kind, struct slice s)
+{
+    bool long_one = kind == SHOWN_TEXT && memchr(s.p, '\n', s.n) != NULL;
+    add_shown(out, long_one ? SHOWN_BINARY : kind, s);
+}
+
+static void add_signer(struct printer *p, const struct sign_record *r)
+{
+    switch (signers_check(&p->signers, r)) {
+    case SIGNER_NONE:
+        break;
+    case SIGNER_VALID:
+        bytes_printf(&p->line, "  signed by %s", p->signers.kid);
+        break;
+    case SIGNER_INVALID:
+        bytes_printf(&p->line, "  SIGNATURE DOES NOT HOLD%s%s", p->signers.kid[0] ? ": " : "",
+                     p->signers.kid);
+        break;
+    case SIGNER_UNKNOWN:
+        bytes_printf(&p->line, "  signed by %s, which is not known", p->signers.kid);
+        break;
+    }
+}
+
+static void add_for_people(struct printer *p, const struct reader_record *r,
+                           const struct sign_record *s)
+{
+    char time[TIME_TEXT_SIZE];
+    struct slice text = SLICE_NULL;
+    struct bytes *out = &p->line;
+    time_text(r->time_ms, time);
+    bytes_printf(out, "%s  partition %d  offset %lld", time, r->partition, (long long)r->offset);
+    if (s->key.p != NULL) {
+        bytes_add_str(out, "  key ");
+        enum shown kind = values_show(&p->values, &p->values.key, s, &text);
+        add_short(out, kind, text);
+    }
+    add_signer(p, s);
+    bytes_add_u8(out, '\n');
+    for (size_t i = 0; i < s->headers_n; i++) {
+        struct slice value = s->headers[i].value;
+        if (slice_eq_str(s->headers[i].name, SIGN_HEADER_NAME))
+            continue;
+        bytes_add_str(out, "  ");
+        add_short(out, values_kind(s->headers[i].name), s->headers[i].name);
+        bytes_add_str(out, ": ");
+        add_short(out, values_kind(value), value);
+        bytes_add_u8(out, '\n');
+    }
+    enum shown kind = values_show(&p->values, &p->values.value, s, &text);
+    bytes_add_str(out, "  ");
+    add_shown(out, kind, text);
+    bytes_add_str(out, kind == SHOWN_NULL ? " (deletes the key)\n" : "\n");
+}
+
+/* ---- for programs ---- */
+
+/* "name", or "name_base64" for what is neither JSON nor text. */
+static void put_shown(struct json_writer *w, const char *name, enum shown kind, struct slice s)
+{
+    char other[32];
+    struct bytes text = {0};
+    if (kind != SHOWN_BINARY) {
+        json_name(w, name);
+        if (kind == SHOWN_NULL)
+            json_put_null(w);
+        else if (kind == SHOWN_JSON)
+            json_put_raw(w, s);
+        else
+            json_put_string(w, s);
+        return;
+    }
+    (void)snprintf(other, sizeof other, "%s_base64", name);
+    json_name(w, other);
+    base64_add(&text, s);
+    json_put_string(w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+static void put_signer(struct printer *p, const struct sign_record *r, struct json_writer *w)
+{
+    static const char *const words[] = {
+        [SIGNER_VALID] = "valid", [SIGNER_INVALID] = "invalid", [SIGNER_UNKNOWN] = "unknown-key"};
+    enum signer_state state = signers_check(&p->signers, r);
+    if (state == SIGNER_NONE)
+        return;
+    json_member_text(w, "signed_by", slice_str(p->signers.kid));
+    json_member_cstr(w, "signature", words[state]);
+}
+
+static void add_json(struct printer *p, const struct reader_record *r, const struct sign_record *s)
+{
+    struct json_writer w;
+    char time[TIME_TEXT_SIZE];
+    struct slice text = SLICE_NULL;
+    time_text(r->time_ms, time);
+    json_writer_init(&w, &p->line);
+    json_begin_object(&w);
+    json_member_text(&w, "topic", p->topic);
+    json_member_int(&w, "partition", r->partition);
+    json_member_int(&w, "offset", r->offset);
+    json_member_cstr(&w, "time", time);
+    enum shown kind = values_show(&p->values, &p->values.key, s, &text);
+    put_shown(&w, "key", kind, text);
+    json_name(&w, "headers");
+    json_begin_array(&w);
+    for (size_t i = 0; i < s->headers_n; i++) {
+        struct slice value = s->headers[i].value;
+        json_begin_object(&w);
+        json_name(&w, "name");
+        json_put_string(&w, s->headers[i].name);
+        put_shown(&w, "value", values_kind(value), value);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    put_signer(p, s, &w);
+    kind = values_show(&p->values, &p->values.value, s, &text);
+    put_shown(&w, "value", kind, text);
+    if (kind == SHOWN_NULL)
+        json_member_bool(&w, "tombstone", true);
+    json_end_object(&w);
+}
+
+void printer_record(struct printer *p, const struct reader_record *r)
+{
+    struct sign_record s = take_record(p, r);
+    bytes_clear(&p->line);
+    if (p->c->format == CLI_TABLE) {
+        add_for_people(p, r, &s);
+        (void)fwrite(p->line.p, 1, p->line.n, stdout);
+        return;
+    }
+    add_json(p, r, &s);
+    if (p->c->format == CLI_YAML)
+        (void)printf("---\n");
+    (void)output_value(p->c, bytes_slice(&p->line));
+}
+
+void printer_free(struct printer *p)
+{
+    values_close(&p->values);
+    signers_free(&p->signers);
+    mem_free(p->header);
+    bytes_free(&p->line);
+}

@@ -1,0 +1,23 @@
+/* One record for people, or as a line of JSON. */
+#ifndef READ_PRINT_H
+#define READ_PRINT_H
+
+#include "operator/reader.h"
+#include "read/signer.h"
+#include "read/value.h"
+
+struct printer {
+    const struct cli *c;
+    struct slice topic;
+    struct slice origin; /* whose contract and signatures its records have: a quarantine's topic */
+    struct values values;
+    struct signers signers;
+    struct sign_header *header; /* of the record at hand */
+    size_t headers_cap;
+    struct bytes line;
+};
+
+void printer_record(struct printer *p, const struct reader_record *r);
+void printer_free(struct printer *p);
+
+#endif

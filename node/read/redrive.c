@@ -1,0 +1,352 @@
+/* writ redrive. The node judges, stores the good ones and puts the others behind the end of the
+ * quarantine (node/broker/produce.c); here its batches are handed over one by one, each with a
+ * producer id and a sequence that follow from its place in the quarantine. So one that is handed
+ * over again, because the answer was lost or this program ended, is stored once. What has been
+ * handed over is deleted there: its log start is all that has to be remembered. */
+#include "read/read.h"
+
+#include "base/codec.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "operator/records.h"
+#include "policy/quarantine.h"
+#include "wire/batch.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+
+enum { PRODUCE_VERSION = 9, DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
+enum { REDRIVE = 1, REDRIVE_ASKS = 2 };
+
+struct reason {
+    char *text; /* owned */
+    uint64_t n;
+};
+
+struct redrive {
+    struct cli *c;
+    struct kafka k;
+    struct slice topic;
+    char *quarantine; /* owned */
+    bool asks;        /* --dry-run */
+    uint64_t seen, refused, total;
+    struct reason reason[REASONS_MAX];
+    size_t reasons_n;
+    struct progress progress;
+    struct bytes batch; /* the one that is handed over */
+};
+
+static volatile sig_atomic_t stopped;
+
+static void on_signal(int number)
+{
+    stopped = number;
+}
+
+static void count_reason(struct redrive *r, struct slice text, uint64_t n)
+{
+    size_t i = 0;
+    r->refused += n;
+    while (i < r->reasons_n && !slice_eq_str(text, r->reason[i].text))
+        i++;
+    if (i == REASONS_MAX)
+        return;
+    if (i == r->reasons_n)
+        r->reason[r->reasons_n++] =
+            (struct reason){.text = mem_strndup((const char *)text.p, text.n)};
+    r->reason[i].n += n;
+}
+
+/* ---- one batch ---- */
+
+static int64_t producer_of(const struct redrive *r, int32_t partition)
+{
+    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
+    uint64_t id = t != NULL ? hash_bytes(slice_of(t->topic_id, 16), (uint64_t)partition) : 0;
+    return (int64_t)(id >> 2) | QUARANTINE_PRODUCER_ID;
+}
+
+/* All of its records were sent to the same partition. */
+static int partition_of(const struct wire_batch *b, int32_t *out, struct err *err)
+{
+    struct bytes plain = {0};
+    struct slice records, text = SLICE_NULL;
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct wire_codec_scratch *codec = wire_codec_scratch_new();
+    int rc = wire_batch_records(b, 64 << 20, codec, &plain, &records, err);
+    if (rc == 0) {
+        wire_record_iter_init(&it, records, b, false);
+        if (wire_record_next(&it, &record, err) == 1)
+            (void)wire_record_header_find(&record, quarantine_header_name[QUARANTINE_PARTITION],
+                                          &text);
+        char number[16];
+        (void)snprintf(number, sizeof number, "%.*s", SLICE_FMT(text));
+        *out = (int32_t)strtol(number, NULL, 10);
+        if (!cli_is_number(number))
+            rc = err_set(err, ERR_CORRUPT,
+                         "offset %" PRId64 " of the quarantine says not where "
+                         "it comes from",
+                         b->base_offset);
+    }
+    wire_codec_scratch_free(codec);
+    bytes_free(&plain);
+    return rc;
+}
+
+static int hand_over_once(struct redrive *r, int32_t partition,
+                          const struct wire_produce_response_partition **answer, struct err *err)
+{
+    struct wire_produce_request_partition p = wire_produce_request_partition_default;
+    struct wire_produce_request_topic t = wire_produce_request_topic_default;
+    struct wire_produce_request req = wire_produce_request_default;
+    void *response = NULL;
+    int32_t node;
+    p.index = partition;
+    p.records = bytes_slice(&r->batch);
+    t.name = r->topic;
+    t.partition_data = &p;
+    t.partition_data_n = 1;
+    req.acks = -1;
+    req.timeout_ms = TIMEOUT_MS;
+    req.topic_data = &t;
+    req.topic_data_n = 1;
+    req.redrives = r->asks ? REDRIVE_ASKS : REDRIVE;
+    int rc = kafka_leader(&r->k, r->topic, partition, &node, err);
+    if (rc == 0)
+        rc = kafka_call(&r->k, node, WIRE_PRODUCE, PRODUCE_VERSION, &req, &response, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_produce_response *got = response;
+    if (got->responses_n != 1 || got->responses[0].partition_responses_n != 1)
+        return err_set(err, ERR_CORRUPT, "node %d answers another question", node);
+    *answer = &got->responses[0].partition_responses[0];
+    rc = kafka_error_of("alter", (*answer)->error_code, "topic", r->topic, partition, err);
+    return rc == ERR_CONFLICT && (*answer)->error_message.n > 0
+               ? err_set(err, rc, "%.*s", SLICE_FMT((*answer)->error_message))
+               : rc;
+}
+
+static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, struct err *err)
+{
+    const struct wire_produce_response_partition *answer = NULL;
+    int64_t since_ms = 0;
+    int32_t partition = 0;
+    int rc = partition_of(b, &partition, err);
+    if (rc != 0)
+        return rc;
+    bytes_clear(&r->batch);
+    bytes_add_slice(&r->batch, b->bytes);
+    wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
+                            (int32_t)(b->base_offset & INT32_MAX));
+    do
+        rc = hand_over_once(r, partition, &answer, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    for (int32_t i = 0; rc == 0 && i < answer->record_errors_n; i++)
+        count_reason(r, answer->record_errors[i].batch_index_error_message,
+                     (uint64_t)answer->record_errors[i].batch_index);
+    if (rc == 0)
+        r->seen += (uint64_t)b->records_count;
+    return rc;
+}
+
+/* ---- one partition of the quarantine ---- */
+
+static int forget(struct redrive *r, int32_t partition, int64_t offset, struct err *err)
+{
+    struct wire_delete_records_request_partition p = wire_delete_records_request_partition_default;
+    struct wire_delete_records_request_topic t = wire_delete_records_request_topic_default;
+    struct wire_delete_records_request req = wire_delete_records_request_default;
+    const struct wire_delete_records_response *got;
+    void *response = NULL;
+    int64_t since_ms = 0;
+    int32_t node;
+    int rc;
+    p.partition_index = partition;
+    p.offset = offset;
+    t.name = slice_str(r->quarantine);
+    t.partitions = &p;
+    t.partitions_n = 1;
+    req.topics = &t;
+    req.topics_n = 1;
+    req.timeout_ms = TIMEOUT_MS;
+    do {
+        rc = kafka_leader(&r->k, t.name, partition, &node, err);
+        if (rc == 0)
+            rc = kafka_call(&r->k, node, WIRE_DELETE_RECORDS, DELETE_VERSION, &req, &response, err);
+        got = response;
+        if (rc == 0)
+            rc = kafka_error_of("delete", got->topics[0].partitions[0].error_code, "topic", t.name,
+                                partition, err);
+    } while (kafka_again(&r->k, rc, &since_ms));
+    return rc;
+}
+
+static int redrive_batches(struct redrive *r, int32_t partition, struct slice records,
+                           int64_t *next, int64_t end, struct err *err)
+{
+    struct bytes all = {0}; /* the answer that holds them is gone with the next request */
+    struct wire_batch b;
+    int rc = 0;
+    bytes_add_slice(&all, records);
+    records = bytes_slice(&all);
+    while (rc == 0 && records.n > 0 && *next < end && stopped == 0) {
+        rc = wire_batch_parse(records, &b, err);
+        if (rc == 0)
+            rc = hand_over(r, partition, &b, err);
+        if (rc != 0)
+            break;
+        *next = wire_batch_last_offset(&b) + 1;
+        if (!r->asks)
+            rc = forget(r, partition, *next, err);
+        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
+        progress_step(&r->progress, r->seen, r->total);
+    }
+    bytes_free(&all);
+    return rc;
+}
+
+static int redrive_partition(struct redrive *r, int32_t partition, int64_t next, int64_t end,
+                             struct err *err)
+{
+    int rc = 0;
+    while (rc == 0 && next < end && stopped == 0) {
+        struct slice records = SLICE_NULL;
+        int64_t since_ms = 0;
+        do
+            rc = records_fetch(&r->k, slice_str(r->quarantine), partition, next, &records, err);
+        while (kafka_again(&r->k, rc, &since_ms));
+        if (rc == 0)
+            rc = redrive_batches(r, partition, records, &next, end, err);
+    }
+    return rc;
+}
+
+/* ---- all of it ---- */
+
+/* What lies there now; what is refused again goes behind it. */
+static int redrive_all(struct redrive *r, struct err *err)
+{
+    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
+    if (t == NULL)
+        return err_set(err, ERR_NOT_FOUND, "%.*s has no quarantine: nothing was ever put aside",
+                       SLICE_FMT(r->topic));
+    int32_t n = t->partitions_n;
+    int64_t *start = mem_zalloc((size_t)n, sizeof *start),
+            *end = mem_zalloc((size_t)n, sizeof *end);
+    int rc = 0;
+    for (int32_t i = 0; i < n && rc == 0; i++) {
+        int64_t since_ms = 0;
+        do
+            rc = kafka_offsets(&r->k, slice_str(r->quarantine), i, &start[i], &end[i], err);
+        while (kafka_again(&r->k, rc, &since_ms));
+        r->total += (uint64_t)(end[i] - start[i]);
+    }
+    progress_start(&r->progress, "Judging");
+    for (int32_t i = 0; i < n && rc == 0 && stopped == 0; i++)
+        rc = redrive_partition(r, i, start[i], end[i], err);
+    progress_end(&r->progress);
+    mem_free(start);
+    mem_free(end);
+    return rc;
+}
+
+/* It stands in the audit log before anything is done. */
+static int tell_audit(const struct redrive *r)
+{
+    struct bytes path = {0};
+    struct answer a;
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, r->c->argument[0]);
+    bytes_add_str(&path, "/redrive");
+    int rc = answer_get(r->c, "POST", bytes_cstr(&path), NULL, &a);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+static void tell_json(const struct redrive *r)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    json_name(&w, "topic");
+    json_put_string(&w, r->topic);
+    json_name(&w, "dry_run");
+    json_put_bool(&w, r->asks);
+    json_name(&w, "accepted");
+    json_put_int(&w, (int64_t)(r->seen - r->refused));
+    json_name(&w, "refused");
+    json_put_int(&w, (int64_t)r->refused);
+    json_name(&w, "reasons");
+    json_begin_array(&w);
+    for (size_t i = 0; i < r->reasons_n; i++) {
+        json_begin_object(&w);
+        json_name(&w, "records");
+        json_put_int(&w, (int64_t)r->reason[i].n);
+        json_name(&w, "why");
+        json_put_cstr(&w, r->reason[i].text);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    json_end_object(&w);
+    (void)output_value(r->c, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+static void tell(const struct redrive *r)
+{
+    if (r->c->format != CLI_TABLE) {
+        tell_json(r);
+        return;
+    }
+    (void)printf("%" PRIu64 " record%s %s into %.*s", r->seen - r->refused,
+                 r->seen - r->refused == 1 ? "" : "s", r->asks ? "would go" : "went",
+                 SLICE_FMT(r->topic));
+    if (r->refused > 0)
+        (void)printf(", %" PRIu64 " %s refused:", r->refused,
+                     r->asks           ? "would still be"
+                     : r->refused == 1 ? "is still"
+                                       : "are still");
+    (void)printf("\n");
+    for (size_t i = 0; i < r->reasons_n; i++)
+        (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
+}
+
+int redrive_run(struct cli *c)
+{
+    struct redrive r = {.c = c, .topic = slice_str(c->argument[0]), .asks = cli_flag(c, "dry-run")};
+    struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
+    struct bytes name = {0};
+    struct err err = {0};
+    bytes_printf(&name, "%s" QUARANTINE_SUFFIX, c->argument[0]);
+    r.quarantine = mem_strndup(bytes_cstr(&name), name.n);
+    bytes_free(&name);
+    int rc = r.asks ? 0 : tell_audit(&r);
+    if (rc == 0)
+        rc = kafka_open(&r.k, c);
+    if (rc == 0) {
+        r.k.stop = &stopped;
+        (void)sigaction(SIGINT, &act, NULL);
+        (void)sigaction(SIGTERM, &act, NULL);
+        rc = kafka_metadata(&r.k, true, &err);
+        if (rc == 0)
+            rc = redrive_all(&r, &err);
+        if (r.seen > 0 || rc == 0)
+            tell(&r);
+        if (rc != 0 && stopped == 0)
+            rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
+    }
+    if (stopped != 0) {
+        (void)fprintf(stderr, "Stopped; the same command goes on from here.\n");
+        rc = CLI_REFUSED;
+    }
+    kafka_close(&r.k);
+    for (size_t i = 0; i < r.reasons_n; i++)
+        mem_free(r.reason[i].text);
+    bytes_free(&r.batch);
+    mem_free(r.quarantine);
+    return rc;
+}

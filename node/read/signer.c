@@ -1,0 +1,88 @@
+#include "read/signer.h"
+
+#include "base/mem.h"
+#include "policy/contract.h"
+
+enum { KEYS_MAX = 1000 }; /* those that come after are asked for each time */
+
+/* kid is PRODUCER/KEY. */
+static void find_in(const struct document *d, const char *id, struct signer_key *out)
+{
+    for (size_t i = 0; d != NULL && i < d->producer.keys_n; i++) {
+        if (!slice_eq_str(d->producer.key[i].id, id))
+            continue;
+        memcpy(out->public_key, d->producer.key[i].public_key, sizeof out->public_key);
+        out->known = true;
+    }
+}
+
+static void ask(const struct cli *c, struct signer_key *out)
+{
+    const char *slash = strchr(out->kid, '/');
+    struct document_errors errors = {0};
+    struct json_doc doc = {0};
+    struct bytes path = {0};
+    struct answer a = {0};
+    if (slash == NULL)
+        return;
+    char *producer = mem_strndup(out->kid, (size_t)(slash - out->kid));
+    bytes_add_str(&path, "/v1/producers");
+    path_add(&path, producer);
+    if (answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 200 &&
+        json_parse(&doc, bytes_slice(&a.body), NULL, NULL) == 0) {
+        uint32_t node = json_get(&doc, 0, "document");
+        struct document *d =
+            json_type(&doc, node) == JSON_OBJECT ? document_parse(&doc, node, &errors) : NULL;
+        find_in(d, slash + 1, out);
+        if (d != NULL)
+            document_free(d);
+    }
+    document_errors_free(&errors);
+    mem_free(producer);
+    json_free(&doc);
+    bytes_free(&path);
+    answer_free(&a);
+}
+
+static const struct signer_key *find_key(struct signers *s)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (strcmp(s->item[i].kid, s->kid) == 0)
+            return &s->item[i];
+    if (s->n == KEYS_MAX)
+        s->n--;
+    MEM_ROOM(s->item, s->n, s->cap, 8);
+    struct signer_key *k = &s->item[s->n++];
+    *k = (struct signer_key){0};
+    memcpy(k->kid, s->kid, sizeof k->kid);
+    ask(s->c, k);
+    return k;
+}
+
+enum signer_state signers_check(struct signers *s, const struct sign_record *r)
+{
+    const struct sign_header *found = NULL;
+    struct sign_envelope e;
+    s->kid[0] = '\0';
+    for (size_t i = 0; i < r->headers_n; i++)
+        if (slice_eq_str(r->headers[i].name, SIGN_HEADER_NAME))
+            found = &r->headers[i];
+    if (found == NULL)
+        return SIGNER_NONE;
+    if (sign_decode(found->value, &e, NULL) != SIGN_OK || e.kid.n >= sizeof s->kid)
+        return SIGNER_INVALID;
+    memcpy(s->kid, e.kid.p, e.kid.n);
+    s->kid[e.kid.n] = '\0';
+    const struct signer_key *k = find_key(s);
+    if (!k->known)
+        return SIGNER_UNKNOWN;
+    return sign_check_context(&e, r) == SIGN_OK &&
+                   sign_verify(&e, r->value, k->public_key) == SIGN_OK
+               ? SIGNER_VALID
+               : SIGNER_INVALID;
+}
+
+void signers_free(struct signers *s)
+{
+    mem_free(s->item);
+}

@@ -1,0 +1,39 @@
+/* Clients that have come in elsewhere: with TLS, or by the admin port. */
+#include "runtime/internal.h"
+
+#include "address/address.h"
+#include "base/mem.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+struct guest {
+    struct runtime *rt;
+    int fd;
+    struct broker_visitor visitor;
+    char peer[ADDRESS_TEXT_BYTES], principal[128], token[64];
+};
+
+/* On the data thread; b NULL: it has ended. */
+static void enter(void *arg, struct broker *b)
+{
+    struct guest *g = arg;
+    if (b)
+        net_adopt(g->rt->net, g->fd, slice_str(g->peer), &g->visitor);
+    else
+        close(g->fd);
+    mem_free(g);
+}
+
+void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
+                         const struct broker_visitor *visitor)
+{
+    struct guest *g = MEM_NEW(struct guest);
+    *g = (struct guest){.rt = rt, .fd = fd, .visitor = *visitor};
+    (void)snprintf(g->peer, sizeof g->peer, "%.*s", SLICE_FMT(peer));
+    (void)snprintf(g->principal, sizeof g->principal, "%.*s", SLICE_FMT(visitor->principal));
+    (void)snprintf(g->token, sizeof g->token, "%.*s", SLICE_FMT(visitor->token));
+    g->visitor.principal = *g->principal ? slice_str(g->principal) : SLICE_NULL;
+    g->visitor.token = slice_str(g->token);
+    runtime_ask_broker(rt, enter, g);
+}

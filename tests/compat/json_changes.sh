@@ -1,0 +1,13 @@
+#!/bin/sh
+# json_changes.sh BUILD [SEED [COUNT]]: random changes of JSON Schemas, judged by values and by a validator
+# from PyPI. For .ci/run.
+set -eu
+build=$(cd "$1" && pwd)
+here=$(cd "$(dirname "$0")" && pwd)
+shift
+if [ ! -e "$build/json_changes/done" ]; then
+    python3 -m venv "$build/json_changes"
+    "$build/json_changes/bin/pip" install -q --disable-pip-version-check jsonschema-rs==0.66.1
+    touch "$build/json_changes/done"
+fi
+exec "$build/json_changes/bin/python" "$here/json_changes.py" "$build/tests/compat/json_changes" "$@"

@@ -1,0 +1,160 @@
+"""A deleted topic is brought back: what it held, what groups had read of it, while nodes die."""
+import subprocess
+import sys
+import tempfile
+from typing import Any
+
+from cluster import Cluster
+
+from node import BINARY, Node, main, wait
+
+POLICY = {"kind": "Policy", "name": "keep", "prefix": "kept.", "deletion": {"grace": "1h"}}
+CONTRACT = {"kind": "Topic", "name": "kept.a", "team": "t", "partitions": 3, "value": {"format": "bytes"}}
+
+
+def writ(n: Any, *args: str, code: int = 0, by: str = "") -> str:
+    """The command line, as a person uses it; what it says. by: a named token."""
+    with tempfile.NamedTemporaryFile("w", suffix=".token") as token:
+        token.write(by or n.status["token"])
+        token.flush()
+        done = subprocess.run([BINARY, *args, "--server", ",".join(m["admin"] for m in n.status["nodes"]),
+                               "--token-file", token.name],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
+    assert done.returncode == code, f"writ {args}: {done.returncode} {done.stdout}"
+    return done.stdout
+
+
+def token(n: Any, name: str, role: str) -> str:
+    """Another person's."""
+    return next(w for w in writ(n, "token", "add", name, "--role", role).split() if w.startswith("writ_"))
+
+
+def apply(n: Any, *documents: dict[str, Any]) -> None:
+    """All of them, as one change."""
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": list(documents)})
+    assert status == 200, body
+
+
+def read(n: Any, topic: str, group: str) -> set[str]:
+    """What a member of the group gets that the group has not read yet; it commits that."""
+    done = subprocess.run(["timeout", "6", "kcat", "-q", "-b", n.kafka, "-G", group, topic, "-X",
+                           "auto.offset.reset=earliest", "-X", "auto.commit.interval.ms=200"],
+                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=False)
+    return set(done.stdout.split())
+
+
+def test_comes_back_while_a_node_dies() -> None:
+    """Three nodes; the controller is killed right after it was asked."""
+    with Cluster("--governance", "optional", "--set", "group-initial-rebalance-delay=0ms") as c:
+        apply(c, {"kind": "Team", "name": "t"}, POLICY, {**CONTRACT, "replicas": 3, "min_insync_replicas": 2},
+              {"kind": "Producer", "name": "p", "team": "t", "topics": ["kept.*"], "principals": ["anonymous"]})
+        c.produce("kept.a", [str(i) for i in range(300)])
+        assert read(c, "kept.a", "g") == {str(i) for i in range(300)}
+        topic = c.http("GET", "/v1/topics/kept.a")[1]["topic_id"]
+        said = writ(c, "delete", "topic", "kept.a", "--accept", "loses-records")
+        assert "writ topic undelete kept.a" in said, said
+        assert c.http("GET", "/v1/topics/kept.a")[0] == 404
+        assert "kept.a" not in c.kcat("-L").stdout
+        assert "kept.a" in writ(c, "topic", "list", "--deleted")
+        first = c.http("GET", "/v1/cluster")[1]["controller"]
+        c.call("kill", str(first))
+        alive = next(n for n in (1, 2, 3) if n != first)
+        writ(c, "topic", "undelete", "kept.a")
+        wait(lambda: c.at(alive, "GET", "/v1/topics/kept.a")[0] == 200)
+        c.call("start", str(first), "--wait")
+        assert c.http("GET", "/v1/topics/kept.a")[1]["topic_id"] == topic
+        assert sorted(c.consume("kept.a"), key=int) == [str(i) for i in range(300)]
+        c.produce("kept.a", ["new"])
+        assert read(c, "kept.a", "g") == {"new"}
+
+
+def test_goes_in_its_time() -> None:
+    """A node that is down when the topic is deleted, and again when its time is over."""
+    with Node("--governance", "optional") as n:
+        apply(n, *({"kind": "Policy", "name": p, "prefix": p, "deletion": {"grace": g}} for p, g in (("long", "1h"), ("short", "4s"))))
+        for topic in ("long", "short"):
+            n.produce(topic, ["1", "2"])
+        done = subprocess.run([sys.executable, "-c", DELETE, n.kafka, "long", "short"], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
+        assert done.returncode == 0, done.stdout
+        assert "was deleted and is kept" in writ(n, "delete", "topic", "long", code=1), "Kafka's DeleteTopics keeps it"
+        n.kill()
+        n.start()
+        wait(lambda: "short" not in writ(n, "topic", "list", "--deleted"))
+        # Its time may be over before the node is up again: it says the same.
+        wait(lambda: any('"topic removed","topic":"short"' in line for line in n.log().splitlines()), seen=n.log)
+        writ(n, "topic", "undelete", "short", code=1)
+        n.produce("short", ["3"])
+        assert n.consume("short") == ["3"]
+        assert "long" in writ(n, "topic", "list", "--deleted")
+
+
+def test_waits_for_a_second_person() -> None:
+    """The same person cannot agree; what nobody agrees to is not done."""
+    with Node("--governance", "optional") as n:
+        apply(n, {"kind": "Policy", "name": "two", "deletion": {"approval": True}})
+        n.produce("a", ["1"])
+        said = writ(n, "delete", "topic", "a", "--accept", "loses-records", code=1)
+        assert "writ change accept 1" in said, said
+        assert "delete the topic a" in writ(n, "change", "list")
+        assert "/v1/topics/a" in writ(n, "change", "show", "1")
+        assert "another person" in writ(n, "change", "accept", "1", code=1)
+        assert n.consume("a") == ["1"]
+        writ(n, "change", "refuse", "1")
+        assert "No change waits" in writ(n, "change", "list")
+        second = token(n, "second", "administrator")
+        writ(n, "delete", "topic", "a", "--accept", "loses-records", code=1)
+        writ(n, "change", "accept", "2", by=second)
+        assert n.http("GET", "/v1/topics/a")[0] == 404
+        last = n.http("GET", "/v1/audit?limit=5")[1]["items"]
+        assert any(e["principal"] == "admin" and e["detail"].get("accepted_by") == "second" for e in last), last
+
+        apply(n, {"kind": "Team", "name": "t"},
+              {"kind": "Producer", "name": "p", "team": "t", "topics": ["t.*"], "principals": ["anonymous"]},
+              *({"kind": "Topic", "name": name, "team": "t", "value": {"format": "bytes"}} for name in ("t.a", "t.b")))
+        n.produce("t.a", ["1"])
+        n.produce("t.b", ["1"])
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as f:
+            f.write("kind: Team\nname: t\n")
+            f.flush()
+            writ(n, "apply", "-f", f.name, "--prune", "--scope", "t.", "--accept", "loses-records", code=1)
+        assert "topic t.a,delete the topic t.b" in writ(n, "change", "list"), "one change, one line"
+
+
+def test_owners_are_asked() -> None:
+    """With access on, who opens another team's topic waits for that team."""
+    with Node("--governance", "optional") as n:
+        apply(n, {"kind": "Team", "name": "orders", "members": ["ann"]}, {"kind": "Team", "name": "pay", "members": ["bob"]},
+              {"kind": "Topic", "name": "orders.new", "team": "orders", "value": {"format": "bytes"}},
+              {"kind": "Grant", "name": "root", "principals": ["root"], "role": "administrator"})
+        ann, bob = token(n, "ann", "owner"), token(n, "bob", "owner")
+        writ(n, "access", "on")
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as f:
+            f.write("kind: Producer\nname: billing\nteam: pay\ntopics: [orders.new]\nprincipals: [billing]\n")
+            f.flush()
+            assert "opens orders.new, a topic of the team orders" in writ(n, "plan", "-f", f.name, by=bob)
+            assert "writ change accept 1" in writ(n, "apply", "-f", f.name, by=bob, code=1)
+        writ(n, "change", "accept", "1", by=bob, code=1)
+        assert "Producer" not in writ(n, "describe", "topic", "orders.new")
+        writ(n, "change", "accept", "1", by=ann)
+        assert "billing" in writ(n, "describe", "topic", "orders.new")
+        writ(n, "delete", "topic", "orders.new", "--accept", "loses-records", by=bob, code=1)
+
+        # Who wrote it hears that it is gone, not that it has no rights, and its team sees who still asks.
+        apply(n, {**POLICY, "prefix": "orders."}, {"kind": "Grant", "name": "w", "principals": ["anonymous"],
+                                                   "role": "producer", "topics": ["orders.*"]})
+        writ(n, "delete", "topic", "orders.new", by=ann)
+        said = n.kcat("-P", "-t", "orders.new", "-X", "topic.metadata.propagation.max.ms=100",
+                      stdin="x\n", check=False).stderr
+        assert "uthorization" not in said and "nknown topic" in said, said
+        assert "topic.deleted" in writ(n, "rejections", by=ann)
+
+
+DELETE = """
+import sys
+from kafka.admin import KafkaAdminClient
+KafkaAdminClient(bootstrap_servers=sys.argv[1]).delete_topics(sys.argv[2:])
+"""
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

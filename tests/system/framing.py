@@ -1,0 +1,184 @@
+"""Values that name their schema, as serializers for schema registries write them."""
+import json
+import os
+import subprocess
+import sys
+import uuid
+
+import kafka
+
+import node
+
+TEAM = {"kind": "Team", "name": "orders"}
+PRODUCER = {"kind": "Producer", "name": "shop", "team": "orders", "topics": ["*"], "principals": ["anonymous"]}
+COUNT = {"type": "record", "name": "Count", "fields": [{"name": "n", "type": "int"}]}
+WIDER = {"type": "record", "name": "Count",
+         "fields": [{"name": "n", "type": "int"}, {"name": "by", "type": "string", "default": ""}]}
+
+
+def topic(name: str, schema: object, **value: object) -> dict[str, object]:
+    return {"kind": "Topic", "name": name, "team": "orders",
+            "value": {"format": "avro", "schema": schema, "framing": "confluent", **value}}
+
+
+def apply(n: node.Node, *documents: object) -> None:
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, *documents]})
+    assert status == 200, (status, body)
+
+
+def schema_id(n: node.Node, name: str) -> int:
+    return int(n.http("GET", f"/v1/topics/{name}")[1]["schema_id"])
+
+
+def framed(number: int, payload: bytes) -> bytes:
+    return b"\0" + number.to_bytes(4, "big") + payload
+
+
+def send(n: node.Node, name: str, value: bytes, *more: str) -> str:
+    """The value as a file; "" or why it was refused."""
+    path = os.path.join(n.base, "value")
+    with open(path, "wb") as f:
+        f.write(value)
+    refused_before = len(n.http("GET", "/v1/rejections?limit=100")[1]["items"])
+    done = n.kcat("-P", "-t", name, "-X", "acks=all", *more, path, check=False)
+    if done.returncode == 0:
+        return ""
+    entries = n.http("GET", "/v1/rejections?limit=100&order=asc")[1]["items"]
+    assert len(entries) == refused_before + 1, entries
+    return f"{entries[-1]['code']}: {entries[-1]['detail']}"
+
+
+def test_confluent() -> None:
+    with node.Node() as n:
+        apply(n, topic("counts", COUNT), topic("others", {"type": "long"}))
+        mine, other = schema_id(n, "counts"), schema_id(n, "others")
+        assert send(n, "counts", framed(mine, b"T")) == ""
+        assert "payload.malformed" in send(n, "counts", framed(mine, b"TT"))
+        assert "schema.missing" in send(n, "counts", b"T")
+        assert "schema.unknown" in send(n, "counts", framed(999, b"T"))
+        assert "others-value" in send(n, "counts", framed(other, b"T"))
+        status, body, _ = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}})
+        assert status == 200 and body["accepted"] and body["value"] == {"n": 42}, body
+
+
+def test_older_versions() -> None:
+    with node.Node() as n:
+        apply(n, topic("counts", COUNT))
+        old = schema_id(n, "counts")
+        apply(n, topic("counts", WIDER))
+        new = schema_id(n, "counts")
+        assert old != new
+        assert send(n, "counts", framed(new, b"T\0")) == ""
+        assert "schema.retired" in send(n, "counts", framed(old, b"T"))
+        apply(n, topic("counts", WIDER, accept="compatible"))
+        assert send(n, "counts", framed(old, b"T")) == ""
+        n.kill()
+        n.start()
+        assert send(n, "counts", framed(old, b"T")) == ""
+        assert "payload" in send(n, "counts", framed(old, b"T\0"))
+
+
+def test_topic_in_use() -> None:
+    """Applications have registered three schemas before their topic gets a contract with the last."""
+    other = {"type": "record", "name": "Count", "fields": [{"name": "of", "type": "string"}]}
+    with node.Node() as n:
+        assert n.http("PUT", "/config/counts-value", {"compatibility": "NONE"})[0] == 200
+        ids = []
+        for schema in (other, COUNT, WIDER):
+            status, body, _ = n.http("POST", "/subjects/counts-value/versions", {"schema": json.dumps(schema)})
+            assert status == 200, (status, body)
+            ids.append(body["id"])
+        apply(n, topic("counts", WIDER, accept="compatible"))
+        assert n.http("GET", "/subjects/counts-value/versions")[1] == [1, 2, 3]
+        assert schema_id(n, "counts") == ids[2]
+        assert send(n, "counts", framed(ids[2], b"T\0")) == ""
+        assert send(n, "counts", framed(ids[1], b"T")) == ""
+        assert "schema.retired" in send(n, "counts", framed(ids[0], b"\2a"))
+        apply(n, topic("counts", COUNT, accept="compatible"))
+        assert send(n, "counts", framed(ids[1], b"T")) == ""
+
+
+def test_keys() -> None:
+    with node.Node() as n:
+        key = {"format": "avro", "schema": {"type": "long"}, "framing": "confluent"}
+        apply(n, {**topic("counts", COUNT, framing="none"), "key": key})
+        body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}, "key": 7})[1]
+        assert body["accepted"], body
+        body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}, "key_base64": "Dg=="})[1]
+        assert body["verdict"]["code"] == "schema.missing" and "key.framing" in body["verdict"]["rule"], body
+
+
+def test_references() -> None:
+    """A type of another subject, by the registry's own way of naming it."""
+    money = {"type": "record", "name": "Money", "namespace": "shop", "fields": [{"name": "cents", "type": "long"}]}
+    order = {"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "total", "type": "Money"}]}
+    with node.Node() as n:
+        status, body, _ = n.http("POST", "/subjects/money/versions", {"schema": json.dumps(money)})
+        assert status == 200, (status, body)
+        document = topic("orders", order, framing="none", references={"shop.Money": "money@7"})
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, document]})
+        assert status == 422 and "money@7" in json.dumps(body), (status, body)
+        document["value"]["references"] = {"shop.Money": "money"}  # type: ignore[index]
+        apply(n, document)
+        assert send(n, "orders", b"T") == ""
+        assert "payload" in send(n, "orders", b"TT")
+        before = n.http("GET", "/v1/catalogue")[1]["version"]
+        apply(n, document)
+        assert n.http("GET", "/v1/catalogue")[1]["version"] == before
+        # A serializer that keeps Money apart, as the registry has it, is known by it.
+        status, body, _ = n.http("POST", "/subjects/orders-value/versions", {
+            "schema": json.dumps(order), "references": [{"name": "shop.Money", "subject": "money", "version": 1}]})
+        assert status == 200 and body["version"] == 1, (status, body)
+        # So is one that has it in place, without the namespace that is the order's too.
+        inner = {name: value for name, value in money.items() if name != "namespace"}
+        within = {**order, "fields": [{"name": "total", "type": inner}]}
+        for path in ("/subjects/orders-value/versions", "/subjects/orders-value"):
+            status, body, _ = n.http("POST", path, {"schema": json.dumps(within)})
+            assert status == 200 and body["version"] == 1, (status, body)
+
+
+def test_header() -> None:
+    with node.Node() as n:
+        apply(n, topic("counts", COUNT, framing="header"))
+        assert "schema.missing" in send(n, "counts", b"T")
+        body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}})[1]
+        assert body["accepted"], body
+        guid = uuid.UUID(n.http("GET", "/subjects/counts-value/versions/latest")[1]["guid"])
+        producer = kafka.KafkaProducer(bootstrap_servers=n.kafka, acks="all")
+        for value, good in ((b"T", True), (b"TT", False)):
+            sent = producer.send("counts", value, headers=[("__value_schema_id", b"\1" + guid.bytes)])
+            try:
+                sent.get(20)
+                assert good
+            except kafka.errors.KafkaError:
+                assert not good
+
+
+def test_protobuf() -> None:
+    """Behind the id stands which of the schema's messages the value is: 0 for the first."""
+    text = 'syntax = "proto3"; message Count { int32 n = 1; } message Other { string s = 1; }'
+    with node.Node() as n:
+        apply(n, topic("counts", text, format="protobuf"))
+        mine = schema_id(n, "counts")
+        assert send(n, "counts", framed(mine, b"\0\x08\x2a")) == ""
+        assert send(n, "counts", framed(mine, b"\0\x08")) != ""
+        body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}})[1]
+        assert body["accepted"] and body["value"] == {"n": 42}, body
+        # What stands there is no part of the value when another schema is tried on stored ones.
+        wider = topic("counts", text.replace("n = 1;", "n = 1; string by = 2;"), format="protobuf")
+        env = dict(os.environ, WRIT_SERVER=n.status["nodes"][0]["admin"], WRIT_TOKEN=n.status["token"])
+        told = subprocess.run([node.BINARY, "plan", "-f", "-", "--sample", "10"], input=json.dumps(wider), text=True,
+                              env=env, capture_output=True, timeout=60, check=False).stdout
+        assert "of the last 1 records the new schema would refuse 0" in told, told
+
+
+def test_contract_without_frames() -> None:
+    with node.Node() as n:
+        apply(n, topic("counts", COUNT, framing="none"))
+        why = send(n, "counts", framed(1, b"T"))
+        assert "value.framing: confluent" in why, why
+        assert json.dumps(n.http("GET", "/v1/topics/counts")[1]).count("accept") == 0
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

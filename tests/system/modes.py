@@ -1,0 +1,96 @@
+"""Bringing a contract to a topic in use: off, shadow, quarantine, enforce; and what was refused back into it."""
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+from typing import Any
+
+from cluster import Cluster
+from governing import PRODUCER, TEAM, TOPIC
+
+import node
+
+
+def apply(n: Any, mode: str) -> None:
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, dict(TOPIC, mode=mode)]})
+    assert status == 200, body
+
+
+def test_shadow() -> None:
+    lines = ['{"total": 1}', '{"total": -5}', "x"]
+    with node.Node() as n:
+        apply(n, "off")
+        n.produce("shop.orders", lines)
+        apply(n, "shadow")
+        n.produce("shop.orders", lines)
+        assert n.consume("shop.orders") == lines + lines
+        told = n.http("GET", "/v1/rejections?topic=shop.orders&order=asc")[1]["items"]
+        assert [(x["outcome"], x["code"]) for x in told] == [
+            ("shadow", "payload.invalid"), ("shadow", "payload.malformed")], told
+        listed = n.http("GET", "/v1/topics?mode=shadow")[1]["items"]
+        assert [x["name"] for x in listed] == ["shop.orders"], listed
+        apply(n, "enforce")
+        assert n.produce("shop.orders", lines, check=False).returncode != 0
+
+
+def judged(least: int, **more: Any) -> dict[str, Any]:
+    """The contract of totals from `least` on."""
+    schema = {"type": "object", "properties": {"total": {"type": "number", "minimum": least}}}
+    return dict(TOPIC, value={"format": "json", "schema": schema}, partitions=2, replicas=3,
+                min_insync_replicas=2, **more)
+
+
+def totals(n: Any, topic: str) -> list[int]:
+    return sorted(json.loads(x)["total"] for x in n.consume(topic))
+
+
+def redrive(n: Any, *words: str) -> dict[str, Any]:
+    done = n.writ("redrive", "shop.orders", "-o", "json", *words)
+    told: dict[str, Any] = json.loads(done.stdout)
+    return told
+
+
+def test_quarantine_while_a_node_dies() -> None:
+    """One bad record in each batch; the node that leads the quarantine is killed, and the program that redrives."""
+    good, bad = [], []
+    with Cluster() as c:
+        status, body, _ = c.http("POST", "/v1/apply",
+                                 {"documents": [TEAM, PRODUCER, judged(0, mode="quarantine")]})
+        assert status == 200, body
+        for i in range(1, 31):
+            if i == 10:
+                victim = c.partition("shop.orders.quarantine")["leader"]
+                c.call("kill", str(victim))
+            if i == 20:
+                c.call("start", str(victim), "--wait")
+            lines = [10 * i, -10 * i, 10 * i + 1]
+            c.produce("shop.orders", [json.dumps({"total": x}) for x in lines], "-X", "enable.idempotence=true")
+            good += [lines[0], lines[2]]
+            bad.append(lines[1])
+        assert totals(c, "shop.orders") == sorted(good)
+        assert totals(c, "shop.orders.quarantine") == sorted(bad)
+
+        # The contract takes some of them now.
+        status, body, _ = c.http("POST", "/v1/apply", {"documents": [judged(-200, mode="enforce")]})
+        assert status == 200, body
+        told = redrive(c, "--dry-run")
+        assert (told["accepted"], told["refused"]) == (20, 10), told
+        assert told["reasons"] == [{"records": 10, "why": "payload.invalid at /total: must be >= -200"}], told
+        assert totals(c, "shop.orders") == sorted(good)
+        words = [node.BINARY, "redrive", "shop.orders", "--data", c.me["data"]]
+        for pause_s in (0.05, 0.08, 0.12, 0.2):
+            with subprocess.Popen(words, stdout=subprocess.DEVNULL) as first:
+                time.sleep(pause_s)
+                os.kill(first.pid, signal.SIGKILL)
+        redrive(c)
+        back = [x for x in bad if x >= -200]
+        assert totals(c, "shop.orders") == sorted(good + back)
+        assert totals(c, "shop.orders.quarantine") == sorted(set(bad) - set(back))
+        audited = c.http("GET", "/v1/audit?action=redrive")[1]["items"]
+        assert audited and audited[0]["target"] == "Topic/shop.orders", audited
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

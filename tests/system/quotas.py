@@ -1,0 +1,66 @@
+"""Quotas: a producer and a consumer are held to their rates, others beside them are not."""
+import os
+import subprocess
+import sys
+import time
+from typing import Any
+
+import node
+
+KIB = 1024
+
+
+def quota(name: str, **limits: Any) -> dict[str, Any]:
+    return {"kind": "Quota", "name": name, **limits}
+
+
+def apply(n: Any, *documents: dict[str, Any]) -> None:
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": list(documents)})
+    assert status == 200, body
+
+
+def send(n: Any, client: str, records: int) -> float:
+    """Records of a KiB that do not compress; how long that took."""
+    lines = "".join(os.urandom(KIB // 2).hex()[: KIB - 1] + "\n" for _ in range(records))
+    began = time.monotonic()
+    subprocess.run(["kcat", "-P", "-b", n.kafka, "-t", "t", "-X", f"client.id={client}", "-X", "batch.size=20000",
+                    "-X", "linger.ms=1", "-X", "max.in.flight=5"], input=lines, text=True, check=True, timeout=120)
+    return time.monotonic() - began
+
+
+def read(n: Any, client: str) -> float:
+    began = time.monotonic()
+    subprocess.run(["kcat", "-C", "-b", n.kafka, "-t", "t", "-e", "-o", "beginning", "-X", f"client.id={client}",
+                    "-X", "fetch.message.max.bytes=65536"], check=True, timeout=120, stdout=subprocess.DEVNULL)
+    return time.monotonic() - began
+
+
+def paused_ms(n: Any) -> int:
+    """How long clients had to pause until now, together."""
+    text = n.http("GET", "/metrics")[1]
+    return next(int(line.split()[1]) for line in text.splitlines()
+                if line.startswith("writ_quota_pause_milliseconds_total "))
+
+
+def main() -> int:
+    """Pauses are what is judged: how long else it takes is the machine's affair."""
+    with node.Node("--governance", "off") as n:
+        apply(n, quota("slow", client_id="slow", produce="100KiB", fetch="200KiB"))
+        send(n, "fast", 1500)
+        assert paused_ms(n) == 0
+        took = send(n, "slow", 1800)  # ten seconds' worth at once, the rest at the rate
+        paused = paused_ms(n)
+        assert took > 5 and paused < 12000, (took, paused)
+        read(n, "fast")
+        assert paused_ms(n) == paused
+        assert read(n, "slow") > 4
+        assert paused_ms(n) > paused
+        apply(n, quota("slow", client_id="slow", fetch="100MiB"))  # in force at once, on old connections too
+        paused = paused_ms(n)
+        send(n, "slow", 1500)
+        assert paused_ms(n) == paused
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,139 @@
+"""writ read: what a topic holds, for people and programs, while nodes come and go."""
+import base64
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import time
+
+from cluster import Cluster
+
+from node import BINARY, Node, main, wait
+
+WORLD = """
+{kind: Team, name: shop}
+---
+{kind: Producer, name: web, team: shop, topics: [shop.*], principals: [anonymous], keys: [{id: k1, public_key: "%s"}]}
+---
+{kind: Topic, name: shop.orders, team: shop, partitions: 3, replicas: %d, value: {format: json, schema: {type: object}}}
+---
+{kind: Topic, name: shop.paid, team: shop, replicas: %d, value: {format: avro, schema: {type: record, name: Paid, fields: [
+ {name: id, type: string}, {name: cents, type: long}]}}}
+---
+{kind: Topic, name: shop.raw, team: shop, replicas: %d, value: {format: bytes}}
+"""
+
+
+class Reader:
+    """The command line beside a cluster."""
+
+    def __init__(self, n: Node, replicas: int = 1) -> None:
+        self.n = n
+        admins = [node["admin"] for node in n.status["nodes"]]
+        self.env = dict(os.environ, WRIT_SERVER=",".join(admins), WRIT_TOKEN=n.status["token"])
+        self.folder = tempfile.TemporaryDirectory(prefix="writ-read-")
+        self.key = os.path.join(self.folder.name, "key")
+        made = self.run("key", "new", "--kid", "web/k1", "--out", self.key)
+        public = made.split("public_key:")[1].split()[0]
+        self.run("apply", "-f", "-", stdin=WORLD % (public, replicas, replicas, replicas))
+
+    def run(self, *words: str, stdin: str = "", code: int = 0) -> str:
+        done = subprocess.run([BINARY, *words], text=True, input=stdin, capture_output=True, timeout=90, env=self.env,
+                              check=False)
+        assert done.returncode == code, (words, done.returncode, done.stdout, done.stderr)
+        return done.stdout if code == 0 else done.stderr
+
+    def read(self, topic: str, *words: str) -> list[dict]:
+        return [json.loads(line) for line in self.run("read", topic, *words, "-o", "json").splitlines()]
+
+    def follow(self, *words: str) -> subprocess.Popen:
+        return subprocess.Popen([BINARY, "read", *words, "-o", "json"], stdout=subprocess.PIPE, env=self.env, text=True)
+
+
+def test_what_a_topic_holds() -> None:
+    with Node() as n:
+        r = Reader(n)
+        assert r.run("read", "shop.orders") == ""
+        assert 'did you mean "shop.orders"' in r.run("read", "shop.order", code=1)
+        for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
+            n.produce("shop.orders", [f'{codec}-{i}:{{"n": {i}, "big": 9007199254740993}}' for i in range(8)], "-K:",
+                      "-z", codec, "-H", "trace=abc")
+        everything = r.read("shop.orders", "--from", "start")
+        assert len(everything) == 40 and everything == sorted(everything, key=lambda x: x["time"])
+        assert [x["key"] for x in r.read("shop.orders")] == [x["key"] for x in everything[-10:]]
+        one = r.read("shop.orders", "--key", "gzip-3")
+        assert [x["value"] for x in one] == [{"n": 3, "big": 9007199254740993}]
+        assert one[0]["headers"] == [{"name": "trace", "value": "abc"}]
+        part, offset = one[0]["partition"], one[0]["offset"]
+        assert r.read("shop.orders", "-p", str(part), "--from", str(offset), "-n", "1") == one
+        between = r.read("shop.orders", "--from", one[0]["time"], "--to", everything[-1]["time"])
+        assert 0 < len(between) < 40 and one[0] in between
+        assert r.read("shop.orders", "--from", "1h") == everything
+        assert "add --partition" in r.run("read", "shop.orders", "--from", "5", code=2)
+        assert "  trace: abc\n" in r.run("read", "shop.orders", "--key", "gzip-3")
+
+
+def test_every_kind_of_value() -> None:
+    with Node() as n:
+        r = Reader(n)
+        value = '{"id": "s"}'
+        signature = r.run("sign", "--key", r.key, "--topic", "shop.orders", "--record-key", "s", stdin=value).strip()
+        n.produce("shop.orders", [f"s:{value}"], "-K:", "-H", signature)
+        assert [(x["signed_by"], x["signature"]) for x in r.read("shop.orders")] == [("web/k1", "valid")]
+        assert "signed by web/k1" in r.run("read", "shop.orders")
+        n.produce("shop.paid", ["\x06p-1\x48"])  # its length, its bytes; 36
+        assert r.read("shop.paid")[0]["value"] == {"id": "p-1", "cents": 36}
+        latest = n.http("GET", "/subjects/shop.paid-value/versions/latest", token=False)[1]
+        odd = os.path.join(r.folder.name, "odd")
+        values = [bytes(range(256)), "zwei\nZeilen äö".encode(), b"x" * 900000, b" [1, 2]", b"[1, 2]",
+                  b"\0" + latest["id"].to_bytes(4, "big") + b"\x06p-1\x48"]  # the schema's id, as serializers write it
+        for v in values:
+            with open(odd, "wb") as f:
+                f.write(v)
+            n.kcat("-P", "-t", "shop.raw", odd)
+        found = r.read("shop.raw")
+        assert base64.b64decode(found[0]["value_base64"]) == values[0]
+        assert [x["value"] for x in found[1:]] == [values[1].decode(), "x" * 900000, " [1, 2]", [1, 2],
+                                                {"id": "p-1", "cents": 36}]
+        people = r.run("read", "shop.raw")
+        n.produce("shop.raw", ["del\x7f, csi\u009b31m"], "-H", "a\n2030-01-01T00:00:00Z\x1b[2J=b")
+        people = r.run("read", "shop.raw")
+        assert not any(c in people for c in ("\n2030", "\x1b", "\x7f", "\u009b")), people[-300:]
+        assert 'b"\\x00\\x01' in people and "\n  Zeilen äö\n" in people and len(people) < 40000
+
+
+def test_following() -> None:
+    with Node() as n:
+        r = Reader(n)
+        n.produce("shop.orders", ['{"n": 0}'])
+        with r.follow("shop.orders", "--follow") as f:
+            assert json.loads(f.stdout.readline())["value"] == {"n": 0}
+            for i in (1, 2):
+                n.produce("shop.orders", [f'{{"n": {i}}}'])
+                assert json.loads(f.stdout.readline())["value"] == {"n": i}
+            f.send_signal(signal.SIGINT)
+            assert f.wait(timeout=60) == -signal.SIGINT
+        with r.follow("shop.orders", "--from", "end") as f:
+            f.stdout.close()  # who reads goes away, and nothing comes
+            f.wait(timeout=60)
+
+
+def test_a_node_dies_meanwhile() -> None:
+    with Cluster() as n:
+        r = Reader(n, 3)
+        n.produce("shop.orders", [f'{{"n": {i}}}' for i in range(300)])
+        with r.follow("shop.orders", "--from", "start", "--follow") as f:
+            seen = {json.loads(f.stdout.readline())["value"]["n"] for _ in range(300)}
+            n.call("kill", "3")
+            time.sleep(1)
+            wait(lambda: n.produce("shop.orders", ['{"n": 300}'], "-p", "0", check=False).returncode == 0)
+            seen.add(json.loads(f.stdout.readline())["value"]["n"])
+            f.kill()
+        assert seen == set(range(301))
+        assert len(r.read("shop.orders", "--from", "start")) >= 301
+
+
+if __name__ == "__main__":
+    import __main__
+    main(__main__)

@@ -1,0 +1,99 @@
+"""The schema registry on three nodes: asked anywhere, decided once, while one of them is killed."""
+import concurrent.futures
+import json
+import os
+import subprocess
+import sys
+import urllib.error
+import urllib.request
+from typing import Any
+
+import node
+
+ID, NOTE = {"name": "id", "type": "string"}, {"name": "note", "type": "string", "default": ""}
+
+
+def order(*fields: dict[str, Any]) -> dict[str, str]:
+    return {"schema": json.dumps({"type": "record", "name": "Order", "fields": list(fields)})}
+
+
+def ask(url: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
+    request = urllib.request.Request(url + path, method=method, data=json.dumps(body).encode() if body else None,
+                                     headers={"Content-Type": "application/vnd.schemaregistry.v1+json"})
+    try:
+        with urllib.request.urlopen(request, timeout=60) as answer:
+            return answer.status, json.load(answer)
+    except urllib.error.HTTPError as e:
+        return e.code, json.load(e)
+
+
+def test_any_node() -> None:
+    """What one node registered, all know when it answers; who registers at the same time gets one version each."""
+    with node.Node("--nodes", "3", "--governance", "on") as n:
+        urls = n.status["admin"]
+        for i in range(30):
+            status, told = ask(urls[i % 3], "POST", f"/subjects/s{i}/versions", order(ID, {**NOTE, "name": f"n{i}"}))
+            assert status == 200, told
+            for url in urls:
+                assert ask(url, "GET", f"/schemas/ids/{told['id']}")[0] == 200, (i, url)
+        fields = [{**NOTE, "name": f"f{i}"} for i in range(12)]
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            told = list(pool.map(lambda i: ask(urls[i % 3], "POST", "/subjects/many/versions", order(ID, fields[i])),
+                                 range(12)))
+        assert all(status == 200 for status, _ in told), told
+        assert sorted(t["version"] for _, t in told) == list(range(1, 13)), told
+        large = {"schema": json.dumps({"type": "enum", "name": "E", "symbols": [f"S{i}" for i in range(20000)]})}
+        assert ask(urls[0], "POST", "/subjects/large/versions", large)[0] == 200
+        larger = {"schema": json.dumps({"type": "string", "doc": "x" * (2 << 20)})}
+        try:
+            assert ask(urls[0], "POST", "/subjects/larger/versions", larger)[0] == 413
+        except (ConnectionError, urllib.error.URLError):
+            pass  # answered and closed before the client had sent it all
+        n.call("kill", str(n.status["controller"]))
+        alive = [m["admin"] for m in n.status["nodes"] if m["id"] != n.status["controller"]]
+        node.wait(lambda: ask(alive[0], "POST", "/subjects/after/versions", order(ID))[0] == 200)
+        assert ask(alive[1], "GET", "/subjects/after/versions/latest")[0] == 200
+
+
+def test_proposal() -> None:
+    """An application wants a schema that the contract does not have; its team accepts it."""
+    with node.Node("--nodes", "1", "--governance", "on") as n:
+        contract = {"kind": "Topic", "name": "o", "team": "t", "value": {"format": "avro", "schema": json.loads(
+            order(ID)["schema"])}}
+        assert n.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "t"}, contract]})[0] == 200
+        url = n.me["admin"]
+        status, told = ask(url, "POST", "/subjects/o-value/versions", order(ID, NOTE))
+        assert status == 422 and told["error_code"] == 42205 and "proposal 1" in told["message"], told
+
+        def writ(*words: str) -> str:
+            return subprocess.run([node.BINARY, "proposal", *words], check=True, stdout=subprocess.PIPE, text=True,
+                                  env={**os.environ, "WRIT_SERVER": url, "WRIT_TOKEN": n.status["token"]}).stdout
+        assert "avro" in writ("list")
+        assert "note" in writ("show", "1")
+        accepted = writ("accept", "1")
+        assert "1 updated" in accepted and "writ get topic o -o yaml" in accepted, accepted
+        assert "No proposals" in writ("list")
+        assert ask(url, "POST", "/subjects/o-value/versions", order(ID, NOTE))[1]["version"] == 2
+
+
+def test_move() -> None:
+    """A contract whose schema imports files moves to another cluster: its schema comes with its number, whatever the
+    order of numbers is, and the contract there takes it over."""
+    schema = ('syntax = "proto3"; import "common/unit.proto"; message Order { Unit unit = 1; }\n'
+              '//// file common/unit.proto\nsyntax = "proto3"; enum Unit { NONE = 0; EUR = 1; }')
+    contract = {"documents": [{"kind": "Team", "name": "t"}, {
+        "kind": "Topic", "name": "o", "team": "t", "value": {"format": "protobuf", "schema": schema}}]}
+    with node.Node() as old, node.Node() as new:
+        assert ask(old.me["admin"], "POST", "/subjects/first/versions", order(ID))[0] == 200
+        assert old.http("POST", "/v1/apply", contract)[0] == 200
+        for _ in range(2):
+            subprocess.run([node.BINARY, "registry", "import", old.me["admin"], "--data", new.data], check=True,
+                           stdout=subprocess.PIPE, timeout=60)
+        assert new.http("POST", "/v1/apply", contract)[0] == 200
+        there, here = (ask(n.me["admin"], "GET", "/subjects/o-value/versions/latest")[1] for n in (old, new))
+        assert there == here and here["id"] == 2, (there, here)
+        assert here["references"] == [{"name": "common/unit.proto", "subject": "o-value/common/unit.proto", "version": 1}]
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

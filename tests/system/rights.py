@@ -1,0 +1,253 @@
+"""Who may do what, on three processes: what is revoked is refused everywhere at once, also while a node is
+away, and by that one when it is back. Prints how long that took."""
+import json
+import os
+import socket
+import struct
+import subprocess
+import sys
+import threading
+import time
+from typing import Any
+
+from cluster import Cluster
+
+from node import BINARY, Node, main, wait
+
+HEARTBEAT, REFUSED = 12, 30
+ROUNDS = int(os.environ.get("RIGHTS_ROUNDS", "20"))
+
+
+def text(value: str) -> bytes:
+    return struct.pack(">h", len(value)) + value.encode()
+
+
+class Asker(threading.Thread):
+    """Asks one node again and again for what needs the right to read a group; notes when it last might."""
+
+    def __init__(self, address: str) -> None:
+        super().__init__(daemon=True)
+        host, port = address.rsplit(":", 1)
+        self.socket = socket.create_connection((host, int(port)), 10)
+        self.last_allowed, self.last_refused, self.ends = 0.0, 0.0, False
+        self.start()
+
+    def run(self) -> None:
+        request = struct.pack(">hhi", HEARTBEAT, 0, 7) + text("asker") + text("g") + struct.pack(">i", 1) + text("m")
+        with self.socket, self.socket.makefile("rb") as answers:
+            while not self.ends:
+                asked = time.monotonic()
+                try:
+                    self.socket.sendall(struct.pack(">i", len(request)) + request)
+                    code = struct.unpack(">iih", answers.read(10))[2]
+                except (OSError, struct.error):
+                    return  # the node was killed
+                if code == REFUSED:
+                    self.last_refused = asked
+                else:
+                    self.last_allowed = asked
+                time.sleep(0.001)
+
+
+def writ(c: Any, *words: str, check: bool = True) -> "subprocess.CompletedProcess[str]":
+    done = subprocess.run([BINARY, *words, "--data", c.status["nodes"][0]["data"]], capture_output=True, text=True,
+                          timeout=60, check=False)
+    assert not check or done.returncode == 0, f"writ {words}: {done.stderr}{done.stdout}"
+    return done
+
+
+def give(c: Any) -> None:
+    status, body, _ = c.http("PUT", "/v1/grants/readers", {
+        "principals": ["anonymous"], "role": "consumer", "topics": ["*"], "groups": ["g"]})
+    assert status in (200, 201), body
+
+
+def revoke(c: Any) -> float:
+    began = time.monotonic()
+    status, body, _ = c.http("DELETE", "/v1/grants/readers")
+    assert status == 204, body
+    return began
+
+
+def change_passwords(c: Any) -> list[float]:
+    """Asked of each node in turn; the answer comes when all nodes have it."""
+    took = []
+    for i in range(ROUNDS):
+        began = time.monotonic()
+        status, body, _ = c.at(i % 3 + 1, "PUT", "/v1/users/ann", {"password": f"correct horse {i}"})
+        took.append((time.monotonic() - began) * 1000)
+        assert status == 200, body
+    return took
+
+
+def told(took: list[float]) -> dict[str, float]:
+    took.sort()
+    return {"median": round(took[len(took) // 2], 1), "p99": round(took[len(took) * 99 // 100], 1), "largest": round(took[-1], 1)}
+
+
+def begin(c: Any) -> None:
+    said = writ(c, "access", "on", check=False)
+    assert said.returncode == 1 and "no-administrator" in said.stderr, said
+    status, body, _ = c.http("PUT", "/v1/grants/admins", {"principals": ["ada"], "role": "administrator"})
+    assert status == 201, body
+    give(c)
+    writ(c, "access", "on")
+
+
+def test_revoked() -> None:
+    with Cluster("--governance", "off") as c:
+        begin(c)
+        askers = [Asker(n["kafka"]) for n in c.status["nodes"]]
+        took = []
+        for _ in range(ROUNDS):
+            wait(lambda: all(a.last_allowed > a.last_refused for a in askers))
+            began = revoke(c)
+            answered = time.monotonic()
+            time.sleep(0.05)
+            assert all(a.last_refused > a.last_allowed for a in askers), "somebody is still let in"
+            late = max(a.last_allowed for a in askers)
+            assert late <= answered, "who revokes is answered when every node refuses"
+            took.append(max(0.0, late - began) * 1000)
+            give(c)
+        print(json.dumps({"revoked_refused_everywhere_ms": told(took), "password_changed_everywhere_ms": told(change_passwords(c))}))
+
+        c.call("kill", "3")
+        revoke(c)
+        time.sleep(0.1)
+        assert all(a.last_refused > a.last_allowed for a in askers[:2])
+        c.call("start", "3", "--wait")
+        back = Asker(c.status["nodes"][2]["kafka"])
+        wait(lambda: back.last_refused > 0)
+        assert back.last_allowed == 0, "a node that comes back lets nobody in whose right is gone"
+
+        writ(c, "access", "off")
+        wait(lambda: all(a.last_allowed > a.last_refused for a in (*askers[:2], back)))
+        said = writ(c, "access", "preview", "-o", "json").stdout
+        assert any(i["name"] == "g" and i["principal"] == "anonymous" for i in json.loads(said)["items"]), said
+        for asker in (*askers, back):
+            asker.ends = True
+
+
+def test_what_the_cluster_does_itself() -> None:
+    """Quarantine, and commands with the cluster's token, need no grant."""
+    documents = [
+        {"kind": "Team", "name": "t"},
+        {"kind": "Producer", "name": "p", "team": "t", "topics": ["x"], "principals": ["anonymous"]},
+        {"kind": "Topic", "name": "x", "team": "t", "mode": "quarantine",
+         "value": {"format": "json", "schema": {"type": "object"}}},
+        {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"}]
+    with Node() as n:
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": documents})
+        assert status == 200, body
+        writ(n, "access", "on")
+        n.produce("x", ["{}", "7", "{}"])
+        assert writ(n, "read", "x").stdout.count("{}") == 2
+        wait(lambda: "7" in writ(n, "read", "x.quarantine").stdout)
+        refused = n.kcat("-C", "-t", "x", "-e", "-q", check=False)
+        assert "authorization" in refused.stderr, refused
+
+        n.call("term", "1")  # what clients did is known after a restart, too
+        n.call("start", "1", "--wait")
+        told = json.loads(writ(n, "access", "preview", "-o", "json").stdout)
+        assert any(i["name"] == "x" and i["operation"] == "read" for i in told["items"]), told
+
+
+def test_a_contract_asks_more() -> None:
+    """Who has the right to write, and is no principal of a producer, is told before his records are refused."""
+    documents = [
+        {"kind": "Team", "name": "t"},
+        {"kind": "Producer", "name": "p", "team": "t", "topics": ["x"], "principals": ["anonymous"]},
+        {"kind": "Topic", "name": "x", "team": "t", "value": {"format": "json", "schema": {"type": "object"}}},
+        {"kind": "Grant", "name": "g", "principals": ["ada", "anonymous"], "role": "producer", "topics": ["*"]}]
+    with Node() as n:
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": documents})
+        assert status == 200, body
+        assert "the principals of a Producer" in writ(n, "can", "ada", "write", "x").stdout
+        for principal, topic in (("anonymous", "x"), ("ada", "y")):
+            assert "Producer" not in writ(n, "can", principal, "write", topic).stdout
+
+
+def test_a_job_plans_for_others() -> None:
+    """A viewer's token belongs to no team: what it plans is judged as if the topic's team had asked."""
+    topic = {"kind": "Topic", "name": "x", "team": "t", "value": {"format": "bytes"}}
+    with Node() as n:
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [
+            {"kind": "Team", "name": "t"}, topic,
+            {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"}]})
+        assert status == 200, body
+        writ(n, "access", "on")
+        tokens = [writ(n, "token", "add", role, "--role", role).stdout.strip() for role in ("viewer", "owner")]
+        asked = json.dumps({**topic, "description": "changed"})
+        for token, word, code in ((tokens[0], "plan", 0), (tokens[0], "apply", 1), (tokens[1], "plan", 1)):
+            done = subprocess.run([BINARY, word, "-f", "-", "--server", n.me["admin"]], input=asked, text=True,
+                                  env=dict(os.environ, WRIT_TOKEN=token), capture_output=True, timeout=60, check=False)
+            assert done.returncode == code, (word, done)
+
+
+def test_a_team_and_the_topics_of_others() -> None:
+    """Lists have what one may see; a plan tells what an apply would refuse, and both name it."""
+    def topic(name: str, team: str) -> dict[str, Any]:
+        return {"kind": "Topic", "name": name, "team": team, "value": {"format": "json", "schema": {"type": "object"}}}
+    with Node() as n:
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [
+            {"kind": "Team", "name": "pay", "members": ["bob"]}, {"kind": "Team", "name": "shop", "members": ["ann"]},
+            topic("pay.a", "pay"), topic("pay.b", "shop"), topic("shop.a", "shop"),
+            {"kind": "Producer", "name": "till", "team": "pay", "topics": ["pay.a"], "principals": ["anonymous"]},
+            {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"}]})
+        assert status == 200, body
+        n.produce("pay.a", ["{}"])
+        writ(n, "access", "on")
+        bob = dict(os.environ, WRIT_SERVER=n.me["admin"], WRIT_TOKEN=writ(
+            n, "token", "add", "bob", "--role", "owner", "--prefix", "pay.").stdout.strip())
+
+        def by_bob(*words: str, documents: Any = None) -> str:
+            done = subprocess.run([BINARY, *words], input=json.dumps(documents), env=bob, capture_output=True, text=True,
+                                  timeout=60, check=False)
+            assert done.returncode == 1, (words, done)
+            return done.stderr + done.stdout
+
+        for word in ("plan", "apply"):
+            said = by_bob(word, "-f", "-", "--prune", "--scope", "pay", documents=topic("pay.a", "pay"))
+            assert "the team shop, which answers for the Topic pay.b" in said, said
+        header = {"Authorization": f"Bearer {bob['WRIT_TOKEN']}"}
+        assert n.http("GET", "/subjects", token=False, headers=header)[1] == ["pay.a-value", "pay.b-value"]
+        said = by_bob("apply", "-f", "-", documents={"kind": "Grant", "name": "g", "principals": ["bob"],
+                                                     "operations": ["read"], "topics": ["shop.a"]})
+        assert "writ change accept 1" in said, said
+        bob["WRIT_TOKEN"] = writ(n, "token", "add", "vic", "--role", "viewer").stdout.strip()
+        said = by_bob("plan", "-f", "-", "--sample", "9", documents=topic("pay.a", "pay") | {"value": {
+            "format": "json", "schema": {"type": "object", "title": "A"}}})
+        assert 'lack the right "read"' in said and "/value/schema" in said, "the plan is shown without the sample: " + said
+        other = writ(n, "token", "add", "eve", "--role", "owner", "--prefix", "eve.").stdout.strip()
+        assert n.http("GET", "/v1/changes/1", token=False, headers={"Authorization": f"Bearer {other}"})[0] == 404
+        assert n.http("GET", "/v1/changes/1", token=False, headers=header)[0] == 200
+        writ(n, "token", "revoke", "bob")
+        assert "change.token-ended" in writ(n, "change", "accept", "1", check=False).stderr
+
+
+def test_who_is_refused_is_told() -> None:
+    """Also when a client is not even told where the topic or its group is, and so never asks for records."""
+    with Node("--governance", "off") as n:
+        n.produce("mine", ["1"])
+        assert n.http("PUT", "/v1/grants/admins", {"principals": ["ada"], "role": "administrator"})[0] == 201
+        writ(n, "access", "on")
+        assert "1" in writ(n, "read", "mine").stdout
+        job = writ(n, "token", "add", "job", "--role", "consumer").stdout.strip()
+        done = subprocess.run([BINARY, "read", "mine", "--server", n.me["admin"]], env=dict(os.environ, WRIT_TOKEN=job),
+                              capture_output=True, text=True, timeout=60, check=False)
+        assert "1" in done.stdout, done
+        n.kcat("-P", "-t", "mine", "-X", "message.timeout.ms=3000", stdin="2", check=False)
+        n.kcat("-G", "billing", "mine", "-e", check=False)
+        assert "No client without a login" not in writ(n, "access", "preview").stdout
+        items = json.loads(writ(n, "access", "preview", "-o", "json").stdout)["items"]
+        told = {(i["resource"], i["name"]) for i in items}
+        assert {i["principal"] for i in items} == {"anonymous"}, "tokens need no grant"
+        assert {("topic", "mine"), ("group", "billing")} <= told, told
+        everything = {"principals": ["anonymous"], "role": "owner", "topics": ["*"], "groups": ["*"]}
+        assert n.http("PUT", "/v1/grants/all", everything)[0] == 201
+        said = writ(n, "access", "preview").stdout
+        assert "without a login (anonymous) did something last at 20" in said, "it still comes"
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

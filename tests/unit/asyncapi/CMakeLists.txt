@@ -1,0 +1,1 @@
+writ_test(NAME asyncapi_read SOURCES test_read.c USES asyncapi base)

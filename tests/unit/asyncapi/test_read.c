@@ -1,0 +1,96 @@
+/* Channels of a document as topics: what is taken over, and what is said about the rest. */
+#include "asyncapi/read.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+/* The only topic as the document makes it, and all notes; with ' for ". */
+static void expect(const char *channel, const char *topic, const char *notes)
+{
+    struct bytes text = {0}, told = {0}, found = {0};
+    struct json_doc doc = {0};
+    struct asyncapi_reading r;
+    bytes_printf(
+        &text,
+        "{'asyncapi':'3.0.0','channels':{'c':%s},'components':{'schemas':{'S':{'type':'object',"
+        "'properties':{'s':{'$ref':'#/components/schemas/S'}}}}}}",
+        channel);
+    for (size_t i = 0; i < text.n; i++)
+        text.p[i] = text.p[i] == '\'' ? '"' : text.p[i];
+    assert_int_equal(json_parse(&doc, bytes_slice(&text), NULL, NULL), 0);
+    asyncapi_read(&doc, "t", &r);
+    for (size_t i = 0; i < r.notes_n; i++)
+        bytes_printf(&told, "%s%s", r.note[i].text, r.note[i].refused ? "!" : ";");
+    if (r.topics_n)
+        bytes_add_slice(&found, r.topic[0].json);
+    for (size_t i = 0; i < found.n; i++)
+        found.p[i] = found.p[i] == '"' ? '\'' : found.p[i];
+    assert_string_equal(bytes_cstr(&found), topic);
+    assert_string_equal(bytes_cstr(&told), notes);
+    asyncapi_reading_free(&r);
+    json_free(&doc);
+    bytes_free(&text);
+    bytes_free(&told);
+    bytes_free(&found);
+}
+
+#define SCHEMA "http://json-schema.org/draft-07/schema#"
+
+static void test_values(void **state)
+{
+    (void)state;
+    /* A schema that refers to itself elsewhere comes along, once. */
+    expect(
+        "{'messages':{'m':{'payload':{'type':'array','items':{'$ref':'#/components/schemas/S'}}}}}",
+        "{'kind':'Topic','name':'c','value':{'format':'json','schema':'{\\'$schema\\':\\'" SCHEMA
+        "\\',\\'definitions\\':{\\'S\\':{\\'type\\':\\'object\\',\\'properties\\':{\\'s\\':{\\'$"
+        "ref\\':\\'#/"
+        "definitions/S\\'}}}},\\'type\\':\\'array\\',\\'items\\':{\\'$ref\\':\\'#/definitions/"
+        "S\\'}}'},'tags':{},"
+        "'team':'t'}",
+        "");
+    expect("{'messages':{'m':{'payload':{'$ref':'other.yaml'}}}}",
+           "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
+           "\"other.yaml\" leads out of the document, or nowhere; put all into one file first, as "
+           "`asyncapi bundle` does!there is no payload here, so any bytes are taken;");
+}
+
+static void test_rest(void **state)
+{
+    (void)state;
+    expect(
+        "{'tags':[{'name':'a:1'},{'name':'a:2'},{'name':'team:x'}],'x-writ':{'value':{'format':'"
+        "bytes'}},"
+        "'bindings':{'kafka':{'topic':'k','topicConfiguration':{'retention.ms':5}},'amqp':{}}}",
+        "{'kind':'Topic','name':'k','value':{'format':'bytes'},'team':'x','tags':{'a':'1'},'"
+        "retention':{'time'"
+        ":'5ms'}}",
+        "a second tag a is not taken over;amqp is not taken over: contracts have no such thing;");
+    expect("{'address':'a.{b}'}", "",
+           "a.{b} is not taken over: with parameters it is many topics;");
+}
+
+/* More messages than a contract can take; in AsyncAPI 2 the last one stands elsewhere. */
+static void test_many_messages(void **state)
+{
+    (void)state;
+#define EIGHT "{},{},{},{},{},{},{},{}"
+    expect("{'publish':{'message':{'oneOf':[" EIGHT "," EIGHT "," EIGHT "," EIGHT "," EIGHT
+           "," EIGHT "," EIGHT "," EIGHT "]}},'subscribe':{'message':{'name':'last'}}}",
+           "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
+           "65 messages: a topic takes at most 64!there is no payload here, so any bytes are "
+           "taken;");
+#undef EIGHT
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_values),
+        cmocka_unit_test(test_rest),
+        cmocka_unit_test(test_many_messages),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,168 @@
+/* Quotas of clients: what they are told, and when they are not read from. */
+#include "base/codec.h"
+#include "broker/broker.h"
+#include "harness/client.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { KIB = 1 << 10 };
+
+static struct world *open_world(const char *documents)
+{
+    struct world *w = world_new(&(struct world_options){.seed = 1, .governance_off = true});
+    uint64_t c = world_connect(w);
+    client_create_topic(w, c, "t", 1);
+    world_disconnect(w, c);
+    world_apply(w, documents);
+    return w;
+}
+
+/* Sends so many values of a KiB; how long the last answer says to pause. */
+static int32_t produce(struct world *w, uint64_t c, int n)
+{
+    char value[KIB] = {0};
+    memset(value, 'x', sizeof value - 1);
+    while (n-- > 0)
+        assert_int_equal(client_produce_text(w, c, "t", 0, value).error, 0);
+    struct slice frame = world_last_frame(w, c); /* it is the last field, and then a tag section */
+    return (int32_t)be32_get(frame.p + frame.n - 5);
+}
+
+static void test_producer_pauses(void **state)
+{
+    (void)state;
+    struct world *w = open_world("[{\"kind\":\"Quota\",\"name\":\"q\",\"principal\":\"*\","
+                                 "\"produce\":\"10KiB\"}]");
+    uint64_t c = world_connect(w);
+    assert_int_equal(produce(w, c, 50), 0); /* a burst is free */
+    assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
+    int32_t pause_ms = produce(w, c, 70); /* 20 KiB too much, and the heads of requests */
+    assert_in_range(pause_ms, 2000, 3500);
+    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    world_run_ms(w, pause_ms - 200);
+    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    world_run_ms(w, 300);
+    assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
+    world_apply(w, "[{\"kind\":\"Quota\",\"name\":\"q\",\"principal\":\"*\",\"fetch\":\"1KiB\"}]");
+    assert_int_equal(produce(w, c, 200), 0);
+    world_free(w);
+}
+
+static void test_consumer_pauses(void **state)
+{
+    (void)state;
+    struct world *w = open_world("[{\"kind\":\"Quota\",\"name\":\"q\",\"principal\":\"anonymous\","
+                                 "\"fetch\":\"10KiB\"}]");
+    uint64_t c = world_connect(w), other = world_connect(w);
+    for (int i = 0; i < 6; i++)
+        assert_int_equal(produce(w, c, 30), 0);
+    struct client_fetched got[200];
+    assert_int_equal(client_read_all(w, c, "t", 0, 0, got, 200), 180);
+    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    assert_int_equal(broker_conn_pending(world_broker(w), other), 0); /* until it asks */
+    world_run_ms(w, 30000);
+    assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
+    world_free(w);
+}
+
+static void test_connections_are_paced(void **state)
+{
+    (void)state;
+    struct world *w = open_world("[{\"kind\":\"Quota\",\"name\":\"q\",\"address\":\"*\","
+                                 "\"connections\":2}]");
+    uint64_t c = 0;
+    for (int i = 0; i < 20; i++) {
+        c = world_connect(w);
+        assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
+    }
+    for (int i = 0; i < 4; i++)
+        c = world_connect(w);
+    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    world_run_ms(w, 3000);
+    assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
+    world_free(w);
+}
+
+/* One entry for a user (NULL: the default): limits to set or, below 0, to take away. */
+static struct wire_alter_client_quotas_response_entry
+alter(struct world *w, uint64_t c, const char *user, const char *key, double value)
+{
+    struct wire_alter_client_quotas_request_op op = {.key = slice_str(key), .remove = value < 0};
+    memcpy(&op.value, &value, sizeof value);
+    struct wire_alter_client_quotas_request_entity who = {
+        .entity_type = SLICE_LIT("user"), .entity_name = user ? slice_str(user) : SLICE_NULL};
+    struct wire_alter_client_quotas_request_entry entry = {
+        .entity = &who, .entity_n = 1, .ops = &op, .ops_n = 1};
+    struct wire_alter_client_quotas_request req = {.entries = &entry, .entries_n = 1};
+    struct wire_alter_client_quotas_response *r =
+        world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &req);
+    assert_int_equal(r->entries_n, 1);
+    return r->entries[0];
+}
+
+static struct wire_describe_client_quotas_response *describe(struct world *w, uint64_t c,
+                                                             int8_t match_type, const char *user)
+{
+    struct wire_describe_client_quotas_request_component of = {.entity_type = SLICE_LIT("user"),
+                                                               .match_type = match_type,
+                                                               .match = user ? slice_str(user)
+                                                                             : SLICE_NULL};
+    struct wire_describe_client_quotas_request req = {.components = &of, .components_n = 1};
+    return world_call(w, c, WIRE_DESCRIBE_CLIENT_QUOTAS, 1, &req);
+}
+
+static void test_kafka_changes_them(void **state)
+{
+    (void)state;
+    struct world *w = open_world("[{\"kind\":\"Quota\",\"name\":\"of-a-document\",\"principal\":"
+                                 "\"anonymous\",\"fetch\":\"1MiB\"}]");
+    uint64_t c = world_connect(w);
+    assert_int_equal(alter(w, c, "web", "producer_byte_rate", 1024).error_code, 0);
+    assert_int_equal(alter(w, c, "web", "consumer_byte_rate", 2048).error_code, 0);
+    assert_int_equal(alter(w, c, NULL, "request_percentage", 50).error_code, 0);
+    assert_int_equal(alter(w, c, "ANONYMOUS", "producer_byte_rate", 4096).error_code, 0);
+    const struct view *view = world_view(w);
+    assert_int_equal(view->documents_n, 3);
+    const struct view_document *d =
+        view_document_by_name(view, DOCUMENT_QUOTA, SLICE_LIT("of-a-document"));
+    assert_int_equal(d->document->quota.produce, 4096);
+    assert_int_equal(d->document->quota.fetch, 1 << 20);
+    view_unref(view);
+
+    struct wire_describe_client_quotas_response *r = describe(w, c, 0, "web");
+    assert_int_equal(r->entries_n, 1);
+    assert_int_equal(r->entries[0].values_n, 2);
+    double value;
+    memcpy(&value, &r->entries[0].values[0].value, sizeof value);
+    assert_true(value == 1024);
+    r = describe(w, c, 1, NULL);
+    assert_int_equal(r->entries_n, 1);
+    assert_null(r->entries[0].entity[0].entity_name.p);
+    assert_int_equal(describe(w, c, 2, NULL)->entries_n, 3);
+
+    assert_int_equal(alter(w, c, "web", "no_such_rate", 1).error_code, WIRE_E_INVALID_REQUEST);
+    assert_int_equal(alter(w, c, "web", "producer_byte_rate", 0.5).error_code,
+                     WIRE_E_INVALID_REQUEST);
+    assert_int_equal(alter(w, c, "web", "producer_byte_rate", -1).error_code, 0);
+    assert_int_equal(alter(w, c, "web", "consumer_byte_rate", -1).error_code, 0);
+    assert_int_equal(alter(w, c, "web", "consumer_byte_rate", -1).error_code, 0); /* again */
+    assert_int_equal(describe(w, c, 0, "web")->entries_n, 0);
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_producer_pauses),
+        cmocka_unit_test(test_consumer_pauses),
+        cmocka_unit_test(test_connections_are_paced),
+        cmocka_unit_test(test_kafka_changes_them),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,333 @@
+/* Changes that wait: for a second person, and for the team whose topics are opened. */
+#include "help.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define MEMBERS(team, who) "{\"kind\":\"Team\",\"name\":\"" team "\",\"members\":[\"" who "\"]}"
+#define APPROVAL                                                                                   \
+    "{\"kind\":\"Policy\",\"name\":\"two\",\"prefix\":\"a.\",\"deletion\":{\"approval\":true}}"
+#define PRODUCER(topics)                                                                           \
+    "[{\"kind\":\"Producer\",\"name\":\"app\",\"team\":\"u\",\"topics\":[" topics                  \
+    "],\"principals\":[\"app\"]}]"
+
+static void expect(struct result out, enum err_code code, const char *reason)
+{
+    if (out.code != code || strcmp(out.reason, reason) != 0)
+        fail_msg("%d %s: %s %s", out.code, out.reason, out.message,
+                 out.violations.n ? out.violations.item[0].detail : "");
+    result_free(&out);
+}
+
+/* Asked by somebody; agreed to by `by` (NULL: nobody yet). */
+static struct result ask(struct world *w, struct request *r, const char *who, const char *by,
+                         int32_t change)
+{
+    r->principal = request_text(r, who);
+    r->call = request_text(r, "the call");
+    if (by)
+        r->consent = (struct consent){.change = change, .principal = request_text(r, by)};
+    return world_do(w, r);
+}
+
+static struct request *deletion(struct world *w)
+{
+    struct request *r = world_request(w, REQUEST_DELETE);
+    r->name = request_text(r, "a.b");
+    r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
+    r->accept.item[r->accept.n++] = request_text(r, "loses-records");
+    return r;
+}
+
+static struct request *by_owner(struct world *w, const char *documents)
+{
+    struct request *r = world_documents(w, documents);
+    r->owner_checked = true;
+    return r;
+}
+
+static bool lives(struct world *w, const char *name)
+{
+    const struct view *v = catalogue_view(w->a);
+    const struct view_topic *t = view_topic_by_name(v, slice_str(name));
+    bool found = t && !t->deleted;
+    view_unref(v);
+    return found;
+}
+
+static size_t waiting(struct world *w)
+{
+    const struct view *v = catalogue_view(w->a);
+    size_t n = view_changes_n(v);
+    view_unref(v);
+    return n;
+}
+
+static void open(struct world *w)
+{
+    world_open(w);
+    catalogue_allow_access(w->a, NULL, 0);
+    catalogue_allow_access(w->b, NULL, 0);
+    world_must(w,
+               "[" MEMBERS("t", "ann") "," MEMBERS("u", "bob") "," APPROVAL "," BYTES_TOPIC(
+                   "a.b", "") "," BYTES_TOPIC("free", "") "]",
+               true);
+    w->now_ms += 1000;
+    world_report(w, "a.b", 7);
+}
+
+static void test_second_person(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    struct result out = ask(&w, deletion(&w), "ann", NULL, 0);
+    assert_int_equal(out.first_producer_id, 1);
+    assert_non_null(strstr(out.message, "writ change accept 1"));
+    expect(out, ERR_OK, "");
+    assert_true(lives(&w, "a.b"));
+    assert_int_equal(waiting(&w), 1);
+    /* Neither the same person nor one who may not do it. */
+    expect(ask(&w, deletion(&w), "ann", "ann", 1), ERR_DENIED, "change.other-person");
+    expect(ask(&w, deletion(&w), "ann", "bob", 1), ERR_DENIED, "change.other-person");
+    struct request *r = deletion(&w);
+    r->principal = request_text(r, "ann");
+    r->consent =
+        (struct consent){.change = 1, .principal = request_text(r, "root"), .may_all = true};
+    expect(world_do(&w, r), ERR_OK, "");
+    assert_non_null(strstr(w.audit_line, "\"accepted_by\":\"root\""));
+    assert_false(lives(&w, "a.b"));
+    assert_int_equal(waiting(&w), 0);
+    world_close(&w);
+}
+
+/* Nobody but who was asked sets it off, also when it needs no consent by now. */
+static void test_others_cannot_set_it_off(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    expect(ask(&w, deletion(&w), "ann", NULL, 0), ERR_OK, "");
+    world_report(&w, "a.b", 0);
+    expect(ask(&w, deletion(&w), "ann", "bob", 1), ERR_DENIED, "change.other-person");
+    assert_true(lives(&w, "a.b"));
+    world_close(&w);
+}
+
+static void test_kafka_is_told(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    world_must(&w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
+    struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
+    r->name = request_text(r, "a.plain");
+    r->partitions = r->replicas = 1;
+    expect(world_do(&w, r), ERR_OK, "");
+    struct view_config keep[] = {{SLICE_LIT("retention.ms"), SLICE_LIT("1000")}};
+    r = world_request(&w, REQUEST_CONFIG_SET);
+    r->name = request_text(r, "a.plain");
+    r->config = keep;
+    r->config_n = 1;
+    expect(world_do(&w, r), ERR_DENIED, "topic.governed");
+    keep[0].value = SLICE_LIT("9000000000");
+    r = world_request(&w, REQUEST_CONFIG_SET);
+    r->name = request_text(r, "a.plain");
+    r->config = keep;
+    r->config_n = 1;
+    expect(world_do(&w, r), ERR_OK, "");
+    r = world_request(&w, REQUEST_TOPIC_DELETE);
+    r->name = request_text(r, "a.plain");
+    struct result out = world_do(&w, r);
+    assert_non_null(strstr(out.message, "writ delete topic a.plain"));
+    expect(out, ERR_DENIED, "topic.governed");
+    world_close(&w);
+}
+
+/* kafka-acls makes a Grant of each, and so of a group alone. */
+static struct result acl_of_group(struct world *w, const char *group, bool gone)
+{
+    struct request *r = world_request(w, REQUEST_GRANTS);
+    struct view_config *one = arena_zalloc(&r->arena, 1, sizeof *one);
+    one->name = request_text(r, "acl.g");
+    if (!gone)
+        one->value =
+            slice_str(arena_printf(&r->arena,
+                                   "{\"kind\":\"Grant\",\"name\":\"acl.g\",\"principals\":"
+                                   "[\"app\"],\"operations\":[\"read\"],\"groups\":[\"%s\"]}",
+                                   group));
+    r->target_kind = DOCUMENT_GRANT;
+    r->config = one;
+    r->config_n = 1;
+    r->owner_checked = true;
+    r->principal = request_text(r, "ann");
+    return world_do(w, r);
+}
+
+static void test_groups_of_a_team(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    expect(acl_of_group(&w, "t-readers", false), ERR_OK, "");
+    expect(acl_of_group(&w, "t-readers", true), ERR_OK, "");
+    expect(acl_of_group(&w, "u-readers", false), ERR_DENIED, "change.needs-consent");
+    world_must(&w,
+               "[{\"kind\":\"Grant\",\"name\":\"acl.g\",\"principals\":[\"app\"],\"operations\":"
+               "[\"read\"],\"groups\":[\"u-readers\"]}]",
+               true);
+    expect(acl_of_group(&w, "", true), ERR_INVALID, "violations"); /* of another team */
+    world_close(&w);
+}
+
+/* Who has no rights is told of each thing, by a plan too. */
+static void test_prune_names_what_is_refused(void **state)
+{
+    (void)state;
+    for (int dry = 1; dry >= 0; dry--) {
+        struct world w;
+        open(&w);
+        world_must(&w,
+                   "[{\"kind\":\"Grant\",\"name\":\"admins\",\"principals\":[\"root\"],\"role\":"
+                   "\"administrator\"}," MEMBERS("free.others", "bob") "]",
+                   true);
+        struct request *r = world_request(&w, REQUEST_ACCESS);
+        r->enable = true;
+        expect(world_do(&w, r), ERR_OK, "");
+        r = by_owner(&w, "[" MEMBERS("u", "bob") "]");
+        r->prune = true;
+        r->prune_scope = SLICE_LIT("free");
+        r->dry_run = dry;
+        r->principal = request_text(r, "bob");
+        r->caller = (struct caller){.via = CALLER_PLAIN, .principal = "bob"};
+        struct result out = world_do(&w, r);
+        assert_int_equal(out.violations.n, 1); /* the team is its own */
+        assert_string_equal(out.violations.item[0].code, "access.denied");
+        assert_non_null(strstr(out.violations.item[0].detail, "delete the Topic free"));
+        expect(out, ERR_INVALID, "violations");
+        assert_true(lives(&w, "free"));
+        world_close(&w);
+    }
+}
+
+static void test_new_topic_tells_who_has_it(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    world_must(&w,
+               "[{\"kind\":\"Grant\",\"name\":\"early\",\"principals\":[\"app\",\"team:u\"],"
+               "\"operations\":[\"read\"],\"topics\":[\"new.*\"]}]",
+               true);
+    struct request *r = world_documents(&w, "[" BYTES_TOPIC("new.a", "") "]");
+    r->dry_run = true;
+    struct result out = world_do(&w, r);
+    assert_non_null(strstr(bytes_cstr(&out.body), "the Grant early lets app, team:u read it"));
+    expect(out, ERR_OK, "");
+    /* A contract takes unsigned records by a Producer only, whatever a Grant says. */
+    r = world_documents(&w, "[{\"kind\":\"Grant\",\"name\":\"all\",\"principals\":[\"app\"],"
+                            "\"operations\":[\"write\"],\"topics\":[\"*\"]}]");
+    out = world_do(&w, r);
+    assert_non_null(strstr(bytes_cstr(&out.body), "opens every topic to come\""));
+    expect(out, ERR_OK, "");
+    r = world_documents(&w, "[" BYTES_TOPIC("new.a", "") "]");
+    r->dry_run = true;
+    out = world_do(&w, r);
+    assert_non_null(
+        strstr(bytes_cstr(&out.body), "the Grant all lets app write signed records to"));
+    expect(out, ERR_OK, "");
+    world_close(&w);
+}
+
+static void test_owners_agree(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    struct request *r = by_owner(&w, PRODUCER("\"free\""));
+    r->dry_run = true;
+    struct result out = ask(&w, r, "bob", NULL, 0);
+    assert_non_null(strstr(bytes_cstr(&out.body), "opens free, a topic of the team t"));
+    expect(out, ERR_OK, "");
+    out = ask(&w, by_owner(&w, PRODUCER("\"free\"")), "bob", NULL, 0);
+    assert_int_equal(out.first_producer_id, 1);
+    expect(out, ERR_OK, "");
+    expect(ask(&w, by_owner(&w, PRODUCER("\"free\"")), "bob", "bob", 1), ERR_DENIED,
+           "change.other-person");
+    expect(ask(&w, by_owner(&w, PRODUCER("\"free\"")), "bob", "ann", 1), ERR_OK, "");
+    assert_int_equal(waiting(&w), 0);
+    /* Root's goes at once, and what is open already needs nobody. */
+    world_must(&w, PRODUCER("\"free\",\"a.b\""), true);
+    out = ask(&w, by_owner(&w, PRODUCER("\"a.b\"")), "bob", NULL, 0);
+    assert_int_equal(out.first_producer_id, 0);
+    expect(out, ERR_OK, "");
+    /* A beginning of names is everybody's who comes later. */
+    out = ask(&w, by_owner(&w, PRODUCER("\"new.*\"")), "bob", NULL, 0);
+    assert_int_equal(out.first_producer_id, 2);
+    expect(out, ERR_OK, "");
+    expect(ask(&w, by_owner(&w, "[" BYTES_TOPIC("free", ",\"partitions\":2") "]"), "bob", NULL, 0),
+           ERR_INVALID, "violations");
+    world_close(&w);
+}
+
+static void test_members_are_no_administrators(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    world_must(&w,
+               "[{\"kind\":\"Grant\",\"name\":\"admins\",\"principals\":[\"ada\"],"
+               "\"role\":\"administrator\"}]",
+               true);
+    struct request *r = world_request(&w, REQUEST_ACCESS);
+    r->owner_checked = r->enable = true;
+    expect(ask(&w, r, "bob", NULL, 0), ERR_INVALID, "violations");
+    r = world_request(&w, REQUEST_DELETE);
+    r->target_kind = DOCUMENT_GRANT;
+    r->name = request_text(r, "admins");
+    r->owner_checked = true;
+    expect(ask(&w, r, "bob", NULL, 0), ERR_INVALID, "violations");
+    /* A topic that is still to come is not bob's, unless he brings it. */
+    struct result out = ask(&w, by_owner(&w, PRODUCER("\"later\"")), "bob", NULL, 0);
+    assert_int_equal(out.first_producer_id, 1);
+    expect(out, ERR_OK, "");
+    world_close(&w);
+}
+
+static void test_ends_by_itself(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    expect(ask(&w, deletion(&w), "ann", NULL, 0), ERR_OK, "");
+    expect(ask(&w, deletion(&w), "ann", NULL, 0), ERR_OK, "");
+    struct request *r = world_request(&w, REQUEST_CHANGE_REFUSE);
+    r->count = 1;
+    expect(world_do(&w, r), ERR_OK, "");
+    assert_int_equal(waiting(&w), 1);
+    w.now_ms += INT64_C(8) * 86400000;
+    expect(world_do(&w, world_request(&w, REQUEST_EXPIRE)), ERR_OK, "");
+    assert_int_equal(waiting(&w), 0);
+    assert_true(lives(&w, "a.b"));
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_second_person),
+        cmocka_unit_test(test_others_cannot_set_it_off),
+        cmocka_unit_test(test_kafka_is_told),
+        cmocka_unit_test(test_groups_of_a_team),
+        cmocka_unit_test(test_prune_names_what_is_refused),
+        cmocka_unit_test(test_new_topic_tells_who_has_it),
+        cmocka_unit_test(test_owners_agree),
+        cmocka_unit_test(test_members_are_no_administrators),
+        cmocka_unit_test(test_ends_by_itself),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,1 @@
+writ_test(NAME generate_names SOURCES test_names.c USES generate base)

@@ -1,0 +1,258 @@
+/* Which changes of a JSON Schema leave its values valid, and what is said about the others. Schemas
+ * stand here with ' for ". */
+#include "json/program.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <cmocka.h>
+
+#define S      "{'type':'string'}"
+#define I      "{'type':'integer'}"
+#define PLACED "{'type':'object','properties':{'kind':{'const':'placed'}},'required':['kind']}"
+#define PLACED_ID                                                                                  \
+    "{'type':'object','properties':{'kind':{'const':'placed'},'id':" S "},'required':['kind',"     \
+    "'id']}"
+#define PAID  "{'type':'object','properties':{'kind':{'const':'paid'}},'required':['kind']}"
+#define TREE  "{'properties':{'next':{'$ref':'#'},'v':" I "}}"
+#define TREE2 "{'properties':{'next':{'$ref':'#'},'v':{'type':['integer','null']}},'title':'t'}"
+
+struct change {
+    const char *older, *newer;
+    const char *conflict; /* "rule path: message" of the first; NULL: there is none */
+};
+
+static const struct change changes[] = {
+    {"{'required':['a'],'properties':{'a':" S "}}",
+     "{'properties':{'a':{'type':'string','description':'x'}},'required':['a'],'title':'t'}", NULL},
+    {"{'properties':{'a':" S "}}", "{'properties':{'a':" S ",'b':" I "}}", NULL},
+    {"{'properties':{'a':" S "}}", "{'properties':{'a':" S ",'b':" I "},'required':['b']}",
+     "required /required: asks for b, which may be missing in what is written"},
+    {"{'properties':{'a':" S ",'b':" I "}}", "{'properties':{'a':" S "}}", NULL},
+    {"{'properties':{'a':" S "},'additionalProperties':false}",
+     "{'properties':{'a':" S ",'b':" I "},'additionalProperties':false}", NULL},
+    {"{'properties':{'a':" S ",'b':" I "},'additionalProperties':false}",
+     "{'properties':{'a':" S "},'additionalProperties':false}",
+     "additionalProperties /additionalProperties: does not take the member b, which may be "
+     "written"},
+    {"{'properties':{'a':" S "}}", "{'properties':{'a':" S "},'additionalProperties':false}",
+     "additionalProperties /additionalProperties: takes no members but those that it names; others "
+     "may be written"},
+    {"{'additionalProperties':" S "}", "{'additionalProperties':" S ",'properties':{'b':" I "}}",
+     "type /properties/b/type: does not take string, which may be written"},
+    {"{'additionalProperties':" S "}", "{'additionalProperties':" S ",'properties':{'b':" S "}}",
+     NULL},
+    {"{'type':'integer'}", "{'type':'number'}", NULL},
+    {"{'type':'number'}", "{'type':'integer'}",
+     "type /type: does not take fractions, which may be written"},
+    {"{'type':'string'}", "{'type':['string','null']}", NULL},
+    {"{'type':['string','null','array']}", "{'type':'string'}",
+     "type /type: does not take null, array, which may be written"},
+    {"{'enum':['a','b']}", "{'enum':['c','b','a']}", NULL},
+    {"{'enum':['a','b']}", "{'enum':['a']}",
+     "enum /enum: does not take \"b\", which may be written"},
+    {"{'enum':['a','b']}", "{'type':'string','maxLength':3}", NULL},
+    {"{'const':1}", "{'enum':[1.0,2]}", NULL},
+    {"{'type':'string'}", "{'enum':['a']}",
+     "enum /enum: takes certain values only; others may be written"},
+    {"{'type':'boolean'}", "{'enum':[true,false,'yes']}", NULL},
+    {"{'minimum':0}", "{'minimum':-1}", NULL},
+    {"{'type':'integer','exclusiveMinimum':0}", "{'type':'integer','minimum':1}", NULL},
+    {"{'type':'number','exclusiveMinimum':0}", "{'type':'number','minimum':1}",
+     "minimum /minimum: does not take numbers below 1, which may be written"},
+    {"{'type':'number','maximum':9}", "{'type':'number','maximum':8.5}",
+     "maximum /maximum: does not take numbers above 8.5, which may be written"},
+    {"{'multipleOf':10}", "{'multipleOf':2.5}", NULL},
+    {"{'type':'integer'}", "{'type':'integer','multipleOf':1}", NULL},
+    {"{'type':'string','maxLength':5}", "{'type':'string','maxLength':4}",
+     "maxLength /maxLength: does not take texts of more than 4 characters, which may be written"},
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^a','maxLength':1}",
+     "maxLength /maxLength: does not take texts of more than 1 characters, which may be written"},
+    {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^[ab]'}",
+     "pattern /pattern: is another pattern: whether it takes all that may be written cannot be "
+     "told"},
+    {"{'items':" I "}", "{'items':" I ",'prefixItems':[" I "]}", NULL},
+    {"{'items':" I "}", "{'items':" S "}",
+     "type /items/type: does not take whole numbers, which may be written"},
+    {"{'type':'array','maxItems':3}", "{'type':'array','maxItems':3,'minItems':1}",
+     "minItems /minItems: does not take less than 1 items, which may be written"},
+    {"{'prefixItems':[" S "],'items':false}",
+     "{'type':['array','object','string','number','null',"
+     "'boolean'],'maxItems':1}",
+     NULL},
+    /* combined */
+    {"{'oneOf':[" PLACED "," PAID "]}", "{'oneOf':[" PAID "," PLACED ",{'type':'null'}]}", NULL},
+    {"{'oneOf':[" PLACED "," PAID "]}", "{'oneOf':[" PLACED_ID "," PAID "]}",
+     "required /oneOf/0/required: asks for id, which may be missing in what is written"},
+    {"{'oneOf':[" PLACED_ID "," PAID "]}", "{'oneOf':[" PLACED "," PAID "]}", NULL},
+    {PLACED, "{'oneOf':[" PLACED "," PAID "]}", NULL},
+    {"{'oneOf':[" PLACED "," PAID "]}", PLACED,
+     "const /properties/kind/const: does not take \"paid\", which may be written"},
+    {"{'type':['string','null']}", "{'anyOf':[" S ",{'type':'null'}]}", NULL},
+    {"{'anyOf':[" S ",{'type':'null'}]}", "{'type':['string','null']}", NULL},
+    {"{'allOf':[{'required':['a']},{'properties':{'a':" S "}}]}",
+     "{'required':['a'],'properties':{'a':" S "}}", NULL},
+    {"{'$ref':'#/$defs/a','$defs':{'a':" S "}}", "{'$ref':'#/$defs/b','$defs':{'b':" S "}}", NULL},
+    {"{'properties':{'x':{'$ref':'#/$defs/a'}},'$defs':{'a':" S "}}",
+     "{'properties':{'x':{'$ref':'#/$defs/a'}},'$defs':{'a':" I "}}",
+     "type /$defs/a/type: does not take string, which may be written"},
+    {TREE, TREE2, NULL},
+    {TREE2, TREE, "type /properties/v/type: does not take null, which may be written"},
+    {"{'not':{'type':'null'}}", "{'not':{'type':'null'},'title':'x'}", NULL},
+    {"{'type':'object','not':{'required':['a']}}", "{'type':'object','not':{'required':['a','b']}}",
+     NULL},
+    {"{'type':'object'}", "{'type':'object','not':{'required':['a']}}",
+     "not /not: may refuse something that may be written"},
+    {"{'if':{'required':['a']},'then':{'required':['b']}}",
+     "{'if':{'required':['a']},'then':{'required':['b']},'properties':{'c':" S "}}", NULL},
+    {"{'allOf':[{'properties':{'a':" S "}}],'unevaluatedProperties':false}",
+     "{'allOf':[{'properties':{'a':" S ",'b':" S "}}],'unevaluatedProperties':false}", NULL},
+    {"{'allOf':[{'properties':{'a':" S ",'b':" S "}}],'unevaluatedProperties':false}",
+     "{'allOf':[{'properties':{'a':" S "}}],'unevaluatedProperties':false}",
+     "unevaluatedProperties /unevaluatedProperties: does not take the member b, which may be "
+     "written"},
+    {"{'properties':{'a':" S "},'anyOf':[{'properties':{'b':" S "},'required':['b']},{'properties':"
+     "{'c':" S "}}],'unevaluatedProperties':false}",
+     "{'properties':{'a':" S ",'d':" S "},'anyOf':[{'properties':{'b':" S "},'required':['b']},"
+     "{'properties':{'c':" S "}}],'unevaluatedProperties':false}",
+     NULL},
+    {"true", "false", "false : takes nothing; something may be written"},
+    {"false", "{'type':'null'}", NULL},
+};
+
+static struct json_program *compile(const char *text)
+{
+    char *copy = strdup(text);
+    struct json_program *p = NULL;
+    struct err err = {0};
+    for (char *c = copy; *c; c++)
+        *c = *c == '\'' ? '"' : *c;
+    if (json_program_compile(slice_str(copy), NULL, 0, NULL, &p, NULL, &err) != 0)
+        fail_msg("%.200s: %s", copy, err.msg);
+    free(copy);
+    return p;
+}
+
+static void each_change(void **state)
+{
+    int wrong = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        struct json_program *older = compile(changes[i].older), *newer = compile(changes[i].newer);
+        struct schema_conflict first = {0};
+        struct schema_conflicts found = {.item = &first, .cap = 1};
+        char text[700] = "none";
+        bool ok = json_program_takes(newer, older, false, &found);
+        assert_int_equal(ok, found.n == 0);
+        assert_int_equal(ok, json_program_takes(newer, older, false, NULL));
+        if (!ok)
+            snprintf(text, sizeof text, "%s %s: %s", first.rule, first.path, first.message);
+        if (strcmp(text, changes[i].conflict ? changes[i].conflict : "none") != 0) {
+            print_error("%s\n  -> %s\n  %s\n", changes[i].older, changes[i].newer, text);
+            wrong++;
+        }
+        json_program_free(older);
+        json_program_free(newer);
+    }
+    assert_int_equal(wrong, 0);
+}
+
+static void every_reason_with_both_places(void **state)
+{
+    struct json_program *older = compile("{'properties':{'a':" S ",'b':{'enum':[1,2]}}}");
+    struct json_program *newer =
+        compile("{'properties':{'a':" I ",'b':{'enum':[1]}},'required':['c','a']}");
+    struct schema_conflict item[8] = {0};
+    struct schema_conflicts found = {.item = item, .cap = 8};
+    (void)state;
+    assert_false(json_program_takes(newer, older, false, &found));
+    assert_int_equal(found.n, 4);
+    assert_string_equal(item[0].text, "[\"c\",\"a\"]");
+    assert_string_equal(item[0].other_text, "");
+    assert_string_equal(item[2].path, "/properties/a/type");
+    assert_string_equal(item[2].other_path, "/properties/a/type");
+    assert_string_equal(item[2].text, "\"integer\"");
+    assert_string_equal(item[2].other_text, "\"string\"");
+    assert_string_equal(item[3].other_text, "[1,2]");
+    json_program_free(older);
+    json_program_free(newer);
+}
+
+static int64_t cpu_ms(void)
+{
+    return (int64_t)clock() * 1000 / CLOCKS_PER_SEC;
+}
+
+/* Unions in unions, all a little different: the answer may be none, but it comes. */
+static void it_ends(void **state)
+{
+    static char text[2][200000];
+    (void)state;
+    for (int shape = 0; shape < 4; shape++) {
+        for (int k = 0; k < 2; k++) {
+            size_t n = (size_t)sprintf(text[k], "{'$defs':{");
+            for (int i = 0; i < 60; i++) {
+                const char *word = shape == 0 ? "anyOf" : shape == 1 ? "oneOf" : "allOf";
+                n += (size_t)sprintf(text[k] + n, "%s'd%d':{'%s':[", i ? "," : "", i, word);
+                for (int b = 0; b < 20; b++)
+                    n += (size_t)sprintf(text[k] + n,
+                                         "%s{'properties':{'p%d':{'$ref':'#/$defs/d%d'},'q':{'%s':"
+                                         "%d}},'not':{'required':['r%d']}}",
+                                         b ? "," : "", b, (i * 7 + b) % 60,
+                                         shape == 3 ? "const" : "minimum", b + k, b * (k + 1));
+                n += (size_t)sprintf(text[k] + n, "]}");
+            }
+            sprintf(text[k] + n, "},'$ref':'#/$defs/d0'}");
+        }
+        struct json_program *older = compile(text[0]), *newer = compile(text[1]);
+        struct schema_conflict item[20] = {0};
+        struct schema_conflicts found = {.item = item, .cap = 20};
+        int64_t start = cpu_ms();
+        assert_false(json_program_takes(newer, older, false, &found));
+        assert_true(found.n > 0 || found.unknown);
+        assert_true(json_program_takes(newer, newer, true, NULL));
+        print_message("%d: %d ms, %zu conflicts\n", shape, (int)(cpu_ms() - start), found.n);
+        assert_true(cpu_ms() - start < 5000); /* mostly below one second */
+        json_program_free(older);
+        json_program_free(newer);
+    }
+}
+
+/* Definitions in a ring, as large standards have them: one change reaches all. */
+static void a_large_ring(void **state)
+{
+    enum { N = 900 };
+    static char text[2][N * 100];
+    (void)state;
+    for (int k = 0; k < 2; k++) {
+        size_t n = (size_t)sprintf(text[k], "{'$ref':'#/$defs/d0','$defs':{");
+        for (int i = 0; i < N; i++)
+            n += (size_t)sprintf(text[k] + n,
+                                 "%s'd%d':{'properties':{'p%d':{'$ref':'#/$defs/d%d'},'q':%s}}",
+                                 i ? "," : "", i, i, (i + 1) % N,
+                                 k && i == N - 1 ? "{'type':'null'}" : "{'type':'string'}");
+        sprintf(text[k] + n, "}}");
+    }
+    struct json_program *older = compile(text[0]), *newer = compile(text[1]);
+    struct schema_conflict item = {0};
+    struct schema_conflicts found = {.item = &item, .cap = 1};
+    assert_false(json_program_takes(newer, older, false, &found));
+    assert_string_equal(item.path, "/$defs/d899/properties/q/type");
+    json_program_free(older);
+    json_program_free(newer);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_change),
+        cmocka_unit_test(every_reason_with_both_places),
+        cmocka_unit_test(it_ends),
+        cmocka_unit_test(a_large_ring),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,1 @@
+writ_test(NAME quota SOURCES test_quota.c USES quota base)

@@ -1,0 +1,186 @@
+/* How fast old records are read beside the journal: transcripts, and a disk that is played. */
+#include "runtime/pace.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#define US 1000ull
+#define MS (1000 * US)
+
+/* A disk, a journal that syncs again and again with pauses, and somebody who reads history. */
+struct play {
+    uint64_t sync_ns;  /* of a sync that meets no read */
+    uint64_t pause_ns; /* between two */
+    uint64_t piece_ns; /* of reading one piece */
+    uint64_t delay_ns; /* of a sync that meets a read */
+    struct pace pace;
+    struct pace_syncs syncs[2];
+    uint64_t now_ns, pieces;
+};
+
+static void play_for(struct play *p, uint64_t ns)
+{
+    uint64_t until_ns = p->now_ns + ns, sync_end = p->now_ns + p->sync_ns, sync_took = p->sync_ns;
+    uint64_t read_end = 0;
+    bool met = false;
+    while (p->now_ns < until_ns) {
+        p->now_ns += 10 * US;
+        bool syncing = p->now_ns + sync_took >= sync_end && p->now_ns < sync_end;
+        if (read_end && syncing && !met) {
+            met = true;
+            sync_end += p->delay_ns;
+            sync_took += p->delay_ns;
+        }
+        if (p->now_ns >= sync_end && sync_took) {
+            p->syncs[met].n++;
+            p->syncs[met].ns += sync_took;
+            met = false;
+            sync_end = p->now_ns + p->pause_ns + p->sync_ns;
+            sync_took = p->sync_ns;
+        }
+        if (read_end && p->now_ns >= read_end) {
+            read_end = 0;
+            p->pieces++;
+            pace_look(&p->pace, p->syncs[0], p->syncs[1], 0, p->now_ns);
+            pace_took(&p->pace, PACE_HISTORY, p->piece_ns, p->now_ns);
+        }
+        if (!read_end && !pace_wait_ns(&p->pace, PACE_HISTORY, p->now_ns, p->now_ns))
+            read_end = p->now_ns + p->piece_ns;
+    }
+}
+
+/* Thousandths of the time in which something was read, and by which syncs were longer. */
+static uint64_t share(struct play *p, uint64_t *slower)
+{
+    play_for(p, 2000 * MS); /* it learns */
+    uint64_t pieces = p->pieces, n = p->syncs[0].n + p->syncs[1].n,
+             ns = p->syncs[0].ns + p->syncs[1].ns;
+    play_for(p, 4000 * MS);
+    n = p->syncs[0].n + p->syncs[1].n - n;
+    ns = p->syncs[0].ns + p->syncs[1].ns - ns;
+    *slower = ns * 1000 / (n * p->sync_ns) - 1000;
+    return (p->pieces - pieces) * p->piece_ns / (4 * MS);
+}
+
+static void test_idle_disk_is_the_readers(void **state)
+{
+    (void)state;
+    struct pace p = {0};
+    assert_true(pace_is_idle(&p, 1000 * MS));
+    assert_int_equal(pace_piece_bytes(&p, 1000 * MS), PACE_IDLE_PIECE_BYTES);
+    pace_took(&p, PACE_HISTORY, MS, 1000 * MS);
+    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 0, 1000 * MS), 0);
+    /* The node notes something for itself, once a second. */
+    pace_look(&p, (struct pace_syncs){1, MS}, (struct pace_syncs){0}, 0, 1001 * MS);
+    assert_true(pace_is_idle(&p, 1001 * MS));
+    pace_look(&p, (struct pace_syncs){2, 2 * MS}, (struct pace_syncs){0}, 0, 2001 * MS);
+    assert_true(pace_is_idle(&p, 2001 * MS));
+    /* Producers have come. */
+    pace_look(&p, (struct pace_syncs){12, 12 * MS}, (struct pace_syncs){0}, 0, 2021 * MS);
+    pace_took(&p, PACE_HISTORY, MS, 2022 * MS);
+    assert_int_equal(pace_piece_bytes(&p, 2022 * MS), PACE_PIECE_BYTES);
+    assert_true(pace_wait_ns(&p, PACE_HISTORY, 2022 * MS, 2022 * MS) > 0);
+    assert_false(pace_is_idle(&p, (2021 + PACE_IDLE_MS) * MS));
+    /* And gone. */
+    assert_true(pace_is_idle(&p, (2022 + PACE_IDLE_MS) * MS));
+    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 0, (2022 + PACE_IDLE_MS) * MS), 0);
+}
+
+static void test_switched_off(void **state)
+{
+    (void)state;
+    struct pace p = {.off = true};
+    pace_look(&p, (struct pace_syncs){1000, 1000 * MS}, (struct pace_syncs){0}, 0, 1000 * MS);
+    pace_took(&p, PACE_HISTORY, MS, 1000 * MS);
+    assert_true(pace_is_idle(&p, 1000 * MS));
+    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 1000 * MS, 1000 * MS), 0);
+}
+
+/* A busy journal on a disk where a read costs a sync little, much, and very much. */
+static void test_busy_journal(void **state)
+{
+    (void)state;
+    static const uint64_t delay_us[] = {0, 100, 300, 1000, 3000};
+    uint64_t before = 1000;
+    for (size_t i = 0; i < sizeof delay_us / sizeof *delay_us; i++) {
+        struct play p = {.sync_ns = 300 * US,
+                         .pause_ns = 50 * US,
+                         .piece_ns = 300 * US,
+                         .delay_ns = delay_us[i] * US};
+        uint64_t slower, part = share(&p, &slower);
+        print_message(
+            "a read delays a sync by %4d us: reading has %3d/1000 of the time, syncs take "
+            "%3d/1000 longer\n",
+            (int)delay_us[i], (int)part, (int)slower);
+        assert_true(part <= PACE_SHARE_BUSY + 10 && part >= PACE_SHARE_LEAST / 2);
+        assert_true(part <= before + 10); /* more harm, less reading */
+        assert_true(slower <= 400);
+        before = part;
+    }
+}
+
+/* Syncs now and then: most of the time is the readers', and when producers have gone, all. */
+static void test_quiet_journal(void **state)
+{
+    (void)state;
+    struct play p = {
+        .sync_ns = 300 * US, .pause_ns = 50 * MS, .piece_ns = 300 * US, .delay_ns = 100 * US};
+    uint64_t slower, part = share(&p, &slower);
+    assert_true(part > 500);
+    p.pause_ns = 10000 * MS;
+    play_for(&p, 1000 * MS);
+    uint64_t pieces = p.pieces;
+    play_for(&p, 1000 * MS);
+    assert_true((p.pieces - pieces) * p.piece_ns > 900 * MS);
+}
+
+/* Syncs that take seconds: each reader gets on all the same, and followers sooner. */
+static void test_nobody_starves(void **state)
+{
+    (void)state;
+    struct pace p = {0};
+    uint64_t now = 1000 * MS;
+    for (uint64_t i = 1; i < 200; i++) {
+        now += 100 * MS;
+        pace_look(&p, (struct pace_syncs){i, i * MS}, (struct pace_syncs){i, i * 5000 * MS}, 0,
+                  now);
+        for (int who = 0; who < PACE_READERS_N; who++) {
+            pace_took(&p, (enum pace_reader)who, 20 * MS, now);
+            uint64_t wait = pace_wait_ns(&p, (enum pace_reader)who, now, now);
+            assert_true(wait <= (who == PACE_NODE ? 20 : PACE_REST_MOST_MS) * MS);
+            assert_int_equal(
+                pace_wait_ns(&p, (enum pace_reader)who, now - (PACE_PATIENCE_MS + 1) * MS, now), 0);
+        }
+    }
+    assert_int_equal(pace_share(&p), PACE_SHARE_LEAST);
+}
+
+/* One sync that does not end is a disk that is needed, not one that is idle. */
+static void test_a_sync_that_hangs(void **state)
+{
+    (void)state;
+    struct pace p = {0};
+    uint64_t began = 1000 * MS;
+    for (uint64_t now = began + 10 * MS; now < began + 60000 * MS; now += 30 * MS) {
+        pace_look(&p, (struct pace_syncs){0}, (struct pace_syncs){0}, began, now);
+        assert_true(now < began + 200 * MS || !pace_is_idle(&p, now));
+        pace_took(&p, PACE_HISTORY, 20 * MS, now);
+        assert_true(pace_wait_ns(&p, PACE_HISTORY, now, now) <= PACE_REST_MOST_MS * MS);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_idle_disk_is_the_readers),
+        cmocka_unit_test(test_switched_off),
+        cmocka_unit_test(test_busy_journal),
+        cmocka_unit_test(test_quiet_journal),
+        cmocka_unit_test(test_nobody_starves),
+        cmocka_unit_test(test_a_sync_that_hangs),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
