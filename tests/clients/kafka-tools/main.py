@@ -14,6 +14,7 @@ import steps
 from steps import BOOTSTRAP, PREFIX, RECORDS, Skip, check, order, record, step, until
 
 WORK = os.environ["CLIENTS_WORK"]
+PROPERTIES = os.environ.get("CLIENTS_PROPERTIES")
 TOOL_TIMEOUT_S = 60
 PARTITIONS = scenes.PARTITIONS
 CLASSES = {
@@ -27,16 +28,16 @@ CLASSES = {
 }
 
 
-def command(name, *words):
+def command(name, *words, properties=PROPERTIES):
     package = "kafka." if name == "configs" else "org.apache.kafka."
     verb = [words[0]] if name == "cluster" else []  # which comes before the address
-    secure = ["--command-config", os.environ["CLIENTS_PROPERTIES"]] if "CLIENTS_PROPERTIES" in os.environ else []
+    secure = ["--command-config", properties] if properties else []
     return frameworks.java(package + CLASSES[name], *verb, "--bootstrap-server", BOOTSTRAP, *secure, *words[len(verb):])
 
 
-def call(name, *words, text=None):
+def call(name, *words, text=None, **login):
     """(status, standard output, standard error)"""
-    done = subprocess.run(command(name, *words), input=text, capture_output=True, text=True, check=False,
+    done = subprocess.run(command(name, *words, **login), input=text, capture_output=True, text=True, check=False,
                           timeout=TOOL_TIMEOUT_S)
     print(f"{name} {' '.join(words)}: {done.returncode}", done.stdout[-3000:], done.stderr[-3000:], sep="\n",
           file=sys.stderr, flush=True)
@@ -131,13 +132,17 @@ def seek_time():
     return "offset 10 of 20 found by get-offsets and read"
 
 
+def exceptions(text):
+    return re.findall(r"org\.apache\.kafka\.common\S*?(\w+Exception: .*)", text)
+
+
 def send(topic, *orders):
     """One batch; what the tool says of errors."""
     status, out, err = call("console-producer", "--topic", topic, "--reader-property", "parse.key=true",
                             "--command-property", "linger.ms=500",
                             text="".join("k\t" + o.decode() + "\n" for o in orders))
     check(status == 0, f"status {status}")
-    return re.findall(r"org\.apache\.kafka\.common\S*?(\w+Exception: .*)", out + err)
+    return exceptions(out + err)
 
 
 def refusal():
@@ -339,15 +344,62 @@ def quorum(_):
     return " ".join(re.search(r"LeaderId:\s+\d+", said)[0].split()) + ", and the cluster's id"
 
 
+def login_of(user, password):
+    """A file with our own settings, but for the user."""
+    settings = {**steps.words_of("CLIENTS_PROPERTIES"), "security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512",
+                "sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required "
+                                    f'username="{user}" password="{password}";'}
+    path = os.path.join(WORK, "user.properties")
+    with open(path, "w", encoding="utf-8") as f:
+        f.writelines(f"{k}={v}\n" for k, v in settings.items() if not k.startswith(("ssl.keystore.", "sasl.login.")))
+    return path
+
+
+def rights():
+    """An administrator makes a user, a rule and a quota, and takes them away; the user tries what each does."""
+    name, topic, password = PREFIX + "billing", PREFIX + "bills", "a-secret-of-billing"
+    user = ("--entity-type", "users", "--entity-name", name)
+    rule = ("--allow-principal", "User:" + name, "--producer", "--topic", topic)
+
+    def writes():
+        """What the console producer tells the user."""
+        return "".join(call("console-producer", "--topic", topic, text="a bill\n", properties=login_of(name, password))[1:])
+
+    create(topic, 1)
+    tool("configs", "--alter", *user, "--add-config", f"SCRAM-SHA-512=[iterations=8192,password={password}]")
+    tool("configs", "--alter", *user, "--add-config", "producer_byte_rate=1048576,request_percentage=50")
+    said = tool("configs", "--describe", *user)
+    check("SCRAM-SHA-512=iterations=8192" in said, f"the user is described: {said}")
+    check("producer_byte_rate=1048576" in said and "request_percentage=50" in said, f"the quota is described: {said}")
+    check("AuthorizationException" in writes(), "without a rule the user logs in, and may not write")
+    tool("acls", "--add", *rule)
+    said = tool("acls", "--list", "--topic", topic)
+    check(f"principal=User:{name}, host=*, operation=WRITE, permissionType=ALLOW" in said, f"the rule is listed: {said}")
+    said = writes()
+    check(ends(topic) == {0: 1}, f"with the rule the user writes: {said[-300:]}")
+    tool("acls", "--remove", "--force", *rule)
+    check("AuthorizationException" in writes(), "the rule is gone")
+    acls(topic)
+    tool("configs", "--alter", *user, "--delete-config", "producer_byte_rate,request_percentage")
+    tool("configs", "--alter", *user, "--delete-config", "SCRAM-SHA-512")
+    said = tool("configs", "--describe", "--entity-type", "users")
+    check(name not in said, f"user and quota are gone: {said}")
+    check("SaslAuthenticationException" in writes(), "the user is not let in any more")
+    return "a user, a quota and rules made, described and deleted; the user writes only while user and rule are there"
+
+
 def enter():
     """One record; or what the console producer says of why it is not let in."""
-    said = send(os.environ["CLIENTS_ENTER_TOPIC"], order(1))
-    steps.say("enter", ok=not said, detail=" | ".join(dict.fromkeys(said)))
+    status, out, err = call("console-producer", "--topic", os.environ["CLIENTS_ENTER_TOPIC"], text=order(1).decode() + "\n")
+    said = exceptions(out + err)
+    steps.say("enter", ok=status == 0 and not said, detail=" | ".join(dict.fromkeys(said)))
 
 
 def main():
     if steps.WANTED == ["enter"]:
         return enter()
+    if steps.WANTED == ["rights"]:
+        return step("rights")(rights)
     step("admin-topics")(admin_topics)
     for codec in scenes.CODECS:
         codec_step(codec)
