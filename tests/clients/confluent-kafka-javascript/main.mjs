@@ -1,16 +1,23 @@
 // @confluentinc/kafka-javascript: each step as an application does it with this client (../README.md): its
 // promises for producers, groups and administration, its callbacks to read without a group.
 import {play} from '../lib/scenes.mjs';
-import {BOOTSTRAP, ENTERING, check, login, rdkafka, require, sleep, told} from '../lib/steps.mjs';
+import {BOOTSTRAP, ENTERING, check, login, rdkafka, require, sleep, told, until} from '../lib/steps.mjs';
 
 const {KafkaJS, KafkaConsumer} = require('@confluentinc/kafka-javascript');
 const secure = rdkafka();
-if (login.token)
-  secure.oauthbearer_token_refresh_cb = async () => ({tokenValue: login.token, lifetime: Date.now() + 3000000, principal: 'alice'});
+let tokens = 0;
+if (login.token) {
+  secure.oauthbearer_token_refresh_cb = async () => {
+    tokens++;
+    return {tokenValue: login.token, lifetime: Date.now() + 3000000, principal: 'alice'};
+  };
+}
 const kafka = new KafkaJS.Kafka({...secure, kafkaJS: {clientId: 'confluent', brokers: BOOTSTRAP.split(','),
   logLevel: KafkaJS.logLevel.WARN}});
 const admin = kafka.admin();
 if (!ENTERING) await admin.connect();
+// An admin client is "connected" before it has its token, and cannot take one while a request waits: that would time out.
+if (login.token && !ENTERING) await until(() => tokens > 0, 'the admin client asks for a token');
 
 const headersOut = (headers) => Object.fromEntries(headers);
 

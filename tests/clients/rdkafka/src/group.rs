@@ -1,5 +1,6 @@
 //! Two members of one group over six partitions, and what they have read.
 use crate::kafka::{config, Kafka, Record};
+use crate::login::Login;
 use crate::steps::{check, hurt, prefixed, records, step, until, Outcome};
 use rdkafka::consumer::{BaseConsumer, CommitMode, Consumer};
 use rdkafka::{Message, Offset};
@@ -23,14 +24,14 @@ struct Member {
 
 impl Member {
     fn new(topic: &str, group: &str, seen: Seen) -> Outcome<Member> {
-        let consumer: BaseConsumer = config(&[
+        let consumer: BaseConsumer<Login> = config(&[
             ("group.id", group),
             ("auto.offset.reset", "earliest"),
             ("enable.auto.commit", "false"),
             ("session.timeout.ms", "6000"),
             ("heartbeat.interval.ms", "1000"),
         ])
-        .create()?;
+        .create_with_context(Login)?;
         consumer.subscribe(&[topic])?;
         let (mine, ended) = (Arc::new(Mutex::new(Vec::new())), Arc::new(AtomicBool::new(false)));
         let (own, end) = (mine.clone(), ended.clone());

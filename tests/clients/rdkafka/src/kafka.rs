@@ -1,7 +1,7 @@
 //! The client's words for each act.
+use crate::login::{give_token, Login};
 use crate::steps::{check, var, Outcome, PATIENCE};
 use rdkafka::admin::{AdminClient, AdminOptions, AlterConfig, NewTopic, ResourceSpecifier, TopicReplication};
-use rdkafka::client::DefaultClientContext;
 use rdkafka::consumer::{BaseConsumer, Consumer};
 use rdkafka::error::KafkaError;
 use rdkafka::message::{BorrowedHeaders, Header, Headers, Message, OwnedHeaders};
@@ -20,7 +20,7 @@ pub struct Record {
 
 pub struct Kafka {
     runtime: tokio::runtime::Runtime,
-    admin: AdminClient<DefaultClientContext>,
+    admin: AdminClient<Login>,
 }
 
 pub fn config(words: &[(&str, &str)]) -> ClientConfig {
@@ -36,8 +36,11 @@ pub fn config(words: &[(&str, &str)]) -> ClientConfig {
     config
 }
 
-fn reader(group: &str) -> Outcome<BaseConsumer> {
-    Ok(config(&[("group.id", group), ("enable.auto.commit", "false")]).create()?)
+fn reader(group: &str) -> Outcome<BaseConsumer<Login>> {
+    let words = [("group.id", group), ("enable.auto.commit", "false")];
+    let consumer: BaseConsumer<Login> = config(&words).create_with_context(Login)?;
+    consumer.poll(Duration::ZERO); // only a poll asks the context for a token
+    Ok(consumer)
 }
 
 fn headers_of(headers: &BorrowedHeaders) -> Vec<(String, Vec<u8>)> {
@@ -46,7 +49,9 @@ fn headers_of(headers: &BorrowedHeaders) -> Vec<(String, Vec<u8>)> {
 
 impl Kafka {
     pub fn new() -> Outcome<Kafka> {
-        Ok(Kafka { runtime: tokio::runtime::Runtime::new()?, admin: config(&[]).create()? })
+        let admin = config(&[]).create_with_context(Login)?;
+        give_token(&admin)?;
+        Ok(Kafka { runtime: tokio::runtime::Runtime::new()?, admin })
     }
 
     fn wait<T>(&self, future: impl Future<Output = T>) -> T {
@@ -100,7 +105,7 @@ impl Kafka {
     pub fn outcomes(
         &self, topic: &str, partition: i32, records: &[Record], words: &[(&str, &str)],
     ) -> Outcome<Vec<Result<(), KafkaError>>> {
-        let producer: FutureProducer = config(words).create()?;
+        let producer: FutureProducer<Login> = config(words).create_with_context(Login)?;
         let mut sent = Vec::new();
         for record in records {
             let mut one: FutureRecord<[u8], [u8]> = FutureRecord::to(topic).partition(partition).payload(&record.value);

@@ -1,6 +1,7 @@
 //! rdkafka (Rust): each step as an application does it with this client (../../README.md).
 mod group;
 mod kafka;
+mod login;
 mod steps;
 #[path = "../../../../governance/clients/rust/writ_sign.rs"]
 mod writ_sign;
@@ -29,7 +30,10 @@ fn record(i: usize) -> Record {
 /// One record; or what an application is told of why it is not let in.
 fn enter(kafka: &Kafka) -> Outcome<String> {
     let order = Record { value: br#"{"id": "o-1", "total": 1}"#.to_vec(), ..Record::default() };
-    kafka.produce(&var("CLIENTS_ENTER_TOPIC"), 0, &[order], &[])?;
+    kafka.produce(&var("CLIENTS_ENTER_TOPIC"), 0, &[order], &[]).map_err(|e| match &*login::LAST_ERROR.lock().unwrap() {
+        told if told.is_empty() => e.to_string(),
+        told => format!("{told} | {e}"),
+    })?;
     Ok(String::new())
 }
 
