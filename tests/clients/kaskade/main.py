@@ -19,11 +19,25 @@ from confluent_kafka.schema_registry.json_schema import JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from orders import ID, JSON, TOTAL, avro, files_order_class, order_class
-from steps import BOOTSTRAP, PREFIX, Skip, check, hurt, say, step
+from steps import (
+    BOOTSTRAP,
+    PASSWORD,
+    PREFIX,
+    USER,
+    Skip,
+    check,
+    hurt,
+    say,
+    step,
+    words_of,
+)
 
 URLS = os.environ["CLIENTS_REGISTRY"].split(",")
 ROWS, COLUMNS = 40, 200
 PROTOBUF = {"use.deprecated.format": False}
+# With --login: the same user at the listener with TLS and at the registry.
+KAFKA = words_of("KCAT_CONFIG")
+REGISTRY = {"basic.auth.user.info": f"{USER}:{PASSWORD}"} if USER else {}
 
 
 def shown(topic: str, offset: int, urls: list[str], *texts: str) -> str:
@@ -31,6 +45,8 @@ def shown(topic: str, offset: int, urls: list[str], *texts: str) -> str:
     one's value."""
     words = [os.path.join(os.path.dirname(sys.executable), "kaskade"), "consumer", "-b", BOOTSTRAP, "-t", topic,
              "--partition", f"0:{offset}", "-v", "registry", "--registry", "url=" + ",".join(urls)]
+    for option, settings in (("--kafka", KAFKA), ("--registry", REGISTRY)):
+        words += [word for name, value in settings.items() for word in (option, f"{name}={value}")]
     screen = pyte.Screen(COLUMNS, ROWS)
     stream, end = pyte.ByteStream(screen), time.monotonic() + 60
     child, terminal = pty.fork()
@@ -54,7 +70,7 @@ def shown(topic: str, offset: int, urls: list[str], *texts: str) -> str:
 def write(topic: str, serializer: Any, value: Any) -> int:
     """Sends one value; its offset."""
     stored: list[Any] = []
-    producer = Producer({"bootstrap.servers": BOOTSTRAP})
+    producer = Producer({**KAFKA, "bootstrap.servers": BOOTSTRAP})
     data = serializer(value, SerializationContext(topic, MessageField.VALUE))
     producer.produce(topic, data, partition=0, on_delivery=lambda e, m: stored.append(e or m.offset()))
     producer.flush(30)
@@ -63,7 +79,7 @@ def write(topic: str, serializer: Any, value: Any) -> int:
 
 
 def client() -> SchemaRegistryClient:
-    return SchemaRegistryClient({"url": ",".join(URLS)})
+    return SchemaRegistryClient({**REGISTRY, "url": ",".join(URLS)})
 
 
 def shows(topic: str, serializer: Any, value: Any) -> str:
