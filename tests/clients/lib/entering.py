@@ -44,7 +44,7 @@ def attempt(command, env, folder, log):
     for line in done.stdout.splitlines():
         if line.startswith('{"step"'):
             said = json.loads(line)
-            mute = re.search("TimeoutE|Unable to bootstrap", said["detail"])
+            mute = re.search("TimeoutE|Unable to bootstrap|ConnectionError: broker transport", said["detail"])
             return said["ok"], said["detail"] + (reason(done.stderr) if mute else "")
     return False, "no word: " + (done.stderr.strip().splitlines() or [""])[-1]
 

@@ -109,13 +109,17 @@ def extra(result):
 LOGINS = {"scram-sha-512": "SCRAM", "oauthbearer": "OAUTHBEARER", "certificate": "certificate"}
 
 
+def logins(result):
+    return ", ".join(name for way, name in LOGINS.items() if way in result.get("logins", {}))
+
+
 def table():
     print("| client | " + " | ".join(c for c, _ in COLUMNS) + " | by TLS with |")
     print("|---" * (len(COLUMNS) + 2) + "|")
     for r in load():
-        logins = ", ".join(name for way, name in LOGINS.items() if way in r.get("logins", {})) or "not tried"
         print(f"| {r['version']} | " + " | ".join(
-            cell(r, steps + extra(r) if c == "administration" else steps) for c, steps in COLUMNS) + f" | {logins} |")
+            cell(r, steps + extra(r) if c == "administration" else steps) for c, steps in COLUMNS)
+            + f" | {logins(r) or 'not tried'} |")
 
 
 def plain(text):
@@ -138,7 +142,7 @@ def registry():
         print(f"| {r['version']} | " + " | ".join(cell(r, [s]) for s in REGISTRY_STEPS) + " |")
     steps(REGISTRY_STEPS)
     for r in load("registry"):
-        print(f"\n### {r['version']}\n{r['language']}.\n")
+        print(f"\n### {r['version']}\n{r['language']}." + (f" Also by TLS with {logins(r)}, with access on." if logins(r) else "") + "\n")
         for step in REGISTRY_STEPS:
             line = r["steps"].get(step, {"ok": False, "detail": "not run"})
             told = line.get("skip") or r["known"].get(step) or line["detail"]
