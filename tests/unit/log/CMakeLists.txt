@@ -11,3 +11,15 @@ add_test(NAME log_crash_long COMMAND test_log_crash 10000 1000)
 add_test(NAME log_crash_faults_long COMMAND test_log_crash 10000 1000 faults)
 set_tests_properties(log_crash_faults PROPERTIES TIMEOUT 120 LABELS unit)
 set_tests_properties(log_crash_long log_crash_faults_long PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+
+# Each planted bug must be found by the model, which then names seed and life.
+add_executable(log_crash_planted test_crash.c crash_model.c crash_plants.c ${fixture})
+writ_link(log_crash_planted USES log harness LIBS cmocka)
+foreach(name log_runs_begin log_run_written log_run_synced log_run_failed log_checkpoint_due log_checkpoint_begin)
+  target_link_options(log_crash_planted PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+foreach(plant name unsynced early failed_sync failed_write snapshot)
+  add_test(NAME log_plant_${plant} COMMAND log_crash_planted 10000 1 faults)
+  set_tests_properties(log_plant_${plant} PROPERTIES TIMEOUT 600 LABELS "unit;slow"
+                       ENVIRONMENT LOG_PLANT=${plant} PASS_REGULAR_EXPRESSION "seed [0-9]+ life")
+endforeach()

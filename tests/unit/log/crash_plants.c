@@ -1,0 +1,79 @@
+/* Bugs in what is written once, one for each of its steps, for test_crash.c to find. The linker
+ * wraps the functions; LOG_PLANT names the bug. */
+#include "log/internal.h"
+
+#include <stdlib.h>
+
+static bool planted(const char *name)
+{
+    const char *asked = getenv("LOG_PLANT");
+    return asked && !strcmp(asked, name);
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+#define WRAPPED(name) __typeof__(name) __real_##name, __wrap_##name
+WRAPPED(log_runs_begin);
+WRAPPED(log_run_written);
+WRAPPED(log_run_synced);
+WRAPPED(log_run_failed);
+WRAPPED(log_checkpoint_due);
+WRAPPED(log_checkpoint_begin);
+
+/* A run goes to a file whose name no checkpoint covers. */
+void __wrap_log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops)
+{
+    uint64_t kept = s->snapshot_kept;
+    if (planted("name")) {
+        s->snapshot_kept = UINT64_MAX;
+    }
+    __real_log_runs_begin(s, now_ms, ops);
+    s->snapshot_kept = kept;
+}
+
+/* Its bytes are not synced; or the journal refers to them while their sync is under way. */
+void __wrap_log_run_written(struct store *s, const struct log_row *r, struct disk_ops *ops)
+{
+    __real_log_run_written(s, r, ops);
+    if (planted("unsynced")) {
+        ops->op[ops->n - 1].kind = DISK_WRITE; /* of nothing */
+    }
+    if (planted("early")) {
+        __real_log_run_synced(s, &(struct log_row){.position = r->plog->no}, 0);
+    }
+}
+
+/* A sync that has failed counts. */
+void __wrap_log_run_synced(struct store *s, const struct log_row *r, int status)
+{
+    if (!planted("early")) {
+        __real_log_run_synced(s, r, planted("failed_sync") ? 0 : status);
+    }
+}
+
+/* A write that has failed counts. */
+void __wrap_log_run_failed(struct store *s, struct plog *p)
+{
+    if (planted("failed_write")) {
+        __real_log_run_synced(s, &(struct log_row){.position = p->no}, 0);
+    } else {
+        __real_log_run_failed(s, p);
+    }
+}
+
+/* A snapshot is taken while a run is under way. */
+bool __wrap_log_checkpoint_due(const struct store *s, int64_t now_ms)
+{
+    return planted("snapshot") ? log_checkpoint_wanted(s, now_ms)
+                               : __real_log_checkpoint_due(s, now_ms);
+}
+
+void __wrap_log_checkpoint_begin(struct store *s, uint64_t lsn)
+{
+    size_t runs_n = s->runs_n;
+    if (planted("snapshot")) {
+        s->runs_n = 0;
+    }
+    __real_log_checkpoint_begin(s, lsn);
+    s->runs_n = runs_n;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
