@@ -239,6 +239,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         b->free_bytes = (int64_t)ev->free_bytes;
         b->total_bytes = (int64_t)ev->total_bytes;
         store_set_free_bytes(b->store, ev->free_bytes, ev->watermark_bytes);
+        store_set_sync_ns(b->store, ev->sync_ns);
         groups_room(b);
         produce_room(b);
         break;

@@ -106,6 +106,7 @@ struct event {
     struct result *result;   /* CATALOGUE: taken */
     struct slice group;      /* GROUP_DELETE: borrowed during the step */
     uint64_t free_bytes, total_bytes, watermark_bytes; /* SPACE: of the volume */
+    uint64_t sync_ns;                                  /* SPACE: store_set_sync_ns */
     int32_t node;    /* CONN_OPEN: PEER_*; PEER_*: the other node */
     int64_t boot_ms; /* CLOCK_BOOTTIME of this step, read right before it: leases are compared
                       * with it, because it goes on while a process is stopped */
@@ -237,6 +238,7 @@ void broker_metrics(const struct broker *b, struct bytes *out); /* Prometheus te
 void broker_spared(const struct broker *b, struct store_spared *out);
 /* The disk takes no records, and waiting does not help: who leads here cannot be written to. */
 bool broker_is_full(const struct broker *b);
+bool broker_is_pressed(const struct broker *b); /* store_is_pressed */
 /* ---- groups and their lag (lag.c) ---- */
 
 /* The shard that coordinates the group here, or the Kafka error (as FindCoordinator and the

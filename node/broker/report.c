@@ -79,6 +79,11 @@ void broker_report(const struct broker *b, int64_t time_ms, struct arena *a, str
     }
 }
 
+bool broker_is_pressed(const struct broker *b)
+{
+    return store_is_pressed(b->store);
+}
+
 bool broker_is_full(const struct broker *b)
 {
     return store_is_full(b->store);
@@ -216,6 +221,9 @@ static void metrics_store(const struct broker *b, struct bytes *out)
         out, "writ_journal_referred_bytes_total", "counter",
         "Bytes of large groups: written to their segments alone, the journal refers to them.",
         s.stored_bytes);
+    metric_one(out, "writ_journal_refers_from_bytes", "gauge",
+               "So much waiting of one partition is a large group, on this disk; 0: none is.",
+               s.stored_from_bytes);
     metric_one(out, "writ_journal_used_bytes", "gauge",
                "Journal bytes that a restart would replay.", s.journal_used_bytes);
     metric_one(out, "writ_journal_checkpoints_total", "counter", "Checkpoints of the segments.",

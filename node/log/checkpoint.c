@@ -227,7 +227,9 @@ static void items_of(struct log_checkpoint *c, struct plog *p)
                                             .plog_no = p->no,
                                             .segment = g->base,
                                             .generation = g->generation,
+                                            .from = g->snapshot_size,
                                             .size = g->size});
+            g->snapshot_size = g->size;
         }
         dir |= g->new_file;
         g->dirty = g->new_file = false;
@@ -335,7 +337,9 @@ static bool issue_item(struct store *s, const struct log_sync_item *item, struct
     }
     struct log_row *r = log_row_new(s, ROW_CHECKPOINT_SYNC);
     r->position = (uint32_t)(item - s->checkpoint.item);
-    disk_ops_add(ops, DISK_BACKGROUND, kind, path)->id = r->id;
+    struct disk_op *op = disk_ops_add(ops, DISK_BACKGROUND, kind, path);
+    op->id = r->id;
+    op->offset = item->from;
     if (kind == DISK_SYNC) {
         struct plog *p = log_plog_by_no(s, item->plog_no);
         struct log_segment *g = item_segment(p, item);

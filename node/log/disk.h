@@ -60,7 +60,7 @@ enum { DISK_DATA_N = 4, DISK_QUEUES_N = DISK_DATA + DISK_DATA_N };
 enum disk_op_kind {
     DISK_WRITE,      /* path, offset, parts */
     DISK_WRITE_SYNC, /* the same, then fdatasync */
-    DISK_SYNC,
+    DISK_SYNC, /* of the whole file; offset is a hint: what lies before it was synced before */
     DISK_TRUNCATE,
     DISK_ALLOCATE,
     DISK_REMOVE,

@@ -251,7 +251,7 @@ void log_pack_segment(struct store *s, const struct log_entry *e, struct buf *b,
     log_row_part(r, b, bytes);
     r->bytes += (uint32_t)bytes.n;
     r->mark = entry_end(e);
-    e->plog->waiting_bytes -= bytes.n;
+    e->plog->waiting_weight -= log_batch_weight(s, bytes.n);
 }
 
 void log_pack_issue(struct store *s, const struct log_row *before, struct disk_ops *ops)
@@ -269,7 +269,7 @@ static void pack_batch(struct store *s, const struct log_entry *e, struct buf *b
     struct plog *p = e->plog;
     if (p->deleted && !e->in_run) {
         s->pending_bytes -= bytes.n; /* nobody will read it */
-        p->waiting_bytes -= bytes.n;
+        p->waiting_weight -= log_batch_weight(s, bytes.n);
         return;
     }
     if (!e->in_run) {

@@ -43,6 +43,7 @@ struct log_segment {
     int64_t base;
     uint32_t generation; /* of the replica when it began: base and generation name its file */
     uint32_t size;
+    uint32_t snapshot_size;        /* at the last checkpoint's snapshot of this life */
     uint32_t allocated;            /* bytes reserved, 0: none */
     int64_t created_ms;            /* of its first batch's append; 0: empty, not known */
     int64_t appended_ms;           /* of its last one's */
@@ -124,8 +125,8 @@ struct plog {
     /* A run under way (large.c): entries from this serial on wait for it, up to the other they are
      * its own. 0: none. */
     uint64_t run_from, run_to;
-    uint64_t waiting_bytes; /* of batches that wait and are in no run */
-    bool large;             /* in the store's list */
+    uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
+    bool large;              /* in the store's list */
 };
 
 /* ---- work under way ---- */
@@ -238,7 +239,7 @@ struct log_sync_item {
     uint32_t plog_no;
     int64_t segment;
     uint32_t generation;
-    uint32_t size; /* of the segment at the snapshot */
+    uint32_t from, size; /* of the segment: at the snapshot before, at this one */
 };
 
 struct log_checkpoint {
@@ -308,6 +309,7 @@ struct store {
 
     struct plog **large; /* owned: with enough waiting for a run, perhaps */
     size_t large_n, large_cap;
+    uint64_t sync_ns;       /* what a sync takes on this disk; 0: not known yet */
     size_t runs_n;          /* under way */
     bool runs_pause;        /* a snapshot waits for their end */
     bool names_wanted;      /* a run could not be: no checkpoint covers its segment's name */
@@ -424,6 +426,12 @@ void log_entries_close(struct store *s, size_t n); /* the released ones of the f
 static inline bool log_entry_is_held(const struct log_entry *e)
 {
     return e->plog->run_from && e->serial >= e->plog->run_from;
+}
+/* What a batch counts towards a run. Producers of small ones wait for syncs, not for bandwidth: it
+ * takes more of them before a sync of their own pays. */
+static inline uint64_t log_batch_weight(const struct store *s, uint64_t bytes)
+{
+    return bytes < s->config.stored_from_bytes / LOG_SMALL_PART ? bytes / LOG_SMALL_TIMES : bytes;
 }
 struct log_row *log_row_new(struct store *s, enum log_row_kind kind);
 void log_row_free(struct store *s, struct log_row *r);
@@ -560,6 +568,7 @@ void log_pack_segment(struct store *s, const struct log_entry *e, struct buf *b,
 void log_pack_issue(struct store *s, const struct log_row *before, struct disk_ops *ops);
 
 /* ---- large.c: what is written once ---- */
+uint64_t log_run_least_bytes(const struct store *s); /* 0: there are no runs */
 void log_run_waits(struct store *s, struct plog *p, uint64_t bytes);
 void log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops);
 /* Its bytes are in the file: now they are synced. */

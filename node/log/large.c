@@ -11,11 +11,30 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
+/* A quick sync shows at once what the disk can do; a slow one may have met something. */
+void store_set_sync_ns(struct store *s, uint64_t sync_ns)
+{
+    enum { MEMORY = 8 };
+    if (!sync_ns) {
+        return;
+    }
+    sync_ns = sync_ns < LOG_SYNC_DEAR_US * 1000ull ? sync_ns : LOG_SYNC_DEAR_US * 1000ull;
+    s->sync_ns = sync_ns < s->sync_ns ? sync_ns : s->sync_ns + (sync_ns - s->sync_ns) / MEMORY;
+}
+
+/* A run spares writing its bytes again, and costs one more sync. */
+uint64_t log_run_least_bytes(const struct store *s)
+{
+    uint64_t sync_us = s->sync_ns / 1000;
+    return s->config.stored_from_bytes *
+           (sync_us > LOG_SYNC_CHEAP_US ? sync_us : LOG_SYNC_CHEAP_US) / LOG_SYNC_CHEAP_US;
+}
+
 void log_run_waits(struct store *s, struct plog *p, uint64_t bytes)
 {
-    p->waiting_bytes += bytes;
-    if (p->large || !s->config.stored_from_bytes ||
-        p->waiting_bytes < s->config.stored_from_bytes) {
+    uint64_t least = log_run_least_bytes(s);
+    p->waiting_weight += log_batch_weight(s, bytes);
+    if (p->large || !least || p->waiting_weight < least) {
         return;
     }
     MEM_ROOM(s->large, s->large_n, s->large_cap, 16); /* NOLINT(bugprone-sizeof-expression) */
@@ -37,7 +56,7 @@ struct run {
     size_t from; /* place in the queue */
     const struct log_entry *first, *last;
     size_t n;
-    uint64_t bytes;
+    uint64_t bytes, weight;
 };
 
 static struct run find_run(struct store *s, const struct plog *p)
@@ -58,22 +77,23 @@ static struct run find_run(struct store *s, const struct plog *p)
         r.last = e;
         r.n++;
         r.bytes += e->bytes.n;
+        r.weight += log_batch_weight(s, e->bytes.n);
     }
     return r;
 }
 
 static void begin(struct store *s, struct plog *p, struct disk_ops *ops)
 {
-    struct run run = find_run(s, p);
-    if (run.bytes < s->config.stored_from_bytes) {
-        return;
-    }
-    const struct log_segment *g = log_segment_find(p, run.first->segment, run.first->generation);
-    ASSERT(g);
-    if (g->began > s->snapshot_kept) {
+    if (log_active(p)->began > s->snapshot_kept) { /* else those before it are covered too */
         s->names_wanted = true;
         return;
     }
+    struct run run = find_run(s, p);
+    if (run.weight < log_run_least_bytes(s)) {
+        return;
+    }
+    const struct log_segment *g = log_segment_find(p, run.first->segment, run.first->generation);
+    ASSERT(g && g->began <= s->snapshot_kept);
     const struct log_row *before = s->file_last;
     p->run_from = run.first->serial;
     p->run_to = run.last->serial;
@@ -101,16 +121,17 @@ void log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops)
     if (!s->large_n) {
         return;
     }
+    uint64_t least = log_run_least_bytes(s);
     s->journal.stored = true;
     bool may = j->current >= 0 && j->slot[j->current].stored && !s->rows_failed && !s->runs_pause &&
                !log_checkpoint_wanted(s, now_ms);
     for (size_t i = 0; i < s->large_n; i++) {
         struct plog *p = s->large[i];
         if (may && s->runs_n < LOG_RUNS_MAX && !p->deleted && !p->run_from &&
-            p->waiting_bytes >= s->config.stored_from_bytes) {
+            p->waiting_weight >= least) {
             begin(s, p, ops);
         }
-        if (!p->deleted && p->waiting_bytes >= s->config.stored_from_bytes) {
+        if (!p->deleted && p->waiting_weight >= least) {
             s->large[n++] = p;
             continue;
         }

@@ -10,7 +10,11 @@ enum {
     LOG_GROUP_RECORDS_MAX = 960,    /* parts of one write stay below IOV_MAX */
     LOG_COPY_MAX_BYTES = 2048,      /* smaller batches are copied into the group's own buffer */
     LOG_RUN_BATCHES_MAX = LOG_GROUP_RECORDS_MAX / 2, /* of one run: its write's parts */
-    LOG_RUNS_MAX = 16,   /* under way: where syncs are dear the journal takes more */
+    LOG_RUNS_MAX = 16,        /* under way: where syncs are dear the journal takes more */
+    LOG_SYNC_CHEAP_US = 500,  /* where a sync takes longer, a run must be as many times larger, */
+    LOG_SYNC_DEAR_US = 16000, /* up to here */
+    LOG_SMALL_PART = 3,  /* a batch of less than this part of stored_from_bytes is a small one, */
+    LOG_SMALL_TIMES = 8, /* and a run of such must be this many times larger */
     LOG_NAMES_PART = 32, /* of the ring: large batches to new files went through it: checkpoint */
     LOG_PENDING_GROUPS = 4, /* bytes that may wait: this many times group_max_bytes */
     LOG_PLOGS_MAX = 100000,

@@ -14,7 +14,7 @@ struct store_config store_config_default(void)
         .segment_ms = 7 * INT64_C(86400000),
         .index_interval_bytes = 4096,
         .group_max_bytes = 4u << 20,
-        .stored_from_bytes = 512 << 10,
+        .stored_from_bytes = 60 << 10,
         .seed = 1,
     };
 }
@@ -77,6 +77,15 @@ void store_set_time(struct store *s, int64_t time_ms, bool doubted)
 bool store_is_full(const struct store *s)
 {
     return s->failed || s->space_low || s->rows_failed;
+}
+
+bool store_is_pressed(const struct store *s)
+{
+    const struct log_journal *j = &s->journal;
+    bool file_late = j->prepare_slot >= 0 && j->current >= 0 &&
+                     log_journal_left(s) < j->slot[j->current].capacity / 4;
+    return store_is_full(s) || j->file_wanted || file_late || s->names_wanted ||
+           log_journal_used(s) > s->config.journal_total_bytes / 2;
 }
 
 uint64_t store_room(const struct store *s)
@@ -237,6 +246,7 @@ void store_stats(const struct store *s, struct store_stats *out)
 {
     *out = s->stats;
     out->journal_used_bytes = log_journal_used(s);
+    out->stored_from_bytes = log_run_least_bytes(s);
     out->pending_bytes = s->pending_bytes;
 }
 

@@ -23,7 +23,7 @@ struct store_config {
     uint64_t index_interval_bytes; /* default 4096 */
     uint64_t group_max_bytes;      /* largest journal group; default 4 MiB */
     /* So much waiting of one partition is written to its segment alone, and the journal refers to
-     * it; default 512 KiB, which takes a disk longer than a sync; 0: never. */
+     * it; more where a sync is dear (store_set_sync_ns). Default 60 KiB; 0: never. */
     uint64_t stored_from_bytes;
     uint64_t seed; /* of salts */
 };
@@ -120,6 +120,11 @@ void store_done(struct store *s, uint64_t op_id, int status, int64_t now_ms, str
                 store_moved moved, void *arg);
 bool store_failed(const struct store *s);
 void store_set_free_bytes(struct store *s, uint64_t free_bytes, uint64_t watermark_bytes);
+/* What a small sync has taken of late with the disk to itself; about once a second. 0: not known.
+ */
+void store_set_sync_ns(struct store *s, uint64_t sync_ns);
+/* Producers wait, or will soon, for what DISK_BACKGROUND or a removal does: it must not rest. */
+bool store_is_pressed(const struct store *s);
 
 /* Rolling by age, checkpoints, retries: call every second or at store_deadline_ms. */
 void store_tick(struct store *s, int64_t now_ms, struct disk_ops *ops, store_moved moved,
@@ -275,7 +280,8 @@ void plog_set_high_watermark(struct store *s, struct plog *p, int64_t offset);
 int64_t plog_high_watermark(const struct plog *p); /* -1: never set */
 
 struct store_stats {
-    uint64_t stored_bytes; /* of batches that were written to their segments alone */
+    uint64_t stored_bytes;      /* of batches that were written to their segments alone */
+    uint64_t stored_from_bytes; /* on this disk */
     uint64_t groups, group_bytes, syncs_failed, checkpoints, replayed_bytes;
     uint64_t journal_used_bytes, pending_bytes;
 };

@@ -131,7 +131,7 @@ static void take_back(struct store *s, struct plog *p, int64_t offset, bool all)
         }
         if (e->kind == LOG_BATCH && !e->in_run) {
             s->pending_bytes -= e->bytes.n;
-            p->waiting_bytes -= e->bytes.n;
+            p->waiting_weight -= log_batch_weight(s, e->bytes.n);
         } else if (e->kind == LOG_WATERMARK) {
             p->watermark_waits = false;
         }

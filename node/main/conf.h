@@ -45,7 +45,7 @@ struct config {
     int64_t request_timeout_ms, idle_timeout_ms, write_timeout_ms;
     int64_t judge_threads;
     int64_t free_space_min_bytes;
-    int64_t journal_file_bytes, journal_bytes, journal_group_bytes;
+    int64_t journal_file_bytes, journal_bytes, journal_group_bytes, written_once_from_bytes;
     bool journal_direct;
     bool reading_yields;
     int64_t segment_bytes, segment_ms;

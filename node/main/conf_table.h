@@ -201,9 +201,13 @@ KEY("journal-group", journal_group_bytes, SIZE, "4MiB", KIB(64), MIB(256), NULL,
 KEY("journal-direct", journal_direct, BOOL, "on", 0, 0, NULL,                                      \
     "Write the journal past the page cache (O_DIRECT) where the file system can: less processor "  \
     "time, steadier latency. Durable either way.")                                                 \
+KEY("written-once-from", written_once_from_bytes, SIZE, "60KiB", 0, MIB(256), NULL,                \
+    "So much waiting of one partition is written to its segment alone, not to the journal too. "   \
+    "Where a sync takes more than 0.5 ms the node asks for as many times more. 0: never.")         \
 KEY("reading-yields", reading_yields, BOOL, "on", 0, 0, NULL,                                      \
     "Consumers that read old records from the disk leave it to producers, as far as these need "   \
-    "it. off: everybody reads as fast as the disk can.")                                           \
+    "it, and what they have read leaves memory again. off: everybody reads as fast as the disk "   \
+    "can, and the kernel keeps what it likes.")                                                    \
 KEY("segment-size", segment_bytes, SIZE, "1GiB", MIB(1), GIB(2), NULL,                             \
     "A partition's segment is closed at this size. A topic may say otherwise.")                    \
 KEY("segment-time", segment_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,                     \

@@ -70,6 +70,53 @@ static void test_written_once(void **state)
     fx_free(&fx);
 }
 
+/* Whether so many batches of this size, waiting together, are written once. */
+static bool go_once(struct fixture *fx, struct plog *p, int n, size_t bytes)
+{
+    uint64_t before = fx->s->stats.stored_bytes;
+    for (int i = 0; i < n; i++) {
+        fx_append(fx, p, 1, bytes, 1, 0);
+    }
+    fx_drain(fx);
+    store_check_invariants(fx->s);
+    assert_int_equal(p->waiting_weight, 0);
+    return fx->s->stats.stored_bytes > before;
+}
+
+static void test_small_batches_need_more(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_ready(&fx, 7);
+    assert_false(go_once(&fx, p, 1, FROM / 2));
+    assert_true(go_once(&fx, p, 2, FROM / 2));
+    assert_false(go_once(&fx, p, 20, FROM / 5));
+    assert_true(go_once(&fx, p, 40, FROM / 5));
+    fx_free(&fx);
+}
+
+static void test_border_follows_the_syncs(void **state)
+{
+    (void)state;
+    enum { US = 1000, SECONDS = 60 };
+    struct fixture fx;
+    struct plog *p = open_ready(&fx, 8);
+    store_set_sync_ns(fx.s, 100 * US);
+    store_set_sync_ns(fx.s, UINT64_MAX); /* one that hung */
+    assert_in_range(log_run_least_bytes(fx.s), FROM, 5 * FROM);
+    for (int i = 0; i < SECONDS; i++) {
+        store_set_sync_ns(fx.s, 2000 * US);
+        store_set_sync_ns(fx.s, 0); /* none had the disk to itself */
+    }
+    assert_in_range(log_run_least_bytes(fx.s), 4 * FROM - 10, 4 * FROM);
+    assert_false(go_once(&fx, p, 1, LARGE));
+    assert_true(go_once(&fx, p, 2, LARGE));
+    store_set_sync_ns(fx.s, 100 * US);
+    assert_int_equal(log_run_least_bytes(fx.s), FROM);
+    assert_true(go_once(&fx, p, 1, LARGE));
+    fx_free(&fx);
+}
+
 static void test_others_do_not_wait(void **state)
 {
     (void)state;
@@ -183,9 +230,13 @@ static void test_version(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_written_once), cmocka_unit_test(test_others_do_not_wait),
-        cmocka_unit_test(test_full_disk),    cmocka_unit_test(test_failed_sync),
+        cmocka_unit_test(test_written_once),
+        cmocka_unit_test(test_others_do_not_wait),
+        cmocka_unit_test(test_full_disk),
+        cmocka_unit_test(test_failed_sync),
         cmocka_unit_test(test_version),
+        cmocka_unit_test(test_small_batches_need_more),
+        cmocka_unit_test(test_border_follows_the_syncs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
