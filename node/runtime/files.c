@@ -2,7 +2,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "runtime/background.h"
 #include "runtime/limits.h"
+#include "runtime/thread.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,7 +20,7 @@ static struct files *of(struct disk *d)
     return (struct files *)d;
 }
 
-static void note_removals(struct files *f)
+void files_note_removals(struct files *f)
 {
     uint64_t now = atomic_load(&f->root->removals);
     if (now == f->removals_seen)
@@ -29,7 +31,7 @@ static void note_removals(struct files *f)
 
 static struct fdcache_file *get(struct files *f, const char *path, bool create)
 {
-    note_removals(f);
+    files_note_removals(f);
     struct fdcache_file *file = fdcache_get(&f->cache, path, 0);
     if (file || errno != ENOENT || !create)
         return file;
@@ -133,6 +135,20 @@ static int files_sync(struct disk *d, const char *path)
         return -errno;
     int rc = fdatasync(file->fd) < 0 ? -errno : 0;
     fdcache_put(file);
+    return rc;
+}
+
+int files_sync_yielding(struct files *f, const struct disk_op *op, struct watch *watch)
+{
+    struct fdcache_file *file = get(f, op->path, false);
+    if (!file)
+        return -errno;
+    int rc = background_write_out(watch, file->fd, op->offset);
+    uint64_t start_ns = thread_clock_ns();
+    if (!rc && fdatasync(file->fd) < 0)
+        rc = -errno;
+    fdcache_put(file);
+    background_rest(watch, start_ns);
     return rc;
 }
 

@@ -7,6 +7,7 @@
 
 #include "log/disk.h"
 #include "runtime/fdcache.h"
+#include "runtime/watch.h"
 
 #include <stdatomic.h>
 
@@ -28,5 +29,10 @@ int files_sync_all(struct disk *d, const struct disk_sync *v, size_t n,
                    size_t *which); /* syncs.c */
 /* Does one operation: 0 or -errno. */
 int files_execute(struct files *f, const struct disk_op *op);
+/* A DISK_SYNC that nobody waits for (background.h). */
+int files_sync_yielding(struct files *f, const struct disk_op *op, struct watch *watch);
+/* Closes the cached files if any has been removed. Each operation does so by itself; who has none
+ * to do must be told, because a removed file keeps its space while it is open. */
+void files_note_removals(struct files *f);
 
 #endif

@@ -71,8 +71,10 @@ struct runtime {
     struct writer *writer[DISK_QUEUES_N];
     struct pool *pool;
     struct reader *reader;
-    struct watch watch;    /* the journal's syncs, as the reader needs to know them */
-    struct disk_op *batch; /* operations of one turn for one writer */
+    struct remover *remover;
+    struct watch watch;
+    uint64_t removals_told; /* to all who keep files open */
+    struct disk_op *batch;  /* operations of one turn for one writer */
     size_t batch_n, batch_cap;
 
     struct broker *broker;

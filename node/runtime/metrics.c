@@ -122,6 +122,9 @@ static void write_reading(const struct runtime *rt, struct bytes *out)
     metrics_value(out, "counter", "writ_disk_producers_waited_seconds_total",
                   "Time by which the journal's syncs took longer for reads.",
                   (double)load(&s->delayed_ns) / 1e9);
+    metrics_value(out, "counter", "writ_disk_background_waited_seconds_total",
+                  "Time in which checkpoints and the removal of files waited for producers.",
+                  (double)load(&rt->watch.background_rested_ns) / 1e9);
 }
 
 void runtime_write_metrics(struct runtime *rt, struct bytes *out)

@@ -290,6 +290,11 @@ void net_resume(struct net *n, uint64_t conn)
         conn_mark(c);
 }
 
+void net_close_files(struct net *n)
+{
+    fdcache_clear(&n->files);
+}
+
 void net_warmed(struct net *n, uint64_t conn)
 {
     struct conn *c = conn_find(n, conn);

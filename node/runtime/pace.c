@@ -95,3 +95,11 @@ uint64_t pace_wait_ns(const struct pace *p, enum pace_reader who, uint64_t since
         return 0;
     return p->free_ns[who] - now_ns;
 }
+
+/* Like a follower it has to keep up with producers, so it gets half of the time. */
+uint64_t pace_background_rest_ns(uint64_t took_ns, uint64_t synced_ns, uint64_t now_ns)
+{
+    if (took_ns < PACE_TRIFLE_US * 1000ull || synced_ns + PACE_IDLE_MS * MS + took_ns < now_ns)
+        return 0;
+    return took_ns < PACE_REST_MOST_MS * MS ? took_ns : PACE_REST_MOST_MS * MS;
+}

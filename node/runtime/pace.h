@@ -29,8 +29,10 @@ enum {
     PACE_SHARE_MOST = 800,   /* beside a sync now and then; the rest shows what one takes alone */
     PACE_REST_MOST_MS = 50,  /* between two pieces */
     PACE_PATIENCE_MS = 5000, /* who has waited that long rests no more */
-    PACE_PIECE_BYTES = 128 * 1024,      /* beside the journal: a sync waits for one at most */
-    PACE_IDLE_PIECE_BYTES = 256 * 1024, /* else */
+    PACE_PIECE_BYTES = 128 * 1024,       /* beside the journal: a sync waits for one at most */
+    PACE_IDLE_PIECE_BYTES = 256 * 1024,  /* else */
+    PACE_WRITE_PIECE_BYTES = 256 * 1024, /* of background writing */
+    PACE_TRIFLE_US = 50,                 /* a piece of it that took less has not been at the disk */
 };
 
 /* Syncs that have ended, in all. */
@@ -64,5 +66,8 @@ void pace_took(struct pace *p, enum pace_reader who, uint64_t took_ns, uint64_t 
 /* How long it still rests, when somebody has waited for it since then. */
 uint64_t pace_wait_ns(const struct pace *p, enum pace_reader who, uint64_t since_ns,
                       uint64_t now_ns);
+/* How long background work rests after a piece that took so long. synced_ns: when the last sync of
+ * producers ended. */
+uint64_t pace_background_rest_ns(uint64_t took_ns, uint64_t synced_ns, uint64_t now_ns);
 
 #endif

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
@@ -30,8 +31,10 @@ struct queue {
 struct stream {
     char path[DISK_PATH_MAX];
     uint64_t asked_bytes;
-    uint64_t asked_to; /* place in the file */
-    uint64_t read_to;  /* up to there it is in memory */
+    uint64_t asked_to;  /* place in the file */
+    uint64_t read_to;   /* up to there it is in memory */
+    uint64_t kept_from; /* what it has read before this place has left memory again */
+    uint64_t cold_to;   /* from there on the file was in memory without it; 0: not looked at yet */
     uint64_t used_ns;
     int drops;           /* the kernel may be reading ahead for it: so often it is to be stopped, */
     uint64_t drop_at_ns; /* the next time then */
@@ -45,8 +48,8 @@ struct reader {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    struct queue come; /* under the lock, and stopping */
-    bool stopping;
+    struct queue come; /* under the lock, and the flags */
+    bool stopping, removals;
 
     /* The thread's own. */
     struct fdcache ahead; /* descriptors for which the kernel reads ahead, as much as it likes */
@@ -113,7 +116,8 @@ static struct stream *stream_of(struct reader *r, const struct job *job)
         if (s->used_ns < oldest->used_ns)
             oldest = s;
     }
-    *oldest = (struct stream){.asked_to = range->position, .read_to = range->position};
+    *oldest = (struct stream){
+        .asked_to = range->position, .read_to = range->position, .kept_from = range->position};
     snprintf(oldest->path, sizeof oldest->path, "%s", range->path);
     return oldest;
 }
@@ -164,7 +168,7 @@ static void look_at_syncs(struct reader *r, uint64_t now_ns)
                                   memory_order_relaxed);
 }
 
-static struct fdcache_file *open_file(struct reader *r, struct fdcache *cache, const char *path)
+static void note_removals(struct reader *r)
 {
     uint64_t removals = atomic_load(&r->config.root->removals);
     if (removals != r->removals_seen) {
@@ -172,6 +176,11 @@ static struct fdcache_file *open_file(struct reader *r, struct fdcache *cache, c
         fdcache_clear(&r->exact);
     }
     r->removals_seen = removals;
+}
+
+static struct fdcache_file *open_file(struct reader *r, struct fdcache *cache, const char *path)
+{
+    note_removals(r);
     return fdcache_get(cache, path, 0);
 }
 
@@ -330,6 +339,80 @@ static void read_ahead(struct reader *r, struct stream *s, uint64_t now_ns)
     s->read_to += n;
 }
 
+/* ---- history leaves memory again ---- */
+
+/* Where the part of a file begins that is in memory up to its end: others read there. At least
+ * `from`. Looks by mincore, because a read would bring the page in. */
+static uint64_t warm_from(int fd, uint64_t from)
+{
+    struct stat st;
+    if (fstat(fd, &st) < 0 || (uint64_t)st.st_size <= from)
+        return from;
+    uint64_t size = (uint64_t)st.st_size, warm = size;
+    uint8_t *mapped = mmap(NULL, size, PROT_NONE, MAP_SHARED, fd, 0);
+    if (mapped == MAP_FAILED)
+        return from;
+    for (uint64_t at = (size - 1) / NET_WARM_BYTES * NET_WARM_BYTES;
+         at >= from + NET_WARM_BYTES && warm - at < READER_RESERVED_BYTES; at -= NET_WARM_BYTES) {
+        unsigned char there = 0;
+        if (mincore(mapped + at, 1, &there) < 0 || (there & 1))
+            warm = at - NET_WARM_BYTES;
+    }
+    munmap(mapped, size);
+    return warm;
+}
+
+static bool is_gone(const struct stream *s, uint64_t now_ns)
+{
+    return now_ns - s->used_ns > READER_GONE_MS * 1000000ull;
+}
+
+/* Not what may still be on its way, nor what somebody who comes behind will want. */
+static uint64_t needless_to(const struct reader *r, const struct stream *s, uint64_t now_ns)
+{
+    uint64_t behind = is_gone(s, now_ns) ? 0 : READER_BEHIND_BYTES;
+    uint64_t to = s->asked_to > behind ? s->asked_to - behind : 0;
+    for (int i = 0; i < READER_STREAMS && to > s->kept_from; i++) {
+        const struct stream *other = &r->stream[i];
+        if (other->used_ns && other->asked_to < to && !is_gone(other, now_ns) &&
+            !strcmp(other->path, s->path))
+            to = other->asked_to;
+    }
+    return to < s->cold_to ? to : s->cold_to;
+}
+
+static void forget(struct reader *r, struct stream *s, uint64_t now_ns)
+{
+    uint64_t to = needless_to(r, s, now_ns) / READER_FORGET_BYTES * READER_FORGET_BYTES;
+    if (s->cold_to && to <= s->kept_from)
+        return;
+    struct fdcache_file *file = open_file(r, &r->exact, s->path);
+    if (!s->cold_to)
+        s->cold_to = file ? warm_from(file->fd, s->asked_to) : s->asked_to;
+    if (file && to > s->kept_from)
+        posix_fadvise(file->fd, (off_t)s->kept_from, (off_t)(to - s->kept_from),
+                      POSIX_FADV_DONTNEED);
+    s->kept_from = to > s->kept_from ? to : s->kept_from;
+    if (file)
+        fdcache_put(file);
+}
+
+/* The kernel would keep it, and give up in turn what producers have written and consumers have not
+ * read yet. */
+static void forget_history(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
+{
+    for (int i = 0; i < READER_STREAMS && r->config.yields; i++) {
+        struct stream *s = &r->stream[i];
+        if (s->asked_bytes <= READER_NEAR_BYTES)
+            continue;
+        forget(r, s, now_ns);
+        if (is_gone(s, now_ns))
+            s->kept_from = s->asked_to; /* that was the last look at it */
+        else if (*wait_ns > READER_GONE_MS * 1000000ull)
+            *wait_ns = READER_GONE_MS * 1000000ull;
+    }
+}
+
 /* ---- whose turn it is ---- */
 
 /* Who has waited too long goes first, else the order of enum pace_reader counts. *wait_ns: until
@@ -378,7 +461,7 @@ static void stop_kernels(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
         return;
     for (int i = 0; i < READER_STREAMS; i++) {
         struct stream *s = &r->stream[i];
-        if (s->drops && now_ns - s->used_ns > READER_GONE_MS * 1000000ull)
+        if (s->drops && is_gone(s, now_ns))
             s->drops = 0;
         if (s->drops && now_ns >= s->drop_at_ns)
             stop_kernel(r, s, now_ns);
@@ -389,7 +472,9 @@ static void stop_kernels(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 
 static bool work(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 {
+    note_removals(r);
     look_at_syncs(r, now_ns);
+    forget_history(r, now_ns, wait_ns);
     stop_kernels(r, now_ns, wait_ns);
     int who = next_queue(r, now_ns, wait_ns);
     if (who >= 0) {
@@ -424,10 +509,11 @@ static void *reader_main(void *arg)
     while (!r->stopping) {
         uint64_t now_ns = thread_clock_ns(), wait_ns = UINT64_MAX;
         sort_in(r, now_ns);
+        r->removals = false;
         pthread_mutex_unlock(&r->lock);
         bool worked = work(r, now_ns, &wait_ns);
         pthread_mutex_lock(&r->lock);
-        if (!worked && !r->come.first && !r->stopping)
+        if (!worked && !r->come.first && !r->stopping && !r->removals)
             rest(r, now_ns, wait_ns);
     }
     pthread_mutex_unlock(&r->lock);
@@ -500,6 +586,14 @@ void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog
 void reader_follow(struct reader *r, const struct plog_range *range)
 {
     push(r, (struct job){.range = *range, .follows = true});
+}
+
+void reader_note_removals(struct reader *r)
+{
+    pthread_mutex_lock(&r->lock);
+    r->removals = true;
+    pthread_mutex_unlock(&r->lock);
+    pthread_cond_signal(&r->wake);
 }
 
 const struct reader_stats *reader_stats(const struct reader *r)

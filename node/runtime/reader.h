@@ -1,7 +1,7 @@
 /* The reader thread: brings ranges of segment files into the page cache, so that a cold disk never
  * holds the data thread. It reads in pieces and rests between them, as long as pace.h says, so that
- * the journal's syncs find the disk free; for who reads on and on it reads ahead. What it brings in
- * counts as touched once, when it is sent: the kernel gives it up before what is read often.
+ * the journal's syncs find the disk free; for who reads on and on it reads ahead. History that
+ * it has brought in leaves memory again behind its reader, and so pushes nothing out.
  * The queue is bounded by the Fetch requests that are under way. */
 #ifndef RUNTIME_READER_H
 #define RUNTIME_READER_H
@@ -34,6 +34,7 @@ void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog
                  bool first, uint64_t since_ns);
 /* This range is being sent, and was in memory: what follows it is read ahead. */
 void reader_follow(struct reader *r, const struct plog_range *range);
+void reader_note_removals(struct reader *r); /* as files_note_removals, on its thread */
 const struct reader_stats *reader_stats(const struct reader *r);
 void reader_stop(struct reader *r); /* drops what is queued, joins, frees */
 

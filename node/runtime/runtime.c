@@ -116,12 +116,28 @@ static void tell_space(struct runtime *rt)
     struct event ev = {.kind = EVENT_SPACE,
                        .free_bytes = (uint64_t)v.f_bavail * v.f_frsize,
                        .total_bytes = (uint64_t)v.f_blocks * v.f_frsize,
-                       .watermark_bytes = rt->config.watermark_bytes};
+                       .watermark_bytes = rt->config.watermark_bytes,
+                       .sync_ns = atomic_exchange(&rt->watch.quickest_ns, 0)};
     runtime_step(rt, &ev);
+}
+
+/* A removed file keeps its space as long as any cache of descriptors has it. */
+static void tell_removals(struct runtime *rt)
+{
+    uint64_t removals = atomic_load(&rt->config.root->removals);
+    if (removals == rt->removals_told)
+        return;
+    rt->removals_told = removals;
+    files_note_removals(&rt->files);
+    net_close_files(rt->net);
+    reader_note_removals(rt->reader);
+    for (int q = 0; q < DISK_QUEUES_N; q++)
+        writer_note_removals(rt->writer[q]);
 }
 
 static void on_second(uv_timer_t *t)
 {
+    tell_removals(t->data);
     tell_space(t->data);
 }
 
@@ -285,7 +301,7 @@ static int start_threads(struct runtime *rt, struct err *err)
     static const char *const name[DISK_QUEUES_N] = {
         "writ-journal", "writ-segments", "writ-background", "writ-data-0",
         "writ-data-1",  "writ-data-2",   "writ-data-3"};
-    int rc = 0;
+    int rc = remover_start(&rt->remover, rt->config.root, &rt->watch, err);
     for (int q = 0; q < DISK_QUEUES_N && !rc; q++) {
         struct writer_config config = {.name = name[q],
                                        .root = rt->config.root,
@@ -296,7 +312,9 @@ static int start_threads(struct runtime *rt, struct err *err)
                                        .direct = q == DISK_JOURNAL && rt->config.journal_direct,
                                        .failed = q == DISK_JOURNAL ? on_journal_failed : NULL,
                                        .failed_arg = rt,
-                                       .watch = q == DISK_JOURNAL ? &rt->watch : NULL};
+                                       .watch = &rt->watch,
+                                       .yields = q == DISK_BACKGROUND,
+                                       .remover = rt->remover};
         rc = writer_start(&rt->writer[q], &config, err);
     }
     struct pool_config pool = {.threads = rt->config.judge_threads,
@@ -316,6 +334,7 @@ static int start_threads(struct runtime *rt, struct err *err)
 
 static void stop_threads(struct runtime *rt)
 {
+    atomic_store(&rt->watch.pressed, true);
     if (rt->reader)
         reader_stop(rt->reader);
     if (rt->pool)
@@ -323,6 +342,8 @@ static void stop_threads(struct runtime *rt)
     for (int q = DISK_QUEUES_N - 1; q >= 0; q--)
         if (rt->writer[q])
             writer_stop(rt->writer[q]);
+    if (rt->remover)
+        remover_stop(rt->remover);
 }
 
 int runtime_run(struct runtime *rt, const struct view *view, struct err *err)

@@ -372,6 +372,8 @@ void runtime_turn(struct runtime *rt, bool looked)
         histogram_add(&rt->stats.turn, thread_clock_ns() - start_ns);
     }
     set_more(rt, more);
+    atomic_store_explicit(&rt->watch.pressed, rt->stopping || broker_is_pressed(rt->broker),
+                          memory_order_relaxed);
     apply_back_pressure(rt);
     arm_tick(rt);
     if (rt->stopping && !more && runtime_quiet(rt))

@@ -21,7 +21,7 @@ struct writer {
     pthread_cond_t wake;
     struct disk_op *v, *spare;
     size_t n, cap, spare_cap;
-    bool stopping;
+    bool stopping, removals;
 };
 
 static bool syncs(const struct disk_op *op)
@@ -32,6 +32,10 @@ static bool syncs(const struct disk_op *op)
 static int try_once(struct writer *w, const struct disk_op *op)
 {
     int rc = -ENOTSUP;
+    if (w->config.yields && op->kind == DISK_SYNC)
+        return files_sync_yielding(&w->files, op, w->config.watch);
+    if (w->config.remover && op->kind == DISK_REMOVE && remover_take(w->config.remover, op->path))
+        return 0;
     if (w->config.direct && op->kind == DISK_WRITE_SYNC)
         rc = direct_write_sync(&w->direct, op);
     return rc == -ENOTSUP ? files_execute(&w->files, op) : rc;
@@ -54,20 +58,20 @@ static int try_patiently(struct writer *w, const struct disk_op *op)
 
 static int execute(struct writer *w, const struct disk_op *op)
 {
-    uint64_t start_ns = thread_clock_ns();
+    struct watch *watch = syncs(op) && !w->config.yields ? w->config.watch : NULL;
+    uint64_t start_ns = thread_clock_ns(), bytes = 0;
+    for (size_t i = 0; i < op->parts_n; i++)
+        bytes += op->part[i].bytes.n;
     atomic_store_explicit(&w->stats.since_ns, start_ns, memory_order_relaxed);
-    if (w->config.watch && syncs(op))
-        watch_syncs_now(w->config.watch, start_ns);
+    uint64_t number = watch ? watch_syncs_now(watch, start_ns) : 0;
     int rc = try_patiently(w, op);
     if (syncs(op)) {
         uint64_t end_ns = thread_clock_ns();
+        bool small = bytes && bytes <= WRITER_SMALL_SYNC_BYTES;
         histogram_add(&w->stats.sync, end_ns - start_ns);
-        if (w->config.watch)
-            watch_synced(w->config.watch, start_ns, end_ns);
+        if (watch)
+            watch_synced(watch, small ? number : 0, start_ns, end_ns);
     }
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < op->parts_n; i++)
-        bytes += op->part[i].bytes.n;
     atomic_fetch_add_explicit(&w->stats.written_bytes, bytes, memory_order_relaxed);
     atomic_fetch_add_explicit(&w->stats.ops, 1, memory_order_relaxed);
     if (rc) {
@@ -111,10 +115,11 @@ static void *writer_main(void *arg)
     struct writer *w = arg;
     pthread_mutex_lock(&w->lock);
     for (;;) {
-        while (!w->n && !w->stopping)
+        while (!w->n && !w->stopping && !w->removals)
             pthread_cond_wait(&w->wake, &w->lock);
-        if (!w->n)
+        if (!w->n && w->stopping)
             break;
+        w->removals = false;
         struct disk_op *op = w->v;
         size_t n = w->n, cap = w->cap;
         w->v = w->spare;
@@ -123,6 +128,7 @@ static void *writer_main(void *arg)
         w->spare_cap = 0;
         w->n = 0;
         pthread_mutex_unlock(&w->lock);
+        files_note_removals(&w->files);
         run(w, op, n);
         pthread_mutex_lock(&w->lock);
         w->spare = op;
@@ -169,6 +175,14 @@ void writer_push(struct writer *w, const struct disk_op *op, size_t n)
     pthread_mutex_unlock(&w->lock);
     if (first)
         pthread_cond_signal(&w->wake);
+}
+
+void writer_note_removals(struct writer *w)
+{
+    pthread_mutex_lock(&w->lock);
+    w->removals = true;
+    pthread_mutex_unlock(&w->lock);
+    pthread_cond_signal(&w->wake);
 }
 
 const struct writer_stats *writer_stats(const struct writer *w)

@@ -6,6 +6,7 @@
 #include "runtime/files.h"
 #include "runtime/histogram.h"
 #include "runtime/inbox.h"
+#include "runtime/remover.h"
 #include "runtime/watch.h"
 
 struct writer_config {
@@ -20,6 +21,8 @@ struct writer_config {
     void (*failed)(void *arg, const struct disk_op *op, int status);
     void *failed_arg;
     struct watch *watch; /* is told what each sync took; borrowed; may be NULL */
+    bool yields; /* nobody waits for its syncs: they go by the watch instead of telling it */
+    struct remover *remover; /* takes large files that are to go; borrowed; may be NULL */
 };
 
 struct writer_stats {
@@ -32,6 +35,7 @@ struct writer_stats {
 struct writer;
 int writer_start(struct writer **out, const struct writer_config *config, struct err *err);
 void writer_push(struct writer *w, const struct disk_op *op, size_t n); /* takes the parts */
+void writer_note_removals(struct writer *w); /* files_note_removals, on its thread */
 const struct writer_stats *writer_stats(const struct writer *w);
 void writer_stop(struct writer *w); /* does what is queued, joins */
 void writer_free(struct writer *w); /* when nobody looks at its statistics any more */

@@ -44,7 +44,7 @@ $WRIT_KAFKA") # the library leaks names of its own
 # Tests of the node as a process: kills, folders, signals, faults of the disk.
 add_library(fault_io MODULE fault_io.c)
 target_link_libraries(fault_io PRIVATE ${CMAKE_DL_LIBS})
-foreach(name asyncapi durability folders stopping limits observing faults framing governing modes commands cluster groups group_lag large
+foreach(name asyncapi disk durability folders stopping limits observing faults framing governing modes commands cluster groups group_lag large
              openapi operating pages checking reading registry rights upgrading dev_cluster https public_keys quotas
              opening)
   add_test(NAME system_${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)

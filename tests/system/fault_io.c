@@ -2,7 +2,7 @@
  * that has them as eight bytes and may change. And it
  * makes the next syncs or writes of files whose path holds a word fail, once a trigger file exists.
  * FAULT_TRIGGER names it; its text is "<call> <word> <errno>", for example "fdatasync journal 5".
- */
+ * FAULT_SYNC_US: by how much each fdatasync takes longer. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -74,8 +74,23 @@ int fdatasync(int fd)
     int code = due("fdatasync", fd);
     if (!real)
         *(void **)&real = dlsym(RTLD_NEXT, "fdatasync");
+    const char *longer_us = getenv("FAULT_SYNC_US");
+    if (longer_us)
+        usleep((useconds_t)atol(longer_us));
     if (!code)
         return real(fd);
+    errno = code;
+    return -1;
+}
+
+int sync_file_range(int fd, off64_t offset, off64_t n, unsigned flags)
+{
+    static int (*real)(int, off64_t, off64_t, unsigned);
+    int code = due("sync_file_range", fd);
+    if (!real)
+        *(void **)&real = dlsym(RTLD_NEXT, "sync_file_range");
+    if (!code)
+        return real(fd, offset, n, flags);
     errno = code;
     return -1;
 }

@@ -56,6 +56,18 @@ def test_failed_journal_write_ends_the_process():
         assert n.consume("t")[0] == "kept"
 
 
+def test_error_while_writing_out_ends_the_process():
+    """The kernel tells an error once: the checkpoint's sync that follows would succeed."""
+    with Faulty("--governance", "off") as n:
+        n.fault("sync_file_range topics 5")
+        n.produce("t", ["kept"])
+        node.wait(lambda: "sync of a segment" in n.log(), seen=n.log)
+        n.gone()
+        n.heal()
+        n.start()
+        assert n.consume("t")[0] == "kept"
+
+
 def test_full_disk_under_segments():
     """ENOSPC on a segment: writes are refused as retriable, reads go on, it resumes by itself."""
     with Faulty("--governance", "off") as n:

@@ -1,5 +1,6 @@
 /* How fast old records are read beside the journal: transcripts, and a disk that is played. */
 #include "runtime/pace.h"
+#include "runtime/watch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -172,6 +173,36 @@ static void test_a_sync_that_hangs(void **state)
     }
 }
 
+/* Background work has half of the time beside producers, and all of it without them. */
+static void test_background_rests(void **state)
+{
+    (void)state;
+    uint64_t now = 9000 * MS;
+    assert_int_equal(pace_background_rest_ns(2 * MS, now - MS, now), 2 * MS);
+    assert_int_equal(pace_background_rest_ns(2 * MS, now + 1, now), 2 * MS);
+    assert_int_equal(pace_background_rest_ns(2 * MS, now - 1000 * MS, now), 0);
+    assert_int_equal(pace_background_rest_ns(2 * MS, 0, now), 0);
+    assert_int_equal(pace_background_rest_ns(10 * US, now, now), 0);
+    /* Nobody could sync for all the time that the piece took. */
+    assert_int_equal(pace_background_rest_ns(3000 * MS, now - 3001 * MS, now),
+                     PACE_REST_MOST_MS * MS);
+}
+
+/* What a sync costs is told by small ones that met nothing else. */
+static void test_quickest_sync(void **state)
+{
+    (void)state;
+    struct watch w = {0};
+    uint64_t first = watch_syncs_now(&w, 1 * MS), second = watch_syncs_now(&w, 2 * MS);
+    watch_synced(&w, first, 1 * MS, 3 * MS);
+    watch_synced(&w, second, 2 * MS, 4 * MS);
+    assert_int_equal(w.quickest_ns, 0);
+    watch_synced(&w, watch_syncs_now(&w, 10 * MS), 10 * MS, 15 * MS);
+    watch_synced(&w, watch_syncs_now(&w, 20 * MS), 20 * MS, 23 * MS);
+    watch_synced(&w, watch_syncs_now(&w, 30 * MS), 30 * MS, 34 * MS);
+    assert_int_equal(w.quickest_ns, 3 * MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +212,8 @@ int main(void)
         cmocka_unit_test(test_quiet_journal),
         cmocka_unit_test(test_nobody_starves),
         cmocka_unit_test(test_a_sync_that_hangs),
+        cmocka_unit_test(test_background_rests),
+        cmocka_unit_test(test_quickest_sync),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,120 @@
+"""A node at its disk: space that comes back, history that leaves memory, a border that follows the syncs."""
+import ctypes
+import mmap
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import time
+
+import node
+
+MB = 1 << 20
+LINE = "x" * 500_000
+
+
+def metric(n, name):
+    return float(re.search(rf"^{name} (\S+)$", n.http("GET", "/metrics")[1], re.MULTILINE)[1])
+
+
+def fill(n, topic, megabytes):
+    for _ in range(megabytes // 20):
+        n.produce(topic, [LINE] * 42)
+
+
+def read(n, topic, *words):
+    sizes = n.kcat("-C", "-t", topic, "-e", "-q", "-f", "%S\n", *(words or ("-o", "beginning"))).stdout.split()
+    assert set(sizes) == {str(len(LINE))}, set(sizes)
+    return len(sizes)
+
+
+def segments(n):
+    return [p for p in pathlib.Path(n.data, "topics").glob("*/*.log") if p.stat().st_size > MB]
+
+
+def held(n):
+    """Files of the node's folder that take space and have no place among the topics."""
+    links = [os.readlink(p) for p in pathlib.Path(f"/proc/{n.pid()}/fd").iterdir()]
+    gone = [x for x in links if x.endswith(" (deleted)") and re.search("/(topics|removed)/", x)]
+    return gone + list(pathlib.Path(n.data).glob("removed/*"))
+
+
+def delete(n, topic):
+    subprocess.run([node.BINARY, "delete", "topic", topic, "--accept", "loses-records", "--data", n.data],
+                   check=True, stdout=subprocess.DEVNULL, timeout=120)
+
+
+def forget(path, to=0):
+    with path.open("rb") as f:
+        os.fdatasync(f.fileno())
+        os.posix_fadvise(f.fileno(), 0, to, os.POSIX_FADV_DONTNEED)
+
+
+def in_memory(path, begin, end):
+    """Bytes of this part of a file that are in the page cache."""
+    pages = (ctypes.c_ubyte * ((end - begin) // mmap.PAGESIZE))()
+    with path.open("rb") as f, mmap.mmap(f.fileno(), end - begin, access=mmap.ACCESS_COPY, offset=begin) as mapped:
+        assert ctypes.CDLL(None).mincore(ctypes.byref(ctypes.c_char.from_buffer(mapped)), end - begin, pages) == 0
+    return sum(page & 1 for page in pages) * mmap.PAGESIZE
+
+
+def test_space_of_deleted_files_comes_back():
+    """Also of those that were read, from memory and from the disk, and though nothing else happens."""
+    with node.Node("--governance", "off", "--set", "segment-size=16MiB") as n:
+        fill(n, "t", 80)
+        n.produce("small", ["a"])
+        forget(segments(n)[0])
+        assert read(n, "t") == 168 and n.consume("small") == ["a"]
+        delete(n, "t")
+        delete(n, "small")
+        node.wait(lambda: not segments(n) and not held(n), 30, lambda: held(n))
+
+
+def test_what_a_crash_left_goes():
+    """But a file that has another name, in somebody's copy by links, keeps its bytes."""
+    with node.Node("--governance", "off") as n:
+        n.kill()
+        removed, copy = pathlib.Path(n.data, "removed"), pathlib.Path(n.base, "copy")
+        removed.mkdir(exist_ok=True)
+        for name in "123":
+            (removed / name).write_bytes(b"x" * 9 * MB)
+        os.link(removed / "2", copy)
+        with (removed / "3").open("rb") as still_read:
+            n.start()
+            node.wait(lambda: not held(n), 30, lambda: held(n))
+            assert len(still_read.read()) == 9 * MB
+        assert copy.stat().st_size == 9 * MB
+
+
+def test_history_leaves_memory():
+    """What was in memory before, at the end of the file, stays."""
+    with node.Node("--governance", "off") as n:
+        fill(n, "t", 200)
+        [path] = segments(n)
+        forget(path, 150 * MB)
+        if in_memory(path, 0, 140 * MB) > 10 * MB:
+            print("skipped: this file system keeps everything in memory")
+            return
+        assert read(n, "t") == 420
+        node.wait(lambda: in_memory(path, 0, 140 * MB) < 30 * MB, 30, lambda: in_memory(path, 0, 140 * MB))
+        time.sleep(1)
+        assert in_memory(path, 152 * MB, 196 * MB) > 40 * MB
+
+
+def test_border_follows_the_disk():
+    slow = {"DEV_CLUSTER_WRAP": f"env LD_PRELOAD={os.environ['FAULT_IO']} FAULT_SYNC_US=4000"}
+    with node.Node("--governance", "off", "--set", "journal-direct=off", env=slow) as n:
+        def dear():
+            n.produce("t", ["small"])
+            return metric(n, "writ_journal_refers_from_bytes") > 200_000
+        node.wait(dear, 60)
+        for _ in range(8):
+            n.produce("t", [LINE] * 6, "-X", "linger.ms=200", "-X", "batch.size=4000000")
+        before = metric(n, "writ_journal_referred_bytes_total")
+        n.produce("t", ["x" * 100_000])
+        assert metric(n, "writ_journal_referred_bytes_total") == before
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__], jobs=3)
