@@ -18,8 +18,7 @@ struct files {
 
 static void note_import(struct files *f, struct slice name)
 {
-    if (slice_starts(name, SLICE_LIT("google/protobuf/")) || f->n == FILES_MAX || name.n == 0 ||
-        name.p[0] == '/')
+    if (schema_file_is_known(name) || f->n == FILES_MAX || name.n == 0 || name.p[0] == '/')
         return;
     for (size_t i = 0; i < f->n; i++)
         if (slice_eq_str(name, f->name[i]))

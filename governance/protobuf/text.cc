@@ -4,6 +4,7 @@ extern "C" {
 #include "protobuf/text.h"
 #include "base/codec.h"
 #include "protobuf/limits.h"
+#include "protobuf/standard.h"
 }
 
 #include <google/protobuf/any.pb.h>
@@ -154,11 +155,13 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         if (alone_ || pool_.FindFileByName(name))
             return;
         auto found = files_.find(name);
-        if (found != files_.end()) {
-            read_file(name, found->second);
-            return;
-        }
-        refuse("imports \"" + name + "\", which is not among the references", false, line, column);
+        struct slice text = found != files_.end()
+                                ? found->second
+                                : proto_standard_file(slice_of(name.data(), name.size()));
+        if (found == files_.end() && !text.p)
+            refuse("imports \"" + name + "\", which is not among the references", false, line,
+                   column);
+        read_file(name, text);
     }
 
     static struct slice trimmed(struct slice s)
@@ -452,6 +455,8 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
     for (const std::string &name : brought) {
         if (!normal)
             break;
+        if (proto_standard_file(slice_of(name.data(), name.size())).p)
+            continue; // the schema is the same with it and without
         Reader other(files, true, error);
         bytes_printf(out, "\n//// file %s\n", name.c_str());
         write(other.read(name), form, out);

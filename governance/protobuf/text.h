@@ -4,7 +4,7 @@
  * A text is a .proto file (proto2 or proto3), or the base64 of a FileDescriptorProto, as some
  * serializers register it. References are files that it may import by their names; the text may
  * also bring them itself, each behind a line "//// file common/money.proto". Protobuf's own
- * (google/protobuf/timestamp.proto, ...) are there. */
+ * (google/protobuf/timestamp.proto, ...) are there, and those of standard.h. */
 #ifndef PROTOBUF_TEXT_H
 #define PROTOBUF_TEXT_H
 

@@ -1,6 +1,8 @@
 /* The files that a .proto text brings and imports. */
 #include "schema/files.h"
 
+#include "protobuf/standard.h"
+
 static const char mark[] = "\n//// file ";
 
 static struct slice line_of(struct slice *rest)
@@ -29,6 +31,11 @@ size_t schema_files(struct slice text, struct schema_file *out, size_t max)
         text = slice_of(at + sizeof mark - 1, text.n - own - (sizeof mark - 1));
         name = line_of(&text);
     }
+}
+
+bool schema_file_is_known(struct slice name)
+{
+    return slice_starts(name, SLICE_LIT("google/protobuf/")) || proto_standard_file(name).p;
 }
 
 /* The next word, text in quotes (without these) or sign; comments are passed over. */

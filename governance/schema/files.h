@@ -13,6 +13,9 @@ struct schema_file {
 /* How many there are; the first `max` of them are written. */
 size_t schema_files(struct slice text, struct schema_file *out, size_t max);
 
+/* Does every node know a file of this name, so that nobody has to bring it? */
+bool schema_file_is_known(struct slice name);
+
 /* What a .proto text imports, one after the other: begin with {.rest = text}. */
 struct schema_imports {
     struct slice rest;

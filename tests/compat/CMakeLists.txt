@@ -48,7 +48,9 @@ add_executable(protobuf_values protobuf_values.c)
 writ_link(protobuf_values USES protobuf)
 add_test(NAME protobuf_values
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_values.sh ${CMAKE_BINARY_DIR})
-set_tests_properties(protobuf_values PROPERTIES TIMEOUT 600 LABELS "ci")
+add_test(NAME protobuf_standard
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_standard.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(protobuf_values protobuf_standard PROPERTIES TIMEOUT 600 LABELS "ci")
 
 # Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.
 add_executable(json_changes json_changes.c)
