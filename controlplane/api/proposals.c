@@ -68,7 +68,8 @@ void api_get_proposal(struct api_ctx *x)
     put_proposal(&w, p);
     json_name(&w, "schema");
     if (p->format == SCHEMA_PROTOBUF)
-        json_put_string(&w, view_proposal_text(p, x->arena));
+        json_put_string(&w, api_whole_schema(x, p->format, view_proposal_text(p, x->arena),
+                                             p->reference, p->references_n));
     else
         json_put_raw(&w, view_proposal_text(p, x->arena));
     json_end_object(&w);
@@ -131,9 +132,10 @@ struct slice api_whole_schema(struct api_ctx *x, enum schema_format format, stru
     struct schema_reference *of = NULL;
     struct bytes whole = {0};
     size_t n = 0, missing = 0;
-    if (refs_n &&
-        view_references(x->view, SLICE_LIT(""), refs, refs_n, x->arena, &of, &n, &missing) &&
-        schema_bundle(format, text, of, n, &whole))
+    if (!view_references(x->view, SLICE_LIT(""), refs, refs_n, x->arena, &of, &n, &missing))
+        return text;
+    schema_make_readable(format, &text, of, n, x->arena);
+    if (n && schema_bundle(format, text, of, n, &whole))
         text = arena_copy(x->arena, bytes_slice(&whole));
     bytes_free(&whole);
     return text;

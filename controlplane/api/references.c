@@ -49,6 +49,8 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
         !view_references(x->view, SLICE_LIT(""), refs, names->n, x->arena, &texts, &n, &missing))
         refuse(errors, refs[missing].name,
                "what it refers to itself is missing:", refs[missing].subject);
+    if (errors->n == before)
+        schema_make_readable(c->value.format, &c->value.schema_text, texts, n, x->arena);
     if (errors->n == before &&
         !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
         document_errors_add(errors, "reference.invalid", "/value/references",

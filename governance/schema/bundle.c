@@ -110,6 +110,20 @@ static void avro_given(struct slice text, const struct schema_reference *refs, s
     bytes_free(&name);
 }
 
+void schema_make_readable(enum schema_format format, struct slice *text,
+                          struct schema_reference *refs, size_t refs_n, struct arena *a)
+{
+    struct bytes made = {0};
+    for (size_t i = 0; format == SCHEMA_PROTOBUF && i <= refs_n; i++) {
+        struct slice *one = i < refs_n ? &refs[i].text : text;
+        bool packed = !slice_find(*one, ';') && !slice_find(*one, '{');
+        bytes_clear(&made);
+        if (packed && schema_convert(format, *one, refs, refs_n, SCHEMA_AS_TEXT, &made))
+            *one = arena_copy(a, bytes_slice(&made));
+    }
+    bytes_free(&made);
+}
+
 bool schema_bundle(enum schema_format format, struct slice text,
                    const struct schema_reference *refs, size_t refs_n, struct bytes *out)
 {

@@ -3,6 +3,7 @@
 #ifndef SCHEMA_BUNDLE_H
 #define SCHEMA_BUNDLE_H
 
+#include "base/arena.h"
 #include "schema/schema.h"
 
 /* Texts put in the place of others. */
@@ -30,6 +31,11 @@ void avro_spell_out(struct slice text, struct bytes *out);
 
 /* Appends the full name of the type that a text defines; false: it is no such text. */
 bool avro_type_name(struct slice text, struct bytes *out);
+
+/* Some serializers register Protobuf as the base64 of a descriptor, which neither people nor
+ * files.h can read: *text and each of refs that is such becomes .proto text, in the arena. */
+void schema_make_readable(enum schema_format format, struct slice *text,
+                          struct schema_reference *refs, size_t refs_n, struct arena *a);
 
 /* Appends the schema with what it refers to by these names. False: the format has no way to say
  * that in one text. Texts must be JSON; what is missing is found when the result is compiled. */

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "base/map.h"
+#include "schema/schema.h"
 
 #include <stdio.h>
 
@@ -233,6 +234,38 @@ static void put_lines(struct difference *d, char sign, struct slice a, struct sl
     map_free(&known);
 }
 
+static size_t lines_apart(struct slice old, struct slice now)
+{
+    struct bytes unread = {0};
+    struct json_writer w;
+    struct difference d = {.w = &w, .most = SIZE_MAX};
+    json_writer_init(&w, &unread);
+    json_begin_array(&w);
+    put_lines(&d, '-', old, now);
+    put_lines(&d, '+', now, old);
+    bytes_free(&d.line);
+    bytes_free(&unread);
+    return d.n;
+}
+
+/* .proto files as they are written; but one that a program has written differs from a person's in
+ * most lines, and then their normal forms say more. */
+static void compare_protobuf(struct difference *d, struct slice old, struct slice now)
+{
+    struct bytes a = {0}, b = {0};
+    schema_normal(SCHEMA_PROTOBUF, old, NULL, 0, &a);
+    schema_normal(SCHEMA_PROTOBUF, now, NULL, 0, &b);
+    size_t normal_n = lines_apart(bytes_slice(&a), bytes_slice(&b));
+    if (normal_n && normal_n < lines_apart(old, now)) {
+        old = bytes_slice(&a);
+        now = bytes_slice(&b);
+    }
+    put_lines(d, '-', old, now);
+    put_lines(d, '+', now, old);
+    bytes_free(&a);
+    bytes_free(&b);
+}
+
 size_t schema_difference(struct slice old, struct slice now, size_t most, struct json_writer *w)
 {
     static const struct json_limits limits = {.max_depth = 256};
@@ -240,8 +273,7 @@ size_t schema_difference(struct slice old, struct slice now, size_t most, struct
     struct difference d = {.old = &before, .now = &after, .w = w, .most = most};
     if (json_parse(&before, old, &limits, NULL) != 0 ||
         json_parse(&after, now, &limits, NULL) != 0) {
-        put_lines(&d, '-', old, now);
-        put_lines(&d, '+', now, old);
+        compare_protobuf(&d, old, now);
     } else {
         compare(&d, 0, 0);
     }

@@ -76,6 +76,38 @@ def test_proposal() -> None:
         assert ask(url, "POST", "/subjects/o-value/versions", order(ID, NOTE))[1]["version"] == 2
 
 
+def test_protobuf_as_serializers_send_it() -> None:
+    """As the base64 of descriptors, and without the files that they take every registry to know."""
+    dep = 'syntax = "proto3"; package m; message Dep { string s = 1; }'
+    own = ('syntax = "proto3"; package m; import "dep.proto"; import "google/type/money.proto"; import "confluent/meta.proto";\n'
+           'message Ev { Dep d = 1; google.type.Money total = 2 [(confluent.field_meta).tags = "PII"]; %s}')
+    with node.Node() as n:
+        url = n.me["admin"]
+
+        def packed(subject: str, text: str, references: list[Any]) -> dict[str, Any]:
+            told = ask(url, "POST", f"/subjects/{subject}/versions", {"schemaType": "PROTOBUF", "schema": text, "references": references})
+            assert told[0] == 200, told
+            schema = ask(url, "GET", f"/subjects/{subject}/versions/1?format=serialized")[1]["schema"]
+            assert ";" not in schema
+            return {"schemaType": "PROTOBUF", "schema": schema, "references": references}
+        assert ask(url, "POST", "/subjects/dep.proto/versions", packed("text", dep, []))[0] == 200
+        references = [{"name": "dep.proto", "subject": "dep.proto", "version": 1}]
+        contract = {"kind": "Topic", "name": "o", "team": "t",
+                    "value": {"format": "protobuf", "schema": own % "" + "\n//// file dep.proto\n" + dep}}
+        assert n.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "t"}, contract]})[0] == 200
+        assert n.http("POST", "/v1/topics/o/explain", {"value": {"total": {"units": "x"}}})[0] != 200
+        assert ask(url, "POST", "/subjects/o-value/versions", packed("first", own % "", references))[1]["version"] == 1
+        wider = packed("second", own % "int32 n = 3;", references)
+        assert ask(url, "POST", "/subjects/o-value/versions", wider)[0] == 422
+        assert "int32 n = 3;" in n.http("GET", "/v1/proposals/1")[1]["schema"]
+        plan = n.http("POST", "/v1/proposals/1/accept", {"dry_run": True})[1]
+        assert plan["changes"][0]["fields"][0]["difference"] == ["+ int32 n = 3;"], plan
+        assert n.http("POST", "/v1/proposals/1/accept")[0] == 200
+        assert ask(url, "POST", "/subjects/o-value/versions", wider)[1]["version"] == 2
+        latest = ask(url, "GET", "/subjects/o-value/versions/2")[1]
+        assert [r["name"] for r in latest["references"]] == ["dep.proto"] and "PII" in latest["schema"], latest
+
+
 def test_move() -> None:
     """A contract whose schema imports files moves to another cluster: its schema comes with its number, whatever the
     order of numbers is, and the contract there takes it over."""
