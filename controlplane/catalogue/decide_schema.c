@@ -12,6 +12,18 @@ struct beside {
     char name[40]; /* "the contract's version 3" */
 };
 
+/* The schema of a contract's values, or keys, takes the place of another. */
+struct change {
+    struct plan *p;
+    int index; /* of the document */
+    const struct contract *k;
+    bool is_key;
+    const struct schema *now;
+    struct beside was;
+    int32_t was_id;
+    const struct view_subject *subject; /* may be NULL */
+};
+
 /* "now ["a","b"], was ["a"]", or nothing where neither says anything. */
 static void add_texts(const struct schema_conflict *c, struct bytes *out)
 {
@@ -30,13 +42,16 @@ static const char *place_of(const struct schema_conflict *c)
 }
 
 /* True: it was accepted by name. */
-static bool tell_conflicts(struct plan *p, int index, enum schema_level level,
-                           const struct beside *b, const struct schema_conflicts *found)
+static bool tell_conflicts(const struct change *of, enum schema_level level, const struct beside *b,
+                           const struct schema_conflicts *found)
 {
     static const char guard[] = "breaks-schema";
-    const char *name = schema_level_name(level);
+    const char *name = schema_level_name(level),
+               *pointer = of->is_key ? "/key/schema" : "/value/schema";
+    struct plan *p = of->p;
+    int index = of->index;
     if (found->unknown || found->n == 0)
-        return plan_guard(p, index, guard, "/value/schema",
+        return plan_guard(p, index, guard, pointer,
                           "%s: it takes too much work to compare it with %s", name, b->name);
     for (size_t i = 0; i < found->n && i < found->cap; i++) {
         const struct schema_conflict *c = &found->item[i];
@@ -47,50 +62,48 @@ static bool tell_conflicts(struct plan *p, int index, enum schema_level level,
         bytes_printf(&text, "; %s", c->remedy);
         bool accepted = false;
         if (i == 0)
-            accepted = plan_guard(p, index, guard, "/value/schema", "%s", bytes_cstr(&text));
+            accepted = plan_guard(p, index, guard, pointer, "%s", bytes_cstr(&text));
         else
-            plan_violation(p, index, guard, "/value/schema", "%s", bytes_cstr(&text));
+            plan_violation(p, index, guard, pointer, "%s", bytes_cstr(&text));
         bytes_free(&text);
         if (accepted)
             return true;
     }
     if (found->n > found->cap)
-        plan_violation(p, index, guard, "/value/schema", "and %zu more", found->n - found->cap);
+        plan_violation(p, index, guard, pointer, "and %zu more", found->n - found->cap);
     return false;
 }
 
 /* False: it does not keep what the level asks, and that was said. */
-static bool is_kept(struct plan *p, int index, enum schema_level level, const struct schema *now,
-                    const struct beside *b)
+static bool is_kept(const struct change *of, enum schema_level level, const struct beside *b)
 {
     struct schema_conflict item[CONFLICTS_MAX];
     struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
-    if (schema_compatible(level, now, &b->schema, 1, &found, NULL))
+    if (schema_compatible(level, of->now, &b->schema, 1, &found, NULL))
         return true;
-    tell_conflicts(p, index, level, b, &found);
+    tell_conflicts(of, level, b, &found);
     return false;
 }
 
-/* The contract's own schema, then for the transitive levels those that it had before. */
-static void check_level(struct plan *p, int index, enum schema_level level,
-                        const struct document *d, const struct schema *now,
-                        const struct view_topic *old, const struct schema *known)
+static struct beside version_beside(const struct change *of, const struct view_version *v)
 {
-    const struct view_subject *s = view_topic_subject(p->v, old, false);
-    struct beside b = {.schema = known};
-    snprintf(b.name, sizeof b.name, "version %llu", (unsigned long long)old->version);
-    if (!is_kept(p, index, level, now, &b) || !schema_level_is_transitive(level))
+    struct beside b = {.schema = version_compiled(of->p, v, of->k)};
+    snprintf(b.name, sizeof b.name, "schema version %d", v->version);
+    return b;
+}
+
+/* The schema before, then for the transitive levels those before it. */
+static void check_level(const struct change *of, enum schema_level level)
+{
+    const struct view_subject *s = of->subject;
+    if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
         return;
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct view_version *v = &s->version[i];
-        struct schema *before = NULL;
-        if (v->deleted || v->schema->id == old->schema_id ||
-            !schema_leaf_compiled(p->v, (const struct leaf_schema *)v->schema,
-                                  contract_variant(&d->topic, v->schema), &before))
+        if (v->deleted || v->schema->id == of->was_id)
             continue;
-        b.schema = before;
-        snprintf(b.name, sizeof b.name, "schema version %d", v->version);
-        if (!is_kept(p, index, level, now, &b))
+        struct beside b = version_beside(of, v);
+        if (b.schema && !is_kept(of, level, &b))
             return;
     }
 }
@@ -124,48 +137,80 @@ static bool breaks(schema_comparison fits, const struct schema *a, const struct 
     return true;
 }
 
+/* "the schema of version 3" */
+static const char *old_name(const struct change *of)
+{
+    return arena_printf(&of->p->arena, "the %sschema of %s", of->is_key ? "key " : "",
+                        of->was.name);
+}
+
 /* Values that name their schema are judged by that, or refused with it. */
-static void tell_senders(struct plan *p, const struct contract *k, const struct schema *now,
-                         const struct schema *known, unsigned long long version)
+static void tell_senders(const struct change *of)
 {
     struct schema_conflict c = {0};
     char more[32];
-    if (k->value.accept == ACCEPT_LATEST)
-        plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
-                    "producers that still send the schema of version %llu are refused from then "
+    if (of->k->value.accept == ACCEPT_LATEST)
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s are refused from then "
                     "on; value.accept: compatible lets them go on while the new schema reads it",
-                    version);
-    else if (breaks(schema_reads, now, known, &c, more))
-        plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
-                    "producers that still send the schema of version %llu are refused from then "
+                    old_name(of));
+    else if (breaks(schema_reads, of->now, of->was.schema, &c, more))
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s are refused from then "
                     "on, since the new one does not read it: at %s: %s%s",
-                    version, place_of(&c), c.message, more);
+                    old_name(of), place_of(&c), c.message, more);
 }
 
-static void tell_users(struct plan *p, const struct contract *k, const struct schema *now,
-                       const struct schema *known, unsigned long long version)
+static void tell_users(const struct change *of)
 {
     struct schema_conflict c = {0}, other = {0};
+    struct plan *p = of->p;
+    const struct contract *k = of->k;
+    const struct schema *now = of->now, *known = of->was.schema;
     char more[32];
-    bool producers = k->value.framing == FRAMING_NONE && breaks(schema_takes, now, known, &c, more);
-    if (k->value.framing != FRAMING_NONE)
-        tell_senders(p, k, now, known, version);
+    bool framed = (of->is_key ? k->key.framing : k->value.framing) != FRAMING_NONE;
+    bool producers = !framed && breaks(schema_takes, now, known, &c, more);
+    if (framed)
+        tell_senders(of);
     if (producers)
         plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
-                    "values written with the schema of version %llu are refused or misread from "
+                    "%s written with %s are refused or misread from "
                     "then on: at %s: %s%s; change producers with it, or make a new topic",
-                    version, place_of(&c), c.message, more);
+                    of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
     /* of JSON the two are one question */
     if (breaks(schema_reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
         plan_impact(p, "schema.backward", DOCUMENT_TOPIC, k->name, -1,
-                    "the new schema cannot read the records that are there: at %s: %s%s",
-                    place_of(&other), other.message, more);
+                    "the new %sschema cannot read the records that are there: at %s: %s%s",
+                    of->is_key ? "key " : "", place_of(&other), other.message, more);
     if (breaks(schema_reads, known, now, &c, more))
         plan_impact(p, "schema.forward", DOCUMENT_TOPIC, k->name, -1,
-                    "who reads with the schema of version %llu cannot read new records: at %s: "
-                    "%s%s",
-                    version, place_of(&c), c.message, more);
+                    "who reads with %s cannot read new records: at %s: %s%s", old_name(of),
+                    place_of(&c), c.message, more);
+}
+
+/* old: the topic if its contract had such a schema. Else what counts is the latest that
+ * applications have registered. */
+static void plan_change_of(struct change *of, const struct view_topic *old)
+{
+    const struct view_version *v =
+        old ? view_contract_version(of->subject) : registered_latest(of->subject);
+    struct schema *known = NULL;
+    if (old && (of->is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
+        of->was.schema = known;
+        snprintf(of->was.name, sizeof of->was.name, "version %llu",
+                 (unsigned long long)old->version);
+    } else if (!old && v) {
+        of->was.schema = version_compiled(of->p, v, of->k);
+        snprintf(of->was.name, sizeof of->was.name, "the registry's version %d", v->version);
+    }
+    of->was_id = v ? v->schema->id : 0;
+    if (!of->now || !of->was.schema)
+        return;
+    enum schema_level level = level_of(of->p, of->k);
+    if (level != LEVEL_NONE)
+        check_level(of, level);
+    tell_users(of);
 }
 
 static bool is_same(const struct contract *was, const struct contract *now)
@@ -174,15 +219,40 @@ static bool is_same(const struct contract *was, const struct contract *now)
            was->value.check_formats == now->value.check_formats && slice_eq(was->type, now->type);
 }
 
-void plan_schema(struct plan *p, int index, const struct document *d, const struct schema *now,
-                 const struct view_topic *old)
+static void plan_values(struct change of, int32_t id, const struct view_topic *old)
 {
-    struct schema *known = NULL;
-    if (!view_topic_schema(old, &known) || !known ||
-        is_same(&view_topic_document(old, &p->arena)->topic, &d->topic))
+    const struct view_version *latest = registered_latest(of.subject);
+    if (old ? !is_same(&view_topic_document(old, &of.p->arena)->topic, of.k)
+            : latest && latest->schema->id != id)
+        plan_change_of(&of, old);
+}
+
+static void plan_keys(struct change of, const struct view_topic *old)
+{
+    const struct view_version *latest = registered_latest(of.subject);
+    if (old && contract_key_schema(old->contract) == SCHEMA_BYTES)
+        old = NULL;
+    if (old ? !contract_key_changes(old->contract, of.k) : !latest)
         return;
-    enum schema_level level = level_of(p, &d->topic);
-    if (level != LEVEL_NONE)
-        check_level(p, index, level, d, now, old, known);
-    tell_users(p, &d->topic, now, known, old->version);
+    struct schema *now = contract_key_compile(of.k);
+    of.now = now;
+    if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.k, now))
+        plan_change_of(&of, old);
+    schema_unref(now);
+}
+
+void plan_schemas(struct plan *p, int index, const struct document *d, const struct schema *now,
+                  int32_t id, const struct view_topic *old)
+{
+    const struct view_topic named = {.name = d->name};
+    struct change values = {.p = p, .index = index, .k = &d->topic, .now = now}, keys = values;
+    values.subject = view_topic_subject(p->v, &named, false);
+    keys.subject = view_topic_subject(p->v, &named, true);
+    keys.is_key = true;
+    if (old && !old->contract)
+        old = NULL;
+    if (now)
+        plan_values(values, id, old);
+    if (contract_key_schema(&d->topic) != SCHEMA_BYTES)
+        plan_keys(keys, old);
 }

@@ -186,8 +186,9 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-static void put_topic(struct plan *p, const struct request_document *rd,
-                      const struct view_topic *old, struct request_prepared *pre)
+/* Returns the number of its values' schema. */
+static int32_t put_topic(struct plan *p, const struct request_document *rd,
+                         const struct view_topic *old, struct request_prepared *pre)
 {
     const struct document *d = rd->document;
     bool has_schema = d->topic.value.format != SCHEMA_BYTES;
@@ -207,19 +208,23 @@ static void put_topic(struct plan *p, const struct request_document *rd,
     r.cell[TOPIC_TEAM].b = d->topic.team;
     r.cell[TOPIC_DOCUMENT].b = pre->skeleton;
     r.cell[TOPIC_CONTENT].b = slice_of(pre->content, DIGEST_BYTES);
+    bool same_schema =
+        old && old->schema_id && slice_eq(r.cell[TOPIC_SCHEMA].b, digest_cell(&pre->schema));
     r.cell[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
     r.cell[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
-    r.cell[TOPIC_SCHEMA_ID].i = has_schema ? contract_value_id(p, &d->topic) : 0;
+    int32_t id = !has_schema ? 0 : same_schema ? old->schema_id : contract_value_id(p, rd);
+    r.cell[TOPIC_SCHEMA_ID].i = id;
     facts_put(&p->facts, &r, old ? leaf_of(old)->rev : 0);
     prepared_compress(pre);
     plan_text(p, &pre->schema);
     plan_text(p, &pre->examples);
-    contract_version(p, rd, old, &pre->schema, (int32_t)r.cell[TOPIC_SCHEMA_ID].i);
+    contract_version(p, rd, old, &pre->schema, id);
     put_history(p, &r, old != NULL);
     topic_put_partitions(p, r.cell[TOPIC_ID].b, old, d->topic.partitions, d->topic.replicas);
     bool resized = old && (!old->contract || old->contract->replicas != d->topic.replicas);
     if (resized || (old && old->min_insync_replicas != d->topic.min_insync_replicas))
         placing_topic(p, old, d->topic.min_insync_replicas, resized ? d->topic.replicas : 0);
+    return id;
 }
 
 /* A word for who plans: retention goes by the records' own times, so old ones go right after they
@@ -338,13 +343,12 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
         plan_owner(p, index, d->topic.team);
-    put_topic(p, rd, old, pre);
+    int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);
     if (old && !old->contract)
         adopted(p, old);
-    if (old && schema)
-        plan_schema(p, index, d, schema, old);
+    plan_schemas(p, index, d, schema, schema_id, old);
     if (!old || !old->contract)
         topic_tell_nobody(p, &d->topic);
     if (!old)

@@ -79,36 +79,71 @@ static void put_schema(struct plan *p, const struct contract_schema *s)
     facts_put(&p->facts, &row, known ? known->rev : 0);
 }
 
-/* The latest version, unless it is deleted. */
-static const struct view_version *registered_latest(const struct view_subject *s)
+const struct view_version *registered_latest(const struct view_subject *s)
 {
     const struct view_version *v = s && s->versions_n ? &s->version[s->versions_n - 1] : NULL;
     return v && !v->deleted ? v : NULL;
 }
 
-/* Applications may have registered the schema with references, where the contract has it in one
- * text: its number is the contract's then. 0: they have not. */
-static int32_t registered_id(struct plan *p, const struct view_subject *s,
-                             enum schema_format format, const uint8_t identity[DIGEST_BYTES])
+const struct schema *version_compiled(struct plan *p, const struct view_version *v,
+                                      const struct contract *k)
+{
+    struct schema *made = NULL;
+    schema_leaf_compiled(p->v, (const struct leaf_schema *)v->schema,
+                         contract_variant(k, v->schema), &made);
+    return made;
+}
+
+struct schema *contract_key_compile(const struct contract *k)
+{
+    struct schema_options options = contract_schema_options(k, true);
+    struct schema *made = NULL;
+    schema_compile(contract_key_schema(k), k->key.schema_text, NULL, 0, &options, &made, NULL,
+                   NULL);
+    return made;
+}
+
+static bool is_same_whole(enum schema_format format, struct slice a, struct slice b)
+{
+    struct bytes one = {0}, other = {0};
+    if (format == SCHEMA_AVRO) {
+        avro_spell_out(a, &one);
+        avro_spell_out(b, &other);
+        a = bytes_slice(&one);
+        b = bytes_slice(&other);
+    }
+    bool same = schema_same_text(format, a, b);
+    bytes_free(&one);
+    bytes_free(&other);
+    return same;
+}
+
+/* Applications may have registered the contract's schema in another form: with references where it
+ * has one text, or without namespaces that go without saying. Its number is the contract's then.
+ * now: compiled, may be NULL. 0: they have not. */
+static int32_t registered_id(struct plan *p, const struct view_subject *s, const struct contract *k,
+                             enum schema_format format, struct slice text, const struct schema *now)
 {
     const struct view_version *v = registered_latest(s);
     struct schema_reference *refs;
     struct bytes whole = {0};
-    uint8_t same[DIGEST_BYTES];
     size_t n, missing;
-    if (!v || v->schema->format != format || !v->schema->references_n ||
+    if (!v || v->schema->format != format ||
+        (!v->schema->references_n && (format != SCHEMA_AVRO || v->since)) ||
         !view_references(p->v, SLICE_LIT(""), v->schema->reference, v->schema->references_n,
                          &p->arena, &refs, &n, &missing))
         return 0;
-    bool ok = schema_bundle(format, view_schema_text(v->schema, &p->arena), refs, n, &whole);
-    if (ok)
-        schema_identity(format, bytes_slice(&whole), NULL, 0, SLICE_NULL, SLICE_NULL, same);
+    bool same = schema_bundle(format, view_schema_text(v->schema, &p->arena), refs, n, &whole) &&
+                is_same_whole(format, bytes_slice(&whole), text);
     bytes_free(&whole);
-    return ok && memcmp(same, identity, DIGEST_BYTES) == 0 ? v->schema->id : 0;
+    if (!same && format == SCHEMA_JSON && now && !v->since) {
+        const struct schema *theirs = version_compiled(p, v, k);
+        same = theirs && schema_same_values(now, theirs);
+    }
+    return same ? v->schema->id : 0;
 }
 
-int32_t contract_schema_id(struct plan *p, const struct view_subject *s, enum schema_format format,
-                           struct slice text)
+int32_t contract_schema_id(struct plan *p, enum schema_format format, struct slice text)
 {
     uint8_t key[DIGEST_BYTES], identity[DIGEST_BYTES];
     schema_key(format, text, key);
@@ -120,9 +155,6 @@ int32_t contract_schema_id(struct plan *p, const struct view_subject *s, enum sc
     uint64_t rev = 0;
     const struct leaf_schema *other = NULL;
     schema_identity(format, text, NULL, 0, SLICE_NULL, SLICE_NULL, identity);
-    int32_t registered = registered_id(p, s, format, identity);
-    if (registered)
-        return registered;
     if (rows_get(&p->c->rows, &r, &p->arena)) {
         rev = r.rev;
         other = schema_leaf(p->v, SLICE_NULL, (int32_t)r.cell[SCHEMA_ID_ID].i);
@@ -238,30 +270,6 @@ static struct subject_edit open_subject(struct plan *p, struct slice topic, bool
     return subject_open(p, SLICE_NULL, slice_str(name));
 }
 
-/* The schema of the contract's keys, unless it is the one that the subject has. */
-static bool add_key(struct plan *p, struct subject_edit *s, const struct contract *k)
-{
-    struct contract_schema of = {.format = contract_key_schema(k)};
-    if (of.format == SCHEMA_BYTES)
-        return false;
-    const struct view_version *before = view_contract_version(s->is);
-    of.id = contract_schema_id(p, s->is, of.format, k->key.schema_text);
-    if (before && before->schema->id == of.id)
-        return false;
-    struct text_part *part = arena_zalloc(&p->arena, 1, sizeof *part);
-    part->text = k->key.schema_text;
-    digest_of(part->text, part->digest);
-    text_compress(part, &p->arena);
-    of.part = part;
-    of.text = part->text;
-    of.digest = slice_of(part->digest, DIGEST_BYTES);
-    schema_identity(of.format, part->text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
-    make_room(p, s);
-    proposals_settle(p, k->name, true, of.identity);
-    add_version(p, s, &of, 0, p->r->now_ms);
-    return true;
-}
-
 /* Since which version values can be read with the new schema: the one before it, and those that
  * this one reads. 0: none but its own. */
 static int32_t reads_since(const struct view_version *before, const struct view_topic *old,
@@ -279,25 +287,23 @@ enum { TAKEN_OVER_MAX = 16 }; /* versions: each is compiled here */
 static bool reads_version(struct plan *p, const struct view_version *v, const struct schema *now,
                           const struct contract *k)
 {
-    const struct leaf_schema *leaf = (const struct leaf_schema *)v->schema;
-    struct schema *older = NULL;
-    return now && schema_leaf_compiled(p->v, leaf, contract_variant(k, v->schema), &older) &&
+    const struct schema *older = now ? version_compiled(p, v, k) : NULL;
+    return older && schema_format_of(older) == schema_format_of(now) &&
            schema_reads(now, older, NULL);
 }
 
 /* A topic's first contract comes to schemas that its applications have registered. The latest ones
  * that it can read are its own from now on, or `accept: compatible` would refuse their producers.
  * Is the contract's schema (id) among them, as the latest? *since: from which version on. */
-static bool take_over(struct plan *p, struct subject_edit *s, const struct request_document *d,
-                      int32_t id, int32_t *since)
+static bool take_over(struct plan *p, struct subject_edit *s, const struct contract *k,
+                      const struct schema *now, int32_t id, int32_t *since)
 {
     const struct view_version *latest = registered_latest(s->is);
     bool is_there = latest && latest->schema->id == id;
     size_t i = s->is ? s->is->versions_n : 0;
     for (size_t taken = 0; i-- > 0 && taken < TAKEN_OVER_MAX; taken++) {
         const struct view_version *v = &s->is->version[i];
-        if (v->deleted ||
-            (v->schema->id != id && !reads_version(p, v, d->schema, &d->document->topic)))
+        if (v->deleted || (v->schema->id != id && !reads_version(p, v, now, k)))
             break;
         *since = v->version;
         struct row row = version_row(s, v);
@@ -324,7 +330,7 @@ static bool add_value(struct plan *p, struct subject_edit *s, const struct reque
         had = add_history(p, s, old, &written);
     if (had == id)
         return written > 0;
-    if (!before && take_over(p, s, d, id, &since))
+    if (!before && take_over(p, s, k, d->schema, id, &since))
         return true;
     struct contract_schema of = {.format = k->value.format, .is_value = true, .id = id};
     of.digest = arena_copy(&p->arena, slice_of(part->digest, DIGEST_BYTES));
@@ -336,10 +342,58 @@ static bool add_value(struct plan *p, struct subject_edit *s, const struct reque
     return true;
 }
 
-int32_t contract_value_id(struct plan *p, const struct contract *k)
+int32_t contract_key_id(struct plan *p, const struct view_subject *s, const struct contract *k,
+                        const struct schema *now)
 {
+    enum schema_format format = contract_key_schema(k);
+    int32_t id = registered_id(p, s, k, format, k->key.schema_text, now);
+    return id ? id : contract_schema_id(p, format, k->key.schema_text);
+}
+
+static bool add_key_version(struct plan *p, struct subject_edit *s, const struct contract *k,
+                            const struct schema *now)
+{
+    struct contract_schema of = {.format = contract_key_schema(k), .text = k->key.schema_text};
+    const struct view_version *before = view_contract_version(s->is);
+    int32_t since = before && reads_version(p, before, now, k) ? before->since : 0;
+    of.id = contract_key_id(p, s->is, k, now);
+    if (before && before->schema->id == of.id)
+        return false;
+    if (!before && take_over(p, s, k, now, of.id, &since))
+        return true;
+    struct text_part *part = arena_zalloc(&p->arena, 1, sizeof *part);
+    part->text = of.text;
+    digest_of(part->text, part->digest);
+    text_compress(part, &p->arena);
+    of.part = part;
+    of.digest = slice_of(part->digest, DIGEST_BYTES);
+    schema_identity(of.format, part->text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
+    make_room(p, s);
+    proposals_settle(p, k->name, true, of.identity);
+    add_version(p, s, &of, since, p->r->now_ms);
+    return true;
+}
+
+/* The schema of the contract's keys, unless it is the one that the subject has. was: the contract
+ * before, or NULL. */
+static bool add_key(struct plan *p, struct subject_edit *s, const struct contract *k,
+                    const struct contract *was)
+{
+    if (contract_key_schema(k) == SCHEMA_BYTES ||
+        (was && view_contract_version(s->is) && !contract_key_changes(was, k)))
+        return false;
+    struct schema *now = s->is ? contract_key_compile(k) : NULL;
+    bool added = add_key_version(p, s, k, now);
+    schema_unref(now);
+    return added;
+}
+
+int32_t contract_value_id(struct plan *p, const struct request_document *d)
+{
+    const struct contract *k = &d->document->topic;
     struct subject_edit s = open_subject(p, k->name, false);
-    return contract_schema_id(p, s.is, k->value.format, k->value.schema_text);
+    int32_t id = registered_id(p, s.is, k, k->value.format, k->value.schema_text, d->schema);
+    return id ? id : contract_schema_id(p, k->value.format, k->value.schema_text);
 }
 
 void contract_version(struct plan *p, const struct request_document *d,
@@ -352,7 +406,7 @@ void contract_version(struct plan *p, const struct request_document *d,
     struct subject_edit key = open_subject(p, k->name, true);
     if (id && add_value(p, &value, d, old, part, id))
         subject_close(p, &value, 1);
-    if (add_key(p, &key, k))
+    if (add_key(p, &key, k, old ? old->contract : NULL))
         subject_close(p, &key, 1);
 }
 
@@ -435,7 +489,7 @@ void subjects_adopt(struct plan *p)
             add_history(p, &value, t, &written);
         if (written > before)
             subject_close(p, &value, 1);
-        if (add_key(p, &key, t->contract))
+        if (add_key(p, &key, t->contract, t->contract))
             subject_close(p, &key, 1);
     }
     bool complete = i == p->v->topics_n;

@@ -172,7 +172,7 @@ void decide_credentials(struct plan *p);
 
 /* decide_version.c: the number of a contract's schema; what the registry has of it. part: its text.
  */
-int32_t contract_value_id(struct plan *p, const struct contract *k);
+int32_t contract_value_id(struct plan *p, const struct request_document *d);
 void contract_version(struct plan *p, const struct request_document *d,
                       const struct view_topic *old, const struct text_part *part, int32_t id);
 void proposal_accepted(struct plan *p);                                 /* request.proposal */
@@ -187,9 +187,10 @@ void plan_grant(struct plan *p, int index, const struct document *d); /* or a qu
  * documents have been looked at. */
 void plan_policy_topic(struct plan *p, const struct policy *policy, const struct view_topic *t);
 void plan_producer(struct plan *p, int index, const struct document *d);
-/* decide_schema.c: the contract has a schema now that may be another one. */
-void plan_schema(struct plan *p, int index, const struct document *d, const struct schema *now,
-                 const struct view_topic *old);
+/* decide_schema.c: the contract's schemas may be other ones than the topic's, or than those that
+ * applications have registered for it. now: of values, with its number; it and old may be NULL. */
+void plan_schemas(struct plan *p, int index, const struct document *d, const struct schema *now,
+                  int32_t id, const struct view_topic *old);
 void plan_topic(struct plan *p, int index, const struct request_document *d);
 /* A contract that comes into force, and nobody may write under it. */
 void topic_tell_nobody(struct plan *p, const struct contract *k);

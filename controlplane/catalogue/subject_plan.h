@@ -35,9 +35,22 @@ struct contract_schema {
     struct slice references; /* packed */
     uint8_t identity[DIGEST_BYTES];
 };
-/* s: the contract's subject as it is, or NULL. */
-int32_t contract_schema_id(struct plan *p, const struct view_subject *s, enum schema_format format,
-                           struct slice text);
+int32_t contract_schema_id(struct plan *p, enum schema_format format, struct slice text);
+/* The latest version, unless it is deleted. s may be NULL. */
+const struct view_version *registered_latest(const struct view_subject *s);
+/* As strictly as the contract asks; the view's. NULL: it does not compile. */
+const struct schema *version_compiled(struct plan *p, const struct view_version *v,
+                                      const struct contract *k);
+struct schema *contract_key_compile(const struct contract *k); /* the caller's; NULL as above */
+/* The number of the schema of its keys. s: their subject, may be NULL; now: compiled, may be NULL.
+ */
+int32_t contract_key_id(struct plan *p, const struct view_subject *s, const struct contract *k,
+                        const struct schema *now);
+static inline bool contract_key_changes(const struct contract *was, const struct contract *now)
+{
+    return was->key.format != now->key.format ||
+           !schema_same_text(contract_key_schema(now), was->key.schema_text, now->key.schema_text);
+}
 /* The next version of the subject; returns its number. since: as it is written. */
 int32_t contract_version_put(struct plan *p, struct subject_edit *s,
                              const struct contract_schema *of, int32_t since, int64_t time_ms);

@@ -109,9 +109,10 @@ static void tell_retired(const struct view_judging *j, bool is_key, const char *
     bool all = j->topic->contract->value.accept == ACCEPT_COMPATIBLE;
     out->code = VERDICT_SCHEMA_RETIRED;
     (void)snprintf(out->detail, sizeof out->detail,
-                   "the schema %s is an older version; the contract takes %s: send with version "
+                   "the %sschema %s is an older version; the contract takes %s: send with version "
                    "%d%s",
-                   name, all ? "those since the last incompatible change" : "the latest only",
+                   is_key ? "key's " : "", name,
+                   all ? "those since the last incompatible change" : "the latest only",
                    latest ? latest->version : 0, all ? "" : ", or set value.accept: compatible");
 }
 

@@ -12,19 +12,39 @@ static void put_known(struct registry_ctx *x, const struct view_subject *s,
     registry_put_version(x, s, v);
 }
 
-enum { SPELT_OUT_MAX = 16 }; /* newest versions: a look-up may not cost a multiple of all */
+/* Newest versions: a look-up may not cost a multiple of all. */
+enum { SPELT_OUT_MAX = 16, SAME_VALUES_MAX = 4 };
+
+/* A contract has the files of a JSON Schema in one text, with other references than theirs. */
+static const struct view_version *same_values(struct registry_ctx *x, const struct view_subject *s,
+                                              const struct schema *compiled)
+{
+    const struct view_version *found = NULL;
+    for (size_t i = s->versions_n, left = SAME_VALUES_MAX; !found && left && i--; left--) {
+        const struct view_version *v = &s->version[i];
+        struct schema *old = v->deleted ? NULL : view_schema_compile(x->view, v->schema);
+        if (old && schema_same_values(compiled, old))
+            found = v;
+        schema_unref(old);
+    }
+    return found;
+}
 
 /* The version that a schema is. Serializers leave out an Avro type's namespace where it is that of
  * the type around; in contracts whose types had files of their own it stands there. */
 static const struct view_version *version_of(struct registry_ctx *x, const struct view_subject *s,
-                                             const struct registration *r, bool deleted)
+                                             const struct registration *r,
+                                             const struct schema *compiled, bool deleted)
 {
     const struct view_version *found = registry_same(x, s, r, deleted);
     struct bytes wanted = {0}, has = {0};
     bool is_key;
-    if (found || r->format != SCHEMA_AVRO || r->references_n ||
-        !view_subject_topic(x->view, s->context, s->name, &is_key))
+    if (found || !view_subject_topic(x->view, s->context, s->name, &is_key))
         return found;
+    if (r->format == SCHEMA_JSON && r->references_n)
+        return same_values(x, s, compiled);
+    if (r->format != SCHEMA_AVRO || r->references_n)
+        return NULL;
     avro_spell_out(r->text, &wanted);
     for (size_t i = s->versions_n, left = SPELT_OUT_MAX; !found && left && i--; left--) {
         const struct view_schema *old = s->version[i].schema;
@@ -53,8 +73,8 @@ void registry_find_schema(struct registry_ctx *x)
     struct schema *compiled = NULL;
     if (!registry_compile(x, name.context, &r, &compiled))
         return;
+    const struct view_version *v = version_of(x, s, &r, compiled, deleted);
     schema_unref(compiled);
-    const struct view_version *v = version_of(x, s, &r, deleted);
     if (v)
         put_known(x, s, v);
     else
@@ -259,7 +279,8 @@ void registry_add_version(struct registry_ctx *x)
     fill_from(x, r.text.n ? NULL : s, &r);
     if (!registry_compile(x, name.context, &r, &newer))
         return;
-    const struct view_version *same = s && !r.version && !r.id ? version_of(x, s, &r, false) : NULL;
+    const struct view_version *same =
+        s && !r.version && !r.id ? version_of(x, s, &r, newer, false) : NULL;
     struct bytes reasons = {0};
     if (same) {
         put_known(x, s, same);

@@ -42,10 +42,30 @@ static const char *needs(const void *compiled)
     return "format.avro";
 }
 
-static bool same_text(struct slice a, struct slice b)
+/* Copies the text from *from on up to each {"type":"int"} below a place where a type stands, and
+ * then "int" for it. */
+static void shorten(const struct json_doc *doc, uint32_t at, size_t *from, struct bytes *out)
 {
-    static const struct json_limits limits = {.max_depth = AVRO_SCHEMA_DEPTH_MAX};
-    return json_texts_equal(a, b, &limits);
+    bool object = json_type(doc, at) == JSON_OBJECT;
+    if (!object && json_type(doc, at) != JSON_ARRAY)
+        return;
+    uint32_t type = object ? json_get(doc, at, "type") : JSON_NONE;
+    if (doc->node[at].count == 1 && json_type(doc, type) == JSON_STRING) {
+        bytes_add(out, doc->text.p + *from, doc->node[at].start - *from);
+        bytes_printf(out, "\"%.*s\"", SLICE_FMT(json_raw(doc, type)));
+        *from = doc->node[at].start + doc->node[at].length;
+        return;
+    }
+    for (uint32_t i = json_first(doc, at); i != JSON_NONE; i = json_sibling(doc, at, i)) {
+        bool has_types = !object || json_string_is(doc, i, SLICE_LIT("type")) ||
+                         json_string_is(doc, i, SLICE_LIT("fields")) ||
+                         json_string_is(doc, i, SLICE_LIT("items")) ||
+                         json_string_is(doc, i, SLICE_LIT("values"));
+        if (object)
+            i = json_sibling(doc, at, i);
+        if (has_types)
+            shorten(doc, i, from, out);
+    }
 }
 
 static void normal(struct slice text, const struct schema_reference *refs, size_t refs_n,
@@ -54,7 +74,28 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
     (void)refs;
     (void)refs_n;
     static const struct json_limits limits = {.max_depth = AVRO_SCHEMA_DEPTH_MAX};
-    json_text_canonical(text, &limits, out);
+    struct bytes sorted = {0};
+    struct json_doc doc = {0};
+    size_t from = 0;
+    json_text_canonical(text, &limits, &sorted);
+    if (sorted.n && memmem(sorted.p, sorted.n, "{\"type\":\"", 9) &&
+        json_parse(&doc, bytes_slice(&sorted), &limits, NULL) == 0)
+        shorten(&doc, 0, &from, out);
+    if (from < sorted.n)
+        bytes_add(out, sorted.p + from, sorted.n - from);
+    json_free(&doc);
+    bytes_free(&sorted);
+}
+
+static bool same_text(struct slice a, struct slice b)
+{
+    struct bytes one = {0}, other = {0};
+    normal(a, NULL, 0, &one);
+    normal(b, NULL, 0, &other);
+    bool same = one.n && slice_eq(bytes_slice(&one), bytes_slice(&other));
+    bytes_free(&one);
+    bytes_free(&other);
+    return same;
 }
 
 static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)

@@ -95,6 +95,8 @@ struct record_format {
     /* Does a payload that is valid under `older` stay so under `newer`, as it stands, and mean the
      * same? As above. */
     bool (*takes)(const void *newer, const void *older, struct schema_conflicts *found);
+    /* Can it be shown that the very same values are valid? May be missing: it cannot. */
+    bool (*same_values)(const void *a, const void *b);
 
     /* Serializers that use a registry write which of the schema's messages a value is. Takes that
      * off the front of *index, and gives what the value is to be judged and printed by: a part of

@@ -61,6 +61,11 @@ static bool takes(const void *newer, const void *older, struct schema_conflicts 
     return json_program_takes(newer, older, false, found);
 }
 
+static bool same_values(const void *a, const void *b)
+{
+    return json_program_takes(a, b, true, NULL) && json_program_takes(b, a, true, NULL);
+}
+
 static void *scratch_new(void)
 {
     return json_scratch_new();
@@ -87,6 +92,7 @@ const struct record_format json_record_format = {
     .normal = normal,
     .reads = takes,
     .takes = takes,
+    .same_values = same_values,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

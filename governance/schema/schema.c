@@ -166,6 +166,12 @@ bool schema_takes(const struct schema *newer, const struct schema *older,
            newer->room->takes(newer->compiled, older->compiled, found);
 }
 
+bool schema_same_values(const struct schema *a, const struct schema *b)
+{
+    return a->room == b->room && a->room && a->room->same_values &&
+           a->room->same_values(a->compiled, b->compiled);
+}
+
 size_t schema_memory_bytes(const struct schema *s)
 {
     return sizeof *s + (s->room ? s->room->size_bytes(s->compiled) : 0);

@@ -54,6 +54,9 @@ bool schema_reads(const struct schema *reader, const struct schema *writer,
  * where the two differ in this, producers have to change with the schema. */
 bool schema_takes(const struct schema *newer, const struct schema *older,
                   struct schema_conflicts *found);
+/* Are the very same values valid? For JSON Schema, whose files can be made one text in many ways;
+ * false where the format cannot tell. */
+bool schema_same_values(const struct schema *a, const struct schema *b);
 size_t schema_memory_bytes(const struct schema *s);
 
 /* Reusable working memory of one thread. */

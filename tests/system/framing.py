@@ -1,6 +1,8 @@
 """Values that name their schema, as serializers for schema registries write them."""
+import base64
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import uuid
@@ -106,6 +108,94 @@ def test_keys() -> None:
         assert body["accepted"], body
         body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}, "key_base64": "Dg=="})[1]
         assert body["verdict"]["code"] == "schema.missing" and "key.framing" in body["verdict"]["rule"], body
+
+
+def register(n: node.Node, subject: str, schema: object, **more: object) -> int:
+    text = schema if isinstance(schema, str) else json.dumps(schema)
+    status, body, _ = n.http("POST", f"/subjects/{subject}/versions", {"schema": text, **more})
+    assert status == 200, (status, body)
+    return int(body["id"])
+
+
+def planned(n: node.Node, *documents: object) -> str:
+    status, body, _ = n.http("POST", "/v1/plan", {"documents": [TEAM, PRODUCER, *documents]})
+    assert status == 200, (status, body)
+    return json.dumps([body["violations"], body["impact"]])
+
+
+def test_first_contract_beside_what_is_registered() -> None:
+    other = {"type": "record", "name": "Count", "fields": [{"name": "n", "type": "string"}]}
+    with node.Node() as n:
+        register(n, "counts-value", COUNT)
+        told = planned(n, topic("counts", other, compatibility="BACKWARD"))
+        assert "breaks-schema" in told, told
+        told = planned(n, topic("counts", other))
+        assert "breaks-schema" not in told and "still send the schema of the registry's version 1" in told, told
+        told = planned(n, topic("counts", COUNT, compatibility="FULL"))
+        assert "schema" not in told, told
+
+
+def test_keys_change_like_values() -> None:
+    def keyed(schema: object, **value: object) -> dict[str, object]:
+        return {**topic("counts", COUNT, framing="none", accept="compatible", **value),
+                "key": {"format": "avro", "schema": schema, "framing": "confluent"}}
+
+    def takes(key: bytes) -> bool:
+        asked = {"value": {"n": 42}, "key_base64": base64.b64encode(key).decode()}
+        return bool(n.http("POST", "/v1/topics/counts/explain", asked)[1]["accepted"])
+    widest = {**WIDER, "fields": [*WIDER["fields"], {"name": "m", "type": "int", "default": 0}]}
+    with node.Node() as n:
+        first, second = register(n, "counts-key", COUNT), register(n, "counts-key", WIDER)
+        apply(n, keyed(WIDER))
+        assert n.http("GET", "/subjects/counts-key/versions")[1] == [1, 2]
+        apply(n, keyed(widest))
+        assert takes(framed(first, b"T")) and takes(framed(second, b"T\0"))
+        told = planned(n, keyed({"type": "long"}, compatibility="BACKWARD"))
+        assert "/key/schema" in told and "breaks-schema" in told, told
+        assert "still send the key schema" in planned(n, keyed({"type": "long"}))
+        apply(n, keyed({"type": "long"}))
+        assert not takes(framed(second, b"T\0"))
+
+
+def test_one_schema_in_other_words() -> None:
+    """Serializers send a primitive type as an object, and leave out namespaces that go without saying."""
+    def order(inner: object) -> dict[str, object]:
+        return {"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "count", "type": inner}]}
+    with node.Node() as n:
+        theirs = register(n, "names-value", {"type": "string"})
+        apply(n, topic("names", '"string"'), topic("lists", {"type": "array", "items": ["null", "int"]}))
+        assert schema_id(n, "names") == theirs
+        assert register(n, "lists-value", {"type": "array", "items": [{"type": "null"}, "int"]}) == schema_id(n, "lists")
+        theirs = register(n, "orders-value", order(COUNT))
+        for description in ("one", "two"):
+            apply(n, {**topic("orders", order({**COUNT, "namespace": "shop"})), "description": description})
+            assert schema_id(n, "orders") == theirs
+        kind = {"type": "record", "name": "K", "fields": [{"name": "type", "type": "string"}]}
+        with_default = {"type": "record", "name": "D", "fields": [{"name": "k", "type": kind, "default": {"type": "a"}}]}
+        status, body, _ = n.http("POST", "/subjects/d/versions?normalize=true", {"schema": json.dumps(with_default)})
+        assert status == 200 and json.loads(n.http("GET", "/subjects/d/versions/1")[1]["schema"]) == with_default, body
+
+
+def test_json_schema_in_files() -> None:
+    """The contract has two files in one text; the serializer has the second as a reference."""
+    money = {"properties": {"cents": {"$ref": "#/$defs/n"}, "unit": {"pattern": "^[A-Z]{3}$"}}, "$defs": {"n": {"minimum": 0}}}
+    order = {"type": "object", "properties": {"total": {"$ref": "money.json"}}}
+    apart = {"schemaType": "JSON", "references": [{"name": "money.json", "subject": "money", "version": 1}]}
+    with node.Node() as n:
+        register(n, "money", money, schemaType="JSON")
+        theirs = register(n, "used-value", order, **apart)
+        for description in ("one", "two"):
+            contracts = [{**topic(name, "./order.json", format="json"), "description": description} for name in ("used", "new")]
+            for name, content in (("order.json", order), ("money.json", money)):
+                pathlib.Path(n.base, name).write_text(json.dumps(content), encoding="utf-8")
+            path = pathlib.Path(n.base, "contracts.yaml")
+            path.write_text("\n---\n".join(json.dumps(d) for d in (TEAM, PRODUCER, *contracts)), encoding="utf-8")
+            subprocess.run([node.BINARY, "apply", "-f", path, "--data", n.data], check=True, stdout=subprocess.PIPE, timeout=60)
+            assert send(n, "used", framed(theirs, b'{"total": {"cents": 1}}')) == ""
+        assert register(n, "new-value", order, **apart) == schema_id(n, "new")
+        for more in ({"note": {"type": "string"}}, {"total": {"$ref": "money.json", "required": ["cents"]}}):
+            wider = {**order, "properties": {**order["properties"], **more}}
+            assert n.http("POST", "/subjects/new-value/versions", {"schema": json.dumps(wider), **apart})[0] == 422
 
 
 def test_references() -> None:
