@@ -36,12 +36,30 @@ static void add_bytes(struct bytes *out, struct slice s)
 }
 
 /* Terminals obey DEL and U+0080 to U+009F, as they do the controls below, which are no text. */
+static bool is_obeyed_at(struct slice s, size_t i)
+{
+    return s.p[i] == 0x7F || (s.p[i] == 0xC2 && i + 1 < s.n && s.p[i + 1] < 0xA0);
+}
+
 static bool is_obeyed(struct slice s)
 {
     for (size_t i = 0; i < s.n; i++)
-        if (s.p[i] == 0x7F || (s.p[i] == 0xC2 && i + 1 < s.n && s.p[i + 1] < 0xA0))
+        if (is_obeyed_at(s, i))
             return true;
     return false;
+}
+
+/* In JSON they stand only within strings, where an escape means the same. */
+static void add_escaped(struct bytes *out, struct slice json)
+{
+    for (size_t i = 0; i < json.n; i++) {
+        if (!is_obeyed_at(json, i)) {
+            bytes_add_u8(out, json.p[i]);
+            continue;
+        }
+        i += json.p[i] == 0xC2; /* the second byte is the character's number */
+        bytes_printf(out, "\\u%04x", json.p[i]);
+    }
 }
 
 /* Only a record's first line begins in the first column, so no value can pretend to be one. */
@@ -64,6 +82,8 @@ static void add_shown(struct bytes *out, enum shown kind, struct slice s)
     }
     if (kind == SHOWN_NULL)
         bytes_add_str(out, "null");
+    else if (kind == SHOWN_JSON)
+        add_escaped(out, part);
     else if (kind == SHOWN_BINARY || is_obeyed(part))
         add_bytes(out, part);
     else

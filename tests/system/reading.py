@@ -103,6 +103,25 @@ def test_every_kind_of_value() -> None:
         assert 'b"\\x00\\x01' in people and "\n  Zeilen äö\n" in people and len(people) < 40000
 
 
+def send_bytes(r: Reader, topic: str, key: bytes, value: bytes) -> None:
+    path = os.path.join(r.folder.name, "record")
+    with open(path, "wb") as f:
+        f.write(key + b"|" + value + b"\n")
+    r.n.kcat("-P", "-t", topic, "-K|", "-l", path)
+
+
+def test_json_stays_json() -> None:
+    """A decimal of 1.50 is the byte 0x96, which as a character is one that terminals obey."""
+    with Node() as n:
+        r = Reader(n)
+        r.run("apply", "-f", "-", stdin="""{kind: Topic, name: shop.sums, team: shop, value: {format: avro, schema:
+            {type: bytes, logicalType: decimal, precision: 9, scale: 2}}}""")
+        send_bytes(r, "shop.sums", b"k", b"\x04\x00\x96")
+        n.produce("shop.orders", ['{"a\x7f": "\u009b \u00a0\u00e4"}'])
+        assert r.run("read", "shop.sums").endswith('\n  "\\u0000\\u0096"\n')
+        assert r.run("read", "shop.orders").endswith('\n  {"a\\u007f":"\\u009b \u00a0\u00e4"}\n')
+
+
 def test_following() -> None:
     with Node() as n:
         r = Reader(n)
