@@ -162,7 +162,7 @@ static const struct cli_option read_options[] = {
      "how long ago (10m), a time, a day, an offset, start, or end (only new ones)"},
     {"to", 0, "WHERE", "up to there, likewise; not included"},
     {"partition", 'p', "N", "only this one (default: all, in order of time)"},
-    {"key", 'k', "KEY", "only records with this key"},
+    {"key", 'k', "KEY", "only records with this key: as it is shown, or its bytes"},
     {"limit", 'n', "N",
      "at most N: the last ones, or with --from the first (default: the last 10)"},
     {"follow", 'f', NULL, "then each new one as it comes"},

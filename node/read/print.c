@@ -234,6 +234,33 @@ void printer_record(struct printer *p, const struct reader_record *r)
     (void)output_value(p->c, bytes_slice(&p->line));
 }
 
+/* A key that is shown as JSON is found by any text of that value, and a string without quotes. */
+static bool means(struct printer *p, struct slice json, struct slice key)
+{
+    struct json_doc *doc = &p->values.doc;
+    return json_texts_equal(json, key, NULL) ||
+           (json_parse(doc, json, NULL, NULL) == 0 && json_string_is(doc, 0, key));
+}
+
+bool printer_has_key(struct printer *p, const struct reader_record *r, struct slice key)
+{
+    if (r->wire.key.p == NULL)
+        return false;
+    if (slice_eq(r->wire.key, key))
+        return true;
+    struct sign_record s = take_record(p, r);
+    struct slice text = SLICE_NULL;
+    enum shown kind = values_show(&p->values, &p->values.key, &s, &text);
+    if (kind == SHOWN_JSON)
+        return means(p, text, key);
+    bytes_clear(&p->line);
+    if (slice_starts(key, SLICE_LIT("b\"")))
+        add_bytes(&p->line, r->wire.key);
+    else if (kind == SHOWN_BINARY)
+        base64_add(&p->line, text);
+    return p->line.n > 0 && slice_eq(bytes_slice(&p->line), key);
+}
+
 void printer_free(struct printer *p)
 {
     values_close(&p->values);

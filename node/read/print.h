@@ -18,6 +18,8 @@ struct printer {
 };
 
 void printer_record(struct printer *p, const struct reader_record *r);
+/* Is that its key: the bytes themselves, or what is shown for them in any output? */
+bool printer_has_key(struct printer *p, const struct reader_record *r, struct slice key);
 void printer_free(struct printer *p);
 
 #endif

@@ -123,8 +123,8 @@ static int seek_partition(struct look *l, struct reader_partition *p)
 
 static bool is_wanted(void *arg, const struct reader_record *rec)
 {
-    const struct look *l = arg;
-    return l->key.p == NULL || (rec->wire.key.p != NULL && slice_eq(rec->wire.key, l->key));
+    struct look *l = arg;
+    return l->key.p == NULL || printer_has_key(&l->p, rec, l->key);
 }
 
 static int find_start(struct look *l)

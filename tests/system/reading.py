@@ -122,6 +122,28 @@ def test_json_stays_json() -> None:
         assert r.run("read", "shop.orders").endswith('\n  {"a\\u007f":"\\u009b \u00a0\u00e4"}\n')
 
 
+def test_keys_are_found_as_they_are_shown() -> None:
+    with Node() as n:
+        r = Reader(n)
+        r.run("apply", "-f", "-", stdin="""
+{kind: Topic, name: shop.text, team: shop, value: {format: bytes}, key: {format: avro, schema: {type: string}}}
+---
+{kind: Topic, name: shop.id, team: shop, value: {format: bytes}, key: {format: avro, framing: confluent, schema:
+ {type: record, name: K, fields: [{name: id, type: long}, {name: at, type: int}]}}}""")
+        prefix = b"\0" + n.http("GET", "/subjects/shop.id-key/versions/1")[1]["id"].to_bytes(4, "big")
+        big = b"\x80" * 6 + b"\x20\x04"  # behind 0x80 it is 2^53, behind 0x82 one more
+        for topic, key, other, texts in (
+                ("shop.text", b"\x04k1", b"\x04k2", ["k1", '"k1"', "\x04k1"]),
+                ("shop.id", prefix + b"\x82" + big, prefix + b"\x80" + big,
+                 ['{"id":9007199254740993,"at":2}', '{"at": 2, "id": 9007199254740993}']),
+                ("shop.raw", b"\0\xff", b"\0\xfe", ['b"\\x00\\xff"', "AP8="])):
+            send_bytes(r, topic, key, b"wanted")
+            send_bytes(r, topic, other, b"other")
+            for text in texts:
+                for where in [], ["--from", "start"]:
+                    assert [x["value"] for x in r.read(topic, "--key", text, *where)] == ["wanted"], (topic, text)
+
+
 def test_following() -> None:
     with Node() as n:
         r = Reader(n)
