@@ -474,6 +474,8 @@ static const struct cli_command commands[] = {
      "  writ read shop.orders --partition 2 --from 1200 --limit 1\n"
      "  writ read shop.orders --key o-1\n"
      "  writ read shop.orders --follow\n\n"
+     "Avro and Protobuf that name no schema (framing: none) are shown by the contract's present\n"
+     "one, also when they were stored under another.\n\n"
      "-o json prints one object a line: topic, partition, offset, time, key, headers, value. What "
      "is\n"
      "neither JSON nor text has its name with _base64 (key_base64, value_base64); \"tombstone\": "
