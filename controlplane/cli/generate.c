@@ -121,7 +121,10 @@ static int write_all(const char *folder, const struct generated *g)
             return rc;
     }
     remove_old(folder, g);
-    (void)printf("%zu topics; install them with: pip install %s\n", g->topics_n, folder);
+    /* pip takes a bare name for a package on the index. */
+    bool is_path = folder[0] == '/' || folder[0] == '.';
+    (void)printf("%zu topics; install them with: pip install %s%s\n", g->topics_n,
+                 is_path ? "" : "./", folder);
     return CLI_DONE;
 }
 

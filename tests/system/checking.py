@@ -5,6 +5,7 @@ import subprocess
 import sys
 import tempfile
 
+from framing import TEAM
 from pages import FENCED, text_of, typed
 
 from node import BINARY, Node, main, wait
@@ -101,6 +102,16 @@ principals: [anonymous]
         assert readers in told, told
         status, told = run("delete", "topic", "shop.t7", **env)
         assert status == 1 and "200 records" in told and readers in told, told
+
+
+def test_what_generate_says_to_install():
+    """pip takes a bare name for a package on the index."""
+    with tempfile.TemporaryDirectory() as folder, Node() as n:
+        write(folder, "t.yaml", json.dumps(TEAM) + "\n---\n" + TOPIC.format(0).replace("./t0.schema.json", "{type: object}"))
+        assert run("apply", "-f", folder, "--data", n.data)[0] == 0
+        for given, path in ("gpk", "./gpk"), ("./gpk", "./gpk"), (folder + "/gpk", folder + "/gpk"):
+            told = subprocess.check_output([BINARY, "generate", "python", given, "--data", n.data], cwd=folder, text=True)
+            assert told.endswith(f"pip install {path}\n"), told
 
 
 def test_the_page():
