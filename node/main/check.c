@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "base/check.h"
 #include "cli/documents.h"
+#include "main/stand_in.h"
 
 #include <sodium.h>
 
@@ -14,8 +15,9 @@ struct judge {
     struct catalogue *catalogue;
     struct api *api;
     uint64_t index;
-    int64_t now_ms; /* of all that happens here */
-    bool alone;     /* there is nothing before the change */
+    int64_t now_ms;      /* of all that happens here */
+    const char *against; /* what is before the change; NULL: nothing */
+    struct bytes before; /* its documents, as a request */
 };
 
 static void decide(struct judge *j, struct request *r, struct result *out)
@@ -66,6 +68,7 @@ static void end(struct judge *j)
 {
     catalogue_close(j->catalogue);
     api_free(j->api);
+    bytes_free(&j->before);
 }
 
 /* What all nodes know is what this program knows. */
@@ -185,55 +188,65 @@ static void leave_news_out(struct bytes *body)
     json_free(&doc);
 }
 
+/* What is in force before the change: documents that are taken as they are. */
+static int put_before(struct judge *j)
+{
+    struct api_response r = {0};
+    answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
+    int rc = r.status == 200
+                 ? 0
+                 : cli_fail(CLI_REFUSED, "%s is no catalogue that can be in force: %.*s",
+                            j->against, SLICE_FMT(bytes_slice(&r.body)));
+    api_response_free(&r);
+    return rc;
+}
+
 /* As a node would answer it. */
 static int answer(void *of, const char *method, const char *path, const struct bytes *body,
                   struct answer *a)
 {
     struct judge *j = of;
     struct api_response r = {0};
+    struct bytes now = {0};
+    int rc = 0;
     (void)method;
-    if (j->alone)
-        put_teams(j, bytes_slice(body));
-    answer_call(j, path, bytes_slice(body), &r);
+    bytes_add_slice(&now, bytes_slice(body));
+    stand_in_put(&j->before, &now);
+    if (j->against != NULL)
+        rc = put_before(j);
+    else
+        put_teams(j, bytes_slice(&now));
+    if (rc == 0)
+        answer_call(j, path, bytes_slice(&now), &r);
     a->status = r.status;
     a->body = r.body;
     r.body = (struct bytes){0};
     api_response_free(&r);
-    if (j->alone && a->status == 200)
+    bytes_free(&now);
+    if (j->against == NULL && a->status == 200)
         leave_news_out(&a->body);
-    return 0;
+    return rc;
 }
 
-/* What is in force before the change: documents that are taken as they are. */
-static int put_before(struct judge *j, const char *against)
+static int read_before(struct judge *j)
 {
     struct documents d = {0};
     struct err err = {0};
-    struct bytes body = {0};
-    struct api_response r = {0};
-    int rc = documents_add(&d, against, &err) ? cli_fail(CLI_USAGE, "%s", err.msg) : 0;
-    if (rc == 0) {
-        bytes_printf(&body, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
-        answer_call(j, "/v1/apply", bytes_slice(&body), &r);
-        if (r.status != 200)
-            rc = cli_fail(CLI_REFUSED, "%s is no catalogue that can be in force: %.*s", against,
-                          SLICE_FMT(bytes_slice(&r.body)));
-    }
-    api_response_free(&r);
-    bytes_free(&body);
+    int rc = documents_add(&d, j->against, &err) ? cli_fail(CLI_USAGE, "%s", err.msg) : 0;
+    if (rc == 0)
+        bytes_printf(&j->before, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
     documents_free(&d);
     return rc;
 }
 
 int check_run(struct cli *c)
 {
-    const char *against = cli_value(c, "against");
     struct judge j;
     if (sodium_init() < 0)
         return cli_fail(CLI_REFUSED, "no random numbers");
     begin(&j);
-    j.alone = against == NULL;
-    int rc = against ? put_before(&j, against) : 0;
+    j.against = cli_value(c, "against");
+    int rc = j.against ? read_before(&j) : 0;
     if (rc == 0) {
         c->instead = answer;
         c->of = &j;

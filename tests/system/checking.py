@@ -104,6 +104,38 @@ principals: [anonymous]
         assert status == 1 and "200 records" in told and readers in told, told
 
 
+def test_references():
+    """Only a cluster has what they name: the schema is left out, and said to be; the rest is judged."""
+    def check(value, *words, **rest):
+        write(now, "t.yaml", json.dumps({"kind": "Topic", "name": "t", "team": "orders", "type": "order-paid", **rest,
+                                         "value": {"compatibility": "FULL", **value}}))
+        return run("check", "-f", now, *words)
+
+    schemas = {"json": ({"$ref": "money#/$defs/sum"}, {"type": "object", "required": ["sum"]}),
+               "avro": ({"type": "record", "name": "Paid", "fields": [{"name": "sum", "type": "money"}]},
+                        {"type": "record", "name": "Paid", "fields": [{"name": "sum", "type": "int"}]}),
+               "protobuf": ('syntax = "proto3"; package p; import "money"; message Paid { Money sum = 1; }',
+                            'syntax = "proto3"; package p; message Paid { int32 sum = 1; }')}
+    with tempfile.TemporaryDirectory() as before, tempfile.TemporaryDirectory() as now:
+        write(before, "team.yaml", json.dumps(TEAM))
+        for name, (part, whole) in schemas.items():
+            alone = {"format": name, "schema": whole, "examples": [{"sum": 1}]}
+            refers = {**alone, "schema": part, "references": {"money": "money@1"}}
+            status, told = check(refers)
+            assert status == 0 and "not judged: Topic t" in told and "1 to create" in told, told
+            status, told = check(refers, key={"format": "avro", "schema": {"type": "nothing"}})
+            assert status == 1 and "/key/schema" in told, told
+            for was, value in (alone, refers), (refers, refers), (refers, alone):
+                check(was, partitions=2)
+                os.replace(os.path.join(now, "t.yaml"), os.path.join(before, "t.yaml"))
+                status, told = check(value, "--against", before, partitions=3)
+                assert status == 0 and "not judged" in told and "/value/" not in told, told
+                status, told = check(value, "--against", before, partitions=1)
+                assert status == 1 and "/partitions" in told, told
+            status, told = check({**alone, "examples": [[]]}, "--against", before, partitions=2)
+            assert status == 1 and "example.invalid" in told, told
+
+
 def test_what_generate_says_to_install():
     """pip takes a bare name for a package on the index."""
     with tempfile.TemporaryDirectory() as folder, Node() as n:
