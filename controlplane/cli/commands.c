@@ -35,7 +35,7 @@ static const struct cli_option plan_options[] = {
     {"accept", 0, "GUARD", "override a guard by its name, e.g. loses-records; may be repeated"},
     {"team", 0, "TEAM", "whose topics are those of an AsyncAPI document that names no team"},
     {"sample", 0, "N",
-     "how many of a topic's last N records a new schema would refuse, by producer"},
+     "how many of a topic's last N records a new contract would refuse, by producer"},
     END_OF_OPTIONS,
 };
 static const struct cli_option check_options[] = {

@@ -125,22 +125,11 @@ static struct document *document_named(const struct json_doc *request, const cha
 static int tell_sample(struct planning *p, const struct json_doc *request, const char *topic)
 {
     struct document *now = document_named(request, topic);
-    struct document_errors errors = {0};
-    struct schema *schema = NULL;
     struct bytes text = {0};
-    struct kafka k;
     int64_t refused = 0;
-    int rc = 0;
-    if (now && document_compile(now, &schema, &errors) == 0 && schema) {
-        rc = kafka_open(&k, p->c);
-        if (rc == 0)
-            rc = sample_topic(&k, now, schema, p->sample, &text, &refused);
-        kafka_close(&k);
-        if (rc == 0)
-            add_impact(p, "sample", topic, bytes_cstr(&text), refused);
-    }
-    document_errors_free(&errors);
-    schema_unref(schema);
+    int rc = now ? sample_topic(p->c, now, p->sample, &text, &refused) : 0;
+    if (now && rc == 0)
+        add_impact(p, "sample", topic, bytes_cstr(&text), refused);
     document_free(now);
     bytes_free(&text);
     return rc;
@@ -159,18 +148,30 @@ static bool changes(const cJSON *change, const char *pointer)
     return false;
 }
 
+/* Does it change which records the topic takes? A first contract has no fields that differ. */
+static bool changes_rules(const cJSON *change)
+{
+    const cJSON *fields = cJSON_GetObjectItemCaseSensitive(change, "fields"), *field;
+    cJSON_ArrayForEach(field, fields)
+    {
+        if (sample_depends_on(answer_text(field, "pointer")))
+            return true;
+    }
+    return cJSON_GetArraySize(fields) == 0;
+}
+
 static void look_at(struct planning *p, const cJSON *change, const struct json_doc *request)
 {
     const char *topic = answer_text(change, "name"), *action = answer_text(change, "action");
-    bool schema = changes(change, "/value/schema");
     bool gone = strcmp(action, "delete") == 0;
     if (strcmp(answer_text(change, "kind"), "Topic") != 0 || strcmp(action, "unchanged") == 0 ||
         strcmp(action, "create") == 0)
         return;
+    bool rules = !gone && changes_rules(change);
     int rc = 0;
-    if (schema || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
+    if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);
-    if (rc == 0 && schema && p->sample > 0)
+    if (rc == 0 && rules && p->sample > 0)
         rc = tell_sample(p, request, topic);
     p->missed = rc ? rc : p->missed;
 }

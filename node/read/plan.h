@@ -1,5 +1,5 @@
 /* writ plan, with what only topics and groups tell: who reads a topic that changes, and how many of
- * its last records a new schema would refuse. */
+ * its last records a new contract would refuse. */
 #ifndef READ_PLAN_H
 #define READ_PLAN_H
 

@@ -5,8 +5,11 @@
 #include "operator/reader.h"
 #include "policy/contract.h"
 
-/* Appends a sentence. 0, or an exit code after a message. */
-int sample_topic(struct kafka *k, const struct document *now, const struct schema *schema,
-                 uint64_t most, struct bytes *out, int64_t *refused);
+/* Does a change of this field ("/value/framing") change which records are refused? */
+bool sample_depends_on(const char *pointer);
+
+/* Appends a sentence. The contract is changed for the trial. 0, or an exit code after a message. */
+int sample_topic(struct cli *c, struct document *now, uint64_t most, struct bytes *out,
+                 int64_t *refused);
 
 #endif

@@ -123,9 +123,9 @@ static bool print_named(struct values *v, const struct values_part *part,
         if (slice_eq_str(r->headers[i].name, name))
             header = r->headers[i].value;
     if (frame_read(FRAMING_HEADER, part->is_key, header, s, &frame, why, sizeof why))
-        return print_by(v, named_find(&v->named, &frame.name), &frame.index, &frame.payload);
+        return print_by(v, named_find(&v->named, &frame.name).schema, &frame.index, &frame.payload);
     return frame_read(FRAMING_CONFLUENT, part->is_key, header, s, &frame, why, sizeof why) &&
-           print_by(v, named_find(&v->named, &frame.name), &frame.payload, &frame.payload);
+           print_by(v, named_find(&v->named, &frame.name).schema, &frame.payload, &frame.payload);
 }
 
 enum shown values_show(struct values *v, const struct values_part *part,

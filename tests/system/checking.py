@@ -4,8 +4,10 @@ import os
 import subprocess
 import sys
 import tempfile
+import uuid
 
-from framing import TEAM
+import kafka
+from framing import COUNT, PRODUCER, TEAM, WIDER, framed
 from pages import FENCED, text_of, typed
 
 from node import BINARY, Node, main, wait
@@ -97,11 +99,146 @@ principals: [anonymous]
             run("plan", "-f", folder, **env)[1], run("get", "groups", "billing", "-o", "json", **env)[1]))
         status, told = run("plan", "-f", folder, "--sample", "100", **env)
         assert status == 1 and "breaks-schema" in told, told
-        assert "of the last 100 records the new schema would refuse " in told, told
+        assert "of the last 100 records the new contract would refuse " in told, told
         assert "of senders that do not sign; the first is at partition " in told, told
         assert readers in told, told
         status, told = run("delete", "topic", "shop.t7", **env)
         assert status == 1 and "200 records" in told and readers in told, told
+
+
+class Trial:
+    """What plan --sample foresees, held against what the node does with the same records afterwards."""
+
+    def __init__(self, n):
+        self.n = n
+        self.producer = kafka.KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=20, api_version=(2, 1))
+        self.post("/v1/apply", {"documents": [TEAM, PRODUCER]})
+
+    def post(self, path, body):
+        status, answer, _ = self.n.http("POST", path, body)
+        assert status == 200, answer
+        return answer
+
+    def register(self, subject, schema, kind="AVRO", **more):
+        text = schema if isinstance(schema, str) else json.dumps(schema)
+        return self.post(f"/subjects/{subject}/versions", {"schemaType": kind, "schema": text, **more})["id"]
+
+    def apply(self, name, value, **rest):
+        """The id of its value's schema."""
+        document = {"kind": "Topic", "name": name, "team": "orders", "value": value, **rest}
+        self.post("/v1/apply", {"documents": [document]})
+        return self.n.http("GET", f"/v1/topics/{name}")[1].get("schema_id")
+
+    def without_contract(self, name):
+        admin = kafka.KafkaAdminClient(bootstrap_servers=self.n.kafka)
+        admin.create_topics([kafka.admin.NewTopic(name, 1, 1)])
+        admin.close()
+
+    def is_refused(self, name, record):
+        try:
+            self.producer.send(name, **(record if isinstance(record, dict) else {"value": record})).get(60)
+        except kafka.errors.BrokerResponseError:
+            return True
+        return False
+
+    def store(self, name, *records):
+        assert not any(self.is_refused(name, r) for r in records), name
+        return records
+
+    def change(self, name, records, refused, value, **rest):
+        path = os.path.join(self.n.base, "now.yaml")
+        write(self.n.base, "now.yaml", json.dumps({"kind": "Topic", "name": name, "team": "orders", "value": value, **rest}))
+        status, told = run("plan", "-f", path, "--sample", "50", "--data", self.n.data)
+        assert status == 0 and f"last {len(records)} records the new contract would refuse {refused}" in told, told
+        self.apply(name, value, **rest)
+        assert sum(self.is_refused(name, r) for r in records) == refused, told
+        return told
+
+
+def sample_of_rules(t):
+    """Each field by which records are refused, changed alone."""
+    mail = {"format": "json", "formats": "annotate", "schema": {"properties": {"to": {"format": "email"}}}}
+    records = (b'{"to": "a@example.com"}', {"value": b'{"to": "a"}', "key": b"\xff", "headers": [("trace", b"1")]})
+    changes = [(1, {**mail, "formats": "assert"}, {}), (2, {**mail, "framing": "confluent"}, {}),
+               (1, mail, {"key": {"format": "string"}}),
+               (1, mail, {"key": {"required": True}}), (1, mail, {"key": {"format": "avro", "schema": COUNT}}),
+               (1, mail, {"headers": {"required": ["trace"]}}), (2, mail, {"signing": {"required": True}}),
+               (1, mail, {"limits": {"record": 20}})]
+    for i, (refused, value, rest) in enumerate(changes):
+        t.apply(f"rule{i}", mail)
+        t.change(f"rule{i}", t.store(f"rule{i}", *records), refused, value, **rest)
+    t.apply("shadow", {**mail, "formats": "assert"}, mode="shadow")
+    t.change("shadow", t.store("shadow", *records), 1, {**mail, "formats": "assert"})
+
+
+def sample_of_first_contracts(t):
+    t.without_contract("first")
+    records = t.store("first", b"{}", b"[]", b"text")
+    t.n.kcat("-G", "billing", "first", "-c", "3", "-o", "beginning", "-X", "auto.offset.reset=earliest")
+    assert "read by the groups billing" in t.change("first", records, 2, {"format": "json", "schema": {"type": "object"}})
+    for accept, refused in ("latest", 4), ("compatible", 3):
+        t.without_contract(accept)
+        old, new = (t.register(f"{accept}-value", s) for s in (COUNT, WIDER))
+        key, other = t.register(f"{accept}-key", '"int"'), t.register("other", '"long"')
+        records = t.store(accept, framed(old, b"T"), framed(other, b"T"), framed(9999, b"T"),
+                          *({"value": framed(new, b"T\0"), "key": framed(k, b"T")} for k in (key, other)))
+        t.change(accept, records, refused, {"format": "avro", "schema": WIDER, "framing": "confluent", "accept": accept},
+                 key={"format": "avro", "schema": '"int"', "framing": "confluent"})
+    money = {"type": "record", "name": "Money", "fields": [{"name": "cents", "type": "int"}]}
+    paid = {"type": "record", "name": "Paid", "fields": [{"name": "sum", "type": "Money"}]}
+    t.without_contract("paid")
+    t.register("money", money)
+    its = t.register("paid-value", paid, references=[{"name": "Money", "subject": "money", "version": 1}])
+    t.change("paid", t.store("paid", framed(its, b"T"), framed(its, b"TT")), 1,
+             {"format": "avro", "schema": paid, "framing": "confluent", "references": {"Money": "money@1"}})
+
+
+def sample_of_versions(t):
+    def avro(schema, framing="confluent", accept="compatible"):
+        return {"format": "avro", "schema": schema, "framing": framing, "accept": accept}
+
+    def protobuf(text):
+        return {**avro('syntax = "proto3"; package p; ' + text), "format": "protobuf"}
+
+    t.change("wider", t.store("wider", framed(t.apply("wider", avro(COUNT)), b"T")), 0, avro(WIDER))
+    old = framed(t.apply("accept", avro(COUNT)), b"T")
+    t.apply("accept", avro(WIDER))
+    t.change("accept", t.store("accept", old), 1, avro(WIDER, accept="latest"))
+    t.apply("bare", avro(COUNT, "none"))
+    t.change("bare", t.store("bare", b"T"), 0, avro(WIDER, "none"))
+    t.apply("framed", avro(COUNT, "none"))
+    t.change("framed", t.store("framed", b"T", b"V"), 2, avro(WIDER))
+    for name, refused, value in (("strict", 1, avro(WIDER, accept="latest")), ("gap", 1, avro(WIDER))):
+        records = t.store(name, framed(t.apply(name, avro(COUNT)), b"T"))
+        # A version that does not read the one before ends it, though the next one would read it.
+        between = WIDER if name == "strict" else {**WIDER, "fields": [COUNT["fields"][0], {"name": "by", "type": "string"}]}
+        records += t.store(name, framed(t.apply(name, avro(between)), b"T\0"))
+        t.change(name, records, refused, value)
+    its = t.apply("front", protobuf("message M { string a = 1; }"), type="p.M")
+    t.change("front", t.store("front", framed(its, b"\0\n\x01a")), 0,
+             protobuf("message A { int32 z = 1; } message M { string a = 1; A b = 2; }"), type="p.M")
+    two = {**protobuf("message M { string a = 1; } message N { int32 n = 1; }"), "framing": "none"}
+    t.apply("unknown", {**two, "unknown_fields": "accept"})
+    t.change("unknown", t.store("unknown", b"\n\x01a", b"\x10\1"), 1, two)
+    t.apply("type", two, type="p.M")
+    t.change("type", t.store("type", b"\n\x01a"), 1, two, type="p.N")
+    files = {**protobuf('import "b.proto"; import "a.proto"; message M { A a = 1; B b = 2; }' + "".join(
+        f'\n//// file {f}.proto\nsyntax = "proto3"; package p; message {f.upper()} {{}}' for f in "ab")), "accept": "latest"}
+    t.change("files", t.store("files", framed(t.apply("files", files), b"\0\n\0")), 0, {**files, "unknown_fields": "accept"})
+    t.apply("header", avro(COUNT, "header"))
+    guid = uuid.UUID(t.n.http("GET", "/subjects/header-value/versions/1")[1]["guid"]).bytes
+    records = t.store("header", {"value": b"T", "headers": [("__value_schema_id", b"\1" + guid)]})
+    t.change("header", records, 0, avro(WIDER, "header"))
+    packed = {**avro({"type": "integer"}), "format": "msgpack"}
+    t.change("packed", t.store("packed", framed(t.apply("packed", packed), b"\1")), 0, {**packed, "schema": {"type": "number"}})
+
+
+def test_the_sample_is_what_the_node_does():
+    with Node("--governance", "optional") as n:
+        t = Trial(n)
+        for part in sample_of_rules, sample_of_first_contracts, sample_of_versions:
+            part(t)
+        t.producer.close()
 
 
 def test_references():

@@ -255,11 +255,11 @@ def test_protobuf() -> None:
         body = n.http("POST", "/v1/topics/counts/explain", {"value": {"n": 42}})[1]
         assert body["accepted"] and body["value"] == {"n": 42}, body
         # What stands there is no part of the value when another schema is tried on stored ones.
-        wider = topic("counts", text.replace("n = 1;", "n = 1; string by = 2;"), format="protobuf")
+        wider = topic("counts", text.replace("n = 1;", "n = 1; string by = 2;"), format="protobuf", accept="compatible")
         env = dict(os.environ, WRIT_SERVER=n.status["nodes"][0]["admin"], WRIT_TOKEN=n.status["token"])
         told = subprocess.run([node.BINARY, "plan", "-f", "-", "--sample", "10"], input=json.dumps(wider), text=True,
                               env=env, capture_output=True, timeout=60, check=False).stdout
-        assert "of the last 1 records the new schema would refuse 0" in told, told
+        assert "of the last 1 records the new contract would refuse 0" in told, told
 
 
 def test_contract_without_frames() -> None:
