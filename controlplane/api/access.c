@@ -30,6 +30,9 @@ static bool is_allowed(const struct api_ctx *x, struct access_need need, struct 
 
 static const char *lacks(struct api_ctx *x, struct access_need need, struct slice name)
 {
+    if (need.resource == ACCESS_SUBJECT && need.operation == ACCESS_ALTER && !name.n)
+        return arena_printf(x->arena, "%.*s is no administrator, and this is about all subjects",
+                            SLICE_FMT(x->principal));
     return arena_printf(x->arena, "%.*s lacks the right \"%s\" on %s%s%.*s%s%s",
                         SLICE_FMT(x->principal), access_operation_name(need.operation),
                         access_resource_name(need.resource), name.n ? " " : "",

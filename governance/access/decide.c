@@ -3,8 +3,8 @@
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* What a subject of the schema registry is about: ":context:shop.orders-value" is of shop.orders.
- */
+/* What a subject of the schema registry is about: ":context:shop.orders-value" is of shop.orders,
+ * and so is "shop.orders-value/money.proto", a file of its contract. */
 static struct slice topic_of_subject(struct slice name)
 {
     if (name.n > 1 && name.p[0] == ':') {
@@ -13,21 +13,27 @@ static struct slice topic_of_subject(struct slice name)
             name = slice_of(end + 1, name.n - (size_t)(end + 1 - name.p));
     }
     static const char *const ends[] = {"-value", "-key"};
+    const uint8_t *file = name.n ? memchr(name.p, '/', name.n) : NULL;
+    size_t to = file ? (size_t)(file - name.p) : name.n;
     for (size_t i = 0; i < 2; i++) {
         size_t n = strlen(ends[i]);
-        if (name.n > n && memcmp(name.p + name.n - n, ends[i], n) == 0)
-            return slice_of(name.p, name.n - n);
+        if (to > n && memcmp(name.p + to - n, ends[i], n) == 0)
+            return slice_of(name.p, to - n);
     }
     return name;
 }
 
-/* Who has rights over a topic has them over its subjects. */
+/* Who has rights over a topic has them over its subjects. Level and mode of a whole context, or of
+ * all, bind every team as a policy does. */
 static struct access_question settled(const struct access_question *q)
 {
     struct access_question out = *q;
     if (q->need.resource == ACCESS_SUBJECT) {
         out.need.resource = ACCESS_TOPIC;
         out.name = q->name.p ? topic_of_subject(q->name) : SLICE_NULL;
+        if (!out.name.n &&
+            (q->need.operation == ACCESS_ALTER || q->need.operation == ACCESS_DELETE))
+            out.need = (struct access_need){ACCESS_ALTER, ACCESS_POLICY};
     }
     if (part_of(out.need.resource) >= PARTS)
         out.need.resource = ACCESS_CLUSTER;
@@ -132,8 +138,9 @@ static const struct item *search_any(const struct access_question *q,
     return denied;
 }
 
-/* What the members of teams may do without a Grant. */
-static bool by_team(const struct access_question *q, struct access_answer *out)
+/* What the members of teams may do without a Grant. asked: the resource before it was settled. */
+static bool by_team(const struct access_question *q, enum access_resource asked,
+                    struct access_answer *out)
 {
     const struct subject *own = map_get(&q->rules->subjects, q->principal);
     enum access_resource resource = q->need.resource;
@@ -144,9 +151,11 @@ static bool by_team(const struct access_question *q, struct access_answer *out)
     struct slice team = is_topic && q->name.p && q->rules->team_of
                             ? q->rules->team_of(q->view, q->name, &known)
                             : SLICE_NULL;
+    /* A contract for a new topic names its team, and the catalogue looks at that. A subject names
+     * none: without a topic it is no team's. */
+    bool is_new = !known && asked == ACCESS_TOPIC && q->need.operation == ACCESS_ALTER;
+    bool any = !is_topic || !q->name.p || is_new;
     for (size_t i = 0; i < own->teams_n; i++) {
-        /* A contract for a new topic names its team: the catalogue looks at that. */
-        bool any = !is_topic || !q->name.p || (!known && q->need.operation == ACCESS_ALTER);
         if (!any && !slice_eq(team, own->team_name[i]))
             continue;
         *out = (struct access_answer){true, ACCESS_BY_TEAM, own->team_name[i]};
@@ -155,7 +164,8 @@ static bool by_team(const struct access_question *q, struct access_answer *out)
     return false;
 }
 
-static void by_rules(const struct access_question *q, struct access_answer *out)
+static void by_rules(const struct access_question *q, enum access_resource asked,
+                     struct access_answer *out)
 {
     const struct part *source[SOURCES_MAX];
     size_t n = sources(q, source);
@@ -164,7 +174,7 @@ static void by_rules(const struct access_question *q, struct access_answer *out)
     const struct item *it = named ? search_all(q, source, n) : search_any(q, source, n);
     if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
-    else if (!by_team(q, out))
+    else if (!by_team(q, asked, out))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 
@@ -202,7 +212,7 @@ void access_decide(const struct access_question *question, struct access_answer 
     if (q.bounds && !is_within(q.bounds, &q))
         return;
     if (q.rules)
-        by_rules(&q, out);
+        by_rules(&q, question->need.resource, out);
     if (!q.bounds || (!out->allowed && out->why == ACCESS_BY_GRANT))
         return;
     *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_TOKEN};

@@ -1,5 +1,6 @@
 """Who may do what, on three processes: what is revoked is refused everywhere at once, also while a node is
 away, and by that one when it is back. Prints how long that took."""
+import base64
 import json
 import os
 import socket
@@ -247,6 +248,55 @@ def test_who_is_refused_is_told() -> None:
         assert n.http("PUT", "/v1/grants/all", everything)[0] == 201
         said = writ(n, "access", "preview").stdout
         assert "without a login (anonymous) did something last at 20" in said, "it still comes"
+
+
+PASSWORD = "correct horse"
+
+
+def company(n: Any, *more: dict[str, Any]) -> None:
+    """Access is on: ada administers, olga is the team shop, bob the team billing, till an application."""
+    def topic(name: str, **fields: str) -> dict[str, Any]:
+        return {"kind": "Topic", "name": name, "team": "shop", "value": {"format": "json", "schema": {"type": "object"}}, **fields}
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [
+        {"kind": "Team", "name": "shop", "members": ["olga"]}, {"kind": "Team", "name": "billing", "members": ["bob"]},
+        topic("shop.orders", mode="quarantine"), topic("web.clicks"),
+        {"kind": "Producer", "name": "till", "team": "shop", "topics": ["shop.orders"], "principals": ["till", "anonymous"]},
+        {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"}, *more]})
+    assert status == 200, body
+    for user in ("ada", "olga", "bob", "till"):
+        assert n.http("PUT", f"/v1/users/{user}", {"password": PASSWORD})[0] == 200
+    writ(n, "access", "on")
+
+
+def user(name: str) -> str:
+    return f"{name}:{PASSWORD}"
+
+
+def token(n: Any, name: str, role: str, prefix: str, *more: str) -> str:
+    return writ(n, "token", "add", name, "--role", role, "--prefix", prefix, *more).stdout.strip()
+
+
+def ask(n: Any, who: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
+    """who: a token, or user and password."""
+    field = f"Basic {base64.b64encode(who.encode()).decode()}" if ":" in who else f"Bearer {who}"
+    status, answer, _ = n.http(method, path, body, token=False, headers={"Authorization": field, "Content-Type": "application/json"})
+    return status, answer
+
+
+def test_the_registry_is_no_teams() -> None:
+    mode, level = {"mode": "READWRITE"}, {"compatibility": "NONE"}
+    whole = [("PUT", "/mode", mode), ("PUT", "/config", level), ("DELETE", "/mode", None), ("DELETE", "/config", None),
+             ("PUT", "/contexts/dev/mode", mode), ("PUT", "/mode/:.dev:", mode), ("PUT", "/config/:.dev:", level),
+             ("PUT", "/mode/free-value", mode), ("PUT", "/config/free-value", level)]
+    with Node() as n:
+        company(n)
+        held = token(n, "held", "owner", "shop.")
+        for who, wanted in ((user("bob"), 403), (held, 403), (user("ada"), 200)):
+            for call in whole:
+                assert ask(n, who, *call)[0] == wanted, (who, call)
+        assert ask(n, held, "PUT", "/mode/shop.free-value", mode)[0] == 200
+        writ(n, "access", "off")
+        assert ask(n, held, "PUT", "/mode", mode)[0] == 403
 
 
 if __name__ == "__main__":

@@ -355,14 +355,50 @@ static void test_seen_kept(void **state)
     access_seen_free(t);
 }
 
+/* A team has the subjects of its topics, and no more of the registry. */
+static void test_registry(void **state)
+{
+    (void)state;
+    static const char *const others[] = {NULL,
+                                         "",
+                                         ":.dev:",
+                                         "none.free-value",
+                                         "none.Order",
+                                         ":.dev:none.Order",
+                                         "bank.a-value/shop.a-value"};
+    struct world w = {0};
+    struct slice prefix = SLICE_LIT("shop.*");
+    struct access_bounds b = {ACCESS_ROLE_ADMINISTRATOR, &prefix, 1};
+    add(&w, "{\"kind\":\"Team\",\"name\":\"shop\",\"members\":[\"sam\"]}");
+    add(&w, GRANT "\"o\",\"principals\":[\"oli\"],\"role\":\"owner\",\"topics\":[\"shop.a\"]}");
+    add(&w, GRANT "\"r\",\"principals\":[\"ada\"],\"role\":\"administrator\"}");
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        struct access_question q = {.principal = SLICE_LIT("ada"),
+                                    .need = {ACCESS_ALTER, ACCESS_SUBJECT},
+                                    .name = slice_str(others[i]),
+                                    .bounds = &b};
+        assert_false(access_allows(&q));
+        q.rules = w.rules;
+        assert_false(access_allows(&q));
+        assert_false(may(&w, "sam", ACCESS_ALTER, ACCESS_SUBJECT, others[i]));
+        assert_false(may(&w, "oli", ACCESS_ALTER, ACCESS_SUBJECT, others[i]));
+        assert_true(may(&w, "ada", ACCESS_ALTER, ACCESS_SUBJECT, others[i]));
+    }
+    assert_true(may(&w, "sam", ACCESS_DESCRIBE, ACCESS_SUBJECT, NULL));
+    assert_true(may(&w, "oli", ACCESS_ALTER, ACCESS_SUBJECT, "shop.a-value"));
+    assert_true(may(&w, "oli", ACCESS_DESCRIBE, ACCESS_SUBJECT, "shop.a-value/x/money.proto"));
+    end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_off),   cmocka_unit_test(test_roles),
-        cmocka_unit_test(test_deny),  cmocka_unit_test(test_hosts),
-        cmocka_unit_test(test_teams), cmocka_unit_test(test_any),
-        cmocka_unit_test(test_token), cmocka_unit_test(test_random),
-        cmocka_unit_test(test_seen),  cmocka_unit_test(test_seen_kept),
+        cmocka_unit_test(test_off),      cmocka_unit_test(test_roles),
+        cmocka_unit_test(test_deny),     cmocka_unit_test(test_hosts),
+        cmocka_unit_test(test_teams),    cmocka_unit_test(test_any),
+        cmocka_unit_test(test_token),    cmocka_unit_test(test_random),
+        cmocka_unit_test(test_seen),     cmocka_unit_test(test_seen_kept),
+        cmocka_unit_test(test_registry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
