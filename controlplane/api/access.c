@@ -13,6 +13,18 @@ static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
            (need.resource == ACCESS_CLUSTER || !x->view->access);
 }
 
+/* Of the named token that calls; NULL: none does. A call that goes on after it has waited knows
+ * only the token's name, and the token may have gone meanwhile. */
+static const struct access_bounds *bounds_of(const struct api_ctx *x)
+{
+    static const struct access_bounds nothing = {.role = ACCESS_ROLE_NONE};
+    if (x->caller.via != CALLER_NAMED_TOKEN)
+        return NULL;
+    const struct view_token *t =
+        x->token ? x->token : view_token_by_name(x->view, slice_str(x->caller.token));
+    return t ? &t->bounds : &nothing;
+}
+
 static bool is_allowed(const struct api_ctx *x, struct access_need need, struct slice name)
 {
     struct access_question q = {.principal = x->principal,
@@ -22,7 +34,7 @@ static bool is_allowed(const struct api_ctx *x, struct access_need need, struct 
                                 .root = caller_is_root(&x->caller),
                                 .view = x->view};
     if (!is_for_anybody(x, need)) {
-        q.bounds = x->token ? &x->token->bounds : NULL;
+        q.bounds = bounds_of(x);
         q.rules = x->view->access;
     }
     return x->api->config.allows(&q);
@@ -33,12 +45,13 @@ static const char *lacks(struct api_ctx *x, struct access_need need, struct slic
     if (need.resource == ACCESS_SUBJECT && need.operation == ACCESS_ALTER && !name.n)
         return arena_printf(x->arena, "%.*s is no administrator, and this is about all subjects",
                             SLICE_FMT(x->principal));
-    return arena_printf(x->arena, "%.*s lacks the right \"%s\" on %s%s%.*s%s%s",
+    return arena_printf(x->arena, "%.*s lacks the right \"%s\" on %s%s%.*s%s%s%s",
                         SLICE_FMT(x->principal), access_operation_name(need.operation),
                         access_resource_name(need.resource), name.n ? " " : "",
                         (int)(name.n > 250 ? 250 : name.n), name.n ? (const char *)name.p : "",
                         x->token ? "; this token's role is " : "",
-                        x->token ? access_role_name(x->token->bounds.role) : "");
+                        x->token ? access_role_name(x->token->bounds.role) : "",
+                        x->token && x->token->bounds.topics_n ? ", for some names only" : "");
 }
 
 static bool may(struct api_ctx *x, struct access_need need, struct slice name)
@@ -63,41 +76,26 @@ static bool has_rights(struct api_ctx *x)
     return false;
 }
 
-static bool are_within(const struct access_bounds *b, const struct name_list *topics)
-{
-    for (size_t i = 0; i < topics->n; i++) {
-        bool fits = false;
-        for (size_t k = 0; k < b->topics_n && !fits; k++)
-            fits = access_pattern_fits(b->topics[k], topics->item[i]);
-        if (!fits)
-            return false;
-    }
-    return true;
-}
-
-/* While access is off the catalogue does not ask whose a document is, since names have no rights:
- * then a token is held by its role and prefixes alone, and so is what it says of other topics. d:
- * as it would be; NULL: it is about the one that is there. NULL: it is held, else why not. */
+/* What a token's role and names do not tell alone: a Producer is about topics, and while access is
+ * off the catalogue does not ask whose a Grant is. d: as it would be; NULL: it is about the one
+ * that is there. NULL: it is held, else why not. */
 static const char *beyond_token(struct api_ctx *x, struct access_need need, struct slice name,
                                 const struct document *d)
 {
-    const struct access_bounds *b = x->token ? &x->token->bounds : NULL;
-    if (!b || x->view->access || need.operation == ACCESS_DESCRIBE || api_is_administrator(x))
+    const struct access_bounds *b = bounds_of(x);
+    if (!b || need.operation == ACCESS_DESCRIBE)
         return NULL;
-    const struct view_document *old = need.resource == ACCESS_PRODUCER && name.p
-                                          ? view_document_by_name(x->view, DOCUMENT_PRODUCER, name)
-                                          : NULL;
-    bool holds = need.resource != ACCESS_GRANT;
-    if (b->topics_n && need.resource == ACCESS_PRODUCER)
-        holds = (!old || are_within(b, &old->document->producer.topics)) &&
-                (!d || are_within(b, &d->producer.topics));
-    if (b->topics_n && need.resource == ACCESS_TEAM)
-        holds = false;
-    return holds ? NULL
-                 : arena_printf(x->arena,
-                                "while access is off, this token may not change %.*s: it is about "
-                                "more than the token's own topics",
-                                SLICE_FMT(name));
+    if (need.resource == ACCESS_GRANT && !x->view->access && !api_is_administrator(x))
+        return "while access is off, Grants take an administrator's token";
+    if (need.resource != ACCESS_PRODUCER || !b->topics_n)
+        return NULL;
+    const struct view_document *old = view_document_by_name(x->view, DOCUMENT_PRODUCER, name);
+    if ((!old || access_bounds_cover(b, &old->document->producer.topics)) &&
+        (!d || access_bounds_cover(b, &d->producer.topics)))
+        return NULL;
+    return arena_printf(
+        x->arena, "this token may not change %.*s: it is about more than the token's own topics",
+        SLICE_FMT(name));
 }
 
 bool api_may_call(struct api_ctx *x, struct slice subject)
@@ -194,7 +192,7 @@ bool api_is_trusted(const struct api_ctx *x, struct slice subject)
                                 .need = {ACCESS_ALTER, ACCESS_SUBJECT},
                                 .name = subject,
                                 .host = access_host(slice_str(x->caller.address)),
-                                .bounds = x->token ? &x->token->bounds : NULL,
+                                .bounds = bounds_of(x),
                                 .rules = x->view->access,
                                 .view = x->view};
     return caller_is_root(&x->caller) ||
@@ -204,8 +202,8 @@ bool api_is_trusted(const struct api_ctx *x, struct slice subject)
 
 bool api_sees_all_topics(const struct api_ctx *x)
 {
-    return caller_is_root(&x->caller) ||
-           (!x->view->access && !(x->token && x->token->bounds.topics_n));
+    const struct access_bounds *b = bounds_of(x);
+    return caller_is_root(&x->caller) || (!x->view->access && !(b && b->topics_n));
 }
 
 /* The first that it may not see; NULL: there is none. */

@@ -336,11 +336,49 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     access_unref(rules);
 }
 
+/* What the caller may know of: what it did itself and, if it may look at rights, what others did
+ * with what it may look at. A token is held by its role and names in both. */
+static bool sees_deed(const struct api_ctx *x, const struct access_question *q, bool sees_nameless)
+{
+    if (x->caller.via != CALLER_NAMED_TOKEN && slice_eq(q->principal, x->principal))
+        return true;
+    return api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL) &&
+           (q->name.p
+                ? api_sees(x, (struct access_need){ACCESS_DESCRIBE, q->need.resource}, q->name)
+                : sees_nameless);
+}
+
+/* Every node is asked in the caller's name, so all of a dry run comes through here. */
+static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    /* Only a rule for all topics fits the empty name. */
+    bool sees_nameless = api_sees_topic(x, SLICE_LIT(""));
+    struct bytes list = {0};
+    struct json_doc doc = {0};
+    struct json_writer w;
+    struct deed d;
+    (void)p;
+    bytes_add_u8(&list, '[');
+    bytes_add_slice(&list, bytes_slice(&r->body));
+    bytes_add_u8(&list, ']');
+    if (json_parse(&doc, bytes_slice(&list), NULL, NULL) == 0) {
+        api_begin_list(x, &w);
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i))
+            if (read_deed(x, &doc, i, &d) && sees_deed(x, &d.q, sees_nameless))
+                json_put_raw(&w, json_raw(&doc, i));
+        api_end_list(&w);
+    } else {
+        api_problem(x, 500, "internal", "the list of what clients did is too large or broken");
+    }
+    json_free(&doc);
+    bytes_free(&list);
+}
+
 void api_preview_access(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     if (api_scope_node(x)) {
-        p->on_reply = api_on_list_reply;
+        p->on_reply = on_own_deeds;
         api_ask(x, p);
         return;
     }

@@ -46,10 +46,25 @@ static void put_change(struct json_writer *w, const struct view_change *c, bool 
     json_end_object(w);
 }
 
+static bool is_for_some(const struct api_ctx *x)
+{
+    return x->token && x->token->bounds.topics_n;
+}
+
+static bool has_asked_by_token(const struct api_ctx *x, const struct view_change *c)
+{
+    struct api_field field[API_PASSED_FIELDS];
+    struct api_call call;
+    return api_call_decode(c->call, &call, field) && call.caller.via == CALLER_NAMED_TOKEN &&
+           slice_eq_str(x->token->name, call.caller.token);
+}
+
 /* Who asked, who is asked, and who may look at all topics: it names some, and has their documents.
  */
 static bool sees(const struct api_ctx *x, const struct view_change *c)
 {
+    if (is_for_some(x)) /* whom it stands for may have more topics */
+        return has_asked_by_token(x, c);
     if (slice_eq(c->principal, x->principal) || api_is_administrator(x) || api_sees_every_topic(x))
         return true;
     const struct view_document *d =
@@ -135,6 +150,12 @@ static bool asker_is_good(struct api_ctx *x, const struct api_call *call)
 
 void api_accept_change(struct api_ctx *x)
 {
+    if (is_for_some(x)) {
+        api_problem(
+            x, 403, "access.denied",
+            "who accepts a change speaks for a whole team, and this token is for some names only");
+        return;
+    }
     const struct view_change *c = to_decide(x);
     struct api_field *field = arena_zalloc(x->arena, API_PASSED_FIELDS, sizeof *field);
     struct api_call *call = arena_zalloc(x->arena, 1, sizeof *call);

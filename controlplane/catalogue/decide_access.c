@@ -58,6 +58,9 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
      */
     bool held = !t || p->v->access || kind == DOCUMENT_TOPIC ||
                 (t->bounds.role == ACCESS_ROLE_ADMINISTRATOR && !t->bounds.topics_n);
+    if (t && kind == DOCUMENT_PRODUCER)
+        held &= access_bounds_cover(
+            &t->bounds, &view_document_by_name(p->v, kind, name)->document->producer.topics);
     p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
     if ((p->r->dry_run && t && view_token_only_looks(t)) || (held && access_allows(&q)))
         return true;

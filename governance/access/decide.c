@@ -178,6 +178,42 @@ static void by_rules(const struct access_question *q, enum access_resource asked
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 
+static bool fits_bounds(const struct access_bounds *b, struct slice name)
+{
+    for (size_t i = 0; i < b->topics_n; i++)
+        if (access_pattern_fits(b->topics[i], name))
+            return true;
+    return b->topics_n == 0;
+}
+
+bool access_bounds_cover(const struct access_bounds *b, const struct name_list *topics)
+{
+    for (size_t i = 0; i < topics->n; i++)
+        if (!fits_bounds(b, topics->item[i]))
+            return false;
+    return true;
+}
+
+/* What is left of its role to a token that is for some names only. */
+static bool is_within_names(const struct access_bounds *b, const struct access_question *q)
+{
+    switch (q->need.resource) {
+    case ACCESS_TOPIC:
+    case ACCESS_GROUP:
+    case ACCESS_TRANSACTIONAL_ID:
+        return !q->name.p || fits_bounds(b, q->name);
+    case ACCESS_PRODUCER: /* by its topics, which who has the document asks: access_bounds_cover */
+        return true;
+    case ACCESS_AUDIT: /* these tell of all topics and people */
+    case ACCESS_SECRET:
+        return false;
+    default:
+        return q->need.operation == ACCESS_DESCRIBE ||
+               q->need.operation == ACCESS_DESCRIBE_CONFIGS ||
+               q->need.operation == ACCESS_IDEMPOTENT_WRITE;
+    }
+}
+
 static bool is_within(const struct access_bounds *b, const struct access_question *q)
 {
     enum access_role role = b->role;
@@ -185,12 +221,7 @@ static bool is_within(const struct access_bounds *b, const struct access_questio
         role = ACCESS_ROLE_OWNER; /* of some topics: else it could make itself a token for all */
     if (!(access_role_operations(role, q->need.resource) & BIT(q->need.operation)))
         return false;
-    if (q->need.resource != ACCESS_TOPIC || !q->name.p || b->topics_n == 0)
-        return true;
-    for (size_t i = 0; i < b->topics_n; i++)
-        if (access_pattern_fits(b->topics[i], q->name))
-            return true;
-    return false;
+    return b->topics_n == 0 || is_within_names(b, q);
 }
 
 enum access_resource access_resource_of(enum document_kind kind)

@@ -47,6 +47,9 @@ bool access_makes_administrators(const struct grant *g);
 /* Teams that the principal belongs to: the i-th, or SLICE_NULL. */
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i);
 
+/* Are all these topics, or beginnings of names, among those of a named token? */
+bool access_bounds_cover(const struct access_bounds *b, const struct name_list *topics);
+
 /* What rights over such a document are about. */
 enum access_resource access_resource_of(enum document_kind kind);
 

@@ -212,8 +212,7 @@ def test_a_team_and_the_topics_of_others() -> None:
             assert "the team shop, which answers for the Topic pay.b" in said, said
         header = {"Authorization": f"Bearer {bob['WRIT_TOKEN']}"}
         assert n.http("GET", "/subjects", token=False, headers=header)[1] == ["pay.a-value", "pay.b-value"]
-        said = by_bob("apply", "-f", "-", documents={"kind": "Grant", "name": "g", "principals": ["bob"],
-                                                     "operations": ["read"], "topics": ["shop.a"]})
+        said = by_bob("apply", "-f", "-", documents={"kind": "Producer", "name": "p", "team": "pay", "topics": ["pay.b"]})
         assert "writ change accept 1" in said, said
         bob["WRIT_TOKEN"] = writ(n, "token", "add", "vic", "--role", "viewer").stdout.strip()
         said = by_bob("plan", "-f", "-", "--sample", "9", documents=topic("pay.a", "pay") | {"value": {
@@ -297,6 +296,47 @@ def test_the_registry_is_no_teams() -> None:
         assert ask(n, held, "PUT", "/mode/shop.free-value", mode)[0] == 200
         writ(n, "access", "off")
         assert ask(n, held, "PUT", "/mode", mode)[0] == 403
+
+
+def test_a_token_stays_within_its_prefix() -> None:
+    """Also where whom it stands for may do more."""
+    def producer(name: str, topic: str) -> dict[str, Any]:
+        return {"kind": "Producer", "name": name, "team": "shop", "topics": [topic]}
+    grant = {"kind": "Grant", "name": "g", "principals": ["eve"], "operations": ["read"], "topics": ["web.clicks"]}
+    with Node() as n:
+        company(n, producer("old.web", "web.clicks"), producer("own.shop", "shop.orders"))
+        held = token(n, "held", "owner", "shop.", "--principal", "olga")
+        for document in ({"kind": "Team", "name": "shop", "members": ["olga", "eve"]}, grant,
+                         producer("p", "web.clicks"), producer("old.web", "shop.orders")):
+            assert ask(n, held, "POST", "/v1/apply", {"documents": [document]})[0] == 403, document
+        assert ask(n, held, "DELETE", "/v1/producers/old.web")[0] == 403
+        for scope, allowed in (("old.", False), ("own.", True)):
+            said = ask(n, held, "POST", "/v1/apply", {"documents": [producer("p", "shop.orders")], "prune": True, "scope": scope})
+            assert (said[0] == 200) == allowed, said
+        assert ask(n, user("bob"), "POST", "/v1/apply", {"documents": [grant]})[1]["code"] == "change.waits"
+        assert ask(n, held, "GET", "/v1/changes")[1]["items"] == []
+        assert ask(n, held, "POST", "/v1/changes/1/accept")[0] == 403
+        assert ask(n, held, "POST", "/v1/changes/1/refuse")[0] == 404
+        assert ask(n, user("olga"), "POST", "/v1/changes/1/accept")[0] == 200
+
+
+def test_a_token_sees_its_groups_and_traffic() -> None:
+    with Node() as n:
+        company(n, {"kind": "Grant", "name": "g", "principals": ["anonymous"], "role": "consumer", "topics": ["*"], "groups": ["*"]})
+        n.produce("shop.orders", ["{}"])
+        for group in ("reports", "web.readers"):
+            n.kcat("-C", "-t", "shop.orders", "-o", "stored", "-X", f"group.id={group}", "-X", "auto.offset.reset=earliest", "-e")
+        held, viewer = token(n, "held", "owner", "web."), writ(n, "token", "add", "v", "--role", "viewer").stdout.strip()
+        for state in ("on", "off"):
+            writ(n, "access", state)
+            for who, groups in ((held, ["web.readers"]), (viewer, ["reports", "web.readers"])):
+                assert [g["name"] for g in ask(n, who, "GET", "/v1/groups")[1]["items"]] == groups, (state, groups)
+            assert ask(n, held, "GET", "/v1/groups/reports")[0] == 403
+            assert ask(n, held, "DELETE", "/v1/groups/reports")[0] == 403
+            assert {i["name"] for i in ask(n, held, "GET", "/v1/access/preview?scope=node")[1]["items"]} == {"web.readers"}
+        writ(n, "delete", "grant", "g")
+        for who, names in ((held, {"web.readers"}), (viewer, {"web.readers", "reports", "shop.orders"})):
+            assert {i["name"] for i in ask(n, who, "GET", "/v1/access/preview")[1]["items"]} == names
 
 
 if __name__ == "__main__":

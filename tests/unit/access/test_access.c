@@ -390,6 +390,42 @@ static void test_registry(void **state)
     end(&w);
 }
 
+/* Whatever its role and its principal, and whether access is on or off. */
+static void test_token_for_some(void **state)
+{
+    (void)state;
+    static const struct access_need beyond[] = {{ACCESS_ALTER, ACCESS_TEAM},
+                                                {ACCESS_DELETE, ACCESS_TEAM},
+                                                {ACCESS_ALTER, ACCESS_GRANT},
+                                                {ACCESS_DELETE, ACCESS_GRANT},
+                                                {ACCESS_ALTER, ACCESS_CLUSTER},
+                                                {ACCESS_ALTER, ACCESS_QUOTA},
+                                                {ACCESS_DESCRIBE, ACCESS_GROUP},
+                                                {ACCESS_DELETE, ACCESS_GROUP},
+                                                {ACCESS_DESCRIBE, ACCESS_AUDIT},
+                                                {ACCESS_DESCRIBE, ACCESS_SECRET},
+                                                {ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID}};
+    struct world w = {0};
+    struct slice prefix = SLICE_LIT("shop.*");
+    struct access_bounds b = {ACCESS_ROLE_NONE, &prefix, 1};
+    struct access_question q = {.principal = SLICE_LIT("ada"), .bounds = &b};
+    add(&w, GRANT "\"r\",\"principals\":[\"ada\"],\"role\":\"administrator\"}");
+    for (int on = 0; on < 2; on++) {
+        q.rules = on ? w.rules : NULL;
+        q.name = SLICE_LIT("bank");
+        for (b.role = ACCESS_ROLE_NONE; b.role < ACCESS_ROLE_END; b.role++)
+            for (size_t i = 0; i < sizeof beyond / sizeof *beyond; i++) {
+                q.need = beyond[i];
+                assert_false(access_allows(&q));
+            }
+        b.role = ACCESS_ROLE_OWNER;
+        q.need = (struct access_need){ACCESS_DELETE, ACCESS_GROUP};
+        q.name = SLICE_LIT("shop.readers");
+        assert_true(access_allows(&q));
+    }
+    end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,7 +434,7 @@ int main(void)
         cmocka_unit_test(test_teams),    cmocka_unit_test(test_any),
         cmocka_unit_test(test_token),    cmocka_unit_test(test_random),
         cmocka_unit_test(test_seen),     cmocka_unit_test(test_seen_kept),
-        cmocka_unit_test(test_registry),
+        cmocka_unit_test(test_registry), cmocka_unit_test(test_token_for_some),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
