@@ -46,12 +46,12 @@ static uint32_t granted(const struct grant *g, struct slice topic)
 }
 
 static void put_document(struct json_writer *w, const struct document *d,
-                         const struct view_topic *t)
+                         const struct view_topic *t, struct slice team)
 {
     uint32_t operations = d->kind == DOCUMENT_GRANT ? granted(&d->grant, t->name) : 0;
     if (d->kind == DOCUMENT_PRODUCER && view_producer_granted(&d->producer, t->name))
         put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), false);
-    else if (d->kind == DOCUMENT_TEAM && t->contract && slice_eq(t->contract->team, d->name))
+    else if (d->kind == DOCUMENT_TEAM && slice_eq(team, d->name))
         put_rule(w, "Team", d->name, &d->team.members, ACCESS_ALL_OPERATIONS, false);
     else if (operations & (BIT(WRITE) | BIT(READ) | BIT(ALTER)))
         put_rule(w, "Grant", d->name, &d->grant.principals, operations, d->grant.deny);
@@ -63,9 +63,10 @@ void api_get_topic_rights(struct api_ctx *x)
     struct json_writer w;
     if (!t)
         return;
+    struct slice team = view_topic_team(x->view, t);
     api_begin_list(x, &w);
     for (size_t i = 0; i < x->view->documents_n; i++)
-        put_document(&w, view_document_at(x->view, i)->document, t);
+        put_document(&w, view_document_at(x->view, i)->document, t, team);
     json_end_array(&w);
     json_member_cstr(&w, "access", x->view->access ? "on" : "off");
     json_name(&w, "next");

@@ -103,9 +103,33 @@ void plan_quarantine(struct plan *p, int index, const struct contract *k)
         make(p, k, name);
 }
 
+/* The topic whose quarantine could not be made beside a topic of this name, where '.' and '_' count
+ * as the same. */
+static const struct view_topic *hindered_by(struct plan *p, struct slice name)
+{
+    size_t n = sizeof QUARANTINE_SUFFIX - 1;
+    if (name.n <= n || memcmp(name.p + name.n - n + 1, &QUARANTINE_SUFFIX[1], n - 1) != 0 ||
+        (name.p[name.n - n] != '.' && name.p[name.n - n] != '_'))
+        return NULL;
+    struct slice of = slice_of(name.p, name.n - n), other = topic_collision(p, of);
+    return view_topic_live(p->v, other.p ? other : of);
+}
+
+/* The name is kept for that topic's team. */
+static void check_hindered(struct plan *p, int index, struct slice name)
+{
+    const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
+    if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
+        plan_violation(p, index, "owner.required", "/name",
+                       "the name %.*s is kept for the quarantine of %.*s, a topic of the team %.*s",
+                       SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+}
+
 bool quarantine_is_named(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *t = view_topic_live(p->v, name);
+    if (!t)
+        check_hindered(p, index, name);
     if (!t || !view_is_quarantine(t))
         return false;
     plan_violation(p, index, "quarantine.taken", "/name",
@@ -140,8 +164,7 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
 
 struct slice quarantine_team(struct plan *p, const struct view_topic *t)
 {
-    const struct view_topic *of = topic_of(p, t);
-    return of && of->contract ? of->contract->team : SLICE_NULL;
+    return view_is_quarantine(t) ? view_topic_team(p->v, t) : SLICE_NULL;
 }
 
 /* Who put refused records back, and when: the records themselves are the brokers'. */

@@ -8,7 +8,8 @@
 /* The contract comes into force, or stays: its quarantine is made, or made to fit, if its mode
  * needs one. */
 void plan_quarantine(struct plan *p, int index, const struct contract *k);
-/* A contract for a quarantine: a violation, since it has none. */
+/* A contract for a quarantine: a violation, since it has none. So is, with false, a new topic that
+ * takes the name which another team's quarantine would need. */
 bool quarantine_is_named(struct plan *p, int index, struct slice name);
 /* The quarantine of a topic that goes; NULL: it has none. */
 const struct view_topic *quarantine_of_topic(struct plan *p, const struct view_topic *t);

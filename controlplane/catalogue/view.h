@@ -186,6 +186,8 @@ struct view {
 
 /* The rules of who may do what, as they are or would be were access on; access_unref. */
 struct access_rules *view_access_rules(const struct view *v);
+/* The team that answers for it: its contract's or, of a quarantine, its topic's. Empty: none. */
+struct slice view_topic_team(const struct view *v, const struct view_topic *t);
 
 /* What counts when access is switched on although nobody's right to change it was looked at:
  * Grants, then users. What was there when it was switched on before has been accepted. */

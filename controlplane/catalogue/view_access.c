@@ -1,6 +1,17 @@
 /* Who may do what, by the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/internal.h"
+#include "policy/quarantine.h"
+
+struct slice view_topic_team(const struct view *v, const struct view_topic *t)
+{
+    struct slice of;
+    if (view_is_quarantine(t) && quarantine_name(view_topic_name(t), &of)) {
+        const struct view_topic *live = view_topic_live(v, of);
+        t = live ? live : view_topic_kept(v, of);
+    }
+    return t && t->contract ? t->contract->team : SLICE_NULL;
+}
 
 /* Of a deleted topic that can be brought back, too: its team is told that it is deleted, and not
  * that it has no rights. */
@@ -10,7 +21,7 @@ static struct slice team_of(const struct view *v, struct slice topic, bool *know
     *known = t && !t->deleted;
     if (v && !*known)
         t = view_topic_kept(v, topic);
-    return t && t->contract ? t->contract->team : SLICE_NULL;
+    return t ? view_topic_team(v, t) : SLICE_NULL;
 }
 
 struct access_rules *view_access_rules(const struct view *v)

@@ -339,5 +339,26 @@ def test_a_token_sees_its_groups_and_traffic() -> None:
             assert {i["name"] for i in ask(n, who, "GET", "/v1/access/preview")[1]["items"]} == names
 
 
+def writ_as(n: Any, who: str, *words: str) -> "subprocess.CompletedProcess[str]":
+    return subprocess.run([BINARY, *words, "--server", n.me["admin"]], env=dict(os.environ, WRIT_TOKEN=who),
+                          capture_output=True, text=True, timeout=60, check=False)
+
+
+def test_a_team_has_its_quarantine() -> None:
+    with Node() as n:
+        company(n)
+        n.produce("shop.orders", ["777"])
+        wait(lambda: "777" in writ(n, "read", "shop.orders.quarantine").stdout)
+        assert "777" in writ_as(n, user("olga"), "read", "shop.orders.quarantine").stdout
+        assert writ_as(n, user("bob"), "read", "shop.orders.quarantine").returncode != 0
+        rights = ask(n, user("olga"), "GET", "/v1/topics/shop.orders.quarantine/rights")[1]["items"]
+        assert {"kind": "Team", "name": "shop"} in [r["document"] for r in rights], rights
+        assert n.http("PUT", "/v1/topics/shop.orders", {"team": "shop", "mode": "off", "value": {
+            "format": "json", "schema": {"type": "object"}}})[0] == 200
+        done = writ_as(n, user("olga"), "redrive", "shop.orders")
+        assert done.returncode == 0, done
+        assert "777" in writ(n, "read", "shop.orders").stdout
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -199,13 +199,45 @@ static void test_older_nodes(void **state)
     world_close(&w);
 }
 
+static struct result apply_as(struct world *w, const char *who, const char *documents)
+{
+    struct request *r = world_documents(w, documents);
+    r->principal = request_text(r, who);
+    r->owner_checked = true;
+    return world_do(w, r);
+}
+
+#define TEAM_OF(name, who) "{\"kind\":\"Team\",\"name\":\"" name "\",\"members\":[\"" who "\"]}"
+#define TOPIC_OF_U(name)                                                                           \
+    "[{\"kind\":\"Topic\",\"name\":\"" name "\",\"team\":\"u\",\"value\":{\"format\":\"bytes\"}}]"
+
+/* It is its topic's team's, and so is its name before it is there. */
+static void test_quarantine(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    world_must(&w, "[" ADMIN "," TEAM_OF("t", "olga") "," TEAM_OF("u", "bob") "]", true);
+    world_must(&w, "[" BYTES_TOPIC("t.a", "") "," BYTES_TOPIC("t.b", "") "]", true);
+    must(switch_access(&w, true, NULL), true);
+    refused(apply_as(&w, "bob", TOPIC_OF_U("t.a.quarantine")), "owner.required");
+    refused(apply_as(&w, "bob", TOPIC_OF_U("t_a_quarantine")), "owner.required");
+    must(apply_as(&w, "bob", TOPIC_OF_U("u.quarantine")), true);
+    must(apply_as(&w, "olga", "[" BYTES_TOPIC("t.a", ",\"mode\":\"quarantine\"") "]"), true);
+    assert_true(may(&w, "olga", "t.a.quarantine"));
+    assert_false(may(&w, "bob", "t.a.quarantine"));
+    world_must(&w, TOPIC_OF_U("t.b.quarantine"),
+               true); /* an administrator may; it is no quarantine */
+    assert_false(may(&w, "olga", "t.b.quarantine"));
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_documents),
-        cmocka_unit_test(test_switch),
-        cmocka_unit_test(test_unchecked),
-        cmocka_unit_test(test_older_nodes),
+        cmocka_unit_test(test_documents),  cmocka_unit_test(test_switch),
+        cmocka_unit_test(test_unchecked),  cmocka_unit_test(test_older_nodes),
+        cmocka_unit_test(test_quarantine),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
