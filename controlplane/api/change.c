@@ -10,6 +10,7 @@ bool api_is_administrator(const struct api_ctx *x)
 {
     const struct access_question q = {.principal = x->principal,
                                       .need = {ACCESS_ALTER, ACCESS_POLICY},
+                                      .host = access_host(slice_str(x->caller.address)),
                                       .root = caller_is_root(&x->caller),
                                       .bounds = x->token ? &x->token->bounds : NULL,
                                       .rules = x->view->access,

@@ -199,8 +199,7 @@ static void on_delete_result(struct api_ctx *x, struct api_pending *p, const str
     x->resp->status = 204;
 }
 
-/* ?accept=loses-records,... names the guards that are overridden. */
-static void take_accept(struct api_ctx *x, struct request *r)
+void api_take_accept(struct api_ctx *x, struct request *r)
 {
     struct slice text = api_query(x, "accept");
     if (!text.n)
@@ -225,7 +224,7 @@ void api_delete_document(struct api_ctx *x, enum document_kind kind)
     struct request *r = api_request_new(x, REQUEST_DELETE);
     r->target_kind = kind;
     r->name = arena_copy(&r->arena, x->param[0]);
-    take_accept(x, r);
+    api_take_accept(x, r);
     if (!api_condition(x, r)) {
         request_free(r);
         return;

@@ -262,6 +262,8 @@ void api_on_list_reply(struct api_ctx *x, struct api_pending *p, const struct ap
 /* What a change does or did. Violations are a good answer to "what would happen" (planning); to an
  * apply they are none. */
 void api_put_plan(struct api_ctx *x, const struct result *r, bool planning);
+/* ?accept=loses-records,... names the guards that are overridden: into r->accept. */
+void api_take_accept(struct api_ctx *x, struct request *r);
 /* A list of guards that are overridden, into r->accept; JSON_NONE: none. Answers and returns false
  * when it is no such list. */
 bool api_take_guards(struct api_ctx *x, const struct json_doc *doc, uint32_t list,

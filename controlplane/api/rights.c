@@ -10,7 +10,22 @@
 
 /* ---- the switch ---- */
 
-static void put_administrators(struct api_ctx *x, struct json_writer *w)
+/* who: as it stands in a Grant. */
+static bool administers(const struct view *v, const struct access_rules *rules, struct slice who)
+{
+    static const struct slice team = SLICE_LIT("team:");
+    if (!slice_starts(who, team))
+        return access_administers(rules, who);
+    const struct view_document *d =
+        view_document_by_name(v, DOCUMENT_TEAM, slice_of(who.p + team.n, who.n - team.n));
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (access_administers(rules, d->document->team.members.item[i]))
+            return true;
+    return false;
+}
+
+static void put_administrators(struct api_ctx *x, const struct access_rules *rules,
+                               struct json_writer *w)
 {
     struct map told;
     map_init(&told, be64_get(x->api->config.token_sha256));
@@ -21,7 +36,8 @@ static void put_administrators(struct api_ctx *x, struct json_writer *w)
         if (d->kind != DOCUMENT_GRANT || !access_makes_administrators(g))
             continue;
         for (size_t k = 0; k < g->principals.n; k++)
-            if (!map_put(&told, g->principals.item[k], x))
+            if (!map_put(&told, g->principals.item[k], x) &&
+                administers(x->view, rules, g->principals.item[k]))
                 json_put_string(w, g->principals.item[k]);
     }
     json_end_array(w);
@@ -60,7 +76,7 @@ static void put_access(struct api_ctx *x)
     json_member_int(&w, "grants", (int64_t)grants);
     json_member_bool(&w, "administrator", access_has_administrator(rules));
     json_name(&w, "administrators");
-    put_administrators(x, &w);
+    put_administrators(x, rules, &w);
     json_name(&w, "unchecked");
     put_unchecked(x, &w);
     json_end_object(&w);

@@ -76,7 +76,7 @@ static const struct api_route routes[] = {
     {"GET", "/v1/users", api_list_users, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SECRET}, "listUsers", "users", "Who logs in with a password", LIST_QUERY, NULL, "UserList", 200, false, API_HERE},
     {"GET", "/v1/users/{name}", api_get_user, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SECRET}, "getUser", "users", "One user", NULL, NULL, "User", 200, false, API_HERE},
     {"PUT", "/v1/users/{name}", api_put_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "putUser", "users", "Add a user, or change the password: connections that came by the old one end", NULL, "UserRequest", "User", 200, false, API_CONTROLLER},
-    {"DELETE", "/v1/users/{name}", api_delete_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "deleteUser", "users", "Remove a user, and end its connections", NULL, NULL, NULL, 204, false, API_CONTROLLER},
+    {"DELETE", "/v1/users/{name}", api_delete_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "deleteUser", "users", "Remove a user, and end its connections", "accept", NULL, NULL, 204, false, API_CONTROLLER},
 
     {"POST", "/v1/plan", api_plan, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "planChange", "changes", "What would applying these documents do?", NULL, "ChangeRequest", "Plan", 200, false, API_CONTROLLER},
     {"POST", "/v1/apply", api_apply, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "applyChange", "changes", "Apply documents as one change, or nothing", NULL, "ChangeRequest", "Plan", 200, true, API_CONTROLLER},

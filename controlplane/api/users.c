@@ -220,6 +220,7 @@ void api_delete_user(struct api_ctx *x)
     k->remove = true;
     r->credential = k;
     r->credentials_n = 1;
+    api_take_accept(x, r);
     ask(x, r, on_removed);
 }
 

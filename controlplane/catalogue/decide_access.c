@@ -6,33 +6,70 @@
 
 static const char row_name[] = "access";
 
+/* One that Kafka's requests bring. NULL: it is none, and *errors or *err say why. */
+static struct document *parse_document(struct slice json, struct document_errors *errors,
+                                       struct err *err)
+{
+    struct json_doc doc = {0};
+    struct document *d =
+        json_parse(&doc, json, NULL, err) == 0 ? document_parse(&doc, 0, errors) : NULL;
+    json_free(&doc);
+    return d;
+}
+
+static bool stays(struct plan *p, const struct view_document *d)
+{
+    const struct request *r = p->r;
+    bool of_kind = r->target_kind == d->kind;
+    for (size_t i = 0; of_kind && r->kind == REQUEST_GRANTS && i < r->config_n; i++)
+        if (slice_eq(r->config[i].name, d->name))
+            return false;
+    return !(of_kind && r->kind == REQUEST_DELETE && slice_eq(r->name, d->name)) &&
+           !plan_document(p, d->kind, d->name) && !plan_goes(p, d->kind, d->name);
+}
+
+static bool names_administrators(enum document_kind kind)
+{
+    return kind == DOCUMENT_GRANT || kind == DOCUMENT_TEAM;
+}
+
 /* As the documents would be: by them, is there somebody but root who could change them? */
 static bool has_administrator(struct plan *p)
 {
+    const struct request *r = p->r;
+    size_t acls_n = r->kind == REQUEST_GRANTS ? r->config_n : 0;
+    struct document **acl = arena_zalloc(&p->arena, acls_n + 1, sizeof(struct document *));
     struct access_builder *b = access_begin(NULL);
-    for (size_t i = 0; i < p->r->documents_n; i++)
-        if (p->r->documents[i].document->kind == DOCUMENT_GRANT)
-            access_add(b, p->r->documents[i].document);
+    for (size_t i = 0; i < acls_n; i++) {
+        struct document_errors errors = {0};
+        acl[i] = r->config[i].value.p ? parse_document(r->config[i].value, &errors, NULL) : NULL;
+        if (acl[i])
+            access_add(b, acl[i]);
+        document_errors_free(&errors);
+    }
+    for (size_t i = 0; i < r->documents_n; i++)
+        if (names_administrators(r->documents[i].document->kind))
+            access_add(b, r->documents[i].document);
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
-        bool deleted = p->r->kind == REQUEST_DELETE && p->r->target_kind == d->kind &&
-                       slice_eq(p->r->name, d->name);
-        if (d->kind == DOCUMENT_GRANT && !deleted && !plan_document(p, d->kind, d->name) &&
-            !plan_goes(p, d->kind, d->name))
+        if (names_administrators(d->kind) && stays(p, d))
             access_add(b, d->document);
     }
     struct access_rules *rules = access_end(b);
     bool has = access_has_administrator(rules);
     access_unref(rules);
+    for (size_t i = 0; i < acls_n; i++)
+        document_free(acl[i]);
     return has;
 }
 
 static void guard(struct plan *p)
 {
     if (!has_administrator(p))
-        plan_guard(p, -1, "no-administrator", "",
-                   "no Grant makes anybody an administrator: only the cluster's own token, and who "
-                   "may read a node's data folder, could change rights");
+        plan_guard(
+            p, -1, "no-administrator", "",
+            "no Grant makes anybody an administrator, or another one denies it: only the cluster's "
+            "own token, and who may read a node's data folder, could change rights");
 }
 
 void grants_settle(struct plan *p)
@@ -165,11 +202,9 @@ void decide_access(struct plan *p)
 
 static void put_document(struct plan *p, struct slice json)
 {
-    struct json_doc doc = {0};
     struct document_errors errors = {0};
     struct err err = {0};
-    struct document *d =
-        json_parse(&doc, json, NULL, &err) == 0 ? document_parse(&doc, 0, &errors) : NULL;
+    struct document *d = parse_document(json, &errors, &err);
     if (d && d->kind == p->r->target_kind)
         plan_grant(p, -1, d);
     else if (p->out->code == ERR_OK)
@@ -177,7 +212,6 @@ static void put_document(struct plan *p, struct slice json)
                     errors.n ? errors.item[0].detail : err.msg);
     document_errors_free(&errors);
     document_free(d);
-    json_free(&doc);
 }
 
 /* request.config: the name of each document, and its text or, to delete it, none. */

@@ -69,6 +69,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     plan_change(p, "delete", d->kind, d->name, d->document, NULL);
     switch (d->kind) {
     case DOCUMENT_TEAM:
+        p->grants_moved = true;
         plan_owner(p, index, d->name);
         check_team_free(p, index, d->name);
         p->strict = true; /* nobody may come to refer to it meanwhile */

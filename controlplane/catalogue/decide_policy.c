@@ -41,6 +41,7 @@ void plan_team(struct plan *p, int index, const struct document *d)
     bool exists = view_document_by_name(p->v, DOCUMENT_TEAM, d->name) != NULL;
     if (!put_document(p, d))
         return;
+    p->grants_moved = true; /* those for the team are for other people now */
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
         plan_violation(p, index, "limit.teams", "", "more than %d teams", CATALOGUE_TEAMS_MAX);

@@ -1,6 +1,7 @@
 /* Passwords are set and removed. Neither the answer nor the audit log says anything of them. */
 #include "catalogue/plan.h"
 
+#include "access/rules.h"
 #include "policy/caller.h"
 
 static bool refuse(struct plan *p, const char *reason, const char *why)
@@ -78,6 +79,39 @@ static uint64_t version_of(const struct view *v, struct slice user)
     return old > other ? old : other;
 }
 
+static bool is_removed(const struct request *r, const struct view_credential *k)
+{
+    bool removed = false;
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        const struct request_credential *c = &r->credential[i];
+        if (!slice_eq(c->user, k->user))
+            continue;
+        if (!c->remove)
+            return false; /* the user gets another one */
+        removed |= !c->keys.hash || c->keys.hash == k->keys.hash;
+    }
+    return removed;
+}
+
+/* Whether an administrator comes in by a certificate or an issuer's token is not known here. */
+static void guard_last_administrator(struct plan *p)
+{
+    struct slice last = SLICE_NULL;
+    for (size_t i = 0; p->v->access && i < view_credentials_n(p->v); i++) {
+        const struct view_credential *k = view_credential_at(p->v, i);
+        if (!access_administers(p->v->access, k->user))
+            continue;
+        if (!is_removed(p->r, k))
+            return;
+        last = k->user;
+    }
+    if (last.p)
+        plan_guard(p, -1, "no-administrator", "",
+                   "%.*s is the last administrator who has a password: unless one logs in another "
+                   "way, only the cluster's own token could change rights",
+                   SLICE_FMT(last));
+}
+
 void decide_credentials(struct plan *p)
 {
     const struct request *r = p->r;
@@ -90,6 +124,7 @@ void decide_credentials(struct plan *p)
     }
     if (one && !plan_condition(p, version_of(p->v, r->credential[0].user)))
         return;
+    guard_last_administrator(p);
     p->action = removes ? "user.remove" : "user.password";
     p->target =
         one ? slice_str(arena_printf(&p->arena, "User/%.*s", SLICE_FMT(r->credential[0].user)))

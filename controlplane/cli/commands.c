@@ -91,6 +91,10 @@ static const struct cli_option access_options[] = {
     {"accept", 0, "GUARD", "override a guard by its name: no-administrator, unchecked-changes"},
     END_OF_OPTIONS,
 };
+static const struct cli_option user_remove_options[] = {
+    {"accept", 0, "GUARD", "override a guard by its name: no-administrator"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option can_options[] = {
     {"host", 0, "ADDRESS", "from this address"},
     END_OF_OPTIONS,
@@ -448,7 +452,7 @@ static const struct cli_command commands[] = {
      "  writ user passwd alice > alice.password\n"},
     {"user list", "", 0, 0, NULL, true, true, cli_user_list, "who logs in with a password",
      "  writ user list\n"},
-    {"user remove", "USER", 1, 1, NULL, true, false, cli_user_remove,
+    {"user remove", "USER", 1, 1, user_remove_options, true, false, cli_user_remove,
      "removes a user: when this answers, no node lets it in, and its connections have ended",
      "  writ user remove alice\n"},
     {"sign", "", 0, 0, sign_options, false, false, cli_sign,

@@ -128,6 +128,7 @@ int cli_user_remove(struct cli *c)
     struct answer a = {0};
     bytes_add_str(&path, "/v1/users");
     path_add(&path, c->argument[0]);
+    query_add(&path, "accept", cli_value(c, "accept"));
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0)
         (void)fprintf(stderr, "removed user %s; its connections have ended\n", c->argument[0]);

@@ -96,6 +96,9 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
         item.operations = access_role_operations(g->role, named[i].resource);
         put_names(b, &g->principals, named[i].resource, named[i].names, all, item);
     }
+    /* Who owns a topic may deny it to anybody: that must take nothing else from them. */
+    if (g->deny && g->topics.n + g->groups.n + g->transactional_ids.n)
+        return;
     for (size_t i = 0; i < WHOLE_N; i++) {
         item.operations = access_role_operations(g->role, whole[i]);
         put(b, &g->principals, whole[i], SLICE_LIT("*"), item);
@@ -111,7 +114,6 @@ bool access_makes_administrators(const struct grant *g)
 
 static void add_grant(struct access_builder *b, const struct grant *g)
 {
-    b->rules->administrated |= access_makes_administrators(g);
     struct item item = {.deny = g->deny,
                         .why = ACCESS_BY_GRANT,
                         .rule = g->name,
@@ -279,11 +281,6 @@ void access_unref(const struct access_rules *r)
 size_t access_rules_n(const struct access_rules *r)
 {
     return r ? r->items_n : 0;
-}
-
-bool access_has_administrator(const struct access_rules *r)
-{
-    return r && r->administrated;
 }
 
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i)

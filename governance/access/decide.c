@@ -261,3 +261,53 @@ bool access_allows(const struct access_question *q)
     access_decide(q, &answer);
     return answer.allowed;
 }
+
+/* ---- administrators ---- */
+
+/* What it takes to apply a Grant, whoever's it is. */
+static bool may_change_rights(struct access_question q)
+{
+    static const struct access_need needs[] = {{ACCESS_ALTER, ACCESS_POLICY},
+                                               {ACCESS_ALTER, ACCESS_GRANT},
+                                               {ACCESS_DESCRIBE, ACCESS_CLUSTER}};
+    for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
+        q.need = needs[i];
+        if (!access_allows(&q))
+            return false;
+    }
+    return true;
+}
+
+/* From one of the hosts that the item names; without any, from one that no rule names. */
+static bool administers_by(struct access_question q, const struct item *it)
+{
+    if (it->deny || !(it->operations & BIT(ACCESS_ALTER)))
+        return false;
+    for (size_t i = 0; i < it->hosts_n; i++) {
+        q.host = it->host[i];
+        if (may_change_rights(q))
+            return true;
+    }
+    return it->hosts_n == 0 && may_change_rights(q);
+}
+
+bool access_administers(const struct access_rules *r, struct slice principal)
+{
+    struct access_question q = {
+        .principal = principal, .need = {ACCESS_ALTER, ACCESS_POLICY}, .rules = r};
+    const struct part *source[SOURCES_MAX];
+    size_t n = r ? sources(&q, source) : 0;
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < source[i]->n; k++)
+            if (administers_by(q, &source[i]->item[k]))
+                return true;
+    return false;
+}
+
+bool access_has_administrator(const struct access_rules *r)
+{
+    for (struct map_iter it = {0}; r && map_next(&r->subjects, &it);)
+        if (!slice_starts(it.key, SLICE_LIT("team:")) && access_administers(r, it.key))
+            return true;
+    return false;
+}

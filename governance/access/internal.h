@@ -52,7 +52,6 @@ struct access_rules {
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */
     size_t items_n;
-    bool administrated;
 };
 
 #endif

@@ -40,9 +40,11 @@ struct access_rules *access_end(struct access_builder *b); /* frees the builder 
 struct access_rules *access_ref(const struct access_rules *r); /* NULL is allowed, here and below */
 void access_unref(const struct access_rules *r);
 size_t access_rules_n(const struct access_rules *r);
-/* Is there somebody but root who may change who may do what? */
+/* May it change who may do what, from some host, whatever is denied to it? */
+bool access_administers(const struct access_rules *r, struct slice principal);
+/* Is there such a one, besides root? A team counts by its members. */
 bool access_has_administrator(const struct access_rules *r);
-/* Are the principals of this Grant such? */
+/* Are the principals of this Grant such, unless another one denies it? */
 bool access_makes_administrators(const struct grant *g);
 /* Teams that the principal belongs to: the i-th, or SLICE_NULL. */
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i);

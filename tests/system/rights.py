@@ -360,5 +360,20 @@ def test_a_team_has_its_quarantine() -> None:
         assert "777" in writ(n, "read", "shop.orders").stdout
 
 
+def test_the_last_administrator_stays() -> None:
+    with Node() as n:
+        company(n, {"kind": "Grant", "name": "more", "principals": ["bob"], "role": "administrator", "hosts": ["127.0.0.1"]})
+        deny = {"principals": ["ada"], "effect": "deny", "role": "owner", "topics": ["shop.orders"]}
+        assert ask(n, user("olga"), "PUT", "/v1/grants/not-ada", deny)[0] == 201
+        assert ask(n, user("ada"), "DELETE", "/v1/grants/not-ada")[0] == 204, "a team denies its topic, and no more"
+        deny = {"principals": ["bob"], "effect": "deny", "role": "administrator"}
+        assert ask(n, user("bob"), "PUT", "/v1/grants/not-bob", deny)[0] == 201
+        assert n.http("GET", "/v1/access")[1]["administrators"] == ["ada"]
+        said = writ_as(n, user("ada"), "user", "remove", "ada")
+        assert said.returncode == 1 and "no-administrator" in said.stderr, said
+        writ(n, "user", "remove", "bob")
+        writ(n, "user", "remove", "ada", "--accept", "no-administrator")
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

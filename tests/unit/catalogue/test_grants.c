@@ -123,7 +123,7 @@ static void set_password(struct world *w, const char *user, enum caller_via via)
 }
 
 /* As CreateAcls writes one; text NULL: deletes it. */
-static void write_acl(struct world *w, const char *name, const char *text)
+static struct result ask_acl(struct world *w, const char *name, const char *text)
 {
     struct request *r = world_request(w, REQUEST_GRANTS);
     struct view_config *one = arena_zalloc(&r->arena, 1, sizeof *one);
@@ -133,7 +133,7 @@ static void write_acl(struct world *w, const char *name, const char *text)
     r->config_n = 1;
     r->principal = request_text(r, "eve");
     r->caller.via = CALLER_LISTENER;
-    must(world_do(w, r), true);
+    return world_do(w, r);
 }
 
 static size_t unchecked(const struct world *w, const char *last)
@@ -159,7 +159,7 @@ static void test_unchecked(void **state)
     set_password(&w, "bob", CALLER_TOKEN);
     assert_int_equal(unchecked(&w, NULL), 0);
     set_password(&w, "ada", CALLER_LISTENER);
-    write_acl(&w, "acl.1", GRANT("acl.1", "\"operations\":[\"all\"],\"cluster\":true"));
+    must(ask_acl(&w, "acl.1", GRANT("acl.1", "\"operations\":[\"all\"],\"cluster\":true")), true);
     assert_int_equal(unchecked(&w, "acl.1"), 2);
     assert_int_equal(unchecked(&w, "ada"), 2);
     refused(switch_access(&w, true, NULL), "unchecked-changes");
@@ -232,12 +232,44 @@ static void test_quarantine(void **state)
     world_close(&w);
 }
 
+#define DENY(name, more) GRANT(name, "\"effect\":\"deny\"," more)
+#define CLUSTER          "\"operations\":[\"all\"],\"cluster\":true"
+
+/* Who is denied what it takes, or has left the team that has it, is none. */
+static void test_last_administrator(void **state)
+{
+    (void)state;
+    static const char *const locks[] = {
+        "[" DENY("d", CLUSTER) "]", "[" DENY("d", "\"role\":\"administrator\"") "]",
+        "[" DENY("d", "\"role\":\"viewer\"") "]",
+        "[{\"kind\":\"Grant\",\"name\":\"d\",\"principals\":[\"*\"],\"effect\":\"deny\"," CLUSTER
+        "}]",
+        "[" TEAM("ops") "]"};
+    struct world w;
+    world_open(&w);
+    world_must(&w,
+               "[{\"kind\":\"Grant\",\"name\":\"admins\",\"principals\":[\"team:ops\"],"
+               "\"role\":\"administrator\",\"hosts\":[\"10.0.0.1\",\"10.0.0.2\"]}]",
+               true);
+    refused(switch_access(&w, true, NULL), "no-administrator");
+    world_must(&w, "[" TEAM_OF("ops", "ada") "]", true);
+    must(switch_access(&w, true, NULL), true);
+    for (size_t i = 0; i < sizeof locks / sizeof *locks; i++)
+        refused(world_apply(&w, locks[i]), "no-administrator");
+    refused(ask_acl(&w, "acl.1", DENY("acl.1", CLUSTER)), "no-administrator");
+    refused(world_delete(&w, DOCUMENT_TEAM, "ops", NULL), "no-administrator");
+    world_must(&w, "[" DENY("h", CLUSTER ",\"hosts\":[\"10.0.0.1\"]") "]", true);
+    /* This any team may say of its own topic: it takes the topic from ada, and nothing else. */
+    world_must(&w, "[" DENY("t", "\"role\":\"owner\",\"topics\":[\"t.a\"]") "]", true);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_documents),  cmocka_unit_test(test_switch),
         cmocka_unit_test(test_unchecked),  cmocka_unit_test(test_older_nodes),
-        cmocka_unit_test(test_quarantine),
+        cmocka_unit_test(test_quarantine), cmocka_unit_test(test_last_administrator),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
