@@ -150,7 +150,7 @@ uint32_t access_role_operations(enum access_role role, enum access_resource reso
     case ACCESS_ROLE_CONSUMER:
         return client_may(resource, role == ACCESS_ROLE_PRODUCER);
     case ACCESS_ROLE_AUDITOR:
-        return resource == ACCESS_SECRET ? 0 : LOOK;
+        return LOOK; /* of secrets that shows who has one, and no more */
     case ACCESS_ROLE_VIEWER:
         return resource == ACCESS_SECRET || resource == ACCESS_AUDIT ? 0 : LOOK;
     case ACCESS_ROLE_NONE:

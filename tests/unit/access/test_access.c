@@ -117,6 +117,10 @@ static void test_roles(void **state)
     assert_false(may(&w, "watch", ACCESS_DESCRIBE, ACCESS_SECRET, NULL));
     assert_false(may(&w, "watch", ACCESS_DESCRIBE, ACCESS_AUDIT, NULL));
     assert_false(may(&w, "olga", ACCESS_ALTER, ACCESS_SECRET, NULL));
+    add(&w, GRANT "\"u\",\"principals\":[\"aud\"],\"role\":\"auditor\"}");
+    assert_true(may(&w, "aud", ACCESS_DESCRIBE, ACCESS_SECRET, NULL));
+    assert_false(may(&w, "aud", ACCESS_ALTER, ACCESS_SECRET, NULL));
+    assert_false(may(&w, "aud", ACCESS_ALTER, ACCESS_CLUSTER, NULL)); /* a backup has the digests */
     add(&w, GRANT "\"r\",\"principals\":[\"ada\"],\"role\":\"administrator\"}");
     assert_true(access_has_administrator(w.rules));
     assert_true(may(&w, "ada", ACCESS_ALTER, ACCESS_SECRET, NULL));
