@@ -82,8 +82,8 @@ static const struct api_route routes[] = {
     {"POST", "/v1/apply", api_apply, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "applyChange", "changes", "Apply documents as one change, or nothing", NULL, "ChangeRequest", "Plan", 200, true, API_CONTROLLER},
     {"POST", "/v1/schemas/validate", api_validate_schema, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "validatePayload", "schemas", "A payload against a schema that need not be registered", NULL, "ValidateRequest", "Validation", 200, false, API_HERE},
 
-    {"GET", "/v1/proposals", api_list_proposals, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "listProposals", "proposals", "Schemas that clients of the registry want for topics with a contract", "topic", NULL, "ProposalList", 200, false, API_HERE},
-    {"GET", "/v1/proposals/{id}", api_get_proposal, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "getProposal", "proposals", "One proposal, with its schema", NULL, NULL, "Proposal", 200, false, API_HERE},
+    {"GET", "/v1/proposals", api_list_proposals, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SUBJECT}, "listProposals", "proposals", "Schemas that clients of the registry want for topics with a contract", "topic", NULL, "ProposalList", 200, false, API_HERE},
+    {"GET", "/v1/proposals/{id}", api_get_proposal, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SUBJECT}, "getProposal", "proposals", "One proposal, with its schema", NULL, NULL, "Proposal", 200, false, API_HERE},
     {"POST", "/v1/proposals/{id}/accept", api_accept_proposal, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "acceptProposal", "proposals", "Apply the contract with the proposed schema, or with dry_run tell what that would do", NULL, "ProposalDecision", "Plan", 200, false, API_CONTROLLER},
     {"POST", "/v1/proposals/{id}/refuse", api_refuse_proposal, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "refuseProposal", "proposals", "Take a proposal away", NULL, NULL, NULL, 204, false, API_CONTROLLER},
 

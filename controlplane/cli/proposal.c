@@ -72,7 +72,9 @@ static int decide(struct cli *c, bool dry_run)
     make_path(c, "/accept", &path);
     make_body(c, dry_run, &body);
     int rc = answer_any(c, "POST", bytes_cstr(&path), &body, &a);
-    if (rc == 0)
+    if (rc == 0 && dry_run && a.status == 403) /* who proposed it may see it, and no more */
+        (void)printf("change the contract. The topic's team decides, and is shown how.\n");
+    else if (rc == 0)
         rc = cli_tell_change(c, &a, !dry_run);
     if (rc == 0 && !dry_run && c->format == CLI_TABLE)
         tell_files(a.json);

@@ -375,5 +375,19 @@ def test_the_last_administrator_stays() -> None:
         writ(n, "user", "remove", "ada", "--accept", "no-administrator")
 
 
+def test_who_proposes_sees_the_proposal() -> None:
+    schema = {"schemaType": "JSON", "schema": json.dumps({"type": "object", "title": "Order"})}
+    with Node() as n:
+        company(n)
+        status, body = ask(n, user("till"), "POST", "/subjects/shop.orders-value/versions", schema)
+        assert status == 422 and "writ proposal show 1" in body["message"], body
+        said = writ_as(n, user("till"), "proposal", "show", "1")
+        assert said.returncode == 0 and "Order" in said.stdout, said
+        assert "shop.orders" in writ_as(n, user("till"), "proposal", "list").stdout
+        for word in ("accept", "refuse"):
+            assert ask(n, user("till"), "POST", f"/v1/proposals/1/{word}")[0] == 403
+        assert ask(n, user("bob"), "GET", "/v1/proposals/1")[0] == 404
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
