@@ -98,10 +98,24 @@ static const char *beyond_token(struct api_ctx *x, struct access_need need, stru
         SLICE_FMT(name));
 }
 
+/* Everybody who has logged in may ask what it may do itself, and what it was refused: the dry run
+ * has in it what the caller may know of. */
+static bool asks_about_itself(struct api_ctx *x)
+{
+    if (!caller_has_entered(&x->caller))
+        return false;
+    if (x->route->handle != api_explain_access)
+        return x->route->handle == api_preview_access;
+    struct slice who = api_query(x, "principal");
+    return !who.n || slice_eq(who, x->principal);
+}
+
 bool api_may_call(struct api_ctx *x, struct slice subject)
 {
     if (!has_rights(x))
         return false;
+    if (asks_about_itself(x))
+        return true;
     struct access_need need = x->route->need;
     struct slice name = SLICE_NULL; /* of a list: all of them */
     if (need.resource == ACCESS_GROUP && x->param[0].p)

@@ -389,5 +389,23 @@ def test_who_proposes_sees_the_proposal() -> None:
         assert ask(n, user("bob"), "GET", "/v1/proposals/1")[0] == 404
 
 
+def test_everybody_asks_about_itself() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        address = f"127.0.0.1:{free.getsockname()[1]}"
+    with Node("--set", f"listener=inside={address} login=plain") as n:
+        company(n)
+        for name in ("till", "bob"):
+            settings = ("security.protocol=sasl_plaintext", "sasl.mechanism=PLAIN", f"sasl.username={name}", f"sasl.password={PASSWORD}")
+            done = subprocess.run(["kcat", "-b", address, "-P", "-t", "web.clicks", *(w for s in settings for w in ("-X", s))],
+                                  input="{}", capture_output=True, text=True, timeout=60, check=False)
+            assert "authorization failed" in done.stderr, done
+        said = writ_as(n, user("till"), "can", "till", "write", "web.clicks")
+        assert "no: no grant" in said.stdout, said
+        assert ask(n, user("till"), "GET", "/v1/access/can?principal=bob&name=web.clicks")[0] == 403
+        for who, principals in (("till", {"till"}), ("bob", {"bob"}), ("olga", {"till", "bob"})):
+            items = ask(n, user(who), "GET", "/v1/access/preview")[1]["items"]
+            assert {i["principal"] for i in items if i["name"] == "web.clicks"} == principals, (who, items)
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
