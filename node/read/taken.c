@@ -72,10 +72,15 @@ static struct schema *of_contract(const struct json_doc *history, int32_t id)
 }
 
 /* From the latest version back, until one is not read by the contract that came after it. */
-static void walk_versions(struct takens *t, const char *versions, const struct json_doc *history)
+static void walk_versions(struct takens *t, const struct contract *k, bool is_key,
+                          const struct json_doc *history)
 {
-    struct taken *value = &t->part[0];
-    struct schema *reader = schema_ref(value->schema);
+    struct taken *part = &t->part[is_key];
+    struct bytes list = {0};
+    put_subject(k, is_key, &list);
+    bytes_add_str(&list, "/versions");
+    const char *versions = bytes_cstr(&list);
+    struct schema *reader = schema_ref(part->schema);
     struct json_doc doc = {0};
     struct arena arena;
     arena_init(&arena, 0);
@@ -86,13 +91,13 @@ static void walk_versions(struct takens *t, const char *versions, const struct j
     for (uint32_t i = more ? doc.node[0].count : 0; i > 0 && more; i--) {
         const char *path = arena_printf(&arena, "%s/%.*s", versions, SLICE_FMT(json_raw(&doc, i)));
         struct named_schema v = ask_version(&t->named, path, NULL);
-        struct schema *had = v.schema ? of_contract(history, v.name.id) : NULL;
-        bool stays = value->older_n == 0 && v.identity == value->registered;
+        struct schema *had = v.schema && !is_key ? of_contract(history, v.name.id) : NULL;
+        bool stays = part->older_n == 0 && v.identity == part->registered;
         more = v.schema != NULL && (had != NULL || taken_over++ < TAKEN_OVER_MAX) &&
                (stays || schema_reads(reader, had ? had : v.schema, NULL));
         if (more) {
-            MEM_ROOM(value->older, value->older_n, value->older_cap, 8);
-            value->older[value->older_n++] = v;
+            MEM_ROOM(part->older, part->older_n, part->older_cap, 8);
+            part->older[part->older_n++] = v;
         }
         if (had != NULL) {
             schema_unref(reader);
@@ -100,6 +105,7 @@ static void walk_versions(struct takens *t, const char *versions, const struct j
         }
     }
     schema_unref(reader);
+    bytes_free(&list);
     json_free(&doc);
     arena_free(&arena);
 }
@@ -115,11 +121,9 @@ static int find_older(struct takens *t, const struct contract *k)
     int rc = answer_list(t->named.c, bytes_cstr(&path), &list);
     if (rc == 0 && json_parse(&history, bytes_slice(&list), &limits, NULL) != 0)
         rc = cli_fail(CLI_UNREACHABLE, "the history of %s cannot be read", name);
-    bytes_clear(&path);
-    put_subject(k, false, &path);
-    bytes_add_str(&path, "/versions");
-    if (rc == 0)
-        walk_versions(t, bytes_cstr(&path), &history);
+    for (int is_key = 0; rc == 0 && is_key < 2; is_key++)
+        if (t->part[is_key].schema)
+            walk_versions(t, k, is_key, &history);
     json_free(&history);
     bytes_free(&list);
     bytes_free(&path);
@@ -141,11 +145,11 @@ int takens_open(struct takens *t, const struct cli *c, struct document *now)
                                         : "the registry does not give what its schema refers to");
     document_errors_free(&errors);
     bool older = k->value.accept == ACCEPT_COMPATIBLE;
-    if (ok && t->part[1].schema && k->key.framing != FRAMING_NONE)
+    if (ok && t->part[1].schema && (older || k->key.framing != FRAMING_NONE))
         find_own(t, k, true);
     if (ok && t->part[0].schema && (older || k->value.framing != FRAMING_NONE))
         find_own(t, k, false);
-    return ok && t->part[0].schema && older ? find_older(t, k) : rc;
+    return ok && older ? find_older(t, k) : rc;
 }
 
 void takens_close(struct takens *t)

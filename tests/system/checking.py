@@ -204,6 +204,12 @@ def sample_of_versions(t):
     old = framed(t.apply("accept", avro(COUNT)), b"T")
     t.apply("accept", avro(WIDER))
     t.change("accept", t.store("accept", old), 1, avro(WIDER, accept="latest"))
+    for accept, refused in ("compatible", 0), ("latest", 1):
+        name, value = f"keys-{accept}", {"format": "json", "schema": {}, "accept": accept}
+        key = {"format": "avro", "schema": COUNT, "framing": "confluent"}
+        t.apply(name, value, key=key)
+        records = t.store(name, {"value": b"1", "key": framed(t.register(f"{name}-key", COUNT), b"T")})
+        t.change(name, records, refused, value, key={**key, "schema": WIDER})
     t.apply("bare", avro(COUNT, "none"))
     t.change("bare", t.store("bare", b"T"), 0, avro(WIDER, "none"))
     t.apply("framed", avro(COUNT, "none"))
