@@ -114,6 +114,7 @@ func message(topic string, r Record, partition int32) *sarama.ProducerMessage {
 func (c client) Produce(topic string, records []Record, how How) {
 	conf := config()
 	conf.Producer.Compression = codecs[how.Codec]
+	conf.Producer.Retry.Max = 100 // its own three, 100 ms apart, may be over before a partition has a new leader
 	if how.Idempotent {
 		conf.Producer.Idempotent = true
 		conf.Net.MaxOpenRequests = 1
@@ -124,7 +125,11 @@ func (c client) Produce(topic string, records []Record, how How) {
 	for _, r := range records {
 		sent = append(sent, message(topic, r, how.Partition))
 	}
-	Check(producer.SendMessages(sent))
+	err := producer.SendMessages(sent)
+	if failed := (sarama.ProducerErrors{}); errors.As(err, &failed) {
+		err = failed[0] // together they say only how many they are
+	}
+	Check(err)
 }
 
 func (c client) Read(topic string, partition int32, offset int64, count int) []Record {
