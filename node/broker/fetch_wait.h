@@ -40,6 +40,7 @@ struct fetch_work {
     bool expired;
     int32_t follower; /* node of the follower that asks; -1: a consumer */
     uint64_t broker_epoch;
+    uint64_t view_version;         /* by whose rules the reader was let in */
     struct fetch_session *session; /* its connection's, when the answer names only what is new */
 };
 

@@ -88,6 +88,44 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     part->range.size_bytes = 0;
 }
 
+/* ---- who may ---- */
+
+/* topic "": an id that no topic has. */
+static int16_t fetch_refused(const struct broker *b, const struct request_row *row,
+                             struct slice topic)
+{
+    int16_t refused =
+        topic.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, topic) : (int16_t)0;
+    if (!refused && !lease_lets_read(b, row->conn))
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client asks who is, and comes again */
+    return refused;
+}
+
+/* While a fetch waited its right may have been revoked, its token may have ended, or the node may
+ * have lost the lease by which it would know. */
+static void fetch_ask_again(const struct broker *b, struct request_row *row)
+{
+    struct fetch_work *work = row->work;
+    if (!b->view->access && !row->conn->token)
+        return;
+    bool same = work->view_version == b->view->version && !row->conn->token && lease_confirmed(b);
+    if (same || work->follower >= 0 || work->reads) /* reads: it is asked when they are back */
+        return;
+    work->view_version = b->view->version;
+    fetch_unlink_all(work); /* before parts lose their partitions; who waits on is linked anew */
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        struct fetch_part *part = &work->part[i];
+        int16_t refused = 0;
+        if (part->partition)
+            refused = fetch_refused(b, row, part->partition->topic->name);
+        if (!refused)
+            continue;
+        part->error = refused;
+        part->partition = NULL; /* nor is it told where the log ends */
+        part->range.size_bytes = 0;
+    }
+}
+
 /* ---- deciding ---- */
 
 static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *wrong)
@@ -231,11 +269,7 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
     for (int32_t i = 0; i < req->topics_n; i++) {
         const struct wire_fetch_request_topic *in = &req->topics[i];
         struct topic_row *t = fetch_topic(b, row, in);
-        struct slice name = t ? t->name : in->topic; /* "": an id that no topic has */
-        int16_t refused =
-            name.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, name) : (int16_t)0;
-        if (!refused && !lease_lets_read(b, row->conn))
-            refused = WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client asks who is, and comes again */
+        int16_t refused = fetch_refused(b, row, t ? t->name : in->topic);
         for (int32_t j = 0; j < in->partitions_n; j++, part++) {
             part->row = row;
             part->error = refused;
@@ -274,6 +308,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
     work->follower = follower;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
+    work->view_version = b->view->version;
     work->session = row->conn->session;
     row->work = work;
     fetch_begin_parts(b, row);
@@ -286,6 +321,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
 static void fetch_resume(struct broker *b, struct request_row *row)
 {
     const struct fetch_work *work = row->work;
+    fetch_ask_again(b, row);
     if (work->reading && work->reads == 0)
         fetch_serve(b, row);
     else
@@ -327,8 +363,10 @@ static void fetch_expire(struct broker *b, struct request_row *row)
         return;
     }
     work->expired = true;
-    if (!row->dirty) /* else it is looked at before the step ends */
-        fetch_decide(b, row);
+    if (row->dirty) /* it is looked at before the step ends */
+        return;
+    fetch_ask_again(b, row);
+    fetch_decide(b, row);
 }
 
 static bool fetch_abandon(struct broker *b, struct request_row *row)

@@ -1,6 +1,8 @@
 /* Fetch: long polling, sizes, errors, and the order of answers on one connection. */
 #include "harness/client.h"
 
+#include "base/mem.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,6 +67,55 @@ static void test_waits_for_the_first_record(void **state)
     assert_true(r->responses[0].partitions[1].records.n > 0);
     assert_int_equal(r->responses[0].partitions[1].high_watermark, 1);
     world_free(w);
+}
+
+#define GRANT(name, who, what)                                                                     \
+    "{\"kind\":\"Grant\",\"name\":\"" name "\",\"principals\":[\"" who "\"]," what "}"
+#define MAY(operations)                                                                            \
+    GRANT("may", "anonymous", "\"topics\":[\"t\"],\"operations\":[" operations "]")
+
+static struct world *open_guarded(void)
+{
+    struct world *w = world_new(
+        &(struct world_options){.seed = 1, .governance_off = true, .lease_checked = true});
+    client_create_topic(w, world_connect(w), "t", 3);
+    world_apply(w, "[" GRANT("admins", "ada",
+                             "\"role\":\"administrator\"") "," MAY("\"read\",\"write\"") "]");
+    struct request *r = request_new(REQUEST_ACCESS);
+    r->enable = true;
+    struct result *out = world_request(w, r);
+    assert_int_equal(out->code, ERR_OK);
+    result_free(out);
+    mem_free(out);
+    world_set_lease(w, INT64_MAX);
+    return w;
+}
+
+/* Whether records wake it or its time is over: it gets them by the rights of that moment. */
+static void test_asked_again_after_waiting(void **state)
+{
+    (void)state;
+    enum { OTHER_CHANGE, REVOKED, NO_LEASE };
+    static const int16_t error[] = {0, WIRE_E_TOPIC_AUTHORIZATION_FAILED,
+                                    WIRE_E_NOT_LEADER_OR_FOLLOWER};
+    for (int what = OTHER_CHANGE; what <= NO_LEASE; what++)
+        for (int expires = what == NO_LEASE; expires < 2; expires++) {
+            struct world *w = open_guarded();
+            uint64_t reader = world_connect(w), writer = world_connect(w);
+            send_fetch(w, reader, 0, 5000, expires ? 100000 : 1);
+            world_run_ms(w, 100);
+            world_apply(w, what == REVOKED ? "[" MAY("\"write\"") "]" : "[" MAY("\"all\"") "]");
+            world_run_ms(w, 100);
+            assert_int_equal(client_produce_text(w, writer, "t", 1, "x").error, 0);
+            if (what == NO_LEASE)
+                world_set_lease(w, world_now_ms(w));
+            struct wire_fetch_response *r = world_receive(w, reader);
+            const struct wire_fetch_response_partition *p = &r->responses[0].partitions[1];
+            assert_int_equal(p->error_code, error[what]);
+            assert_int_equal(p->records.n > 0, what == OTHER_CHANGE);
+            assert_int_equal(p->high_watermark, what == OTHER_CHANGE ? 1 : -1);
+            world_free(w);
+        }
 }
 
 static void test_gives_up_at_max_wait(void **state)
@@ -336,6 +387,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_waits_for_the_first_record),
+        cmocka_unit_test(test_asked_again_after_waiting),
         cmocka_unit_test(test_gives_up_at_max_wait),
         cmocka_unit_test(test_waits_for_min_bytes),
         cmocka_unit_test(test_first_batch_is_returned_whatever_its_size),
