@@ -20,7 +20,14 @@ static inline int16_t access_cluster_refused(const struct broker *b, const struc
 {
     return access_refused(b, row, operation, ACCESS_CLUSTER, SLICE_NULL);
 }
-/* The same, with a sentence for people in *message when it is refused. */
+static inline bool access_is_refusal(int16_t error)
+{
+    return error == WIRE_E_TOPIC_AUTHORIZATION_FAILED ||
+           error == WIRE_E_GROUP_AUTHORIZATION_FAILED ||
+           error == WIRE_E_CLUSTER_AUTHORIZATION_FAILED ||
+           error == WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+}
+/* access_refused with a sentence for people in *message when it is refused. */
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
                             struct slice name, const char **message);

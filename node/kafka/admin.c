@@ -3,13 +3,14 @@
 #include "kafka/admin.h"
 #include "broker/partition.h"
 #include "broker/quotas.h"
+#include "kafka/audit.h"
 
 #include "base/log.h"
 
 struct admin_work *admin_begin(struct request_row *row, uint32_t n,
                                void (*finish)(struct broker *b, struct request_row *row))
 {
-    struct admin_work *work = arena_alloc(&row->arena, sizeof *work);
+    struct admin_work *work = arena_zalloc(&row->arena, 1, sizeof *work);
     work->item = arena_zalloc(&row->arena, n ? n : 1, sizeof *work->item);
     work->n = n;
     work->finish = finish;
@@ -41,7 +42,13 @@ static void admin_log_refused(const struct request_row *row)
 static void admin_finish(struct broker *b, struct request_row *row)
 {
     const struct admin_work *work = row->work;
+    struct audit_refusals audit = {.b = b, .row = row};
     admin_log_refused(row);
+    for (uint32_t i = 0; i < work->n && !work->not_audited; i++) {
+        const struct admin_item *item = &work->item[i];
+        audit_refused(&audit, item->kind ? item->kind : "Topic", item->name, item->error,
+                      item->message);
+    }
     work->finish(b, row);
 }
 

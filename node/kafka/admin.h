@@ -9,11 +9,13 @@ struct admin_item {
     int16_t error;
     const char *message; /* in the row's arena, or NULL */
     struct slice name;   /* the handler's: of the topic meant; in the row's arena or frame */
+    const char *kind;    /* of `name`, for the audit log, when it is no "Topic" */
     struct topic_id id;
 };
 struct admin_work {
     struct admin_item *item;
     uint32_t n;
+    bool not_audited; /* it only validates, or the handler tells the audit log itself */
     void (*finish)(struct broker *b, struct request_row *row);
 };
 /* finish answers the row; called when every item is settled or the time is over. */

@@ -175,6 +175,19 @@ static void changes_send(struct broker *b, struct request_row *row, struct chang
     admin_wait(b, row, 0);
 }
 
+/* A refused one is found under what it is about: the Grant that it would be has no name that
+ * anybody knows. */
+static void audit_acl(struct audit_refusals *audit, int8_t resource, struct slice name,
+                      int16_t error, const char *message)
+{
+    const char *kind = resource == ACCESS_TOPIC              ? "Topic"
+                       : resource == ACCESS_GROUP            ? "Group"
+                       : resource == ACCESS_CLUSTER          ? "Cluster"
+                       : resource == ACCESS_TRANSACTIONAL_ID ? "TransactionalId"
+                                                             : "Any";
+    audit_refused(audit, kind, name, error, message);
+}
+
 /* ---- CreateAcls ---- */
 
 static struct acl acl_created(const struct wire_create_acls_request_creation *in)
@@ -195,6 +208,7 @@ static void create_acls_finish(struct broker *b, struct request_row *row)
     bool refused = all->error == WIRE_E_CLUSTER_AUTHORIZATION_FAILED;
     struct wire_create_acls_response resp = wire_create_acls_response_default;
     resp.results = arena_alloc(&row->arena, (size_t)(req->creations_n + 1) * sizeof *resp.results);
+    struct audit_refusals audit = {.b = b, .row = row};
     for (; resp.results_n < req->creations_n; resp.results_n++) {
         struct wire_create_acls_response_result *o = &resp.results[resp.results_n];
         struct acl acl = acl_created(&req->creations[resp.results_n]);
@@ -202,6 +216,7 @@ static void create_acls_finish(struct broker *b, struct request_row *row)
         *o = wire_create_acls_response_result_default;
         o->error_code = wrong ? WIRE_E_INVALID_REQUEST : all->error;
         o->error_message = text_or_null(wrong ? wrong : all->message);
+        audit_acl(&audit, acl.resource, acl.name, o->error_code, wrong ? wrong : all->message);
     }
     row_answer(b, row, &resp);
 }
@@ -210,7 +225,7 @@ static void create_acls_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_create_acls_request *req = row->request;
     int16_t refused = access_refused(b, row, ACCESS_ALTER, ACCESS_GRANT, SLICE_NULL);
-    admin_begin(row, 1, create_acls_finish);
+    admin_begin(row, 1, create_acls_finish)->not_audited = true;
     if (refused || req->creations_n > BROKER_ADMIN_TOPICS_MAX) {
         admin_settle(row, 0, refused ? refused : WIRE_E_INVALID_REQUEST,
                      refused ? ACCESS_REFUSED : "too many in one request: send them in several");
@@ -246,13 +261,17 @@ struct delete_work {
 
 static void delete_acls_finish(struct broker *b, struct request_row *row)
 {
+    const struct wire_delete_acls_request *req = row->request;
     struct delete_work *work = row->work;
     const struct admin_item *item = &work->admin.item[0];
+    struct audit_refusals audit = {.b = b, .row = row};
     for (int32_t i = 0; item->error && i < work->resp.filter_results_n; i++) {
         struct wire_delete_acls_response_result *o = &work->resp.filter_results[i];
         o->error_code = item->error;
         o->error_message = text_or_null(item->message);
         o->matching_acls_n = 0;
+        audit_acl(&audit, req->filters[i].resource_type_filter,
+                  req->filters[i].resource_name_filter, item->error, item->message);
     }
     row_answer(b, row, &work->resp);
 }
@@ -310,6 +329,7 @@ static void delete_acls_begin(struct broker *b, struct request_row *row)
     int16_t refused = access_refused(b, row, ACCESS_ALTER, ACCESS_GRANT, SLICE_NULL);
     size_t n = (size_t)req->filters_n;
     work->admin = *admin_begin(row, 1, delete_acls_finish);
+    work->admin.not_audited = true;
     work->resp = wire_delete_acls_response_default;
     work->resp.filter_results =
         arena_alloc(&row->arena, (n + 1) * sizeof(*work->resp.filter_results));

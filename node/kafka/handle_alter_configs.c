@@ -6,7 +6,7 @@
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 
-enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4 };
+enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4, RESOURCE_GROUP = 32 };
 enum { OP_SET = 0, OP_DELETE = 1, OP_APPEND = 2, OP_SUBTRACT = 3 };
 
 struct alter_change {
@@ -91,6 +91,12 @@ static struct request *alter_request(struct slice topic, const struct alter_chan
     return r;
 }
 
+static void alter_name(struct admin_item *item, int8_t type, struct slice name)
+{
+    item->name = name;
+    item->kind = type == RESOURCE_TOPIC ? "Topic" : type == RESOURCE_GROUP ? "Group" : "Node";
+}
+
 static void alter_settle_or_ask(struct broker *b, struct request_row *row, uint32_t i,
                                 int16_t error, const char *message, struct request *r)
 {
@@ -124,6 +130,7 @@ static void alter_configs_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_alter_configs_request *req = row->request;
     struct admin_work *work = admin_begin(row, (uint32_t)req->resources_n, alter_configs_finish);
+    work->not_audited = req->validate_only;
     for (int32_t i = 0; i < req->resources_n; i++) {
         const struct wire_alter_configs_request_resource *in = &req->resources[i];
         const char *message = NULL;
@@ -135,7 +142,7 @@ static void alter_configs_begin(struct broker *b, struct request_row *row)
         bool only_throttles = alter_drop_throttles(change, &n);
         int16_t error =
             alter_check(b, row, in->resource_type, in->resource_name, only_throttles, &message);
-        work->item[i].name = in->resource_name;
+        alter_name(&work->item[i], in->resource_type, in->resource_name);
         if (!error && !only_throttles)
             r = alter_request(in->resource_name, change, n, true, req->validate_only);
         alter_settle_or_ask(b, row, (uint32_t)i, error, message, r);
@@ -276,14 +283,15 @@ static void incremental_one(struct broker *b, struct request_row *row, uint32_t 
         error = incremental_change(b, in->resource_name, &change[k], a, &message);
     if (!error && !only_throttles)
         r = alter_request(in->resource_name, change, n, false, req->validate_only);
-    work->item[i].name = in->resource_name;
+    alter_name(&work->item[i], in->resource_type, in->resource_name);
     alter_settle_or_ask(b, row, i, error, message, r);
 }
 
 static void incremental_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_incremental_alter_configs_request *req = row->request;
-    admin_begin(row, (uint32_t)req->resources_n, incremental_finish);
+    struct admin_work *work = admin_begin(row, (uint32_t)req->resources_n, incremental_finish);
+    work->not_audited = req->validate_only;
     for (int32_t i = 0; i < req->resources_n; i++)
         incremental_one(b, row, (uint32_t)i, &req->resources[i]);
     admin_wait(b, row, 0);

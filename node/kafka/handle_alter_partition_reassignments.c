@@ -94,13 +94,17 @@ static void reassign_begin(struct broker *b, struct request_row *row)
         n += (uint32_t)req->topics[i].partitions_n;
     struct partitions_work *work = partitions_begin(
         row, n, REQUEST_REASSIGN, WIRE_E_REASSIGNMENT_IN_PROGRESS, reassign_finish);
-    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
+    struct audit_refusals audit = {.b = b, .row = row};
+    int16_t refused = audit_cluster_refused(b, row);
     if (refused)
         partitions_refuse(work, refused);
     for (int32_t i = 0; i < req->topics_n && !refused; i++) {
         const struct topic_row *t = topic_by_name(b, req->topics[i].name);
-        for (int32_t k = 0; k < req->topics[i].partitions_n; k++, at++)
+        for (int32_t k = 0; k < req->topics[i].partitions_n; k++, at++) {
             reassign_one(b, work, req, t, &req->topics[i].partitions[k], at);
+            audit_refused(&audit, "Topic", req->topics[i].name, work->item[at].error,
+                          work->item[at].message);
+        }
     }
     partitions_ask(b, row, req->timeout_ms);
 }

@@ -195,7 +195,9 @@ static void alter_client_quotas_begin(struct broker *b, struct request_row *row)
     int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER_CONFIGS);
     if (!refused)
         refused = admin_check_number(req->entries_n, &message);
-    admin_begin(row, (uint32_t)req->entries_n, alter_client_quotas_finish);
+    struct admin_work *work =
+        admin_begin(row, (uint32_t)req->entries_n, alter_client_quotas_finish);
+    work->not_audited = req->validate_only;
     for (uint32_t i = 0; i < (uint32_t)req->entries_n; i++) {
         struct request *r = request_new(REQUEST_GRANTS);
         const char *wrong = refused ? message : quota_request(b, row, &req->entries[i], r);

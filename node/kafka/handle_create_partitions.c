@@ -78,9 +78,11 @@ static void grow_place(struct request *r, const struct wire_create_partitions_re
 static void create_partitions_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_create_partitions_request *req = row->request;
-    admin_begin(row, (uint32_t)req->topics_n, create_partitions_finish);
+    struct admin_work *work = admin_begin(row, (uint32_t)req->topics_n, create_partitions_finish);
+    work->not_audited = req->validate_only;
     for (int32_t i = 0; i < req->topics_n; i++) {
         const char *message = NULL;
+        work->item[i].name = req->topics[i].name;
         int16_t error = admin_check_number(req->topics_n, &message);
         if (!error)
             error = access_refused_text(b, row, ACCESS_ALTER, ACCESS_TOPIC, req->topics[i].name,

@@ -226,6 +226,7 @@ static void create_topics_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_create_topics_request *req = row->request;
     struct admin_work *work = admin_begin(row, (uint32_t)req->topics_n, create_topics_finish);
+    work->not_audited = req->validate_only;
     for (int32_t i = 0; i < req->topics_n; i++) {
         const char *message = NULL;
         work->item[i].name = req->topics[i].name;

@@ -9,7 +9,9 @@ static void delete_answer(struct broker *b, struct request_row *row)
     struct wire_delete_groups_response resp = wire_delete_groups_response_default;
     resp.results_n = req->groups_names_n;
     resp.results = arena_alloc(&row->arena, (size_t)resp.results_n * sizeof *resp.results);
+    struct audit_refusals audit = {.b = b, .row = row};
     for (int32_t i = 0; i < resp.results_n; i++) {
+        audit_refused(&audit, "Group", req->groups_names[i], error[i], NULL);
         resp.results[i] = wire_delete_groups_response_result_default;
         resp.results[i].group_id = req->groups_names[i];
         resp.results[i].error_code = error[i];

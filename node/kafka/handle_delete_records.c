@@ -41,10 +41,12 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
     row->work = part;
     row->left = n + 1;
     bool others = false;
+    struct audit_refusals audit = {.b = b, .row = row};
     for (int32_t i = 0; i < req->topics_n; i++) {
         const struct wire_delete_records_request_topic *in = &req->topics[i];
         struct topic_row *t = topic_by_name(b, in->name);
         int16_t refused = access_refused(b, row, ACCESS_DELETE, ACCESS_TOPIC, in->name);
+        int16_t told = 0; /* once for all its partitions */
         for (int32_t j = 0; j < in->partitions_n; j++, part++) {
             int16_t error = refused;
             part->row = row;
@@ -54,6 +56,9 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
                 error = WIRE_E_POLICY_VIOLATION;
             if (p && t->view->internal)
                 error = WIRE_E_INVALID_TOPIC_EXCEPTION;
+            if (error != told)
+                audit_refused(&audit, "Topic", in->name, error, NULL);
+            told = error;
             if (error)
                 deletes_settle(b, part, error, -1);
             else

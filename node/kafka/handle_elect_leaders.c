@@ -95,7 +95,7 @@ static void elect_leaders_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_elect_leaders_request *req = row->request;
     struct elect_topic *topic;
-    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
+    int16_t refused = audit_cluster_refused(b, row);
     size_t topics_n = elect_topics(b, row, refused, &topic);
     uint32_t n = 0, at = 0;
     bool unclean = req->election_type == ELECT_UNCLEAN;
@@ -111,13 +111,17 @@ static void elect_leaders_begin(struct broker *b, struct request_row *row)
                                                     unclean ? WIRE_E_ELIGIBLE_LEADERS_NOT_AVAILABLE
                                                             : WIRE_E_PREFERRED_LEADER_NOT_AVAILABLE,
                                                     elect_finish);
+    struct audit_refusals audit = {.b = b, .row = row};
     work->context = topic;
     work->contexts_n = topics_n;
     if (refused)
         partitions_refuse(work, refused);
     for (size_t i = 0; i < topics_n && !refused; i++)
-        for (int32_t k = 0; k < topic[i].n; k++, at++)
+        for (int32_t k = 0; k < topic[i].n; k++, at++) {
             elect_one(work, &topic[i], topic[i].partition ? topic[i].partition[k] : k, at, unclean);
+            audit_refused(&audit, "Topic", topic[i].name, work->item[at].error,
+                          work->item[at].message);
+        }
     partitions_ask(b, row, req->timeout_ms);
 }
 

@@ -12,7 +12,7 @@ static void alter_log_dirs_begin(struct broker *b, struct request_row *row)
     for (int32_t d = 0; d < req->dirs_n; d++)
         topics += (size_t)req->dirs[d].topics_n;
     resp.results = arena_alloc(&row->arena, topics * sizeof *resp.results);
-    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
+    int16_t refused = audit_cluster_refused(b, row);
     for (int32_t d = 0; d < req->dirs_n; d++) {
         int16_t error = refused;
         if (!refused && !slice_eq(req->dirs[d].path, b->config.log_dir))
@@ -44,7 +44,7 @@ static void update_features_begin(struct broker *b, struct request_row *row)
     const struct wire_update_features_request *req = row->request;
     struct wire_update_features_response resp = wire_update_features_response_default;
     resp.error_message = SLICE_NULL;
-    resp.error_code = access_cluster_refused(b, row, ACCESS_ALTER);
+    resp.error_code = audit_cluster_refused(b, row);
     if (resp.error_code) {
         resp.error_message = SLICE_LIT(ACCESS_REFUSED);
         row_answer(b, row, &resp);
@@ -70,7 +70,7 @@ static void unregister_broker_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_unregister_broker_request *req = row->request;
     struct wire_unregister_broker_response resp = wire_unregister_broker_response_default;
-    resp.error_code = access_cluster_refused(b, row, ACCESS_ALTER);
+    resp.error_code = audit_cluster_refused(b, row);
     if (resp.error_code) {
         resp.error_message = SLICE_LIT(ACCESS_REFUSED);
         row_answer(b, row, &resp);

@@ -14,6 +14,8 @@ static void offset_delete_answer(struct broker *b, struct request_row *row, int1
     const struct group_commit_item *item = work->item;
     struct wire_offset_delete_response resp = wire_offset_delete_response_default;
     struct arena *a = &row->arena;
+    struct audit_refusals audit = {.b = b, .row = row};
+    audit_refused(&audit, "Group", req->group_id, error, NULL);
     resp.error_code = error;
     resp.topics_n = error ? 0 : req->topics_n; /* an error of the group stands alone */
     resp.topics = arena_alloc(a, (size_t)req->topics_n * sizeof *resp.topics);
@@ -24,6 +26,8 @@ static void offset_delete_answer(struct broker *b, struct request_row *row, int1
         o->name = in->name;
         o->partitions_n = in->partitions_n;
         o->partitions = arena_alloc(a, (size_t)in->partitions_n * sizeof *o->partitions);
+        if (in->partitions_n > 0) /* a topic is refused as a whole */
+            audit_refused(&audit, "Group", req->group_id, item->error, NULL);
         for (int32_t k = 0; k < in->partitions_n; k++, item++) {
             o->partitions[k] = wire_offset_delete_response_partition_default;
             o->partitions[k].partition_index = in->partitions[k].partition_index;

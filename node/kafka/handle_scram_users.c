@@ -190,6 +190,7 @@ static void alter_scram_begin(struct broker *b, struct request_row *row)
         for (to = from + 1; to < n && slice_eq(w[to].user, w[from].user); to++)
             ;
         work->item[item].name = w[from].user;
+        work->item[item].kind = "User";
         if (refused)
             admin_settle(row, item, refused, message);
         else

@@ -5,6 +5,7 @@
 #include "broker/conn.h"
 #include "broker/partition.h"
 #include "kafka/access.h"
+#include "kafka/audit.h"
 
 #define API(key, NAME, sname, ...) extern const struct handler handler_##sname;
 #include "wire/api.def"

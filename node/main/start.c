@@ -26,6 +26,7 @@
 #include "runtime/descriptors.h"
 #include "runtime/logger.h"
 #include "runtime/thread.h"
+#include "wire/error.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -57,17 +58,20 @@ static void on_catalogue(void *arg, struct request *r)
 static void on_rejection(void *arg, const struct rejection *r)
 {
     struct node *n = arg;
-    if (r->login)
-        refusals_add(ledger_refusals(n->ledger),
-                     &(struct refusal){.time_ms = r->time_ms,
-                                       .principal = r->principal,
-                                       .via = r->rule,
-                                       .address = r->path,
-                                       .action = SLICE_LIT("login"),
-                                       .code = SLICE_LIT("login.failed"),
-                                       .detail = r->detail});
-    else
+    if (!r->login && !r->request) {
         ledger_add(n->ledger, r);
+        return;
+    }
+    const char *code = r->login ? "login.failed" : wire_error_name(r->error);
+    refusals_add(ledger_refusals(n->ledger),
+                 &(struct refusal){.time_ms = r->time_ms,
+                                   .principal = r->principal,
+                                   .via = r->rule,
+                                   .address = r->path,
+                                   .action = slice_str(r->login ? "login" : r->request),
+                                   .target = r->topic,
+                                   .code = slice_str(code),
+                                   .detail = r->detail});
 }
 
 static void on_enforced(void *arg, uint64_t version)

@@ -158,7 +158,9 @@ static void world_record_rejection(struct world *w, const struct rejection *r)
     world_copy_text(o->principal, sizeof o->principal, r->principal);
     world_copy_text(o->client_id, sizeof o->client_id, r->client_id);
     world_copy_text(o->correlation_id, sizeof o->correlation_id, r->correlation_id);
+    o->error = r->error;
     world_note(w, o, sizeof *o);
+    o->request = r->request; /* an address, which is another in each run */
 }
 
 static void world_effect(struct world *w, struct effect *e)

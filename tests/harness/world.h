@@ -136,6 +136,8 @@ struct world_rejection {
     uint64_t contract_version;
     uint8_t digest[32];
     uint32_t count;
+    const char *request; /* of a refused change, as in struct rejection */
+    int16_t error;
 };
 size_t world_rejections(const struct world *w, const struct world_rejection **out);
 void world_clear_rejections(struct world *w);

@@ -2,6 +2,7 @@
  * right is refused with Kafka's code, and nothing has changed; whoever has what is declared gets
  * through. */
 #include "access/rules.h"
+#include "broker/limits.h"
 #include "harness/client.h"
 
 #include "message_tools.h"
@@ -236,6 +237,26 @@ static bool is_to_change(int16_t key, struct access_need need)
             need.operation == ACCESS_ALTER_CONFIGS);
 }
 
+/* What people do, and not each producer or consumer. */
+static bool is_a_change(int16_t key)
+{
+    static const char *const verb[] = {"Create", "Delete", "Alter",
+                                       "Elect",  "Update", "Unregister"};
+    for (size_t i = 0; i < sizeof verb / sizeof verb[0]; i++)
+        if (strstr(wire_api_find(key)->name, verb[i]))
+            return true;
+    return false;
+}
+
+static bool is_audited(const struct world *w, const struct wire_api *api)
+{
+    const struct world_rejection *r;
+    for (size_t n = world_rejections(w, &r); n--; r++)
+        if (r->request && !strcmp(r->request, api->name) && !strcmp(r->principal, "anonymous"))
+            return true;
+    return false;
+}
+
 static int wrong;
 
 static int complain(const struct wire_api *api, const char *what, const struct bytes *answer)
@@ -274,6 +295,8 @@ static void try_need(int16_t key, struct access_need need)
     judge.refuses = true;
     call(w, key, x.version, request, &answer);
     judge.refuses = false;
+    if (is_audited(w, api) != is_a_change(key))
+        wrong += complain(api, "is in the audit log, or is not, against its kind", NULL);
     if (!tells_refusal(&answer) && key != WIRE_LIST_GROUPS) /* which leaves them out */
         wrong += complain(api, "does not refuse who may not", &answer);
     look(w, &after);
@@ -455,12 +478,41 @@ static void test_left_out(void **state)
     world_free(w);
 }
 
+/* Each thing is named, up to a limit; what only validates, or is not there, is no refusal. */
+static void test_refusals_are_named_and_bounded(void **state)
+{
+    (void)state;
+    enum { MANY = 100 };
+    struct world *w = open_world(4);
+    uint64_t c = world_connect(w);
+    const struct world_rejection *r;
+    struct slice name[MANY];
+    for (int i = 0; i < MANY; i++)
+        name[i] = slice_str(arena_printf(world_arena(w), "t%d", i));
+    struct wire_delete_topics_request gone = {.topic_names = name, .topic_names_n = MANY};
+    world_call(w, c, WIRE_DELETE_TOPICS, 5, &gone);
+    judge.refuses = true;
+    struct wire_create_topics_request_topic topic = wire_create_topics_request_topic_default;
+    struct wire_create_topics_request make = {
+        .topics = &topic, .topics_n = 1, .validate_only = true};
+    topic.name = name[0];
+    world_call(w, c, WIRE_CREATE_TOPICS, 5, &make);
+    assert_int_equal(world_rejections(w, &r), 0);
+    world_call(w, c, WIRE_DELETE_TOPICS, 5, &gone);
+    assert_int_equal(world_rejections(w, &r), BROKER_REFUSALS_AUDITED + 1);
+    assert_string_equal(r[1].topic, "Topic/t1");
+    assert_int_equal(r[1].error, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
+    assert_string_equal(r[BROKER_REFUSALS_AUDITED].topic, "");
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_row),
         cmocka_unit_test(test_real_rules),
         cmocka_unit_test(test_left_out),
+        cmocka_unit_test(test_refusals_are_named_and_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,58 @@
+/* Changes that are refused go the way of failed logins: each node keeps its own, and counts like
+ * ones together (records/refusals.h). */
+#include "kafka/audit.h"
+
+#include "access/rules.h"
+#include "kafka/access.h"
+
+enum { NAME_MAX_BYTES = 255, MESSAGE_MAX_BYTES = 400 };
+
+/* Not: "come again", nor how clients ask whether something is there. */
+static bool is_refusal(int16_t error)
+{
+    return error && !wire_error_is_retriable(error) && error != WIRE_E_TOPIC_ALREADY_EXISTS &&
+           error != WIRE_E_UNKNOWN_TOPIC_OR_PARTITION && error != WIRE_E_UNKNOWN_TOPIC_ID &&
+           error != WIRE_E_GROUP_ID_NOT_FOUND && error != WIRE_E_ELECTION_NOT_NEEDED;
+}
+
+void audit_refused(struct audit_refusals *r, const char *kind, struct slice name, int16_t error,
+                   const char *message)
+{
+    struct broker *b = r->b;
+    if (!is_refusal(error) || r->told > BROKER_REFUSALS_AUDITED)
+        return;
+    const struct conn *c = idmap_get(&b->conns, r->row->conn_id);
+    if (!c || peer_is_node(c->node))
+        return;
+    if (r->told++ == BROKER_REFUSALS_AUDITED) {
+        name = SLICE_NULL;
+        message = "more of the same request, which are not named";
+    }
+    if (!message)
+        message = access_is_refusal(error) ? ACCESS_REFUSED : "";
+    struct arena *a = &b->fx->arena;
+    int name_n = (int)(name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES);
+    enum caller_via via = c->token                   ? CALLER_NAMED_TOKEN
+                          : c->node == PEER_OPERATOR ? CALLER_TOKEN
+                                                     : CALLER_LISTENER;
+    struct rejection j = {
+        .request = wire_api_find(r->row->header.api_key)->name,
+        .error = error,
+        .time_ms = b->time_ms,
+        .topic =
+            slice_str(name_n ? arena_printf(a, "%s/%.*s", kind, name_n, (const char *)name.p) : ""),
+        .principal = arena_copy(a, slice_of(c->principal, c->principal_n)),
+        .client_id = arena_copy(a, r->row->header.client_id),
+        .path = arena_copy(a, access_host(c->peer)),
+        .rule = slice_str(caller_via_name(via)),
+        .detail = slice_str(arena_printf(a, "%.*s", MESSAGE_MAX_BYTES, message)),
+    };
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+int16_t audit_cluster_refused(struct broker *b, const struct request_row *row)
+{
+    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
+    audit_refused(&(struct audit_refusals){.b = b, .row = row}, "", SLICE_NULL, refused, NULL);
+    return refused;
+}

@@ -1,0 +1,21 @@
+/* What Kafka's requests tell the audit log besides what the catalogue decides (audit.c). */
+#ifndef KAFKA_AUDIT_H
+#define KAFKA_AUDIT_H
+
+#include "broker/conn.h"
+
+/* One request's refused changes. */
+struct audit_refusals {
+    struct broker *b;
+    const struct request_row *row;
+    uint32_t told;
+};
+/* The client is answered `error` for the thing `kind`/`name` ("Topic"; an empty name: for no
+ * certain one); message may be NULL. Nothing is told of an error that is no refusal, such as 0, or
+ * of more than BROKER_REFUSALS_AUDITED things. */
+void audit_refused(struct audit_refusals *r, const char *kind, struct slice name, int16_t error,
+                   const char *message);
+/* access_cluster_refused for a request that changes the cluster; a refusal is told. */
+int16_t audit_cluster_refused(struct broker *b, const struct request_row *row);
+
+#endif
