@@ -1,5 +1,6 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
 #include "access/rules.h"
+#include "api/attempt.h"
 #include "api/internal.h"
 
 #include "base/check.h"
@@ -109,53 +110,10 @@ static void refuse_unknown(struct api_ctx *x)
                         "of the node's data folder");
 }
 
-static const char *resource_name(enum access_resource r)
-{
-    switch (r) {
-    case ACCESS_TOPIC:
-        return "Topic";
-    case ACCESS_GROUP:
-        return "Group";
-    case ACCESS_TEAM:
-        return "Team";
-    case ACCESS_PRODUCER:
-        return "Producer";
-    case ACCESS_POLICY:
-        return "Policy";
-    case ACCESS_SUBJECT:
-        return "Subject";
-    case ACCESS_GRANT:
-        return "Grant";
-    case ACCESS_QUOTA:
-        return "Quota";
-    case ACCESS_SECRET:
-        return "Token";
-    default:
-        return "Node";
-    }
-}
-
 static bool may_call(struct api_ctx *x)
 {
     bool registry = x->route->need.resource == ACCESS_SUBJECT;
     return api_may_call(x, registry ? api_registry_subject(x) : SLICE_NULL);
-}
-
-/* What the call wants to change, for the audit log. */
-static void describe_attempt(const struct api_ctx *x, struct api_attempt *out)
-{
-    const struct api_route *r = x->route;
-    struct slice name = x->param[0];
-    bool changes = r->need.operation != ACCESS_DESCRIBE || r->handle == api_apply ||
-                   r->handle == api_accept_proposal || r->handle == api_refuse_proposal;
-    if (!changes || r->handle == api_take_kafka)
-        return;
-    out->action = r->operation;
-    bool user = r->handle == api_put_user || r->handle == api_delete_user;
-    if (name.n)
-        snprintf(out->target, sizeof out->target, "%s/%.*s",
-                 user ? "User" : resource_name(r->need.resource),
-                 (int)(name.n < 150 ? name.n : 150), (const char *)name.p);
 }
 
 static void route_call(struct api_ctx *x)
@@ -170,8 +128,8 @@ static void route_call(struct api_ctx *x)
     bool open = x->route ? x->route->access == API_OPEN : registry_has_path(x->call->path);
     api_authenticate(x);
     x->outcome->caller = x->caller;
-    if (x->route)
-        describe_attempt(x, &x->outcome->attempt);
+    if (x->route && !x->first) /* who accepts a change has asked for that, not for the change */
+        attempt_describe(x, &x->outcome->attempt);
     if (!open && x->api->config.token_required && !caller_has_entered(&x->caller)) {
         refuse_unknown(x);
     } else if (x->route && !may_call(x)) {

@@ -96,8 +96,21 @@ struct api_pending; /* opaque: what a call waits for */
 /* What the audit log tells of a call that is refused; the shell keeps it until the answer. */
 struct api_attempt {
     const char *action; /* static: the operation of a change; NULL: it only reads */
-    char target[160];   /* "Topic/shop.orders", or "" */
+    char target[300];   /* "Topic/shop.orders", or "" */
+    bool of_documents;  /* its targets stand in the body: api_attempt_documents */
 };
+/* "Kind/name" of each document of a call's body, in their order, each ended by a NUL byte. */
+void api_attempt_documents(struct slice body, struct bytes *out);
+
+enum { API_REFUSALS_MAX = 20 }; /* documents of one call that the audit log names */
+struct api_refusal {
+    struct slice target, code, detail;
+};
+/* What the audit log keeps of a problem: an entry for each of `documents` that it blames (all, when
+ * it blames none), or one with `target`. 0: the answer is no problem. Texts in the arena, or
+ * borrowed. */
+size_t api_refusals_read(const struct api_response *r, const char *target, struct slice documents,
+                         struct arena *a, struct api_refusal out[API_REFUSALS_MAX]);
 
 struct api_outcome {
     enum api_next next;

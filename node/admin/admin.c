@@ -68,20 +68,26 @@ static void keep_refusal(struct admin *a, const struct flight *f, const struct a
         (!f->attempt.action && r->status != 401 && r->status != 429))
         return;
     arena_init(&arena, 0);
-    bool problem = api_problem_read(r, &arena, &code, &detail);
+    api_problem_read(r, &arena, &code, &detail);
     bool login = slice_starts(code, SLICE_LIT("password.")) ||
                  (r->status == 401 && !slice_eq_str(code, "token.required"));
     a->logins_failed += login;
-    if (problem && (login || f->attempt.action))
+    struct api_refusal item[API_REFUSALS_MAX];
+    size_t n = 0;
+    if (login)
+        n = api_refusals_read(r, "", SLICE_NULL, &arena, item);
+    else if (f->attempt.action)
+        n = api_refusals_read(r, f->attempt.target, bytes_slice(&f->documents), &arena, item);
+    for (size_t i = 0; i < n; i++)
         refusals_add(ledger_refusals(a->config.ledger),
                      &(struct refusal){.time_ms = thread_time_ms(),
                                        .principal = caller_principal(&f->caller),
                                        .via = slice_str(caller_via_name(f->caller.via)),
                                        .address = access_host(slice_str(f->caller.address)),
                                        .action = slice_str(login ? "login" : f->attempt.action),
-                                       .target = slice_str(login ? "" : f->attempt.target),
-                                       .code = code,
-                                       .detail = detail,
+                                       .target = item[i].target,
+                                       .code = item[i].code,
+                                       .detail = item[i].detail,
                                        .reason = slice_str(f->reason),
                                        .correlation_id = slice_str(f->correlation_id)});
     arena_free(&arena);
@@ -134,6 +140,7 @@ void flight_finish(struct flight *f, struct api_response *r)
     }
     bytes_free(&f->reply.body);
     bytes_free(&f->relay.call);
+    bytes_free(&f->documents);
     a->flights--;
     mem_free(f);
 }
@@ -400,6 +407,8 @@ void flight_begin(struct flight *f, struct api_call *call)
     f->caller = out.caller;
     if (!call->passed_on)
         f->attempt = out.attempt;
+    if (!call->passed_on && out.attempt.of_documents) /* the body is gone when the answer comes */
+        api_attempt_documents(call->body, &f->documents);
     switch (out.next) {
     case API_ANSWERED:
         flight_finish(f, &out.response);

@@ -38,6 +38,7 @@ struct flight {
     size_t part;
     struct caller caller;       /* who asks, once api_call has said it */
     struct api_attempt attempt; /* and what it wants to change */
+    struct bytes documents;     /* api_attempt_documents, when the attempt is of such */
     char reason[AUDIT_REASON_MAX + 1];
     struct relay relay;           /* in the list when call.n > 0 */
     struct api_pending *pending;  /* freed by api_result, api_reply or api_gathered */

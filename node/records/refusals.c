@@ -193,7 +193,11 @@ void refusals_add(struct refusals *r, const struct refusal *refusal)
 
 static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
 {
-    static const char *const column[] = {"principal", "action", "target", "correlation_id"};
+    /* A target without a kind is one of any, as in the chained log. */
+    bool bare = q->target.n && !memchr(q->target.p, '/', q->target.n);
+    const char *const column[] = {"principal", "action",
+                                  bare ? "substr(target, instr(target, '/') + 1)" : "target",
+                                  "correlation_id"};
     const struct slice value[] = {q->principal, q->action, q->target, q->correlation_id};
     struct bytes sql = {0};
     sqlite3_stmt *s = NULL;
