@@ -214,7 +214,11 @@ static void ask(struct api_ctx *x, int32_t node)
         api_gather_one(x, p, x->call->controller, x->call->path);
         return;
     }
-    on_controller(x, p, NULL, 0);
+    /* Who took this node for the controller knows more than one that may still be catching up. */
+    if (x->call->passed_on)
+        api_problem(x, 503, "controller.elsewhere", "this node is not the controller");
+    else
+        on_controller(x, p, NULL, 0);
     api_pending_free(p);
 }
 

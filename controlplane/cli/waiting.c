@@ -140,7 +140,9 @@ static bool is_there(const struct waiting_for *w, struct waiting_node *n)
 int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiting_node *out)
 {
     struct waiting_node list[WAITING_NODES_MAX];
-    int64_t end_ms = clock_monotonic_ms() + w->timeout_ms;
+    /* One list without the node proves nothing: who gave it may be behind, or just starting. */
+    enum { MISSED_MS = 1000 };
+    int64_t missed_ms = clock_monotonic_ms(), end_ms = missed_ms + w->timeout_ms;
     struct progress p;
     char what[64];
     size_t n;
@@ -159,14 +161,17 @@ int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiti
             *out = *one;
         if ((one != NULL && is_there(w, out)) || clock_monotonic_ms() >= end_ms)
             break;
-        if (rc == 0 && (one == NULL || one->gone)) {
-            progress_end(&p);
-            return cli_fail(CLI_REFUSED, "there is no node %d; writ node list shows them", w->node);
-        }
+        if (rc != 0 || one != NULL)
+            missed_ms = clock_monotonic_ms();
+        if (one != NULL ? one->gone : clock_monotonic_ms() - missed_ms >= MISSED_MS)
+            break;
         progress_step(&p, 0, 0);
         clock_pause_ms(CLI_JOB_PAUSE_MS);
     }
     progress_end(&p);
+    const struct waiting_node *last = waiting_find(list, n, w->node);
+    if (rc == 0 && (last == NULL || last->gone))
+        return cli_fail(CLI_REFUSED, "there is no node %d; writ node list shows them", w->node);
     if (rc == 0 && is_there(w, out))
         return 0;
     return cli_fail(rc != 0 ? CLI_UNREACHABLE : CLI_REFUSED, "node %d is not in sync: %s", w->node,

@@ -434,8 +434,7 @@ void flight_begin(struct flight *f, struct api_call *call)
     }
 }
 
-/* Before the catalogue is there, only what tells about that is answered. */
-static bool may_answer(struct admin *a, struct slice path)
+bool admin_may_answer(struct admin *a, struct slice path)
 {
     static const char *const always[] = {"/healthz", "/readyz", "/metrics", "/v1/status"};
     const struct view *v = admin_view(a);
@@ -498,7 +497,7 @@ static void on_request(void *arg, const struct http_request *req)
     take_bearer(a, req, &call.caller);
     copy_text(f->reason, sizeof f->reason, http_field_get(req, "x-writ-reason"));
     set_correlation(f, req);
-    if (!may_answer(a, req->path)) {
+    if (!admin_may_answer(a, req->path)) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);

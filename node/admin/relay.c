@@ -374,6 +374,15 @@ static void answer_node(struct admin *a, struct link_answer *to, enum err_code c
         control_http_answer(a->control, to, code, body);
 }
 
+/* Others may still take a node that has restarted for the controller. Its empty view would answer
+ * that there are no nodes, topics or rules; by this code they look for the controller again. */
+static void refuse_starting(struct flight *f)
+{
+    struct api_response r;
+    api_refuse(503, "controller.unavailable", "the node does not have the catalogue yet", &r);
+    flight_finish(f, &r);
+}
+
 void relay_received(struct admin *a, struct received *got)
 {
     struct api_field field[API_PASSED_FIELDS];
@@ -385,7 +394,10 @@ void relay_received(struct admin *a, struct received *got)
         struct flight *f = flight_new(a, call.method, call.path);
         f->to = got->to;
         flight_correlate(f, call.correlation_id);
-        flight_begin(f, &call);
+        if (admin_may_answer(a, call.path))
+            flight_begin(f, &call);
+        else
+            refuse_starting(f);
     }
     bytes_free(&got->call);
     mem_free(got);

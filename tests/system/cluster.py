@@ -190,6 +190,29 @@ def test_every_node_answers_everything():
         assert "LAG" in out and "0,0,0" in out, out
 
 
+def test_a_restarted_controller_is_not_believed():
+    """The others take it for the controller a moment longer; what it answers then is not of an empty catalogue."""
+    with Cluster() as c:
+        controller = c.at(1, "GET", "/v1/cluster")[1]["controller"]
+        other, listed, stop = controller % 3 + 1, set(), threading.Event()
+
+        def ask():
+            while not stop.wait(0.005):
+                status, answer = c.at(other, "GET", "/v1/nodes")[:2]
+                listed.add(len(answer["items"]) if status == 200 else status)
+        worker = threading.Thread(target=ask)
+        worker.start()
+        try:
+            c.call("kill", str(controller))
+            c.call("start", str(controller))
+            c.writ("node", "wait", str(controller), at=other, timeout=120)
+        finally:
+            stop.set()
+            worker.join()
+        assert listed == {3}, listed
+        assert "there is no node 9" in c.writ("node", "wait", "9", check=False).stderr
+
+
 def free_address():
     with socket.socket() as s:
         s.bind(("127.0.0.1", 0))

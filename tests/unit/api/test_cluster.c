@@ -629,6 +629,8 @@ static void test_nodes_as_the_controller_hears_them(void **state)
     w->controller = -1;
     assert_int_equal(call(w, "GET", "/v1/nodes/3"), API_ANSWERED);
     expect_at(w, "/state", "fenced");
+    call_as(w, "GET", "/v1/nodes?scope=node", NULL, "admin"); /* by who has not heard of that yet */
+    expect(w, 503, "controller.elsewhere");
 }
 
 static void test_cluster_in_short(void **state)
