@@ -130,10 +130,31 @@ static const struct {
     {"config.invalid", WIRE_E_INVALID_CONFIG},
 };
 
+/* The first violation that is about who asks; NULL: none is. */
+static const struct document_error *denial_of(const struct result *r)
+{
+    for (size_t i = 0; i < r->violations.n; i++) {
+        struct slice code = slice_str(r->violations.item[i].code);
+        if (slice_eq_str(code, "owner.required") || slice_eq_str(code, "access.denied"))
+            return &r->violations.item[i];
+    }
+    return NULL;
+}
+
+const char *catalogue_message(const struct result *r, struct arena *a)
+{
+    if (!r->violations.n || !slice_eq_str(slice_str(r->reason), "violations"))
+        return arena_strdup(a, slice_str(r->message));
+    const struct document_error *first = denial_of(r) ? denial_of(r) : &r->violations.item[0];
+    return arena_printf(a, "%s (%s)", first->detail, r->message);
+}
+
 int16_t catalogue_error(const struct result *r)
 {
     if (r->code == ERR_OK)
         return 0;
+    if (denial_of(r))
+        return WIRE_E_CLUSTER_AUTHORIZATION_FAILED;
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
         if (slice_eq_str(slice_str(r->reason), reasons[i].reason))
             return reasons[i].error;

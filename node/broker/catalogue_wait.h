@@ -30,5 +30,6 @@ void catalogue_row_gone(struct broker *b, struct request_row *row);
 void catalogue_free_all(struct broker *b);
 /* The Kafka error and sentence for a result. */
 int16_t catalogue_error(const struct result *r);
+const char *catalogue_message(const struct result *r, struct arena *a);
 
 #endif

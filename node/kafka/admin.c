@@ -79,7 +79,7 @@ static void admin_answered(struct broker *b, struct request_row *row, uint32_t i
     static const struct topic_id none;
     if (memcmp(&r->topic_id, &none, sizeof none) != 0)
         work->item[i].id = r->topic_id;
-    admin_settle(row, i, error, error ? arena_strdup(&row->arena, slice_str(r->message)) : NULL);
+    admin_settle(row, i, error, error ? catalogue_message(r, &row->arena) : NULL);
     if (row->left == 0)
         admin_finish(b, row);
 }

@@ -115,7 +115,7 @@ static void partitions_answered(struct broker *b, struct request_row *row, uint3
         } else {
             item->error = catalogue_error(r);
             if (item->error)
-                item->message = arena_strdup(&row->arena, slice_str(r->message));
+                item->message = catalogue_message(r, &row->arena);
         }
     }
     work->finish(b, row);
