@@ -50,6 +50,7 @@ struct opening {
     enum document_kind kind;
     struct slice name, team; /* of the document */
     const struct name_list *was;
+    const char *verb; /* "opens"; of a Grant that denies, "closes": also the code of its impact */
 };
 
 static bool covered(const struct name_list *patterns, struct slice topic)
@@ -81,8 +82,9 @@ static void opens_nobodys(const struct opening *o, struct slice topic)
     if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all) &&
         !covered(o->was, topic) && !brings_own(o, topic))
         wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s opens %.*s, which no team answers for",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), SLICE_FMT(topic)));
+                 arena_printf(&p->arena, "%s %.*s %s %.*s, which no team answers for",
+                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
+                              SLICE_FMT(topic)));
 }
 
 /* Of another team? Its owners agree, unless they ask for it themselves. */
@@ -94,13 +96,13 @@ static void opens(const struct opening *o, const struct view_topic *t)
         opens_nobodys(o, t->name);
     if (!team.n || slice_eq(team, o->team) || covered(o->was, t->name))
         return;
-    plan_impact(p, "opens", o->kind, o->name, -1, "opens %.*s, a topic of the team %.*s",
+    plan_impact(p, o->verb, o->kind, o->name, -1, "%s %.*s, a topic of the team %.*s", o->verb,
                 SLICE_FMT(t->name), SLICE_FMT(team));
     if (p->r->owner_checked && !plan_is_member(p, team, p->r->principal) && !agrees(p, team))
         wait_for(p, team,
-                 arena_printf(&p->arena, "%s %.*s opens %.*s of the team %.*s",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), SLICE_FMT(t->name),
-                              SLICE_FMT(team)));
+                 arena_printf(&p->arena, "%s %.*s %s %.*s of the team %.*s",
+                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
+                              SLICE_FMT(t->name), SLICE_FMT(team)));
 }
 
 /* A beginning of names also opens topics that are still to come. Of who has none there it is news.
@@ -111,21 +113,21 @@ static void opens_later(const struct opening *o, struct slice pattern, bool own)
     if (own || covered(o->was, pattern) || brings_own(o, pattern))
         return;
     struct slice begin = slice_of(pattern.p, pattern.n - 1);
-    plan_impact(p, "opens-later", o->kind, o->name, -1, "opens every topic to come%s",
+    plan_impact(p, arena_printf(&p->arena, "%s-later", o->verb), o->kind, o->name, -1,
+                "%s every topic to come%s", o->verb,
                 begin.n
                     ? arena_printf(&p->arena, " whose name begins with \"%.*s\"", SLICE_FMT(begin))
                     : "");
     if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all))
         wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s opens every topic to come that is called %.*s",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), SLICE_FMT(pattern)));
+                 arena_printf(&p->arena, "%s %.*s %s every topic to come that is called %.*s",
+                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
+                              SLICE_FMT(pattern)));
 }
 
-void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,
-                        struct slice team, const struct name_list *topics,
-                        const struct name_list *was)
+static void ask_owners(const struct opening *o, const struct name_list *topics)
 {
-    const struct opening o = {p, kind, name, team, was};
+    struct plan *p = o->p;
     for (size_t i = 0; i < topics->n; i++) {
         struct slice pattern = topics->item[i];
         bool prefix = pattern.n && pattern.p[pattern.n - 1] == '*', own = false, found = false;
@@ -134,16 +136,23 @@ void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice na
             const struct view_topic *t = view_topic_at(p->v, k);
             if (prefix ? !slice_starts(t->name, begin) : !slice_eq(t->name, begin))
                 break;
-            own |= t->contract && (slice_eq(t->contract->team, team) ||
+            own |= t->contract && (slice_eq(t->contract->team, o->team) ||
                                    plan_is_member(p, t->contract->team, p->r->principal));
             found = true;
-            opens(&o, t);
+            opens(o, t);
         }
         if (!prefix && !found)
-            opens_nobodys(&o, pattern);
+            opens_nobodys(o, pattern);
         if (prefix)
-            opens_later(&o, pattern, own);
+            opens_later(o, pattern, own);
     }
+}
+
+void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,
+                        struct slice team, const struct name_list *topics,
+                        const struct name_list *was)
+{
+    ask_owners(&(struct opening){p, kind, name, team, was, "opens"}, topics);
 }
 
 /* Groups and transactional ids have no owners but by name: they begin with the team's. */
@@ -192,7 +201,9 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
         plan_owner(p, index, SLICE_NULL);
         return;
     }
-    consent_ask_owners(p, DOCUMENT_GRANT, now->name, SLICE_NULL, &now->topics, NULL);
+    const struct opening o = {
+        .p = p, .kind = DOCUMENT_GRANT, .name = now->name, .verb = now->deny ? "closes" : "opens"};
+    ask_owners(&o, &now->topics);
     if (p->r->owner_checked && !may &&
         !(are_own(p, &now->groups) && are_own(p, &now->transactional_ids)))
         wait_for(p, SLICE_NULL,
