@@ -85,7 +85,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     case DOCUMENT_GRANT:
         p->grants_moved = true;
         if (!consent_owns_grant(p, &d->document->grant))
-            plan_owner(p, index, SLICE_NULL);
+            consent_refuse_grant(p, index, &d->document->grant);
         break;
     case DOCUMENT_QUOTA:
     case DOCUMENT_TOPIC:

@@ -172,7 +172,7 @@ bool plan_owner(struct plan *p, int index, struct slice team)
                        "answers for %s",
                        SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");
     else
-        plan_violation(p, index, "owner.required", "", "only an operator may %s%s",
+        plan_violation(p, index, "owner.required", "", "only an administrator may %s%s",
                        p->about ? "delete " : "do this", p->about ? p->about : "");
     return false;
 }

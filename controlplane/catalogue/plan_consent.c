@@ -194,13 +194,55 @@ bool consent_owns_grant(struct plan *p, const struct grant *g)
     return true;
 }
 
+void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
+{
+    if (!p->r->owner_checked)
+        return;
+    if (is_narrow(g))
+        plan_violation(
+            p, index, "owner.required", "",
+            "the Grant %.*s is about what belongs to no team of %.*s: only its owners, or "
+            "an administrator, may delete it",
+            SLICE_FMT(g->name), SLICE_FMT(p->r->principal));
+    else
+        plan_violation(
+            p, index, "owner.required", "",
+            "the Grant %.*s is about more than topics, groups and transactional ids: only "
+            "an administrator may make, change or delete it",
+            SLICE_FMT(g->name));
+}
+
+/* A Grant that is others' is replaced: whose it was agrees, also where it says nothing any more. */
+static void ask_former_owners(struct plan *p, const struct grant *now, const struct grant *was)
+{
+    if (!was->topics.n)
+        wait_for(p, SLICE_NULL,
+                 arena_printf(&p->arena,
+                              "Grant %.*s was about groups or transactional ids of others",
+                              SLICE_FMT(was->name)));
+    for (size_t i = 0; i < p->v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(p->v, i);
+        struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
+        if (covered(&was->topics, t->name) && !plan_is_member(p, team, p->r->principal) &&
+            !agrees(p, team))
+            wait_for(p, team,
+                     arena_printf(&p->arena, "Grant %.*s %s %.*s", SLICE_FMT(was->name),
+                                  covered(&now->topics, t->name) ? "replaces what it says of"
+                                  : was->deny                    ? "no longer closes"
+                                                                 : "no longer opens",
+                                  SLICE_FMT(t->name)));
+    }
+}
+
 void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was)
 {
     bool may = p->r->consent.change && p->r->consent.may_all;
-    if (p->r->owner_checked && !may && (!is_narrow(now) || (was && !consent_owns_grant(p, was)))) {
-        plan_owner(p, index, SLICE_NULL);
+    if (p->r->owner_checked && !may && (!is_narrow(now) || (was && !is_narrow(was)))) {
+        consent_refuse_grant(p, index, is_narrow(now) ? was : now);
         return;
     }
+    if (p->r->owner_checked && !may && was && !consent_owns_grant(p, was))
+        ask_former_owners(p, now, was);
     const struct opening o = {
         .p = p, .kind = DOCUMENT_GRANT, .name = now->name, .verb = now->deny ? "closes" : "opens"};
     ask_owners(&o, &now->topics);

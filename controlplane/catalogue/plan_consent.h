@@ -17,6 +17,8 @@ void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice na
 void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was);
 /* Is the Grant about topics alone, and who asks a member of the teams of all that it fits? */
 bool consent_owns_grant(struct plan *p, const struct grant *g);
+/* Says why who asks may not delete this Grant, or have it at all. */
+void consent_refuse_grant(struct plan *p, int index, const struct grant *g);
 /* May the plan be carried out? False: it waits now (its facts are those of the change that does),
  * or the result says why not. */
 bool consent_settle(struct plan *p);

@@ -274,6 +274,58 @@ static void test_owners_agree(void **state)
     world_close(&w);
 }
 
+#define GRANT(rest)   "[{\"kind\":\"Grant\",\"name\":\"g\",\"principals\":[\"app\"]," rest "}]"
+#define READS(topics) "\"operations\":[\"read\"],\"topics\":[" topics "]"
+
+static void test_a_denial_closes(void **state)
+{
+    (void)state;
+    static const char denies[] =
+        GRANT("\"effect\":\"deny\"," READS("\"free\",\"new.*\",\"later\""));
+    struct world w;
+    open(&w);
+    struct request *r = by_owner(&w, denies);
+    r->dry_run = true;
+    struct result out = ask(&w, r, "bob", NULL, 0);
+    assert_non_null(strstr(bytes_cstr(&out.body), "closes free, a topic of the team t"));
+    assert_null(strstr(bytes_cstr(&out.body), "opens"));
+    expect(out, ERR_OK, "");
+    expect(ask(&w, by_owner(&w, denies), "bob", NULL, 0), ERR_OK, "");
+    assert_non_null(strstr(w.audit_line, "Grant g closes free of the team t"));
+    assert_null(strstr(w.audit_line, "opens"));
+    world_close(&w);
+}
+
+/* Also when it is to be about one's own topics only: the others would lose it. */
+static void test_an_amended_grant_waits(void **state)
+{
+    (void)state;
+    static const char *const amended[] = {
+        GRANT("\"description\":\"why\"," READS("\"free\"")),
+        GRANT("\"operations\":[\"read\"],\"groups\":[\"u-app\"]")};
+    struct world w;
+    open(&w);
+    world_must(&w, GRANT(READS("\"free\"")), true);
+    for (int32_t i = 0; i < 2; i++) {
+        struct result out = ask(&w, by_owner(&w, amended[i]), "bob", NULL, 0);
+        int64_t change = out.first_producer_id;
+        expect(out, ERR_OK, "");
+        assert_int_equal(change, i + 1);
+        expect(ask(&w, by_owner(&w, amended[i]), "bob", "bob", i + 1), ERR_DENIED,
+               "change.other-person");
+        expect(ask(&w, by_owner(&w, amended[i]), "bob", "ann", i + 1), ERR_OK, "");
+        assert_int_equal(waiting(&w), 0);
+    }
+    /* Its groups are not ann's, and no team could agree for them. */
+    expect(ask(&w, by_owner(&w, amended[0]), "ann", NULL, 0), ERR_OK, "");
+    assert_int_equal(waiting(&w), 1);
+    world_must(&w, GRANT("\"role\":\"administrator\""), true);
+    struct result out = ask(&w, by_owner(&w, amended[0]), "ann", NULL, 0);
+    assert_non_null(strstr(out.violations.item[0].detail, "only an administrator"));
+    expect(out, ERR_INVALID, "violations");
+    world_close(&w);
+}
+
 static void test_members_are_no_administrators(void **state)
 {
     (void)state;
@@ -326,6 +378,8 @@ int main(void)
         cmocka_unit_test(test_prune_names_what_is_refused),
         cmocka_unit_test(test_new_topic_tells_who_has_it),
         cmocka_unit_test(test_owners_agree),
+        cmocka_unit_test(test_a_denial_closes),
+        cmocka_unit_test(test_an_amended_grant_waits),
         cmocka_unit_test(test_members_are_no_administrators),
         cmocka_unit_test(test_ends_by_itself),
     };

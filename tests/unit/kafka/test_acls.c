@@ -99,6 +99,11 @@ static bool is_member(const struct access_question *q)
     return q->need.resource != ACCESS_POLICY;
 }
 
+static bool says(struct slice message, const char *words)
+{
+    return message.n && memmem(message.p, message.n, words, strlen(words));
+}
+
 static void test_members_give_what_is_theirs(void **state)
 {
     (void)state;
@@ -110,9 +115,23 @@ static void test_members_give_what_is_theirs(void **state)
         acl(ACCESS_CLUSTER, ACL_CLUSTER_NAME, ACL_PATTERN_LITERAL, "User:eve", ACL_OPERATION_ALL),
         acl(ACCESS_TOPIC, "bank", ACL_PATTERN_LITERAL, "User:eve", ACCESS_READ),
         acl(ACCESS_GROUP, "*", ACL_PATTERN_LITERAL, "User:eve", ACCESS_READ)};
-    for (int i = 0; i < 3; i++)
-        assert_int_not_equal(create(w, c, &list[i], 1)->results[0].error_code, 0);
+    for (int i = 0; i < 3; i++) {
+        const struct wire_create_acls_response_result *o = create(w, c, &list[i], 1)->results;
+        assert_int_equal(o->error_code, WIRE_E_CLUSTER_AUTHORIZATION_FAILED);
+        assert_true(says(o->error_message, i ? "consent" : "only an administrator"));
+    }
     finds(w, c, NULL, ACL_ANY, "");
+    world_apply(w, "[{\"kind\":\"Grant\",\"name\":\"acl.x\",\"principals\":[\"eve\"],"
+                   "\"operations\":[\"read\"],\"topics\":[\"bank\"]}]");
+    struct wire_delete_acls_request_filter all = {.resource_type_filter = ACL_ANY,
+                                                  .pattern_type_filter = ACL_ANY,
+                                                  .operation = ACL_ANY,
+                                                  .permission_type = ACL_ANY};
+    struct wire_delete_acls_request del = {.filters = &all, .filters_n = 1};
+    struct wire_delete_acls_response *kept = world_call(w, c, WIRE_DELETE_ACLS, 3, &del);
+    assert_int_equal(kept->filter_results[0].error_code, WIRE_E_CLUSTER_AUTHORIZATION_FAILED);
+    assert_true(says(kept->filter_results[0].error_message, "only its owners"));
+    finds(w, c, NULL, ACL_ANY, "2/3:bank User:eve 3;");
     world_free(w);
 }
 
