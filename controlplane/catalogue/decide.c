@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/decide_groups.h"
 #include "catalogue/decide_restore.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/plan_consent.h"
@@ -86,6 +87,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_TOKEN_REVOKE] = decide_token_revoke,
         [REQUEST_ADMIN_TOKEN] = decide_admin_token,
         [REQUEST_AUTHORITY] = decide_authority,
+        [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
     };
     if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
         decide[p->r->kind](p);

@@ -66,6 +66,8 @@ enum request_kind {
                            * is good for lifetime_ms more; empty: the one before ends now */
     REQUEST_AUTHORITY,    /* count: the next step of its change (secrets.h); with the first one
                            * ca_cert_pem, ca_key_pem, and name: its digest */
+    REQUEST_GROUPS_DELETED, /* config: the names of consumer groups that their coordinator has
+                             * deleted. Only for the audit log */
     REQUEST_KINDS
 };
 

@@ -93,11 +93,43 @@ static void keep_refusal(struct admin *a, const struct flight *f, const struct a
     arena_free(&arena);
 }
 
+/* On the control thread. */
+static void on_deletion_kept(void *arg, struct result *result)
+{
+    (void)arg;
+    if (result->code)
+        log_event(LOG_WARN, "main", "a deleted group is not in the audit log",
+                  LOG_T("why", result->message));
+    result_free(result);
+    mem_free(result);
+}
+
+/* A group is deleted by its coordinator, not by the catalogue: who was asked by the client knows
+ * the caller and its reason, and tells the audit log. */
+static void keep_deletion(struct admin *a, const struct flight *f, const struct api_response *r)
+{
+    if (r->status != 204 || !f->attempt.action || strcmp(f->attempt.action, "deleteGroup") != 0)
+        return;
+    const char *slash = strchr(f->attempt.target, '/');
+    struct request *told = request_new(REQUEST_GROUPS_DELETED);
+    struct view_config *group = arena_zalloc(&told->arena, 1, sizeof *group);
+    group->name = arena_copy(&told->arena, slice_str(slash ? slash + 1 : ""));
+    told->config = group;
+    told->config_n = 1;
+    told->caller = f->caller;
+    told->principal = arena_copy(&told->arena, caller_principal(&f->caller));
+    told->reason = arena_copy(&told->arena, slice_str(f->reason));
+    told->correlation_id = arena_copy(&told->arena, slice_str(f->correlation_id));
+    told->now_ms = thread_time_ms();
+    control_ask(a->control, told, on_deletion_kept, NULL);
+}
+
 static void answer(struct admin *a, const struct flight *f, struct api_response *r)
 {
     struct http_field field[8];
     size_t n = 0;
     keep_refusal(a, f, r);
+    keep_deletion(a, f, r);
     api_shape(slice_str(f->path), r);
     for (size_t i = 0; i < r->fields_n; i++)
         if (strcmp(r->field[i].name, "X-Request-Id") != 0)

@@ -14,15 +14,14 @@ static void wait_finish(struct broker *b, struct catalogue_wait *w)
     mem_free(w);
 }
 
-bool catalogue_ask(struct broker *b, struct request *r, struct request_row *row, uint32_t part,
-                   catalogue_done done)
+static bool ask(struct broker *b, struct request *r, struct request_row *row, const struct conn *c,
+                uint32_t part, catalogue_done done)
 {
     if (b->catalogue.n >= BROKER_CATALOGUE_MAX) {
         request_free(r);
         return false;
     }
     struct catalogue_wait *w = MEM_NEW(struct catalogue_wait);
-    const struct conn *c = row ? row->conn : NULL;
     w->id = r->id = ++b->next_catalogue_id;
     w->row = row;
     w->row_id = row ? row->id : 0;
@@ -40,6 +39,18 @@ bool catalogue_ask(struct broker *b, struct request *r, struct request_row *row,
     idmap_put(&b->catalogue, w->id, w);
     broker_effect(b, EFFECT_CATALOGUE)->request = r;
     return true;
+}
+
+bool catalogue_ask(struct broker *b, struct request *r, struct request_row *row, uint32_t part,
+                   catalogue_done done)
+{
+    return ask(b, r, row, row ? row->conn : NULL, part, done);
+}
+
+bool catalogue_tell(struct broker *b, struct request *r, const struct conn *c, uint32_t part,
+                    catalogue_done done)
+{
+    return ask(b, r, NULL, c, part, done);
 }
 
 void catalogue_answered(struct broker *b, struct result *result)

@@ -24,6 +24,9 @@ typedef void (*catalogue_done)(struct broker *b, struct request_row *row, uint32
  * may be NULL (the broker's own wish). False: too many under way, r is freed. */
 bool catalogue_ask(struct broker *b, struct request *r, struct request_row *row, uint32_t part,
                    catalogue_done done);
+/* The same in the name of a client (NULL: of this node) that does not wait for it. */
+bool catalogue_tell(struct broker *b, struct request *r, const struct conn *c, uint32_t part,
+                    catalogue_done done);
 void catalogue_answered(struct broker *b, struct result *result); /* takes it */
 void catalogue_view_moved(struct broker *b);
 void catalogue_row_gone(struct broker *b, struct request_row *row);

@@ -31,6 +31,7 @@ enum {
     BROKER_ADMIN_TOPICS_MAX = 1000,
     /* Refused topics of one such request that stand in the log. */
     BROKER_REFUSALS_LOGGED = 10,
+    BROKER_GROUPS_AUDITED = 500,  /* deleted groups in one record of the audit log */
     BROKER_REFUSALS_AUDITED = 20, /* things of one request that the audit log names */
     /* Topics described by one DescribeConfigs, in a cluster that has so many: 50 to 75 ms. */
     BROKER_DESCRIBE_CONFIGS_MAX = 10000,

@@ -3,6 +3,8 @@
 #include "kafka/audit.h"
 
 #include "access/rules.h"
+#include "base/log.h"
+#include "broker/catalogue_wait.h"
 #include "kafka/access.h"
 
 enum { NAME_MAX_BYTES = 255, MESSAGE_MAX_BYTES = 400 };
@@ -55,4 +57,39 @@ int16_t audit_cluster_refused(struct broker *b, const struct request_row *row)
     int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
     audit_refused(&(struct audit_refusals){.b = b, .row = row}, "", SLICE_NULL, refused, NULL);
     return refused;
+}
+
+/* ---- deleted groups ---- */
+
+static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
+                        const struct result *r)
+{
+    (void)b;
+    (void)row;
+    if (!r || r->code)
+        log_event(LOG_WARN, "broker", "deleted groups are not in the audit log", LOG_I("groups", n),
+                  LOG_T("why", r ? r->message : "too many changes are under way"));
+}
+
+void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
+                          const int16_t *error, size_t n)
+{
+    for (size_t i = 0; i < n;) {
+        if (error[i]) {
+            i++;
+            continue;
+        }
+        struct request *r = request_new(REQUEST_GROUPS_DELETED);
+        struct view_config *name = arena_zalloc(&r->arena, BROKER_GROUPS_AUDITED, sizeof *name);
+        uint32_t taken = 0;
+        for (; i < n && taken < BROKER_GROUPS_AUDITED; i++) {
+            size_t bytes = group[i].n < NAME_MAX_BYTES ? group[i].n : NAME_MAX_BYTES;
+            if (!error[i])
+                name[taken++].name = arena_copy(&r->arena, slice_of(group[i].p, bytes));
+        }
+        r->config = name;
+        r->config_n = taken;
+        if (!catalogue_tell(b, r, row->conn, taken, groups_told))
+            groups_told(b, NULL, taken, NULL);
+    }
 }

@@ -17,5 +17,9 @@ void audit_refused(struct audit_refusals *r, const char *kind, struct slice name
                    const char *message);
 /* access_cluster_refused for a request that changes the cluster; a refusal is told. */
 int16_t audit_cluster_refused(struct broker *b, const struct request_row *row);
+/* Those of the groups that have no error were deleted for this client: the chained log is told,
+ * and nobody waits for it. */
+void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
+                          const int16_t *error, size_t n);
 
 #endif

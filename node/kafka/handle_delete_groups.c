@@ -16,6 +16,7 @@ static void delete_answer(struct broker *b, struct request_row *row)
         resp.results[i].group_id = req->groups_names[i];
         resp.results[i].error_code = error[i];
     }
+    audit_groups_deleted(b, row, req->groups_names, error, (size_t)req->groups_names_n);
     row_answer(b, row, &resp);
 }
 

@@ -1,0 +1,33 @@
+/* Consumer groups are their coordinators'. The catalogue only hears that some were deleted, so that
+ * the audit log of every node has who did it. */
+#include "catalogue/decide_groups.h"
+
+void decide_groups_deleted(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct row now;
+    p->action = "group.delete";
+    if (!r->config_n || !plan_all_newer(p))
+        return;
+    for (size_t i = 0; i < r->config_n; i++) {
+        struct json_writer w;
+        if (i)
+            bytes_add_u8(&p->changes, ',');
+        json_writer_init(&w, &p->changes);
+        json_begin_object(&w);
+        json_member_cstr(&w, "action", "delete");
+        json_member_cstr(&w, "kind", "Group");
+        json_name(&w, "name");
+        json_put_string(&w, r->config[i].name);
+        json_name(&w, "fields");
+        json_begin_array(&w);
+        json_end_array(&w);
+        json_end_object(&w);
+    }
+    /* An entry without a fact would be no change, and leave no record. */
+    bool found = meta_get(p->c, "groups_deleted", &now);
+    struct row row = meta_row("groups_deleted", r->now_ms, SLICE_LIT(""));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    if (r->config_n == 1)
+        p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->config[0].name)));
+}
