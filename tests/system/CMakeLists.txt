@@ -53,7 +53,7 @@ foreach(name asyncapi disk durability folders stopping limits observing faults f
 endforeach()
 
 # The one that restarts each node three times takes minutes, mostly waiting: in .ci/run.
-foreach(test roles records backup core revoked marked secrets)
+foreach(test roles records audit backup core revoked marked secrets)
   add_test(NAME tokens_${test} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/tokens.py ${test})
   set_tests_properties(tokens_${test} PROPERTIES LABELS system TIMEOUT 600
                        ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")

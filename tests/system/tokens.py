@@ -113,6 +113,44 @@ def test_records_by_role():
         assert c.writ("read", "shop.orders.quarantine").stdout.count("nonsense") == 1  # a dry run stores nothing
 
 
+def test_audit_finds_by_target():
+    """What was refused, at either door, and groups that were deleted."""
+    def text(words):
+        return struct.pack(">h", len(words)) + words.encode()
+
+    def found(target):
+        items = json.loads(c.writ("audit", "--target", target, "-o", "json").stdout)["items"]
+        return {(i["principal"], i["action"], i.get("code")) for i in items}
+
+    with Cluster() as c:
+        c.writ("apply", "-f", "-", stdin=DOCUMENTS + "---\n{kind: Team, name: billing, members: [bob]}")
+        c.produce("shop.orders", ["{}"])
+        for group in "by-api", "by-kafka":
+            subprocess.run(["kcat", "-b", c.kafka, "-G", group, "-X", "auto.offset.reset=earliest", "-c", "1", "shop.orders"],
+                           capture_output=True, timeout=120, check=True)
+        c.writ("delete", "group", "by-api", "--reason", "no longer used")
+        for node in c.status["nodes"]:  # one is its coordinator
+            kafka_says(node["kafka"], (42, 0, struct.pack(">i", 1) + text("by-kafka")))
+        wait(lambda: found("Group/by-api") == {("admin", "group.delete", None)})
+        wait(lambda: found("Group/by-kafka") == {("anonymous", "group.delete", None)})
+        assert "no longer used" in c.writ("audit", "--target", "Group/by-api").stdout
+
+        c.writ("user", "add", "bob", "--password-file", "-", stdin="words of bob")
+        c.writ("access", "on", "--accept", "no-administrator")
+        folder = ("{kind: Topic, name: billing.new, team: billing, value: {format: bytes}}\n---\n"
+                  "{kind: Grant, name: b-admin, principals: [bob], role: administrator}")
+        for n in 1, 2, 3:  # the controller, and who pass it on
+            assert writ_as(c, "bob:words of bob", "apply", "-f", "-", at=n, stdin=folder)[0] == 1
+        assert found("Grant/b-admin") == found("b-admin") == {("bob", "applyChange", "owner.required")}
+        assert not found("Topic/billing.new")
+        for kind in "proposal", "change":
+            assert writ_as(c, "bob:words of bob", kind, "refuse", "7")[0] == 1
+            assert [action for _, action, _ in found(kind.title() + "/7")] == ["refuse" + kind.title()]
+        assert not found("Node/7")
+        kafka_says(c.me["kafka"], (20, 1, struct.pack(">i", 1) + text("shop.orders") + struct.pack(">i", 1000)))
+        wait(lambda: ("anonymous", "DeleteTopics", "TOPIC_AUTHORIZATION_FAILED") in found("Topic/shop.orders"))
+
+
 def test_backup_has_tokens():
     """They come back, but not one that was revoked since; who shows an old one is told what became of it."""
     with Node() as old:
