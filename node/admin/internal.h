@@ -88,10 +88,10 @@ enum admin_message {
 };
 
 /* admin.c */
-/* Runs the call and takes it as far as it goes now; time, random, controller and correlation id are
- * filled in here. */
 /* Before the catalogue is there, only what tells about that is answered. */
 bool admin_may_answer(struct admin *a, struct slice path);
+/* Runs the call and takes it as far as it goes now; time, random, controller and correlation id are
+ * filled in here. */
 void flight_begin(struct flight *f, struct api_call *call);
 /* Answers, and frees the flight; takes the response. */
 void flight_finish(struct flight *f, struct api_response *r);
