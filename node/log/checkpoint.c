@@ -423,6 +423,7 @@ void log_checkpoint_written(struct store *s, int status, int64_t now_ms, struct 
     c->seq++;
     c->step = CHECKPOINT_NONE;
     s->snapshot_kept = c->snapshot;
+    s->names_wanted = false; /* who still does says so again */
     s->journal.replay_lsn = c->lsn;
     log_journal_recycle(s);
     s->stats.checkpoints++;

@@ -70,7 +70,7 @@ enum {
     SYNC_THREADS = 16,                   /* that sync what a replay has written */
     WRITER_IOV = 512,                    /* parts of one pwritev */
     WRITER_SMALL_SYNC_BYTES = 16 * 1024, /* up to this a sync takes what any takes on this disk */
-    REMOVER_PIECE_BYTES = 4 << 20,       /* given back at once; larger files are the remover's */
+    REMOVER_PIECE_PAGES = 2048,          /* given back at once; larger files are the remover's */
     REMOVER_PATIENCE_MS = 3000,          /* until others have closed a file */
     REMOVER_LOOK_MS = 20,
     DIRECT_ALIGN_BYTES = 4096,

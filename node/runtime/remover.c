@@ -49,12 +49,20 @@ static bool await_others(const struct remover *r, int fd, int *patience_ms)
     return true;
 }
 
+/* Sockets hold pages of the file that were sent from it and are not read yet, and the kernel fills
+ * the rest of a group of pages with zeros when a cut goes through it. No group is larger than this
+ * or crosses a multiple of it. */
+static off_t piece_bytes(void)
+{
+    return (off_t)sysconf(_SC_PAGESIZE) * REMOVER_PIECE_PAGES;
+}
+
 static void cut_down(const struct remover *r, int fd)
 {
     off_t size = lseek(fd, 0, SEEK_END);
     while (size > 0 && !atomic_load(&r->stopping)) {
         uint64_t start_ns = thread_clock_ns();
-        size = size > REMOVER_PIECE_BYTES ? size - REMOVER_PIECE_BYTES : 0;
+        size = (size - 1) / piece_bytes() * piece_bytes();
         if (ftruncate(fd, size) < 0)
             return;
         background_rest(r->watch, start_ns);
@@ -143,7 +151,7 @@ bool remover_take(struct remover *r, const char *path)
     struct stat st;
     char to[DISK_PATH_MAX];
     if (fstatat(dir_fd, path, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode) ||
-        st.st_size <= REMOVER_PIECE_BYTES)
+        st.st_size <= piece_bytes())
         return false;
     mkdirat(dir_fd, FOLDER, 0750);
     snprintf(to, sizeof to, FOLDER "/%ju", (uintmax_t)st.st_ino);

@@ -1,9 +1,12 @@
 """A node at its disk: space that comes back, history that leaves memory, a border that follows the syncs."""
+import contextlib
 import ctypes
 import mmap
 import os
 import pathlib
 import re
+import socket
+import struct
 import subprocess
 import sys
 import time
@@ -69,6 +72,28 @@ def test_space_of_deleted_files_comes_back():
         delete(n, "t")
         delete(n, "small")
         node.wait(lambda: not segments(n) and not held(n), 30, lambda: held(n))
+
+
+def test_what_was_sent_stays_as_it_was():
+    """Answers that nobody has read yet are pages of the file, also when that is closed and being cut shorter."""
+    def fetch(offset):
+        asked = struct.pack(">hhihiiiib", 1, 4, 1, 0, -1, 0, 1, 600_000, 0) + struct.pack(">ih", 1, 1) + b"t"
+        asked += struct.pack(">iiqi", 1, 0, offset, 600_000)
+        return struct.pack(">i", len(asked)) + asked
+    with node.Node("--governance", "off", "--set", "segment-size=20MiB") as n, contextlib.ExitStack() as stack:
+        n.produce("t", [LINE] * 45)
+        node.wait(lambda: any(19 * MB < p.stat().st_size < 20 * MB for p in segments(n)))  # what it had reserved is gone
+        host, port = n.kafka.split(":")
+        answers = []
+        for offset in range(40):
+            one = stack.enter_context(socket.create_connection((host, int(port)), 60))
+            one.sendall(fetch(offset))
+            one.recv(1, socket.MSG_PEEK)
+            answers.append(stack.enter_context(one.makefile("rb")))
+        delete(n, "t")
+        node.wait(lambda: not segments(n) and not list(pathlib.Path(n.data).glob("removed/*")), 30)
+        for answer in answers:
+            assert LINE.encode() in answer.read(struct.unpack(">i", answer.read(4))[0])
 
 
 def test_what_a_crash_left_goes():
