@@ -24,6 +24,13 @@ struct change {
     const struct view_subject *subject; /* may be NULL */
 };
 
+static const char guard[] = "breaks-schema";
+
+static const char *pointer_of(const struct change *of)
+{
+    return of->is_key ? "/key/schema" : "/value/schema";
+}
+
 /* "now ["a","b"], was ["a"]", or nothing where neither says anything. */
 static void add_texts(const struct schema_conflict *c, struct bytes *out)
 {
@@ -45,9 +52,7 @@ static const char *place_of(const struct schema_conflict *c)
 static bool tell_conflicts(const struct change *of, enum schema_level level, const struct beside *b,
                            const struct schema_conflicts *found)
 {
-    static const char guard[] = "breaks-schema";
-    const char *name = schema_level_name(level),
-               *pointer = of->is_key ? "/key/schema" : "/value/schema";
+    const char *name = schema_level_name(level), *pointer = pointer_of(of);
     struct plan *p = of->p;
     int index = of->index;
     if (found->unknown || found->n == 0)
@@ -96,12 +101,19 @@ static struct beside version_beside(const struct change *of, const struct view_v
 static void check_level(const struct change *of, enum schema_level level)
 {
     const struct view_subject *s = of->subject;
+    size_t bytes = 0;
     if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
         return;
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct view_version *v = &s->version[i];
         if (v->deleted || v->schema->id == of->was_id)
             continue;
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        if (bytes > CATALOGUE_COMPARED_MAX_BYTES) {
+            tell_conflicts(of, level, &(struct beside){.name = "all versions before"},
+                           &(struct schema_conflicts){.unknown = true});
+            return;
+        }
         struct beside b = version_beside(of, v);
         if (b.schema && !is_kept(of, level, &b))
             return;
@@ -189,6 +201,18 @@ static void tell_users(const struct change *of)
                     place_of(&c), c.message, more);
 }
 
+static void tell_other_format(const struct change *of, enum schema_level level)
+{
+    const char *was = schema_format_name(schema_format_of(of->was.schema));
+    if (level != LEVEL_NONE)
+        plan_guard(of->p, of->index, guard, pointer_of(of),
+                   "%s: %s is %s, which this format does not read", schema_level_name(level),
+                   old_name(of), was);
+    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                "producers that still send %s are refused from then on: it is %s", old_name(of),
+                was);
+}
+
 /* old: the topic if its contract had such a schema. Else what counts is the latest that
  * applications have registered. */
 static void plan_change_of(struct change *of, const struct view_topic *old)
@@ -208,6 +232,10 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     if (!of->now || !of->was.schema)
         return;
     enum schema_level level = level_of(of->p, of->k);
+    if (schema_format_of(of->now) != schema_format_of(of->was.schema)) {
+        tell_other_format(of, level);
+        return;
+    }
     if (level != LEVEL_NONE)
         check_level(of, level);
     tell_users(of);

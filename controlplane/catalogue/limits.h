@@ -42,8 +42,9 @@ enum {
     CATALOGUE_DIFF_VALUE_MAX_BYTES = 1024, /* larger values stand as digest and size in a plan */
     CATALOGUE_VIOLATIONS_MAX = 200,
     CATALOGUE_IMPACTS_MAX = 500, /* told one by one; how many more there are is told as a number */
-    CATALOGUE_SUBJECTS_MAX = 30000,        /* beside those of contracts */
-    CATALOGUE_SUBJECT_VERSIONS_MAX = 1000, /* of one of these */
+    CATALOGUE_SUBJECTS_MAX = 30000,         /* beside those of contracts */
+    CATALOGUE_SUBJECT_VERSIONS_MAX = 1000,  /* of one of these */
+    CATALOGUE_COMPARED_MAX_BYTES = 2 << 20, /* of older versions, for a transitive level */
     CATALOGUE_SUBJECT_NAME_MAX_BYTES = 300,
     CATALOGUE_REFERENCES_MAX = 200, /* that one schema needs, those of the others included */
     CATALOGUE_PROPOSALS_MAX = 1000,

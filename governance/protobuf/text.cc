@@ -154,14 +154,12 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     {
         if (alone_ || pool_.FindFileByName(name))
             return;
-        auto found = files_.find(name);
-        struct slice text = found != files_.end()
-                                ? found->second
-                                : proto_standard_file(slice_of(name.data(), name.size()));
-        if (found == files_.end() && !text.p)
+        // A standard file goes before one that was brought, as Protobuf's own do.
+        struct slice text = proto_standard_file(slice_of(name.data(), name.size()));
+        if (!text.p && files_.count(name) == 0)
             refuse("imports \"" + name + "\", which is not among the references", false, line,
                    column);
-        read_file(name, text);
+        read_file(name, text.p ? text : files_.at(name));
     }
 
     static struct slice trimmed(struct slice s)
@@ -456,7 +454,7 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
         if (!normal)
             break;
         if (proto_standard_file(slice_of(name.data(), name.size())).p)
-            continue; // the schema is the same with it and without
+            continue; // it is not used
         Reader other(files, true, error);
         bytes_printf(out, "\n//// file %s\n", name.c_str());
         write(other.read(name), form, out);

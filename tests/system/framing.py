@@ -133,6 +133,12 @@ def test_first_contract_beside_what_is_registered() -> None:
         assert "breaks-schema" not in told and "still send the schema of the registry's version 1" in told, told
         told = planned(n, topic("counts", COUNT, compatibility="FULL"))
         assert "schema" not in told, told
+        told = planned(n, topic("counts", {"type": "object"}, format="json", compatibility="FULL", accept="compatible"))
+        assert "breaks-schema" in told and "are refused from then on: it is avro" in told, told
+        for i in range(8):  # the controller decides nothing else meanwhile
+            register(n, "long-value", {**COUNT, "doc": str(i) * 400_000})
+        assert "breaks-schema" not in planned(n, topic("long", WIDER, compatibility="BACKWARD"))
+        assert "too much work" in planned(n, topic("long", WIDER, compatibility="BACKWARD_TRANSITIVE"))
 
 
 def test_keys_change_like_values() -> None:
@@ -260,6 +266,16 @@ def test_protobuf() -> None:
         told = subprocess.run([node.BINARY, "plan", "-f", "-", "--sample", "10"], input=json.dumps(wider), text=True,
                               env=env, capture_output=True, timeout=60, check=False).stdout
         assert "of the last 1 records the new contract would refuse 0" in told, told
+
+
+def test_standard_file_is_the_same_everywhere() -> None:
+    """It is no part of a schema's identity, so no topic may be judged by another text of it."""
+    text = 'syntax = "proto3"; import "google/type/money.proto"; message Paid { google.type.Money sum = 1; }'
+    other = '\n//// file google/type/money.proto\nsyntax = "proto3"; package google.type; message Money { string units = 2; }'
+    with node.Node() as n:
+        apply(n, topic("plain", text, format="protobuf"), topic("brought", text + other, format="protobuf"))
+        for name in "plain", "brought":
+            assert send(n, name, framed(schema_id(n, "plain"), b"\0\n\2\x10\7")) == ""
 
 
 def test_contract_without_frames() -> None:
