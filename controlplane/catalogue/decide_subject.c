@@ -79,8 +79,13 @@ static void delete_versions(struct plan *p)
 {
     const struct request_subject *r = p->r->subject;
     struct subject_edit s = subject_open(p, r->context, r->subject);
+    enum subject_mode mode = view_subject_mode(p->v, r->context, r->subject);
     if (!may_go(p, s.is))
         return;
+    if (mode == SUBJECT_READONLY || mode == SUBJECT_READONLY_OVERRIDE) {
+        outcome_set(p->out, ERR_CONFLICT, "mode.read-only", "the subject is in read-only mode");
+        return;
+    }
     size_t left = s.is->versions_n;
     bytes_add_str(&p->body, "\"versions\":[");
     for (size_t i = 0, n = 0; i < s.is->versions_n; i++) {

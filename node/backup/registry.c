@@ -14,7 +14,8 @@ enum { ANSWER_MOST = 64 << 20, VERSIONS_MAX = 1000000 };
 struct found {
     size_t subject;
     int id, version;
-    bool done;
+    bool deleted; /* softly: stored records still name its id */
+    bool done, written;
     cJSON *schema;
 };
 
@@ -67,7 +68,7 @@ static int number_of(const cJSON *object, const char *member)
     return cJSON_IsNumber(v) ? v->valueint : 0;
 }
 
-static bool keep(struct import *m, size_t subject, cJSON *schema)
+static bool keep(struct import *m, size_t subject, cJSON *schema, bool deleted)
 {
     if (m->n == VERSIONS_MAX)
         return false;
@@ -78,8 +79,20 @@ static bool keep(struct import *m, size_t subject, cJSON *schema)
     m->item[m->n++] = (struct found){.subject = subject,
                                      .id = number_of(schema, "id"),
                                      .version = number_of(schema, "version"),
+                                     .deleted = deleted,
                                      .schema = schema};
     return true;
+}
+
+static bool has_number(const cJSON *list, int number)
+{
+    const cJSON *v;
+    cJSON_ArrayForEach(v, list)
+    {
+        if (v->valueint == number)
+            return true;
+    }
+    return false;
 }
 
 static int read_subject(struct import *m, size_t i)
@@ -90,19 +103,23 @@ static int read_subject(struct import *m, size_t i)
     path_add(&path, subject_name(m, i));
     bytes_add_str(&path, "/versions");
     size_t base_n = path.n;
-    cJSON *list = ask(m, bytes_cstr(&path), &status);
-    const cJSON *v;
+    cJSON *living = ask(m, bytes_cstr(&path), &status);
+    bytes_add_str(&path, "?deleted=true");
+    cJSON *all = status ? ask(m, bytes_cstr(&path), &status) : NULL;
+    const cJSON *v, *list = all ? all : living;
     cJSON_ArrayForEach(v, list)
     {
+        bool deleted = !has_number(living, v->valueint);
         path.n = base_n;
-        bytes_printf(&path, "/%d", v->valueint);
-        cJSON *schema = ask(m, bytes_cstr(&path), &status);
+        bytes_printf(&path, "/%d%s", v->valueint, deleted ? "?deleted=true" : "");
+        cJSON *schema = status ? ask(m, bytes_cstr(&path), &status) : NULL;
         if (schema == NULL && status == 0)
             break;
-        if (schema != NULL && !keep(m, i, schema))
+        if (schema != NULL && !keep(m, i, schema, deleted))
             break;
     }
-    cJSON_Delete(list);
+    cJSON_Delete(living);
+    cJSON_Delete(all);
     bytes_free(&path);
     return status == 0 ? CLI_UNREACHABLE : 0;
 }
@@ -120,7 +137,7 @@ static int read_all(struct import *m)
 {
     int status = 0, rc = 0;
     struct progress progress;
-    m->subjects = ask(m, "/subjects", &status);
+    m->subjects = ask(m, "/subjects?deleted=true", &status);
     if (!cJSON_IsArray(m->subjects))
         return status ? cli_fail(CLI_UNREACHABLE, "%s is no schema registry", https_host(m->from))
                       : CLI_UNREACHABLE;
@@ -140,13 +157,14 @@ static int read_all(struct import *m)
 /* ---- this one ---- */
 
 /* Its status, or 0 after a failure that was told. */
-static int tell(struct import *m, const char *method, const char *root, size_t subject,
+static int tell(struct import *m, const char *method, const char *root, const char *subject,
                 const char *more, cJSON *body, struct answer *a)
 {
     struct bytes path = {0}, text = {0};
     char *json = body ? cJSON_PrintUnformatted(body) : NULL;
     bytes_add_str(&path, root);
-    path_add(&path, subject_name(m, subject));
+    if (subject[0])
+        path_add(&path, subject);
     bytes_add_str(&path, more);
     if (json)
         bytes_add_str(&text, json);
@@ -173,8 +191,8 @@ static int set_mode(struct import *m, size_t subject, const char *mode)
     cJSON *body = mode ? cJSON_CreateObject() : NULL;
     if (body)
         cJSON_AddStringToObject(body, "mode", mode);
-    int status =
-        tell(m, mode ? "PUT" : "DELETE", "/mode", subject, mode ? "?force=true" : "", body, &a);
+    int status = tell(m, mode ? "PUT" : "DELETE", "/mode", subject_name(m, subject),
+                      mode ? "?force=true" : "", body, &a);
     cJSON_Delete(body);
     int rc = must(status, &a, "the mode", subject_name(m, subject));
     answer_free(&a);
@@ -189,7 +207,7 @@ static int open_subjects(struct import *m)
         struct answer a = {0};
         cJSON *body = cJSON_CreateObject();
         cJSON_AddStringToObject(body, "mode", "IMPORT");
-        int status = tell(m, "PUT", "/mode", i, "?force=true", body, &a);
+        int status = tell(m, "PUT", "/mode", subject_name(m, i), "?force=true", body, &a);
         const char *why = answer_text(a.json, "message");
         m->skipped[i] = status == 422 && strstr(why, "has a contract") != NULL;
         if (m->skipped[i]) {
@@ -204,35 +222,57 @@ static int open_subjects(struct import *m)
     return rc;
 }
 
-/* *waits: it refers to one that comes later, and `last` is not set. */
-static int write_version(struct import *m, struct found *f, bool last, bool *waits)
+/* A call about this version here. */
+static int tell_version(struct import *m, const char *method, const struct found *f,
+                        const char *query, struct answer *a)
+{
+    char more[48];
+    (void)snprintf(more, sizeof more, "/versions/%d%s", f->version, query);
+    return tell(m, method, "/subjects", subject_name(m, f->subject), more, NULL, a);
+}
+
+/* One that is deleted here cannot be registered again. */
+static bool is_here(struct import *m, const struct found *f)
 {
     struct answer a = {0};
-    int status = tell(m, "POST", "/subjects", f->subject, "/versions", f->schema, &a);
+    bool here =
+        tell_version(m, "GET", f, "?deleted=true", &a) == 200 && number_of(a.json, "id") == f->id;
+    answer_free(&a);
+    return here;
+}
+
+/* It is not done when it refers to one that comes later, and `last` is not set. */
+static int write_version(struct import *m, struct found *f, bool last)
+{
+    struct answer a = {0};
+    const char *name = subject_name(m, f->subject);
+    int status = tell(m, "POST", "/subjects", name, "/versions", f->schema, &a), rc = 0;
     const char *why = answer_text(a.json, "message");
-    *waits = !last && status == 422 && strstr(why, "no schema reference found") != NULL;
-    int rc = *waits ? 0 : must(status, &a, "a version", subject_name(m, f->subject));
-    f->done = rc == 0 && !*waits;
-    m->made += f->done;
+    f->done = last || status != 422 || strstr(why, "no schema reference found") == NULL;
+    f->written = status == 200;
+    if (f->done && !f->written && !(status && is_here(m, f)))
+        rc = must(status, &a, "a version", name);
+    m->made += f->done && rc == 0;
     answer_free(&a);
     return rc;
 }
 
+/* One that is refused does not keep the others away. */
 static int write_versions(struct import *m)
 {
     struct progress progress;
     int rc = 0;
     progress_start(&progress, "Writing versions");
-    for (size_t waiting = m->n, before = m->n + 1; waiting > 0 && rc == 0;) {
+    for (size_t waiting = m->n, before = m->n + 1; waiting > 0 && rc != CLI_UNREACHABLE;) {
         bool last = waiting == before; /* the round before has brought nothing */
         before = waiting;
         waiting = 0;
-        for (size_t i = 0; i < m->n && rc == 0; i++) {
-            bool waits = false;
+        for (size_t i = 0; i < m->n && rc != CLI_UNREACHABLE; i++) {
             if (m->item[i].done || m->skipped[m->item[i].subject])
                 continue;
-            rc = write_version(m, &m->item[i], last, &waits);
-            waiting += waits;
+            int its = write_version(m, &m->item[i], last);
+            rc = its ? its : rc;
+            waiting += !m->item[i].done;
             progress_step(&progress, m->made, m->n);
         }
     }
@@ -240,20 +280,39 @@ static int write_versions(struct import *m)
     return rc;
 }
 
-/* The subject's own level, where it has one. */
-static int copy_level(struct import *m, size_t i)
+/* Those that refer to others go first. */
+static int delete_versions(struct import *m)
+{
+    int rc = 0;
+    for (size_t i = m->n; i-- > 0 && rc != CLI_UNREACHABLE;) {
+        const struct found *f = &m->item[i];
+        struct answer a = {0};
+        if (!f->deleted || !f->written)
+            continue;
+        int its = must(tell_version(m, "DELETE", f, "", &a), &a, "a deleted version",
+                       subject_name(m, f->subject));
+        rc = its ? its : rc;
+        answer_free(&a);
+    }
+    return rc;
+}
+
+/* The own level of a subject, a context (":.dev:") or all (""), where it has one. */
+static int copy_level(struct import *m, const char *name)
 {
     struct bytes path = {0};
     struct answer a = {0};
     int status = 0, rc = 0;
     bytes_add_str(&path, "/config");
-    path_add(&path, subject_name(m, i));
+    if (name[0])
+        path_add(&path, name);
     cJSON *config = ask(m, bytes_cstr(&path), &status);
     const char *level = answer_text(config, "compatibilityLevel");
     if (config != NULL && level[0] != '\0') {
         cJSON *body = cJSON_CreateObject();
         cJSON_AddStringToObject(body, "compatibility", level);
-        rc = must(tell(m, "PUT", "/config", i, "", body, &a), &a, "the level", subject_name(m, i));
+        rc = must(tell(m, "PUT", "/config", name, "", body, &a), &a, "the level",
+                  name[0] ? name : "all subjects");
         cJSON_Delete(body);
         answer_free(&a);
     }
@@ -278,14 +337,35 @@ static int copy_mode(struct import *m, size_t i)
     return status == 0 ? CLI_UNREACHABLE : rc;
 }
 
+/* Of all subjects, and of each context that a subject names: not every registry lists those. */
+static int copy_common_levels(struct import *m)
+{
+    struct bytes context = {0};
+    const cJSON *subject;
+    int rc = copy_level(m, "");
+    cJSON_ArrayForEach(subject, m->subjects)
+    {
+        const char *name = cJSON_GetStringValue(subject);
+        const char *end = name && !strncmp(name, ":.", 2) ? strchr(name + 2, ':') : NULL;
+        struct slice its = end ? slice_of(name, (size_t)(end + 1 - name)) : SLICE_NULL;
+        if (rc || !end || slice_eq(its, bytes_slice(&context)))
+            continue;
+        bytes_clear(&context);
+        bytes_add_slice(&context, its);
+        rc = copy_level(m, bytes_cstr(&context));
+    }
+    bytes_free(&context);
+    return rc;
+}
+
 static int copy_settings(struct import *m)
 {
     struct progress progress;
     size_t n = (size_t)cJSON_GetArraySize(m->subjects);
-    int rc = 0;
+    int rc = copy_common_levels(m);
     progress_start(&progress, "Copying levels and modes");
     for (size_t i = 0; i < n; i++) {
-        int level = m->skipped[i] ? 0 : copy_level(m, i);
+        int level = m->skipped[i] ? 0 : copy_level(m, subject_name(m, i));
         int mode = m->skipped[i] ? 0 : copy_mode(m, i);
         rc = rc ? rc : level ? level : mode;
         progress_step(&progress, i + 1, n);
@@ -342,8 +422,9 @@ int registry_import_run(struct cli *c)
     if (rc == 0) {
         rc = open_subjects(&m);
         rc = rc ? rc : write_versions(&m);
+        int deleted = delete_versions(&m);
         int settings = copy_settings(&m); /* no subject stays in mode IMPORT */
-        rc = rc ? rc : settings;
+        rc = rc ? rc : deleted ? deleted : settings;
     }
     if (rc == 0)
         (void)printf("%u versions of %d subjects are here with their ids%s.\n", m.made,

@@ -127,5 +127,31 @@ def test_move() -> None:
         assert here["references"] == [{"name": "common/unit.proto", "subject": "o-value/common/unit.proto", "version": 1}]
 
 
+def test_move_with_what_is_deleted() -> None:
+    """Stored records name schemas that were deleted since. Levels of all and of a context come too, and a
+    subject that cannot come keeps no other away."""
+    with node.Node() as old, node.Node() as new:
+        there, here = old.me["admin"], new.me["admin"]
+
+        def move() -> int:
+            return subprocess.run([node.BINARY, "registry", "import", there, "--data", new.data], check=False,
+                                  stdout=subprocess.PIPE, timeout=60).returncode
+        for subject, name in ("s", "a"), ("s", "b"), ("s", "c"), ("gone", "d"), (":.dev:s", "e"):
+            assert ask(there, "POST", f"/subjects/{subject}/versions", order(ID, {**NOTE, "name": name}))[0] == 200
+        for call in (("DELETE", "/subjects/s/versions/2"), ("DELETE", "/subjects/gone"), ("PUT", "/mode/s", {"mode": "READONLY"}),
+                     ("PUT", "/config", {"compatibility": "FORWARD"}), ("PUT", "/config/:.dev:", {"compatibility": "FULL"})):
+            assert old.http(*call)[0] == 200, call
+        for _ in range(2):
+            assert move() == 0
+            for path in ("/schemas/ids/2", "/schemas/ids/4", "/subjects", "/subjects?deleted=true", "/subjects/s/versions",
+                         "/config", "/config/:.dev:", "/mode/s"):
+                assert ask(here, "GET", path) == ask(there, "GET", path) and ask(here, "GET", path)[0] == 200, path
+        assert new.http("DELETE", "/subjects/s")[1]["error_code"] == 42205
+        for url, subject in (here, "own"), (there, "clash"), (there, "later"):
+            assert ask(url, "POST", f"/subjects/{subject}/versions", order(ID, {**NOTE, "name": subject}))[0] == 200
+        assert move() == 1
+        assert ask(here, "GET", "/subjects/later/versions/1") == ask(there, "GET", "/subjects/later/versions/1")
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
