@@ -5,6 +5,7 @@
 #include "broker/restore.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
+#include "policy/quarantine.h"
 
 static void delete_records_answer(struct broker *b, struct request_row *row)
 {
@@ -31,6 +32,23 @@ static void delete_records_answer(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+/* writ redrive deletes from a quarantine what it has handed over. That stands in the topic or at
+ * the quarantine's end by then, so there is no loss that a second person would have to agree to. */
+static bool is_redrive(const struct broker *b, const struct request_row *row,
+                       const struct topic_row *t)
+{
+    struct slice of;
+    return view_is_quarantine(t->view) && quarantine_name(t->name, &of) &&
+           access_may_redrive(b, row, of);
+}
+
+static bool is_protected(const struct broker *b, const struct request_row *row,
+                         const struct topic_row *t)
+{
+    return !restore_by(b, row) &&
+           (t->view->contract || (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
+}
+
 static void delete_records_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_delete_records_request *req = row->request;
@@ -52,7 +70,7 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
             part->row = row;
             struct partition *p =
                 refused ? NULL : partition_find(b, t, in->partitions[j].partition_index, &error);
-            if (p && (t->view->contract || topic_needs_second(b, t->name)) && !restore_by(b, row))
+            if (p && is_protected(b, row, t))
                 error = WIRE_E_POLICY_VIOLATION;
             if (p && t->view->internal)
                 error = WIRE_E_INVALID_TOPIC_EXCEPTION;

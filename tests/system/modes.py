@@ -2,12 +2,15 @@
 import json
 import os
 import signal
+import socket
+import struct
 import subprocess
 import sys
 import time
 from typing import Any
 
 from cluster import Cluster
+from deleting import writ
 from governing import PRODUCER, TEAM, TOPIC
 
 import node
@@ -50,6 +53,30 @@ def redrive(n: Any, *words: str) -> dict[str, Any]:
     done = n.writ("redrive", "shop.orders", "-o", "json", *words)
     told: dict[str, Any] = json.loads(done.stdout)
     return told
+
+
+def delete_records(n: Any, topic: bytes) -> int:
+    """All of partition 0, by a request that kcat and this kafka-python do not have; the error code."""
+    host, port = n.kafka.split(":")
+    body = struct.pack(">hhihih", 21, 0, 1, -1, 1, len(topic)) + topic + struct.pack(">iiqi", 1, 0, -1, 10000)
+    with socket.create_connection((host, int(port)), 30) as s, s.makefile("rb") as answers:
+        s.sendall(struct.pack(">i", len(body)) + body)
+        return int.from_bytes(answers.read(int.from_bytes(answers.read(4), "big"))[-2:], "big")
+
+
+def test_redrive_needs_no_second_person() -> None:
+    """It loses nothing. Kafka's clients still cannot delete from the quarantine."""
+    one = {"partitions": 1, "replicas": 1, "min_insync_replicas": 1}
+    policy = {"kind": "Policy", "name": "two", "deletion": {"approval": True}}
+    with node.Node() as n:
+        documents = [TEAM, PRODUCER, policy, judged(0, mode="quarantine") | one]
+        assert n.http("POST", "/v1/apply", {"documents": documents})[0] == 200
+        n.produce("shop.orders", ['{"total": -1}', '{"total": -9}'])
+        assert n.http("POST", "/v1/apply", {"documents": [judged(-5, mode="quarantine") | one]})[0] == 200
+        assert "1 record went into shop.orders, 1 is still refused" in writ(n, "redrive", "shop.orders")
+        assert delete_records(n, b"shop.orders.quarantine") == 44, "POLICY_VIOLATION"
+        assert totals(n, "shop.orders") == [-1]
+        assert totals(n, "shop.orders.quarantine") == [-9]
 
 
 def test_quarantine_while_a_node_dies() -> None:
