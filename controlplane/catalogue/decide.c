@@ -129,6 +129,7 @@ bool catalogue_decide_more(struct decision *d, size_t work)
     else
         proposal_accepted(p);
     grants_settle(p);
+    consent_ask_policies(p);
     plan_finish(p, &d->last);
     d->decided = true;
     arena_reset(&p->c->scratch);

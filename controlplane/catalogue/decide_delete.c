@@ -19,7 +19,8 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
                    SLICE_FMT(t->name), f.records, plan_report_age_ms(p));
     }
     if (!f.known || f.records > 0)
-        consent_ask_second(p, t, "delete the topic");
+        consent_ask_second(p, t,
+                           grave_waived(p) ? "delete for good the topic" : "delete the topic");
 }
 
 void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)
@@ -94,6 +95,18 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     }
 }
 
+/* The policies as they will be. */
+static void leave_out_policy(struct plan *p, struct slice name)
+{
+    const struct policy **list = arena_zalloc(&p->arena, p->policies_n, sizeof(void *));
+    size_t n = 0;
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (!slice_eq(p->policy[i]->name, name))
+            list[n++] = p->policy[i];
+    p->policy = list;
+    p->policies_n = n;
+}
+
 static void not_found(struct plan *p)
 {
     outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no %s %.*s",
@@ -114,6 +127,8 @@ void decide_delete(struct plan *p)
         return;
     }
     const struct view_document *d = view_document_by_name(p->v, r->target_kind, r->name);
+    if (d && d->kind == DOCUMENT_POLICY)
+        leave_out_policy(p, d->name);
     if (!d)
         not_found(p);
     else if (plan_condition(p, d->version))

@@ -27,22 +27,71 @@ static bool agrees(const struct plan *p, struct slice team)
     return c->change && (c->may_all || plan_is_member(p, team, c->principal));
 }
 
+/* By the policies as they are, too: a request does not free itself by bringing others. */
 bool consent_for_loss(struct plan *p, struct slice topic)
 {
-    struct policy rules = policy_resolve(p->policy, p->policies_n, topic);
     p->policies_checked = true;
-    return rules.deletion_approval == 1;
+    return policy_resolve(p->v->policy, p->v->policies_n, topic).deletion_approval == 1 ||
+           policy_resolve(p->policy, p->policies_n, topic).deletion_approval == 1;
+}
+
+static void ask_second(struct plan *p, enum document_kind kind, struct slice name,
+                       struct slice team, const char *what)
+{
+    plan_impact(p, "needs-consent", kind, name, -1,
+                "a policy asks for a second person: this waits until somebody else agrees");
+    if (!agrees(p, team) || slice_eq(p->r->consent.principal, p->r->principal))
+        wait_for(p, team, what);
 }
 
 void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what)
 {
-    struct slice team = t->contract ? t->contract->team : SLICE_NULL;
-    if (!consent_for_loss(p, t->name))
+    struct slice name = view_topic_name(t);
+    if (consent_for_loss(p, name))
+        ask_second(p, DOCUMENT_TOPIC, name, t->contract ? t->contract->team : SLICE_NULL,
+                   arena_printf(&p->arena, "%s %.*s", what, SLICE_FMT(name)));
+}
+
+/* Does a topic's name begin so, or that of a deleted one that is kept? */
+static bool has_topics(const struct view *v, struct slice prefix)
+{
+    size_t first = view_topic_find(v, prefix);
+    bool found = first < v->topics_n && slice_starts(view_topic_at(v, first)->name, prefix);
+    for (size_t i = v->topics_n; i < v->topics_all_n && !found; i++)
+        found = slice_starts(view_topic_name(view_topic_at(v, i)), prefix);
+    return found;
+}
+
+/* Where a second person is asked for, are names with this policy's prefix to be less safe? */
+static void ask_weakened(struct plan *p, const struct policy *at)
+{
+    struct policy was = policy_resolve(p->v->policy, p->v->policies_n, at->prefix);
+    if (was.deletion_approval != 1)
         return;
-    plan_impact(p, "needs-consent", DOCUMENT_TOPIC, t->name, -1,
-                "a policy asks for a second person: this waits until somebody else agrees");
-    if (!agrees(p, team) || slice_eq(p->r->consent.principal, p->r->principal))
-        wait_for(p, team, arena_printf(&p->arena, "%s %.*s", what, SLICE_FMT(t->name)));
+    struct policy now = policy_resolve(p->policy, p->policies_n, at->prefix);
+    bool shorter = was.deletion_grace_ms > 0 && now.deletion_grace_ms < was.deletion_grace_ms;
+    if ((now.deletion_approval != 1 || shorter) && has_topics(p->v, at->prefix))
+        ask_second(p, DOCUMENT_POLICY, at->name, SLICE_NULL,
+                   arena_printf(&p->arena, "%s for the topics %.*s*",
+                                now.deletion_approval != 1 ? "do without a second person"
+                                                           : "shorten the grace period",
+                                SLICE_FMT(at->prefix)));
+}
+
+/* What holds for a name holds for the longest prefix that it has among the policies, old and new:
+ * so looking at these is looking at all names. */
+void consent_ask_policies(struct plan *p)
+{
+    if (!p->policies_moved || p->out->violations.n)
+        return;
+    for (size_t i = 0; i < p->v->policies_n; i++)
+        ask_weakened(p, p->v->policy[i]);
+    for (size_t i = 0; i < p->policies_n; i++) {
+        const struct view_document *old =
+            view_document_by_name(p->v, DOCUMENT_POLICY, p->policy[i]->name);
+        if (!old || !slice_eq(old->document->policy.prefix, p->policy[i]->prefix))
+            ask_weakened(p, p->policy[i]);
+    }
 }
 
 struct opening {

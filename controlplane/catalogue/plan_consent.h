@@ -7,6 +7,9 @@
 /* A policy asks for a second person where records of this topic may be lost (deletion.approval). */
 bool consent_for_loss(struct plan *p, struct slice topic);
 void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what);
+/* After all of a request is planned: taking the second person away, or shortening the grace period
+ * where one is asked for, needs one too. */
+void consent_ask_policies(struct plan *p);
 /* A document opens topics to somebody: each of another team needs that team's consent. topics: what
  * it opens, as grants name them; was: what it opened before. */
 void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,

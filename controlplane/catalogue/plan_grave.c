@@ -159,14 +159,18 @@ bool grave_emptied(struct plan *p)
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
     if (!t)
         return false;
-    if (grave_time(p, p->r->name)) {
+    if (!grave_waived(p)) { /* whatever the policy says by now */
         outcome_set(p->out, ERR_NOT_FOUND, "topic.kept", "%s", grave_says(p, t->name));
         return true;
     }
     if (t->contract)
         plan_owner(p, -1, t->contract->team);
+    q = kept_quarantine(p, t);
+    /* Who agrees for a topic agrees for its quarantine, which may also have a policy of its own. */
+    consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,
+                       "delete for good the topic");
     end_kept(p, t);
-    if ((q = kept_quarantine(p, t)))
+    if (q)
         end_kept(p, q);
     return true;
 }

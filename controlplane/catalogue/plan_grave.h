@@ -5,6 +5,8 @@
 
 #include "catalogue/plan.h"
 
+/* The request wants nothing kept (--now). */
+bool grave_waived(const struct plan *p);
 /* How long a topic of this name is kept when it is deleted now; 0: not at all. */
 int64_t grave_time(struct plan *p, struct slice name);
 /* The topic is deleted, but kept: false where it is not. */

@@ -67,12 +67,19 @@ static struct slice claim_of(struct plan *p, struct slice name)
     return slice_of(s, name.n);
 }
 
+bool grave_waived(const struct plan *p)
+{
+    for (size_t i = 0; i < p->r->accept.n; i++)
+        if (slice_eq_str(p->r->accept.item[i], "no-grace"))
+            return true;
+    return false;
+}
+
 int64_t grave_time(struct plan *p, struct slice name)
 {
     struct slice of;
-    for (size_t i = 0; i < p->r->accept.n; i++)
-        if (slice_eq_str(p->r->accept.item[i], "no-grace"))
-            return 0;
+    if (grave_waived(p))
+        return 0;
     /* A quarantine goes with its topic, and as long. */
     struct policy rules =
         policy_resolve(p->policy, p->policies_n, quarantine_name(name, &of) ? of : name);

@@ -1,4 +1,6 @@
 """A deleted topic is brought back: what it held, what groups had read of it, while nodes die."""
+import json
+import re
 import subprocess
 import sys
 import tempfile
@@ -119,6 +121,49 @@ def test_waits_for_a_second_person() -> None:
             f.flush()
             writ(n, "apply", "-f", f.name, "--prune", "--scope", "t.", "--accept", "loses-records", code=1)
         assert "topic t.a,delete the topic t.b" in writ(n, "change", "list"), "one change, one line"
+
+
+def test_nobody_gets_round_the_second_person() -> None:
+    """Not by other policies, brought along or first, and not by ending the grace period."""
+    policy = {**POLICY, "deletion": {"grace": "1h", "approval": True}}
+    off = {**POLICY, "deletion": {"grace": "1h", "approval": False}}
+
+    def waits(*documents: dict[str, Any]) -> str:
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as f:
+            f.write("\n---\n".join(json.dumps(d) for d in documents))
+            f.flush()
+            assert "needs-consent" in writ(n, "plan", "-f", f.name, "--accept", "loses-records", "-o", "json")
+            return change(writ(n, "apply", "-f", f.name, "--accept", "loses-records", code=1))
+
+    def change(said: str) -> str:
+        found = re.search(r"writ change accept (\d+)", said)
+        assert found, said
+        return found[1]
+
+    with Node() as n:
+        apply(n, {"kind": "Team", "name": "t"}, policy, CONTRACT,
+              {"kind": "Producer", "name": "p", "team": "t", "topics": ["kept.*"], "principals": ["anonymous"]})
+        second = token(n, "second", "administrator")
+        n.produce("kept.a", ["1"])
+        both = waits(off, {**CONTRACT, "retention": {"time": "1h"}})
+        assert "cut the retention of kept.a" in writ(n, "change", "show", both)
+        waits(off)
+        waits({**policy, "prefix": "other."})
+        waits({**off, "name": "narrower", "prefix": "kept.a"})
+        waits({**policy, "deletion": {"grace": "1s", "approval": True}})
+        # What takes nothing away from a topic needs nobody.
+        apply(n, {**policy, "deletion": {"grace": "2h", "approval": True}},
+              {**off, "name": "scratch", "prefix": "kept.scratch."})
+
+        writ(n, "change", "accept", change(writ(n, "delete", "topic", "kept.a", "--accept", "loses-records", code=1)),
+             by=second)
+        for_good = change(writ(n, "delete", "topic", "kept.a", "--now", code=1))
+        no_policy = change(writ(n, "delete", "policy", "keep", code=1))
+        assert "another person" in writ(n, "change", "accept", no_policy, code=1)
+        writ(n, "change", "accept", no_policy, by=second)
+        assert "is kept" in writ(n, "delete", "topic", "kept.a", code=1), "only --now ends it, also without a policy"
+        writ(n, "change", "accept", for_good, by=second)
+        assert "kept.a" not in writ(n, "topic", "list", "--deleted")
 
 
 def test_owners_are_asked() -> None:
