@@ -175,17 +175,19 @@ static bool is_ready(struct plan *p)
     return false;
 }
 
-/* Of a deleted topic that can be brought back: its versions come with it, and stay until then. */
+/* Of a deleted topic that can be brought back: its subjects, and those of its schemas' files, stay
+ * as they are until then, for it comes back with them. */
 static bool is_kept(struct plan *p)
 {
     static const char *const ends[] = {"-value", "-key"};
     const struct request_subject *r = p->r->subject;
-    for (size_t i = 0; r->change == SUBJECT_DELETE && !r->context.n && i < 2; i++) {
+    const uint8_t *slash = r->subject.n ? slice_find(r->subject, '/') : NULL;
+    struct slice name = slash ? slice_of(r->subject.p, (size_t)(slash - r->subject.p)) : r->subject;
+    for (size_t i = 0; !r->context.n && i < 2; i++) {
         size_t n = strlen(ends[i]);
-        if (r->subject.n <= n || memcmp(r->subject.p + r->subject.n - n, ends[i], n) != 0)
+        if (name.n <= n || memcmp(name.p + name.n - n, ends[i], n) != 0)
             continue;
-        const struct view_topic *t =
-            view_topic_kept(p->v, slice_of(r->subject.p, r->subject.n - n));
+        const struct view_topic *t = view_topic_kept(p->v, slice_of(name.p, name.n - n));
         if (!t || !t->contract)
             continue;
         outcome_set(p->out, ERR_DENIED, "subject.contract", "%s", grave_says(p, t->name));

@@ -166,6 +166,25 @@ def test_nobody_gets_round_the_second_person() -> None:
         assert "kept.a" not in writ(n, "topic", "list", "--deleted")
 
 
+def test_subjects_are_kept_too() -> None:
+    """The topic comes back with its own schema as the latest."""
+    with Node() as n:
+        apply(n, {"kind": "Team", "name": "t"}, POLICY, {**CONTRACT, "value": {"format": "avro", "schema": '"int"'}})
+        writ(n, "delete", "topic", "kept.a", "--accept", "loses-records")
+        schema = {"schema": '"string"'}
+        for method, path, body in (("POST", "/subjects/kept.a-value/versions", schema),
+                                   ("POST", "/subjects/kept.a-key/versions", schema),
+                                   ("POST", "/subjects/kept.a-value%2Ffile/versions", schema),
+                                   ("PUT", "/config/kept.a-value", {"compatibility": "NONE"}),
+                                   ("PUT", "/mode/kept.a-value", {"mode": "IMPORT"})):
+            status, said, _ = n.http(method, path, body)
+            assert 400 <= status < 500 and "writ topic undelete kept.a" in said["message"], (path, status, said)
+        writ(n, "topic", "undelete", "kept.a")
+        assert n.http("GET", "/subjects/kept.a-value/versions")[1] == [1]
+        writ(n, "delete", "topic", "kept.a", "--accept", "loses-records", "--now")
+        assert n.http("POST", "/subjects/kept.a-value/versions", schema)[0] == 200
+
+
 def test_owners_are_asked() -> None:
     """With access on, who opens another team's topic waits for that team."""
     with Node("--governance", "optional") as n:
