@@ -55,7 +55,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
         return;
     enum governance now = policy_governance(p->policy, p->policies_n, t->name, p->v->governance);
     if (!t->contract) {
-        if (now == GOVERNANCE_ON && !t->internal)
+        if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t))
             plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
                         "has no contract: writes to it are refused until it has one");
         return;

@@ -79,6 +79,14 @@ def test_redrive_needs_no_second_person() -> None:
         assert totals(n, "shop.orders.quarantine") == [-9]
 
 
+def test_a_policy_asks_no_contract_of_a_quarantine() -> None:
+    with node.Node() as n:
+        apply(n, "quarantine")
+        policy = {"kind": "Policy", "name": "keep", "deletion": {"grace": "1h"}}
+        status, body, _ = n.http("POST", "/v1/apply", {"documents": [policy]})
+        assert status == 200 and body["impact"] == [], body
+
+
 def test_quarantine_while_a_node_dies() -> None:
     """One bad record in each batch; the node that leads the quarantine is killed, and the program that redrives."""
     good, bad = [], []
