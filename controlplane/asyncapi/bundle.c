@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 enum { PARTS_MAX = 4096 };
+enum { AVRO_DEPTH_MAX = 64, AVRO_MAX_BYTES = 1 << 20 }; /* while references are followed */
 
 struct part {
     uint32_t node;
@@ -195,22 +196,89 @@ struct slice taking_schema(struct taking *t, const uint32_t *node, size_t n, con
     return found;
 }
 
+uint32_t taking_foreign(struct taking *t, uint32_t node)
+{
+    node = taking_follow(t, node);
+    uint32_t inner = json_get(t->doc, node, "schema");
+    return inner != JSON_NONE && taking_text(t, node, "schemaFormat").n ? taking_follow(t, inner)
+                                                                        : node;
+}
+
+/* ---- Avro ---- */
+
+struct avro {
+    struct taking *t;
+    struct bytes text;
+    uint32_t defined[PARTS_MAX]; /* records, enums and fixed that the text has */
+    size_t defined_n, followed;
+    bool failed;
+};
+
+/* Avro defines a named type once and calls it by its name from then on. NULL: not that case. */
+static struct slice known_name(struct avro *a, uint32_t node)
+{
+    struct slice kind = taking_text(a->t, node, "type"), name = taking_text(a->t, node, "name");
+    struct slice space = taking_text(a->t, node, "namespace");
+    if (!name.n || !(slice_eq_str(kind, "record") || slice_eq_str(kind, "enum") ||
+                     slice_eq_str(kind, "fixed")))
+        return SLICE_NULL;
+    for (size_t i = 0; i < a->defined_n; i++)
+        if (a->defined[i] == node)
+            return !space.n || slice_find(name, '.')
+                       ? name
+                       : slice_str(arena_printf(&a->t->out->arena, "%.*s.%.*s", SLICE_FMT(space),
+                                                SLICE_FMT(name)));
+    if (a->defined_n < PARTS_MAX)
+        a->defined[a->defined_n++] = node;
+    return SLICE_NULL;
+}
+
+static void put_avro(struct avro *a, uint32_t node, unsigned depth)
+{
+    const struct json_doc *doc = a->t->doc;
+    if (node != JSON_NONE && !a->failed && depth &&
+        (depth > AVRO_DEPTH_MAX || ++a->followed > PARTS_MAX || a->text.n > AVRO_MAX_BYTES)) {
+        taking_note(a->t, node, true,
+                    "this Avro schema has no end, or is too large, with all that it refers to");
+        a->failed = true;
+    }
+    if (node == JSON_NONE || a->failed) {
+        bytes_add_str(&a->text, "null");
+        return;
+    }
+    struct slice whole = json_raw(doc, node);
+    if (json_type(doc, node) == JSON_STRING)
+        whole = slice_of(whole.p - 1, whole.n + 2);
+    const uint8_t *from = whole.p;
+    for (uint32_t i = node; i < doc->node[node].next; i++) {
+        if (json_type(doc, i) != JSON_OBJECT)
+            continue;
+        struct slice name = known_name(a, i), raw = json_raw(doc, i);
+        if (!name.p && !taking_text(a->t, i, "$ref").p)
+            continue;
+        bytes_add(&a->text, from, (size_t)(raw.p - from));
+        if (name.p) {
+            struct json_writer w;
+            json_writer_init(&w, &a->text);
+            json_put_string(&w, name);
+        } else {
+            put_avro(a, taking_foreign(a->t, i), depth + 1);
+        }
+        from = slice_end(raw);
+        i = doc->node[i].next - 1;
+    }
+    bytes_add(&a->text, from, (size_t)(slice_end(whole) - from));
+}
+
 struct slice taking_avro(struct taking *t, const uint32_t *node, size_t n)
 {
-    struct bytes text = {0};
+    struct avro a = {.t = t};
     for (size_t i = 0; i < n; i++) {
-        struct slice raw = json_raw(t->doc, node[i]);
-        if (json_type(t->doc, node[i]) == JSON_STRING)
-            raw = slice_of(raw.p - 1, raw.n + 2);
-        if (asyncapi_has_reference(raw))
-            taking_note(t, node[i], true,
-                        "an Avro schema that stands elsewhere; put all into one file first, as "
-                        "`asyncapi bundle` does");
-        bytes_add_str(&text, n == 1 ? "" : i == 0 ? "[" : ",");
-        bytes_add_slice(&text, raw);
+        bytes_add_str(&a.text, n == 1 ? "" : i == 0 ? "[" : ",");
+        put_avro(&a, node[i], 0);
     }
-    bytes_add_str(&text, n == 1 ? "" : "]");
-    struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));
-    bytes_free(&text);
+    bytes_add_str(&a.text, n == 1 ? "" : "]");
+    struct slice found = arena_copy(&t->out->arena, bytes_slice(&a.text));
+    bytes_free(&a.text);
     return found;
 }

@@ -22,6 +22,9 @@ void taking_note(struct taking *t, uint32_t node, bool refused, const char *fmt,
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    if (r->notes_n && r->note[r->notes_n - 1].node == node &&
+        strcmp(r->note[r->notes_n - 1].text, text) == 0)
+        return; /* a reference that leads nowhere is followed for each member behind it */
     MEM_ROOM(r->note, r->notes_n, r->notes_cap, 16);
     r->note[r->notes_n++] =
         (struct asyncapi_note){node, refused, arena_strdup(&r->arena, slice_str(text))};
@@ -218,7 +221,8 @@ static void take_channel(struct taking *t, struct slice id, uint32_t channel)
                                         "summary", "title",    "tags",     "servers",
                                         "publish", "subscribe"};
     struct settings s = {.arena = &t->out->arena};
-    uint32_t message[TAKING_MESSAGES_MAX], texts[2];
+    uint32_t found[TAKING_MESSAGES_MAX];
+    struct taking_message message[TAKING_MESSAGES_MAX];
     uint32_t kafka =
         json_get(t->doc, taking_follow(t, json_get(t->doc, channel, "bindings")), "kafka");
     struct slice name = taking_text(t, taking_follow(t, kafka), "topic");
@@ -235,16 +239,20 @@ static void take_channel(struct taking *t, struct slice id, uint32_t channel)
     settings_put_text(&s, "name", name);
     settings_put_members(&s, t->doc, json_get(t->doc, channel, "x-writ"));
     taking_note_others(t, channel, known, COUNT(known));
-    size_t n = find_messages(t, channel, message);
+    size_t n = find_messages(t, channel, found);
     if (n > TAKING_MESSAGES_MAX) {
         taking_note(t, channel, true, "%zu messages: a topic takes at most %d", n,
                     TAKING_MESSAGES_MAX);
         n = TAKING_MESSAGES_MAX;
     }
+    for (size_t i = 0; i < n; i++)
+        taking_message(t, found[i], &message[i]);
     taking_messages(t, &s, channel, message, n);
-    texts[0] = channel;
-    texts[1] = n == 1 ? message[0] : JSON_NONE;
-    take_description(t, &s, texts, 2);
+    uint32_t texts[2 + TAKING_TRAITS_MAX] = {channel};
+    size_t texts_n = 1;
+    for (size_t i = 0; n == 1 && i < message[0].n; i++)
+        texts[texts_n++] = message[0].layer[i];
+    take_description(t, &s, texts, texts_n);
     take_tags(t, &s, channel);
     take_binding(t, &s, channel);
     add_topic(t, &s, channel, name);

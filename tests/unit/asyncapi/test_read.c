@@ -85,12 +85,80 @@ static void test_many_messages(void **state)
 #undef EIGHT
 }
 
+#define AVRO(schema) "'payload':{'schemaFormat':'avro','schema':" schema "}"
+#define TOPIC(value, rest)                                                                         \
+    "{'kind':'Topic','name':'c','value':{" value "}," rest "'tags':{},'team':'t'}"
+#define INT          "'format':'avro','schema':'\\'int\\''"
+#define BOUND(kafka) "{" AVRO("'int'") ",'bindings':{'kafka':{" kafka "}}}"
+#define NO_FRAMING   "where the schema's id stands is not taken over: "
+
+static void test_framing(void **state)
+{
+    (void)state;
+    expect("{'messages':{'m':" BOUND(
+               "'schemaIdLocation':'payload','schemaIdPayloadEncoding':'confluent'") "}}",
+           TOPIC(INT ",'framing':'confluent'", ""), "");
+    expect("{'messages':{'m':" BOUND(
+               "'schemaIdLocation':'header','schemaLookupStrategy':'RecordNameStrategy'") "}}",
+           TOPIC(INT ",'framing':'header'", ""),
+           "schemaLookupStrategy is not taken over: the subject is the topic's;");
+    expect("{'messages':{'m':" BOUND("'schemaIdPayloadEncoding':'apicurio-new'") "}}",
+           TOPIC(INT, ""), NO_FRAMING "only the ways of Confluent's serializers are known;");
+    expect("{'messages':{'m':" BOUND("") ",'n':" BOUND("'schemaIdLocation':'header'") "}}",
+           TOPIC("'format':'avro','schema':'[\\'int\\',\\'int\\']'", ""),
+           NO_FRAMING "the messages differ in it, and a topic has one framing;");
+    expect("{'messages':{'m':{'bindings':{'kafka':{'schemaIdLocation':'header'}}}}}",
+           TOPIC("'format':'bytes'", ""),
+           "there is no payload here, so any bytes are taken;" NO_FRAMING
+           "the values have no schema;");
+}
+
+static void test_traits(void **state)
+{
+    (void)state;
+    expect("{'x-t':{'name':'Lost','headers':{'required':['trace']},'correlationId':{}},"
+           "'messages':{'m':{" AVRO("'int'") ",'name':'Own','traits':["
+                                             "{'headers':{'required':['earlier']},'summary':'Says'}"
+                                             ",{'$ref':'#/channels/c/x-t'},"
+                                             "{'bindings':{'kafka':{'schemaIdLocation':'header','"
+                                             "key':{'type':'string'}}}}]}}}",
+           TOPIC(INT ",'framing':'header'", "'type':'Own','headers':{'required':['trace']},'key':{'"
+                                            "format':'string'},'description':'Says',"),
+           "correlationId is not taken over: contracts have no such thing;");
+}
+
+static void test_references_in_other_formats(void **state)
+{
+    (void)state;
+#define X "{'$ref':'#/channels/c/x-s'}"
+    expect("{'x-s':{'schemaFormat':'avro','schema':'int'},'messages':{'m':{" AVRO(
+               "{'$ref':'#/channels/c/x-s/schema'}") "}}}",
+           TOPIC(INT, ""), "");
+    expect("{'x-s':{'schemaFormat':'avro','schema':'int'},'messages':{'m':{" AVRO(X) "}}}",
+           TOPIC(INT, ""), "");
+    /* A named type is defined once, though it refers to itself. */
+    expect("{'x-s':{'type':'record','name':'R','namespace':'n','fields':[{'type':['null'," X
+           "]}]},'messages':{'m':{" AVRO(X) "}}}",
+           TOPIC("'format':'avro','schema':'{\\'type\\':\\'record\\',\\'name\\':\\'R\\',\\'"
+                 "namespace\\':\\'n\\',\\'fields\\':[{\\'type\\':[\\'null\\',\\'n.R\\']}]}'",
+                 ""),
+           "");
+#define TIMES_64(s) TIMES_4(TIMES_4(TIMES_4(s)))
+#define TIMES_4(s)  s s s s
+    expect("{'x-s':[" X "],'messages':{'m':{" AVRO(X) "}}}",
+           TOPIC("'format':'avro','schema':'" TIMES_64("[") "null" TIMES_64("]") "'", ""),
+           "this Avro schema has no end, or is too large, with all that it refers to!");
+    expect("{'x-s':'message M {}','messages':{'m':{'payload':{'schemaFormat':'protobuf','schema':" X
+           "}}}}",
+           TOPIC("'format':'protobuf','schema':'message M {}'", ""), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values),
-        cmocka_unit_test(test_rest),
-        cmocka_unit_test(test_many_messages),
+        cmocka_unit_test(test_values),        cmocka_unit_test(test_rest),
+        cmocka_unit_test(test_many_messages), cmocka_unit_test(test_framing),
+        cmocka_unit_test(test_traits),        cmocka_unit_test(test_references_in_other_formats),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
