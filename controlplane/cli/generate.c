@@ -111,10 +111,26 @@ static void remove_old(const char *folder, const struct generated *g)
     bytes_free(&path);
 }
 
-static int write_all(const char *folder, const struct generated *g)
+/* With those above it. One of these that cannot be made shows in the last. */
+static int make_folder(const char *folder)
 {
+    struct bytes path = {0};
+    for (const char *at = folder; *at != '\0'; at++) {
+        if (*at == '/' && path.n > 0)
+            (void)mkdir(bytes_cstr(&path), 0777);
+        bytes_add_u8(&path, (uint8_t)*at);
+    }
+    bytes_free(&path);
     if (mkdir(folder, 0777) != 0 && errno != EEXIST)
         return cli_fail(CLI_REFUSED, "%s: %s", folder, strerror(errno));
+    return 0;
+}
+
+static int write_all(const char *folder, const struct generated *g)
+{
+    int made = make_folder(folder);
+    if (made != 0)
+        return made;
     for (size_t i = 0; i < g->files_n; i++) {
         int rc = write_file(folder, &g->file[i]);
         if (rc != 0)
