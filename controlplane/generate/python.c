@@ -134,45 +134,90 @@ static struct slice root_name(struct slice type, struct slice topic)
     return from < type.n ? slice_of(type.p + from, type.n - from) : topic;
 }
 
+/* How values, or keys, are written. */
+struct coding {
+    struct slice format, framing, schema; /* framing, schema: empty where there is none */
+    const char *type;
+};
+
+static struct coding coding_of(const struct json_doc *doc, uint32_t k, const char *group,
+                               struct arena *a)
+{
+    uint32_t schema = field(doc, k, group, "schema");
+    struct coding c = {.format = text_of(doc, field(doc, k, group, "format"), a),
+                       .framing = text_of(doc, field(doc, k, group, "framing"), a),
+                       .schema = text_of(doc, schema, a),
+                       .type = "bytes"};
+    if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
+        c.schema = json_raw(doc, schema); /* JSON in place */
+    /* Protobuf's serializers name the message, too: their bytes stay as they are. */
+    if (slice_eq_str(c.framing, "none") || slice_eq_str(c.format, "protobuf"))
+        c.framing = SLICE_NULL;
+    if (!slice_eq_str(c.format, "json") && !slice_eq_str(c.format, "avro") && !c.framing.n) {
+        c.schema = SLICE_NULL;
+        c.format = SLICE_LIT("bytes");
+    }
+    return c;
+}
+
+/* Its classes are added to the module, and what it stands on to the package. */
+static void find_type(struct package *p, struct module *m, struct coding *c, struct slice hint)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    struct json_doc tree = {0};
+    bool avro = slice_eq_str(c->format, "avro");
+    bool typed = avro || slice_eq_str(c->format, "json");
+    if (typed && c->schema.n && !json_parse(&tree, c->schema, &limits, NULL))
+        c->type = avro ? type_of_avro(m, &tree, hint) : type_of_json(m, &tree, hint);
+    module_use(m, c->type);
+    p->avro |= avro;
+    p->framed |= c->framing.n > 0;
+    json_free(&tree);
+}
+
+/* The first arguments of a Topic. */
+static void put_coding(const struct coding *c, struct slice topic, const char *indent,
+                       struct bytes *out)
+{
+    bytes_add_str(out, indent);
+    python_string(topic, out);
+    bytes_printf(out, ",\n%s%s,\n", indent, strcmp(c->type, "None") == 0 ? "type(None)" : c->type);
+    bytes_printf(out, "%sformat=\"%.*s\",\n", indent, SLICE_FMT(c->format));
+    if (c->framing.n)
+        bytes_printf(out, "%sframing=\"%.*s\",\n", indent, SLICE_FMT(c->framing));
+    if (c->schema.n) {
+        bytes_printf(out, "%sschema=", indent);
+        python_string(c->schema, out);
+        bytes_add_str(out, ",\n");
+    }
+}
+
 static void put_module(struct package *p, const struct json_doc *doc, uint32_t k,
-                       struct slice topic, struct slice format, struct slice framing,
-                       struct slice schema)
+                       struct slice topic)
 {
     struct arena *a = &p->out->arena;
     struct module m = {.arena = a};
-    struct json_doc tree = {0};
     struct bytes text = {0};
-    static const struct json_limits limits = {.max_depth = 512};
-    const char *type = "bytes";
-    struct slice hint = root_name(text_of(doc, json_get(doc, k, "type"), a), topic);
-    bool avro = slice_eq_str(format, "avro");
-    bool typed = avro || slice_eq_str(format, "json");
-    if (typed && schema.n && !json_parse(&tree, schema, &limits, NULL))
-        type = avro ? type_of_avro(&m, &tree, hint) : type_of_json(&m, &tree, hint);
-    module_use(&m, type);
+    struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
+    find_type(p, &m, &value, root_name(text_of(doc, json_get(doc, k, "type"), a), topic));
+    if (key.schema.n)
+        find_type(p, &m, &key, SLICE_LIT("Key"));
     put_head(&m, topic, text_of(doc, json_get(doc, k, "description"), a), &text);
     bytes_add_slice(&text, bytes_slice(&m.text));
-    bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n    ", m.classes.n ? "\n\n" : "\n", type);
-    python_string(topic, &text);
-    bytes_printf(&text, ",\n    %s,\n", strcmp(type, "None") == 0 ? "type(None)" : type);
-    bytes_printf(&text, "    format=\"%.*s\",\n", SLICE_FMT(format));
-    if (framing.n)
-        bytes_printf(&text, "    framing=\"%.*s\",\n", SLICE_FMT(framing));
+    bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.classes.n ? "\n\n" : "\n", value.type);
+    put_coding(&value, topic, "    ", &text);
     put_rules(doc, k, a, &text);
-    if (schema.n) {
-        bytes_add_str(&text, "    schema=");
-        python_string(schema, &text);
-        bytes_add_str(&text, ",\n");
+    if (key.schema.n) {
+        bytes_add_str(&text, "    key=Topic(\n");
+        put_coding(&key, topic, "        ", &text);
+        bytes_add_str(&text, "    ),\n");
     }
     bytes_add_str(&text, ")\n");
     struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
     add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
-    p->avro |= avro;
-    p->framed |= framing.n > 0;
     names_free(&m.classes);
     bytes_free(&m.text);
     bytes_free(&text);
-    json_free(&tree);
 }
 
 static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
@@ -181,24 +226,12 @@ static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
     struct slice topic = text_of(doc, json_get(doc, k, "name"), a);
     struct slice format = text_of(doc, field(doc, k, "value", "format"), a);
     struct slice framing = text_of(doc, field(doc, k, "value", "framing"), a);
-    uint32_t schema = field(doc, k, "value", "schema");
-    struct slice text = text_of(doc, schema, a);
-    if (!text.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
-        text = json_raw(doc, schema); /* JSON in place */
-    if (slice_eq_str(framing, "none"))
-        framing = SLICE_NULL;
-    if (slice_eq_str(format, "protobuf") && framing.n) {
+    if (slice_eq_str(format, "protobuf") && framing.n && !slice_eq_str(framing, "none"))
         add_note(p, topic,
                  "its values are bytes here, as Protobuf serializers for registries write them");
-        framing = SLICE_NULL; /* they name the message, too */
-    } else if (slice_eq_str(format, "protobuf") || slice_eq_str(format, "msgpack")) {
+    else if (slice_eq_str(format, "protobuf") || slice_eq_str(format, "msgpack"))
         add_note(p, topic, "its values are bytes here: only JSON and Avro become classes");
-    }
-    if (!slice_eq_str(format, "json") && !slice_eq_str(format, "avro") && !framing.n) {
-        text = SLICE_NULL;
-        format = SLICE_LIT("bytes");
-    }
-    put_module(p, doc, k, topic, format, framing, text);
+    put_module(p, doc, k, topic);
     p->out->topics_n++;
 }
 

@@ -1,6 +1,7 @@
 """The Python package that is made of contracts: what it sends is accepted, what is wrong is refused before it is
 sent, with Writ's own words and place."""
 import datetime
+import functools
 import importlib
 import json
 import os
@@ -147,6 +148,86 @@ def test_framing():
             assert (found["article"] if ".avro." in topic else found["id"]) in ("pen", "o-1"), found
 
 
+def record(name, **fields):
+    return {"type": "record", "name": name, "fields": [{"name": n, "type": t} for n, t in fields.items()]}
+
+
+def package_of(n, folder, name, **topics):
+    """Applies the topics and imports their package."""
+    documents = [{"kind": "Topic", "name": topic, "team": "t", **rest} for topic, rest in topics.items()]
+    status, answer, _ = n.http("POST", "/v1/apply", {"documents": [*WORLD[:2], *documents]})
+    assert status == 200, answer
+    make(os.path.join(folder, name), "--data", n.data)
+    sys.path.insert(0, os.path.join(folder, name))
+    return [importlib.import_module(module) for module in (name, *(f"{name}.{topic}" for topic in topics))]
+
+
+def test_unions():
+    """A record in a union comes back as what it was, with and without a namespace."""
+    union = ["null", {"type": "map", "values": "string"}, record("X", a="string"), record("Y", a="string"),
+             record("far.Z", a="string")]
+    schema = record("E", u=union, again={"type": "array", "items": ["Y", "X"]})
+    with node.Node() as n, tempfile.TemporaryDirectory() as folder:
+        package, one, many, framed = package_of(
+            n, folder, "unions", one={"value": {"format": "avro", "schema": schema}},
+            many={"value": {"format": "avro", "schema": {"type": "array", "items": schema}}},
+            framed={"value": {"format": "avro", "framing": "confluent", "schema": {**schema, "namespace": "near"}}})
+        for m in one, many, framed:
+            values = [m.E(u=u, again=[m.X(a="x"), m.Y(a="y")])
+                      for u in (None, {"a": "1"}, m.X(a="1"), m.Y(a="1"), m.Z(a="1"))]
+            values = [values] if m is many else values
+            with package.Producer(n.kafka, registry=n.me["admin"]) as producer:
+                for value in values:
+                    producer.send(m.TOPIC, value, "k")
+            with package.Consumer(n.kafka, m.__name__, m.TOPIC, registry=n.me["admin"]) as consumer:
+                assert [r.value for _, r in zip(values, consumer)] == values
+        assert "namespace" not in refused(package, lambda: one.TOPIC.encode(one.E(u=None, again=[5])))
+
+
+def test_patterns():
+    """Patterns mean what they mean to the cluster; those that Python cannot read are left to it."""
+    patterns = [r"^\p{L}+$", r"^[\P{Lu}1]$", r"^\W$", r"^\d$", r"^\s$", r"^[^\S]$", r"^(?<x>.)\k<x>$", r"^[^]$", "[]",
+                r"^\u{1F600}$", r"^\uD83D\uDE00$", r"^\cJ$", "^a$", "^.$", r"^[[$.]$", r"(?<!a)a"]
+    schema = {"properties": {**{str(i): {"pattern": p} for i, p in enumerate(patterns)},
+                             "greek": {"pattern": r"^\p{Script=Greek}$"}, "const": {"const": {"pattern": "."}},
+                             "named": {"patternProperties": {r"^\p{Ll}$": {"type": "null"}}, "additionalProperties": False},
+                             "same": {"$ref": "#/properties/named/patternProperties/%5E%5Cp%7BLl%7D$"}}}
+    values = [{str(i): text} for i in range(len(patterns))
+              for text in ("é", "É", "1", "٣", "aa", "a\n", "\n", "\r", "\ufeff", "😀", "$")]
+    values += [{"greek": "λ"}, {"const": {"pattern": "."}}, {"named": {"é": None}}, {"named": {"É": None}}, {"same": 1}]
+    with node.Node() as n, tempfile.TemporaryDirectory() as folder:
+        package, m = package_of(n, folder, "patterns", texts={"value": {"format": "json", "schema": schema}})
+        for value in values:
+            answer = n.http("POST", "/v1/topics/texts/explain", {"value": value})[1]
+            try:
+                m.TOPIC.check(value)
+                ours = ""
+            except package.Invalid as error:
+                ours = error.why
+            assert ours == ("" if answer.get("accepted") else answer["verdict"]["detail"]), (value, ours, answer)
+
+
+def test_keys():
+    """Keys are written, judged and read by their own schema."""
+    value = {"format": "bytes"}
+    keys = {"number": {"format": "avro", "framing": "confluent", "schema": '"long"'},
+            "named": {"format": "avro", "framing": "header", "schema": record("Id", id="int")},
+            "plain": {"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "integer"}}}},
+            "text": {"format": "string"}}
+    with node.Node() as n, tempfile.TemporaryDirectory() as folder:
+        package, number, named, plain, text = package_of(
+            n, folder, "keys", **{name: {"value": value, "key": key} for name, key in keys.items()})
+        for m, good, bad, words in (
+                (number, 7, "7", "key.invalid: the key: "), (named, named.Id(id=7), named.Id(id="7"), "key.invalid at /id"),
+                (plain, plain.Key(id=7), plain.Key(id="7"), "key.invalid at /id: the key: must be integer"),
+                (text, b"k", b"\xff", "key.invalid: the key is not UTF-8 text")):
+            with package.Producer(n.kafka, registry=n.me["admin"]) as producer:
+                producer.send(m.TOPIC, b"v", good)
+                assert refused(package, functools.partial(producer.send, m.TOPIC, b"v", bad)).startswith(words)
+            with package.Consumer(n.kafka, m.__name__, m.TOPIC, registry=n.me["admin"]) as consumer:
+                assert next(iter(consumer)).typed_key == good
+
+
 def change(r, value):
     """The value with something else in some place."""
     if isinstance(value, dict) and value and r.random() < 0.9:
@@ -195,7 +276,7 @@ def test_any_schema():
             path = os.path.join(folder, "all.json")
             with open(path, "w", encoding="utf-8") as f:
                 json.dump(catalogues.randomly(seed) + catalogues.suite("draft7"), f)
-            make(os.path.join(folder, "all"), "-f", path)
+            make(os.path.join(folder, "not", "there", "all"), "-f", path)
 
 
 if __name__ == "__main__":

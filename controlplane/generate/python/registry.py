@@ -1,4 +1,4 @@
-"""How values name their schema, for topics whose contract asks for that (framing): by the number, or the GUID, that
+"""How values and keys name their schema, for topics whose contract asks for that (framing): by the number, or the GUID, that
 the cluster's schema registry has given it."""
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 
 from ._writ import Invalid
 
-HEADER = "__value_schema_id"  # the name of the header, where it is one
+_HEADER = "__{}_schema_id"  # of "value" or "key": the name of the header, where it is one
 _TYPES = {"json": "JSON", "avro": "AVRO", "msgpack": "MSGPACK"}
 _PREFIX, _GUID = 5, 17  # bytes: 0 and the number; 1 and the GUID
 
@@ -44,19 +44,19 @@ class Registry:
                 return found
         raise ConnectionError(f"no registry answers at {', '.join(self._urls)}: {failed}")
 
-    def _name(self, topic: str, kind: str, schema: str) -> tuple[int, uuid.UUID]:
-        if topic not in self._names:
-            subject = "/subjects/" + urllib.parse.quote(topic + "-value", safe="")
-            found = self._ask(subject, {"schema": schema, "schemaType": _TYPES[kind]})
-            self._names[topic] = found["id"], uuid.UUID(found["guid"])
-        return self._names[topic]
+    def _name(self, subject: str, kind: str, schema: str) -> tuple[int, uuid.UUID]:
+        if subject not in self._names:
+            path = "/subjects/" + urllib.parse.quote(subject, safe="")
+            found = self._ask(path, {"schema": schema, "schemaType": _TYPES[kind]})
+            self._names[subject] = found["id"], uuid.UUID(found["guid"])
+        return self._names[subject]
 
-    def add(self, topic: str, kind: str, schema: str, framing: str, data: bytes,
+    def add(self, topic: str, part: str, kind: str, schema: str, framing: str, data: bytes,
             headers: list[tuple[str, bytes | None]]) -> bytes:
-        """The value as it is sent; a header is added to the others."""
-        number, guid = self._name(topic, kind, schema)
+        """The part ("value" or "key") as it is sent; a header is added to the others."""
+        number, guid = self._name(f"{topic}-{part}", kind, schema)
         if framing == "header":
-            headers.append((HEADER, b"\1" + guid.bytes))
+            headers.append((_HEADER.format(part), b"\1" + guid.bytes))
             return data
         return b"\0" + number.to_bytes(4, "big") + data
 
@@ -68,9 +68,10 @@ class Registry:
         return self._schemas[path]
 
 
-def split(framing: str, data: bytes, headers: tuple[tuple[str, bytes | None], ...]) -> tuple[int | uuid.UUID, bytes]:
-    """What names the value's schema, and the value alone."""
-    given = dict(headers).get(HEADER) if framing == "header" else data[:_PREFIX]
+def split(part: str, framing: str, data: bytes,
+          headers: tuple[tuple[str, bytes | None], ...]) -> tuple[int | uuid.UUID, bytes]:
+    """What names the part's schema, and the part alone."""
+    given = dict(headers).get(_HEADER.format(part)) if framing == "header" else data[:_PREFIX]
     if framing == "header" and given and len(given) >= _GUID and given[0] == 1:
         return uuid.UUID(bytes=given[1:_GUID]), data
     if framing == "confluent" and given and len(given) == _PREFIX and given[0] == 0:

@@ -16,9 +16,13 @@ import dataclasses
 import datetime
 import functools
 import importlib
+import itertools
 import json
+import re
+import sys
 import types
 import typing
+import unicodedata
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any, Generic, Literal, TypeVar, Union
@@ -114,7 +118,8 @@ def _typed_choice(choices: Sequence[Any], data: Any) -> Any:
         if not dataclasses.is_dataclass(kind) or not isinstance(data, dict):
             return 0
         return len(data.keys() - {_name(f) for f in dataclasses.fields(kind)})
-    for kind in sorted(choices, key=strangers):
+    name = getattr(data, "AVRO", None)  # records of Avro's unions come with their names, maps with none
+    for kind in sorted(choices, key=lambda kind: (getattr(kind, "AVRO", None) != name, strangers(kind))):
         try:
             return _typed(kind, data)
         except _Unfit:
@@ -162,6 +167,95 @@ def _typed(kind: Any, data: Any) -> Any:
     if dataclasses.is_dataclass(kind) and isinstance(kind, type):
         return _typed_class(kind, data)
     return _typed_scalar(kind, data)
+
+
+# ---- JSON Schema's patterns are ECMA-262's; jsonschema hands them to Python's re ----
+
+_TOKEN = re.compile(r"\\[pPu]\{[^}]*\}|\\u[dD][89abAB]..\\u[dD][c-fC-F]..|\\k<[^>]*>|\\c[A-Za-z]|\\.|.", re.DOTALL)
+_SPACES = "\t\n\v\f\r\u2028\u2029\ufeff"  # and the category Zs
+_CATEGORY = re.compile(r"\\[pP]\{(?:gc=|General_Category=)?(L[ultmo]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?"
+                       r"|C[cfson]?)\}")
+
+
+@functools.cache
+def _ranges(category: str, more: str, wanted: bool) -> str:
+    """For a class: the characters that are of a category or in more, or all others."""
+    def is_in(code: int) -> bool:
+        return unicodedata.category(chr(code)).startswith(category) or chr(code) in more
+    runs = (list(run) for found, run in itertools.groupby(range(sys.maxunicode + 1), is_in) if found == wanted)
+    return "".join(f"\\U{run[0]:08x}-\\U{run[-1]:08x}" for run in runs)
+
+
+def _escape(token: str, in_class: bool) -> str:
+    category = _CATEGORY.fullmatch(token)
+    if category or token in (r"\s", r"\S"):
+        ranges = _ranges(category[1] if category else "Zs", "" if category else _SPACES, token[1].islower())
+        return ranges if in_class else f"[{ranges}]"
+    if token.startswith(r"\u{"):
+        return r"\U" + token[3:-1].lstrip("0").zfill(8)
+    if token.startswith(r"\u") and len(token) > 2:  # a pair of surrogates
+        return str(json.loads(f'"{token}"'))
+    if token.startswith(r"\k<"):
+        return f"(?P={token[3:-1]})"
+    return f"\\x{ord(token[2]) % 32:02x}" if token.startswith(r"\c") and len(token) > 2 else token
+
+
+class _Pattern(str):
+    """A pattern as re reads it; in words it is the schema's own. What re has no way to say stays, and raises
+    re.error when it is used."""
+
+    __slots__ = ("own",)
+    own: str
+
+    def __format__(self, _: str) -> str:
+        return self.own
+
+
+def _pattern(own: str) -> _Pattern:
+    out: list[str] = []
+    begun = None  # where in out the class at hand begins
+    for token in _TOKEN.findall(own):
+        if token[0] == "\\":
+            out.append(_escape(token, begun is not None))
+        elif begun is None:
+            begun = len(out) if token == "[" else None
+            if out[-3:] == ["(", "?", "<"] and token not in "=!":
+                out[-1] = "P<"
+            out.append({"$": r"\Z", ".": r"[^\n\r\u2028\u2029]"}.get(token, token))
+        elif token == "]":
+            whole = "".join(out[begun:]) + "]"
+            out[begun:], begun = [{"[]": "(?!)", "[^]": "(?s:.)"}.get(whole, whole)], None
+        else:
+            out.append("\\" + token if token in "[&~|" else token)
+    pattern = _Pattern(f"(?a:{''.join(out)})")
+    pattern.own = own
+    return pattern
+
+
+class _ByPattern(dict[str, Any]):
+    """patternProperties, into which a $ref leads by the schema's own pattern."""
+
+    def __missing__(self, own: str) -> Any:
+        return dict(self)[_pattern(own)]
+
+
+def _for_re(schema: Any) -> Any:
+    """The schema with its patterns translated."""
+    if isinstance(schema, list):
+        return [_for_re(item) for item in schema]
+    if not isinstance(schema, dict):
+        return schema
+    found = dict(schema)
+    for word, value in schema.items():
+        if word == "pattern" and isinstance(value, str):
+            found[word] = _pattern(value)
+        elif word == "patternProperties" and isinstance(value, dict):
+            found[word] = _ByPattern({_pattern(name): _for_re(v) for name, v in value.items()})
+        elif word in ("properties", "$defs", "definitions", "dependentSchemas", "dependencies") and isinstance(value, dict):
+            found[word] = {name: _for_re(v) for name, v in value.items()}  # names, not keywords
+        elif word not in ("const", "enum"):
+            found[word] = _for_re(value)
+    return found
 
 
 # ---- JSON Schema's verdicts in Writ's words ----
@@ -230,6 +324,7 @@ class Topic(Generic[T]):
     signed_headers: tuple[str, ...] = ()
     most_bytes: int = 1 << 20
     deletes: bool = False
+    key: Topic[Any] | None = None  # where keys have a schema: their type, format and framing
 
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
@@ -261,13 +356,16 @@ class Topic(Generic[T]):
 
     @functools.cached_property
     def _validator(self) -> Any:
-        schema = json.loads(self.schema, parse_float=Decimal)
+        schema = _for_re(json.loads(self.schema, parse_float=Decimal))
         kind = jsonschema.validators.validator_for(schema, default=jsonschema.Draft202012Validator)
         return kind(schema, format_checker=kind.FORMAT_CHECKER if self.formats_count else None)
 
     def check(self, data: Any) -> None:
         """Raises Invalid where JSON breaks the schema; data as json.loads gives it."""
-        errors = list(self._validator.iter_errors(data))
+        errors = []
+        with contextlib.suppress(re.error):  # a pattern that re cannot read: the cluster judges the rest
+            for error in self._validator.iter_errors(data):
+                errors.append(error)  # noqa: PERF402 (those before such a pattern are kept)
         if errors:
             rules = list(_WORDS)
             first = min(errors, key=lambda e: (_place(data, e.absolute_path),
@@ -281,13 +379,24 @@ def _registry(urls: str | None) -> Any:
     return importlib.import_module("._registry", __package__).Registry(urls) if urls else None  # few topics need it
 
 
-def _needs_registry(topic: Topic[Any]) -> ValueError:
-    return ValueError(f"the values of {topic.name} name their schema: give registry=, the address of the cluster's "
+def _needs_registry(topic: Topic[Any], part: str = "value") -> ValueError:
+    return ValueError(f"the {part}s of {topic.name} name their schema: give registry=, the address of the cluster's "
                       "schema registry")
 
 
 def _bytes(value: str | bytes | None) -> bytes | None:
     return value.encode() if isinstance(value, str) else value
+
+
+@contextlib.contextmanager
+def _of_key() -> Iterator[None]:
+    """What is wrong with a key has a code of its own."""
+    try:
+        yield
+    except Invalid as error:
+        if not error.code.startswith("payload."):
+            raise
+        raise Invalid("key.invalid", error.path, "the key: " + error.why) from None
 
 
 class Producer(contextlib.AbstractContextManager["Producer"]):
@@ -302,28 +411,46 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         self._registry = _registry(registry)
         self._refusals: list[Refusal] = []
 
-    def send(self, topic: Topic[T], value: T | None, key: str | bytes | None = None, headers: Headers = ()) -> None:
-        """Hands a record to the client, which sends it soon. value None: a tombstone. Raises Invalid, and sends
-        nothing, where the cluster would refuse it; what the cluster refuses all the same is told by flush."""
-        data = None if value is None else topic.encode(value)
+    def send(self, topic: Topic[T], value: T | None, key: object = None, headers: Headers = ()) -> None:
+        """Hands a record to the client, which sends it soon. value None: a tombstone. key: a value of the keys'
+        schema, or without one a text or bytes. Raises Invalid, and sends nothing, where the cluster would refuse it;
+        what the cluster refuses all the same is told by flush."""
         pairs = headers.items() if isinstance(headers, Mapping) else headers
         sent = [(name, _bytes(v)) for name, v in pairs]
-        if data is not None and topic.framing != "none":
-            if not self._registry:
-                raise _needs_registry(topic)
-            data = self._registry.add(topic.name, topic.format, topic.schema, topic.framing, data, sent)
-        self._check(topic, _bytes(key), data, sent)
+        key_data = self._key(topic, key, sent)
+        data = None if value is None else self._encode(topic, "value", value, sent)
+        self._check(topic, key_data, data, sent)
         if self._signer:
-            signature = self._signer.sign(topic.name, _bytes(key), data, sent, topic.signed_headers)
+            signature = self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers)
             sent.append((SIGNATURE_HEADER, signature))
         while True:
             try:
-                self._client.produce(topic.name, value=data, key=_bytes(key), headers=typing.cast(Any, sent),
+                self._client.produce(topic.name, value=data, key=key_data, headers=typing.cast(Any, sent),
                                      on_delivery=self._delivered)
                 break
             except BufferError:  # the client has enough to do
                 self._client.poll(0.1)
         self._client.poll(0)
+
+    def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
+        data = topic.encode(value)
+        if topic.framing == "none":
+            return data
+        if not self._registry:
+            raise _needs_registry(topic, part)
+        return bytes(self._registry.add(topic.name, part, topic.format, topic.schema, topic.framing, data, headers))
+
+    def _key(self, topic: Topic[Any], key: object, headers: list[tuple[str, bytes | None]]) -> bytes | None:
+        if key is None:
+            return None
+        if topic.key:
+            with _of_key():
+                return self._encode(topic.key, "key", key, headers)
+        if not isinstance(key, (str, bytes)):
+            raise TypeError(f"a key of {topic.name} is a text or bytes, not {type(key).__name__}")
+        if topic.key_text and isinstance(key, bytes) and key.decode(errors="ignore").encode() != key:
+            raise Invalid("key.invalid", "", "the key is not UTF-8 text")
+        return _bytes(key)
 
     def _check(self, topic: Topic[Any], key: bytes | None, data: bytes | None,
                headers: list[tuple[str, bytes | None]]) -> None:
@@ -377,11 +504,23 @@ class Record(Generic[T]):
         """The value; a tombstone has none and raises Invalid (data is None)."""
         if self.data is None:
             raise Invalid("payload.invalid", "", "the value is null")
-        if self.topic.framing == "none":
-            return self.topic.decode(self.data)
-        split = importlib.import_module("._registry", __package__).split
-        name, data = split(self.topic.framing, self.data, self.headers)
-        return self.topic.decode(data, self.registry.schema(name) if self.topic.format == "avro" else None)
+        return self._decode(self.topic, "value", self.data)
+
+    @functools.cached_property
+    def typed_key(self) -> Any:
+        """The key as a value of the keys' schema; without one, key."""
+        if self.key is None or self.topic.key is None:
+            return self.key
+        with _of_key():
+            return self._decode(self.topic.key, "key", self.key)
+
+    def _decode(self, topic: Topic[T], part: str, data: bytes) -> T:
+        if topic.framing == "none":
+            return topic.decode(data)
+        if topic.format == "avro" and not self.registry:
+            raise _needs_registry(topic, part)
+        name, data = importlib.import_module("._registry", __package__).split(part, topic.framing, data, self.headers)
+        return topic.decode(data, self.registry.schema(name) if topic.format == "avro" else None)
 
 
 class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
