@@ -51,8 +51,8 @@ enum disk_queue {
      * journal files. One writer, strictly in order; a shell may serve it with the writer of
      * DISK_FILES at the price of latency. The store itself orders it against the other queues. */
     DISK_BACKGROUND,
-    /* The first of several: syncs of segments that acknowledgements wait for. Each partition has
-     * its place in one of them, so that several files are synced at a time. */
+    /* The first of several: writes and syncs of what is written once. Each partition has its place
+     * in one of them, so that several files are served at a time. */
     DISK_DATA,
 };
 enum { DISK_DATA_N = 4, DISK_QUEUES_N = DISK_DATA + DISK_DATA_N };

@@ -433,6 +433,11 @@ static inline uint64_t log_batch_weight(const struct store *s, uint64_t bytes)
 {
     return bytes < s->config.stored_from_bytes / LOG_SMALL_PART ? bytes / LOG_SMALL_TIMES : bytes;
 }
+/* Where its runs are written and synced: beside those of others, and not before small batches. */
+static inline enum disk_queue log_run_queue(const struct plog *p)
+{
+    return (enum disk_queue)(DISK_DATA + p->no % DISK_DATA_N);
+}
 struct log_row *log_row_new(struct store *s, enum log_row_kind kind);
 void log_row_free(struct store *s, struct log_row *r);
 void log_row_part(struct log_row *r, struct buf *b, struct slice bytes);

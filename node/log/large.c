@@ -149,8 +149,7 @@ void log_run_written(struct store *s, const struct log_row *r, struct disk_ops *
     log_path_segment(&p->id, r->segment, r->generation, ".log", path);
     struct log_row *sync = log_row_new(s, ROW_RUN_SYNC);
     sync->position = p->no;
-    enum disk_queue queue = (enum disk_queue)(DISK_DATA + p->no % DISK_DATA_N);
-    disk_ops_add(ops, queue, DISK_SYNC, path)->id = sync->id;
+    disk_ops_add(ops, log_run_queue(p), DISK_SYNC, path)->id = sync->id;
 }
 
 /* What waited for it is free; its own batches need no body in the journal if they are stored. */

@@ -140,7 +140,8 @@ void log_row_issue(const struct log_row *r, struct disk_ops *ops)
     } else {
         log_path_segment(&r->plog->id, r->segment, r->generation, ".log", path);
     }
-    struct disk_op *op = disk_ops_add(ops, DISK_FILES, kinds[r->kind], path);
+    struct disk_op *op =
+        disk_ops_add(ops, r->run ? log_run_queue(r->plog) : DISK_FILES, kinds[r->kind], path);
     op->id = r->id;
     op->offset = r->position;
     for (uint32_t i = 0; i < r->parts_n; i++) {

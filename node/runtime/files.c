@@ -281,6 +281,18 @@ static int execute_write(struct files *f, const struct disk_op *op, bool sync)
     return rc;
 }
 
+/* Not posix_fallocate: where the file system cannot reserve, that writes zeros into the file, and
+ * another writer may be putting records there. */
+static int execute_allocate(struct files *f, const struct disk_op *op)
+{
+    struct fdcache_file *file = get(f, op->path, true);
+    if (!file)
+        return -errno;
+    int rc = op->offset && fallocate(file->fd, 0, 0, (off_t)op->offset) < 0 ? -errno : 0;
+    fdcache_put(file);
+    return rc == -EOPNOTSUPP ? 0 : rc;
+}
+
 int files_execute(struct files *f, const struct disk_op *op)
 {
     struct disk *d = &f->disk;
@@ -294,7 +306,7 @@ int files_execute(struct files *f, const struct disk_op *op)
     case DISK_TRUNCATE:
         return files_truncate(d, op->path, op->offset);
     case DISK_ALLOCATE:
-        return files_allocate(d, op->path, op->offset);
+        return execute_allocate(f, op);
     case DISK_REMOVE:
         return files_remove(d, op->path);
     case DISK_MAKE_DIR:
