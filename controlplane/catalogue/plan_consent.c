@@ -228,12 +228,26 @@ static bool is_narrow(const struct grant *g)
             g->role == ACCESS_ROLE_PRODUCER || g->role == ACCESS_ROLE_CONSUMER);
 }
 
+/* Is it about topics that are not there, or about others' groups? A topic's owners may take back
+ * what was allowed with their topic, groups included, but not what was denied. */
+static bool is_beyond_teams(struct plan *p, const struct grant *g)
+{
+    for (size_t i = 0; i < g->topics.n; i++) {
+        struct slice pattern = g->topics.item[i];
+        bool prefix = pattern.n && pattern.p[pattern.n - 1] == '*';
+        size_t first = view_topic_find(p->v, slice_of(pattern.p, pattern.n - prefix));
+        if (first >= p->v->topics_n ||
+            !policy_grant_covers(pattern, view_topic_at(p->v, first)->name))
+            return true;
+    }
+    return (!g->topics.n || g->deny) &&
+           !(are_own(p, &g->groups) && are_own(p, &g->transactional_ids));
+}
+
 bool consent_owns_grant(struct plan *p, const struct grant *g)
 {
-    if (!is_narrow(g))
+    if (!is_narrow(g) || is_beyond_teams(p, g))
         return false;
-    if (!g->topics.n) /* as Kafka's ACLs are: for groups alone */
-        return are_own(p, &g->groups) && are_own(p, &g->transactional_ids);
     for (size_t i = 0; i < p->v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
@@ -264,11 +278,13 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
 /* A Grant that is others' is replaced: whose it was agrees, also where it says nothing any more. */
 static void ask_former_owners(struct plan *p, const struct grant *now, const struct grant *was)
 {
-    if (!was->topics.n)
-        wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena,
-                              "Grant %.*s was about groups or transactional ids of others",
-                              SLICE_FMT(was->name)));
+    if (is_beyond_teams(p, was))
+        wait_for(
+            p, SLICE_NULL,
+            arena_printf(
+                &p->arena,
+                "Grant %.*s was about topics to come, or groups or transactional ids of others",
+                SLICE_FMT(was->name)));
     for (size_t i = 0; i < p->v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);

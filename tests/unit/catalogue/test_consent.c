@@ -350,6 +350,26 @@ static void test_members_are_no_administrators(void **state)
     world_close(&w);
 }
 
+/* What an administrator has said of topics to come, or denied of others' groups, is no team's. */
+static void test_grants_beyond_teams(void **state)
+{
+    (void)state;
+    static const char *const theirs[] = {
+        GRANT(READS("\"later\"")), GRANT(READS("\"free\",\"hr.*\"")),
+        GRANT("\"effect\":\"deny\",\"groups\":[\"*\"]," READS("\"free\""))};
+    struct world w;
+    open(&w);
+    for (size_t i = 0; i < sizeof theirs / sizeof *theirs; i++) {
+        world_must(&w, theirs[i], true);
+        expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
+        assert_int_equal(waiting(&w), i + 1);
+    }
+    world_must(&w, GRANT("\"groups\":[\"*\"]," READS("\"fr*\"")), true);
+    expect(ask(&w, by_owner(&w, GRANT(READS("\"free\""))), "ann", NULL, 0), ERR_OK, "");
+    assert_int_equal(waiting(&w), sizeof theirs / sizeof *theirs);
+    world_close(&w);
+}
+
 static void test_ends_by_itself(void **state)
 {
     (void)state;
@@ -382,6 +402,7 @@ int main(void)
         cmocka_unit_test(test_an_amended_grant_waits),
         cmocka_unit_test(test_members_are_no_administrators),
         cmocka_unit_test(test_ends_by_itself),
+        cmocka_unit_test(test_grants_beyond_teams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
