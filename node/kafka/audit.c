@@ -74,6 +74,10 @@ static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n)
 {
+    /* The chain is for ever, and who has not logged in could add to it without end. */
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    if (!c || (c->node != PEER_OPERATOR && !strcmp(c->principal, "anonymous")))
+        return;
     for (size_t i = 0; i < n;) {
         if (error[i]) {
             i++;
@@ -89,7 +93,7 @@ void audit_groups_deleted(struct broker *b, struct request_row *row, const struc
         }
         r->config = name;
         r->config_n = taken;
-        if (!catalogue_tell(b, r, row->conn, taken, groups_told))
+        if (!catalogue_tell(b, r, c, taken, groups_told))
             groups_told(b, NULL, taken, NULL);
     }
 }

@@ -48,7 +48,17 @@ static void delete_begin(struct broker *b, struct request_row *row)
         delete_answer(b, row);
 }
 
+/* The deletions go on without the client. */
+static bool delete_abandon(struct broker *b, struct request_row *row)
+{
+    const struct wire_delete_groups_request *req = row->request;
+    if (b->fx) /* else the broker itself ends */
+        audit_groups_deleted(b, row, req->groups_names, row->work, (size_t)req->groups_names_n);
+    return true;
+}
+
 const struct handler handler_delete_groups = {
     .begin = delete_begin,
+    .abandon = delete_abandon,
     .group_reply = delete_reply,
 };

@@ -15,7 +15,7 @@ import tempfile
 import threading
 import time
 
-from cluster import Cluster
+from cluster import Cluster, free_address
 from issuer import Issuer
 
 from node import BINARY, ROOT, Node, main, wait
@@ -125,14 +125,14 @@ def test_audit_finds_by_target():
     with Cluster() as c:
         c.writ("apply", "-f", "-", stdin=DOCUMENTS + "---\n{kind: Team, name: billing, members: [bob]}")
         c.produce("shop.orders", ["{}"])
-        for group in "by-api", "by-kafka":
+        for group in "by-nobody", "by-api":
             subprocess.run(["kcat", "-b", c.kafka, "-G", group, "-X", "auto.offset.reset=earliest", "-c", "1", "shop.orders"],
                            capture_output=True, timeout=120, check=True)
-        c.writ("delete", "group", "by-api", "--reason", "no longer used")
         for node in c.status["nodes"]:  # one is its coordinator
-            kafka_says(node["kafka"], (42, 0, struct.pack(">i", 1) + text("by-kafka")))
+            kafka_says(node["kafka"], (42, 0, struct.pack(">i", 1) + text("by-nobody")))
+        c.writ("delete", "group", "by-api", "--reason", "no longer used")
         wait(lambda: found("Group/by-api") == {("admin", "group.delete", None)})
-        wait(lambda: found("Group/by-kafka") == {("anonymous", "group.delete", None)})
+        assert not found("Group/by-nobody") and "by-nobody" not in c.writ("get", "groups").stdout
         assert "no longer used" in c.writ("audit", "--target", "Group/by-api").stdout
 
         c.writ("user", "add", "bob", "--password-file", "-", stdin="words of bob")
@@ -149,6 +149,29 @@ def test_audit_finds_by_target():
         assert not found("Node/7")
         kafka_says(c.me["kafka"], (20, 1, struct.pack(">i", 1) + text("shop.orders") + struct.pack(">i", 1000)))
         wait(lambda: ("anonymous", "DeleteTopics", "TOPIC_AUTHORIZATION_FAILED") in found("Topic/shop.orders"))
+
+
+def test_audit_has_who_hung_up():
+    """A group that a user deletes is recorded, whether the client waits for the answer or not."""
+    def frame(key, version, body):
+        return struct.pack(">ihhih", 10 + len(body), key, version, 1, 0) + body
+
+    address = free_address()
+    with Node("--governance", "off", "--set", "group-initial-rebalance-delay=0s",
+              "--set", f"listener=inside={address} login=scram-sha-256,plain") as n:
+        assert n.http("PUT", "/v1/users/bob", {"password": "words of bob"})[0] < 300
+        n.produce("t", ["1"])
+        for group in b"waits", b"hangs-up":
+            n.kcat("-G", group.decode(), "-X", "auto.offset.reset=earliest", "-c", "1", "t")
+            with socket.create_connection(address.rsplit(":", 1), timeout=60) as s:
+                for asked in frame(17, 1, b"\0\5PLAIN"), frame(36, 0, struct.pack(">i", 17) + b"\0bob\0words of bob"):
+                    s.sendall(asked)
+                    s.recv(struct.unpack(">i", s.recv(4, socket.MSG_WAITALL))[0], socket.MSG_WAITALL)
+                s.sendall(frame(42, 0, struct.pack(">ih", 1, len(group)) + group))
+                if group == b"waits":
+                    s.recv(100)
+            path = f"/v1/audit?target=Group/{group.decode()}"
+            wait(lambda path=path: [i["principal"] for i in n.http("GET", path)[1]["items"]] == ["bob"])
 
 
 def test_backup_has_tokens():
