@@ -68,6 +68,7 @@ def test_space_of_deleted_files_comes_back():
         fill(n, "t", 80)
         n.produce("small", ["a"])
         forget(segments(n)[0])
+        assert metric(n, "writ_segment_written_bytes_total") > 168 * len(LINE)
         assert read(n, "t") == 168 and n.consume("small") == ["a"]
         delete(n, "t")
         delete(n, "small")
