@@ -209,7 +209,8 @@ static int open_subjects(struct import *m)
         cJSON_AddStringToObject(body, "mode", "IMPORT");
         int status = tell(m, "PUT", "/mode", subject_name(m, i), "?force=true", body, &a);
         const char *why = answer_text(a.json, "message");
-        m->skipped[i] = status == 422 && strstr(why, "has a contract") != NULL;
+        m->skipped[i] = status == 422 && (strstr(why, "has a contract") != NULL ||
+                                          strstr(why, "was deleted and is kept") != NULL);
         if (m->skipped[i]) {
             m->contracts++;
             (void)fprintf(stderr, "left out: %s: its topic has a contract\n", subject_name(m, i));
@@ -246,6 +247,11 @@ static int write_version(struct import *m, struct found *f, bool last)
 {
     struct answer a = {0};
     const char *name = subject_name(m, f->subject);
+    if (f->deleted && is_here(m, f)) { /* as it is here, it stays */
+        f->done = true;
+        m->made++;
+        return 0;
+    }
     int status = tell(m, "POST", "/subjects", name, "/versions", f->schema, &a), rc = 0;
     const char *why = answer_text(a.json, "message");
     f->done = last || status != 422 || strstr(why, "no schema reference found") == NULL;
@@ -308,7 +314,9 @@ static int copy_level(struct import *m, const char *name)
         path_add(&path, name);
     cJSON *config = ask(m, bytes_cstr(&path), &status);
     const char *level = answer_text(config, "compatibilityLevel");
-    if (config != NULL && level[0] != '\0') {
+    /* Every registry has a level for all; its default says nothing against one that is set here. */
+    bool is_default = !name[0] && strcmp(level, "BACKWARD") == 0;
+    if (config != NULL && level[0] != '\0' && !is_default) {
         cJSON *body = cJSON_CreateObject();
         cJSON_AddStringToObject(body, "compatibility", level);
         rc = must(tell(m, "PUT", "/config", name, "", body, &a), &a, "the level",

@@ -149,7 +149,10 @@ def test_move_with_what_is_deleted() -> None:
         assert new.http("DELETE", "/subjects/s")[1]["error_code"] == 42205
         for url, subject in (here, "own"), (there, "clash"), (there, "later"):
             assert ask(url, "POST", f"/subjects/{subject}/versions", order(ID, {**NOTE, "name": subject}))[0] == 200
+        assert old.http("DELETE", "/subjects/:.dev:s")[0] == old.http("DELETE", "/config")[0] == 200
         assert move() == 1
+        assert ask(here, "GET", "/subjects/:.dev:s/versions")[1] == [1]
+        assert ask(here, "GET", "/config")[1]["compatibilityLevel"] == "FORWARD"
         assert ask(here, "GET", "/subjects/later/versions/1") == ask(there, "GET", "/subjects/later/versions/1")
 
 
