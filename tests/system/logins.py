@@ -3,7 +3,6 @@ backups."""
 import base64
 import http.client
 import os
-import random
 import subprocess
 import sys
 from typing import Any
@@ -33,7 +32,7 @@ def is_refused(server: str, password: str) -> bool:
 
 
 def test_logins_while_a_node_dies() -> None:
-    base = random.randrange(2100, 3200)
+    base = node.port_stem()
     servers = ",".join(f"127.0.0.1:{base}{i}" for i in (1, 2, 3))
     with Cluster("--governance", "off", "--set", f"listener=inside=127.0.0.1:{base}%i {LOGIN}") as c:
         password = c.writ("user", "add", "alice").stdout.strip()
@@ -64,7 +63,7 @@ def test_logins_while_a_node_dies() -> None:
 
 def test_backup_has_users() -> None:
     """And whether rights count: what comes back is not open to everybody."""
-    port = random.randrange(21000, 32000)
+    port = node.port_stem() * 10 + 1
     listener = ("--governance", "off", "--set", f"listener=inside=127.0.0.1:{port} {LOGIN}")
     server = f"127.0.0.1:{port}"
 

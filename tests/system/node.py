@@ -4,7 +4,9 @@ import http.client
 import inspect
 import json
 import os
+import random
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -131,6 +133,20 @@ class Node:
         part = ["-p", str(partition)] if partition is not None else []
         out = self.kcat("-C", "-t", topic, *part, "-o", "beginning", "-e", "-q").stdout
         return out.splitlines()
+
+
+def is_free(port):
+    with socket.socket() as s:
+        return s.connect_ex(("127.0.0.1", port)) != 0
+
+
+STEMS = iter(random.sample(range(1100, 2000), 900))
+
+
+def port_stem():
+    """With 1, 2 or 3 behind it a free port, and another one each time. They lie below those of deploy/dev-cluster,
+    whose nodes may be down just now."""
+    return next(stem for stem in STEMS if all(is_free(stem * 10 + n) for n in (1, 2, 3)))
 
 
 def parse(data):

@@ -1,13 +1,11 @@
 """What the pages tell a stranger to type works, and their links lead somewhere."""
 import os
-import random
 import re
-import socket
 import subprocess
 import sys
 import tempfile
 
-from node import BINARY, ROOT, Node, main
+from node import BINARY, ROOT, Node, main, port_stem
 
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
@@ -24,17 +22,10 @@ def code(page, heading, language):
     return next(m[2] for m in FENCED.finditer(below) if m[1] == language)
 
 
-def free(port):
-    with socket.socket() as s:
-        return s.connect_ex(("127.0.0.1", port)) != 0
-
-
 def with_free_ports(lines):
     """Ports 909N, 919N, ... become others that nobody uses."""
     for named in ("909", "919", "929", "939"):
-        other = next(p for p in iter(lambda: random.randrange(1100, 3200), None)
-                     if all(free(p * 10 + n) for n in (1, 2, 3)))
-        lines = re.sub(rf"\b{named}(?=[1-3]\b|\$i)", str(other), lines)
+        lines = re.sub(rf"\b{named}(?=[1-3]\b|\$i)", str(port_stem()), lines)
     return lines
 
 

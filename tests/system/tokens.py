@@ -4,7 +4,6 @@ import base64
 import json
 import os
 import pathlib
-import random
 import resource
 import signal
 import socket
@@ -18,7 +17,7 @@ import time
 from cluster import Cluster, free_address
 from issuer import Issuer
 
-from node import BINARY, ROOT, Node, main, wait
+from node import BINARY, ROOT, Node, main, port_stem, wait
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates
@@ -392,7 +391,7 @@ def in_memory(memory, maps, secret):
 
 def test_marked_secrets():
     """What must stay secret is in nothing that a cluster writes or tells."""
-    base = random.randrange(2100, 3200)
+    base = port_stem()
     login = f"listener=inside=127.0.0.1:{base}%i login=plain,scram-sha-256,oauthbearer"
     with Issuer() as issuer, tempfile.TemporaryDirectory(prefix="writ-keys-") as keys, \
             Cluster("--set", login, "--set", f"oauth-issuer={issuer.url}", "--set", "oauth-audience=writ",
