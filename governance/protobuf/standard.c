@@ -2,9 +2,9 @@
 #include "protobuf/standard.h"
 
 #define IN(package) "syntax = \"proto3\"; package " package "; "
-#define GOOGLE(file, body)                                                                         \
+#define GOOGLE(file, ...)                                                                          \
     {                                                                                              \
-        "google/type/" file ".proto", IN("google.type") body                                       \
+        "google/type/" file ".proto", IN("google.type") __VA_ARGS__                                \
     }
 #define USES(file)          "import \"google/protobuf/" file ".proto\"; "
 #define META(options, name) "extend google.protobuf." options " { Meta " name " = 1088; } "
