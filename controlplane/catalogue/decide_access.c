@@ -1,8 +1,11 @@
 /* Who may do what: grants, and the switch. */
 #include "access/rules.h"
 #include "base/check.h"
+#include "base/mem.h"
 #include "catalogue/plan.h"
 #include "catalogue/tokens.h"
+
+#include <stdlib.h>
 
 static const char row_name[] = "access";
 
@@ -117,28 +120,75 @@ static const char *some_of(struct arena *a, const struct name_list *names)
     return names->n > NAMED ? arena_printf(a, "%s and %zu more", text, names->n - NAMED) : text;
 }
 
-static bool covers(const struct name_list *patterns, struct slice topic)
+/* One of the documents that name a pattern. */
+struct opener {
+    size_t at; /* among the view's */
+    const struct opener *next;
+};
+
+/* A folder may bring thousands of topics, and the cluster have thousands of documents. */
+static void load_openers(struct plan *p)
 {
-    for (size_t i = 0; i < patterns->n; i++)
-        if (access_pattern_fits(patterns->item[i], topic))
-            return true;
-    return false;
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        const struct name_list *topics = d->kind == DOCUMENT_PRODUCER ? &d->producer.topics
+                                         : d->kind == DOCUMENT_GRANT && !d->grant.deny
+                                             ? &d->grant.topics
+                                             : NULL;
+        for (size_t k = 0; topics && k < topics->n; k++) {
+            struct opener *o = arena_alloc(&p->arena, sizeof *o);
+            o->at = i;
+            o->next = map_put(&p->openers, topics->item[k], o);
+        }
+    }
+    p->openers_known = true;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    size_t x = *(const size_t *)a, y = *(const size_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Their places in order, one for each pattern that fits; the caller's. */
+static size_t *openers_of(struct plan *p, struct slice topic, size_t *n)
+{
+    uint8_t *prefix = arena_alloc(&p->arena, topic.n + 1);
+    size_t *at = NULL, cap = 0;
+    if (!p->openers_known)
+        load_openers(p);
+    *n = 0;
+    for (size_t i = 0; i <= topic.n + 1; i++) {
+        if (i <= topic.n)
+            prefix[i] = '*';
+        struct slice pattern = i <= topic.n ? slice_of(prefix, i + 1) : topic;
+        for (const struct opener *o = map_get(&p->openers, pattern); o; o = o->next) {
+            MEM_ROOM(at, *n, cap, 8);
+            at[(*n)++] = o->at;
+        }
+        if (i < topic.n)
+            prefix[i] = topic.p[i];
+    }
+    if (*n)
+        qsort(at, *n, sizeof *at, by_place);
+    return at;
 }
 
 void plan_tell_opened(struct plan *p, const struct contract *k)
 {
     enum { TOPICS_MAX = 500, WRITE = 1 << ACCESS_WRITE, READ = 1 << ACCESS_READ };
-    if (p->created > TOPICS_MAX) /* each looks at all documents */
+    if (p->created > TOPICS_MAX) /* all documents may fit each */
         return;
-    for (size_t i = 0; i < p->v->documents_n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
-        const struct view_document *v = view_document_at(p->v, i);
-        const struct document *d = v->document;
+    size_t n, *at = openers_of(p, k->name, &n);
+    for (size_t i = 0; i < n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
+        if (i && at[i] == at[i - 1])
+            continue;
+        const struct document *d = view_document_at(p->v, at[i])->document;
         const struct grant *g = &d->grant;
         uint32_t may = 0;
-        if (d->kind == DOCUMENT_PRODUCER && !slice_eq(d->producer.team, k->team) &&
-            covers(&d->producer.topics, k->name))
+        if (d->kind == DOCUMENT_PRODUCER && !slice_eq(d->producer.team, k->team))
             may = WRITE;
-        else if (d->kind == DOCUMENT_GRANT && !g->deny && covers(&g->topics, k->name))
+        else if (d->kind == DOCUMENT_GRANT)
             may = g->role ? access_role_operations(g->role, ACCESS_TOPIC) : g->operations;
         if (!(may & (WRITE | READ)) || plan_document(p, d->kind, d->name) ||
             plan_goes(p, d->kind, d->name))
@@ -156,6 +206,7 @@ void plan_tell_opened(struct plan *p, const struct contract *k)
                     : !(may & WRITE) ? "read"
                                      : both);
     }
+    mem_free(at);
 }
 
 struct slice plan_unchecked(const struct plan *p)

@@ -19,8 +19,8 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
     arena_init(&c->report_arena, 0);
     c->report_known = false;
     uint64_t seed = be64_get(r->random);
-    struct map *maps[] = {&p->documents, &p->gone,    &p->claims, &p->texts,
-                          &p->schemas,   &p->publics, &p->grants, &p->records};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], seed);
     p->policy = (const struct policy **)(uintptr_t)p->v->policy;
@@ -29,8 +29,8 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
 
 void plan_close(struct plan *p)
 {
-    struct map *maps[] = {&p->documents, &p->gone,    &p->claims, &p->texts,
-                          &p->schemas,   &p->publics, &p->grants, &p->records};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_free(maps[i]);
     if (p->report_known && !p->c->report_known) {

@@ -39,6 +39,8 @@ struct plan {
     struct map publics; /* public key -> char *kid: added by it */
     struct map grants;  /* a producer's topic, or prefix and '*' -> anything; see grants_known */
     bool grants_known;
+    struct map openers; /* a topic, or prefix and '*' -> the view's Producers and Grants of it */
+    bool openers_known;
     const struct policy **policy;
     size_t policies_n;
     bool policies_moved, policies_checked;
