@@ -130,6 +130,9 @@ void txn_lead(struct txn_producers *t)
     for (struct producer *p = t->oldest; p && beyond > 0; p = p->younger, beyond--) {
         p->early = true;
     }
+    for (struct producer *p = t->oldest; p; p = p->younger) {
+        p->refused = false;
+    }
 }
 
 /* A clock that goes back must not break the order of the list. */

@@ -77,7 +77,7 @@ void txn_record(struct txn_producers *t, const struct txn_batch *b, int64_t base
 
 /* This node begins to lead. Producers of batches that were read from a log all at once look as if
  * they had just written: beyond the last TXN_PRODUCERS_KEPT they go when new ones need their room.
- */
+ * Earlier refusals explain no gap any more: batches may have been sent away since. */
 void txn_lead(struct txn_producers *t);
 
 /* The log now ends at end_offset: forgets the batches at and beyond it, and producers of whom

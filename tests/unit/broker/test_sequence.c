@@ -135,6 +135,26 @@ static void test_behind_is_refused_at_once(void **state)
     trio_free(t);
 }
 
+/* The batch that was refused for good is sent anew, while this node does not lead for a moment. */
+static void test_refusal_before_a_change_of_leader(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(48, 3, 1, 2);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    expect(t, c, 0, 0, 0);
+    txn_refused(trio_part(t, 1, 0)->producers, PID);
+    expect(t, c, 2, SEQUENCE, -1);
+    trio_elect(t, 0, 2);
+    TRIO_UNTIL(t, 100, trio_part(t, 1, 0)->role != ROLE_LEADER);
+    expect(t, c, 1, WIRE_E_NOT_LEADER_OR_FOLLOWER, -1);
+    trio_elect(t, 0, 1);
+    TRIO_UNTIL(t, 100, trio_part(t, 1, 0)->role == ROLE_LEADER);
+    expect(t, c, 2, WIRE_E_NOT_LEADER_OR_FOLLOWER, -1);
+    expect(t, c, 1, 0, 1);
+    expect(t, c, 2, 0, 2);
+    trio_free(t);
+}
+
 /* A producer's first batch is told to come again: so is the second, although the producer is
  * unknown and may begin anywhere. */
 static void test_first_batch_comes_again(void **state)
@@ -247,6 +267,7 @@ int main(void)
         cmocka_unit_test(test_at_a_leader_of_yesterday),
         cmocka_unit_test(test_at_a_leader_without_a_lease),
         cmocka_unit_test(test_behind_is_refused_at_once),
+        cmocka_unit_test(test_refusal_before_a_change_of_leader),
         cmocka_unit_test(test_first_batch_comes_again),
         cmocka_unit_test(test_too_few_replicas_for_a_while),
         cmocka_unit_test(test_retry_with_too_few_replicas),
