@@ -47,25 +47,11 @@ static size_t part_size_bytes(const struct produce_part *part)
     return part_bytes(part, &buf).n;
 }
 
-static void part_append(struct broker *b, struct produce_part *part)
+void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
+                   const struct wire_batch *batch)
 {
     struct partition *p = part->partition;
     struct topic_row *t = p->topic;
-    struct wire_batch left, *batch = &part->batch;
-    struct buf *buf;
-    struct slice bytes = part_bytes(part, &buf);
-    if (bytes.p != batch->bytes.p) {
-        int code = wire_batch_parse(bytes, &left, NULL);
-        ASSERT(code == 0);
-        batch = &left;
-    }
-    if (t->view->log_append_time) {
-        part->append_time_ms = batch->max_timestamp = b->time_ms;
-        wire_batch_set_log_append_time((uint8_t *)batch->bytes.p, batch->bytes.n, b->time_ms);
-    } else {
-        wire_batch_set_max_timestamp((uint8_t *)batch->bytes.p, batch->bytes.n,
-                                     batch->max_timestamp);
-    }
     struct store_batch in = {
         .buf = buf,
         .bytes = batch->bytes,
@@ -82,6 +68,27 @@ static void part_append(struct broker *b, struct produce_part *part)
     t->counters.batches_in++;
     t->counters.records_in += (uint64_t)batch->records_count;
     t->counters.bytes_in += batch->bytes.n;
+}
+
+static void part_append(struct broker *b, struct produce_part *part)
+{
+    struct topic_row *t = part->partition->topic;
+    struct wire_batch left, *batch = &part->batch;
+    struct buf *buf;
+    struct slice bytes = part_bytes(part, &buf);
+    if (bytes.p != batch->bytes.p) {
+        int code = wire_batch_parse(bytes, &left, NULL);
+        ASSERT(code == 0);
+        batch = &left;
+    }
+    if (t->view->log_append_time) {
+        part->append_time_ms = batch->max_timestamp = b->time_ms;
+        wire_batch_set_log_append_time((uint8_t *)batch->bytes.p, batch->bytes.n, b->time_ms);
+    } else {
+        wire_batch_set_max_timestamp((uint8_t *)batch->bytes.p, batch->bytes.n,
+                                     batch->max_timestamp);
+    }
+    produce_store(b, part, buf, batch);
     if (t->view->governed)
         produce_count_records(b, part, batch->records_count);
     if (part_is_rest(

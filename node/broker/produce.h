@@ -58,6 +58,9 @@ void produce_restore(struct broker *b, struct produce_part *part, struct slice r
 void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records);
 /* Its refused records are stored in the quarantine, or (error) are not for now. */
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error);
+/* Appends a batch that lies in buf, counts it, and gives the part its offsets. */
+void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
+                   const struct wire_batch *batch);
 void produce_judged(struct broker *b, struct admit_job *job);
 void produce_moved(struct broker *b, struct partition *p); /* stable or high watermark moved */
 void produce_room(struct broker *b);                       /* the store may have room again */

@@ -2,7 +2,6 @@
  * quarantine, another node or this one, with a Produce that no client may send. It stands in no
  * line: a node fetches over the same connection, and the records may wait for that very Fetch. */
 #include "broker/quarantine.h"
-#include "broker/rebuild.h"
 #include "broker/sequence.h"
 
 #include "base/codec.h"
@@ -165,28 +164,6 @@ bool quarantine_by(const struct broker *b, const struct request_row *row)
     return !row->conn_id || (c && peer_is_node(c->node));
 }
 
-static void quarantine_append(struct broker *b, struct produce_part *part)
-{
-    struct partition *p = part->partition;
-    const struct wire_batch *batch = &part->batch;
-    struct store_batch in = {
-        .buf = part->row->frame,
-        .bytes = batch->bytes,
-        .records_n = wire_batch_offsets(batch),
-        .max_timestamp_ms = batch->max_timestamp,
-        .producer_id = batch->producer_id,
-        .producer_epoch = batch->producer_epoch,
-        .base_sequence = batch->base_sequence,
-    };
-    part->base_offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
-    part->needed_offset = part->base_offset + in.records_n;
-    sequence_appended(b, p, batch, part->base_offset);
-    rebuild_appended(b, p, batch->bytes.n);
-    p->topic->counters.batches_in++;
-    p->topic->counters.records_in += (uint64_t)batch->records_count;
-    p->topic->counters.bytes_in += batch->bytes.n;
-}
-
 /* Does its sender lead the topic's partition? What a leader sent before it died may come long
  * after its successor has sent the same, when no sequence tells it any more. */
 static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
@@ -224,7 +201,7 @@ bool quarantine_decide(struct broker *b, struct produce_part *part)
     } else if (store_room(b->store) < part->batch.bytes.n) {
         return false;
     } else {
-        quarantine_append(b, part);
+        produce_store(b, part, part->row->frame, &part->batch);
         produce_wait(b, part);
     }
     return true;
