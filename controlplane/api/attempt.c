@@ -57,7 +57,7 @@ static void target_proposal(struct api_ctx *x, struct api_attempt *out)
 static struct slice text_of(const struct json_doc *doc, uint32_t object, const char *name,
                             struct arena *a)
 {
-    uint32_t i = json_type(doc, object) == JSON_OBJECT ? json_get(doc, object, name) : JSON_NONE;
+    uint32_t i = json_get(doc, object, name);
     return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_LIT("");
 }
 
@@ -116,8 +116,8 @@ void api_attempt_documents(struct slice body, struct bytes *out)
     struct json_doc doc = {0};
     struct arena a;
     arena_init(&a, 0);
-    bool object = json_parse(&doc, body, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT;
-    uint32_t list = object ? json_get(&doc, 0, "documents") : JSON_NONE;
+    bool parsed = json_parse(&doc, body, NULL, NULL) == 0;
+    uint32_t list = parsed ? json_get(&doc, 0, "documents") : JSON_NONE;
     uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
     for (size_t n = 0; i != JSON_NONE && n < API_DOCUMENTS_MAX;
          i = json_sibling(&doc, list, i), n++) {
