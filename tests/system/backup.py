@@ -419,7 +419,7 @@ def test_what_is_wrong_is_told():
              "/proc/sys/kernel/ostype")
         with open(place / "token", encoding="utf-8") as f:
             assert f.read().strip() == token
-        assert subprocess.run(["grep", "-r", token, place / "b"], check=False).returncode == 1, "in clear"
+        assert subprocess.run(["grep", "-rF", "-e", token, place / "b"], check=False).returncode == 1, "in clear"
         listed = json_of(place / "b")
         file = os.path.join(place / "b", listed["topics"][0]["partitions"][0]["chunks"][0]["file"])
         with open(file, "r+b") as f:
