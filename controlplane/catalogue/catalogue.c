@@ -111,6 +111,14 @@ void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n)
     c->older_known = true;
 }
 
+void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
+{
+    c->behind_n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
+    if (c->behind_n)
+        memcpy(c->behind, behind, c->behind_n * sizeof *behind);
+    c->behind_known = true;
+}
+
 bool catalogue_has_subjects(const struct catalogue *c)
 {
     return c->rows.later;

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/decide_groups.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/decide_restore.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/plan_consent.h"
@@ -88,6 +89,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_ADMIN_TOKEN] = decide_admin_token,
         [REQUEST_AUTHORITY] = decide_authority,
         [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
+        [REQUEST_LEVEL] = decide_level,
     };
     if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
         decide[p->r->kind](p);

@@ -185,6 +185,9 @@ struct catalogue {
     struct arena report_arena;
     int32_t unfit[CATALOGUE_NODES_MAX]; /* catalogue_set_unfit */
     size_t unfit_n;
+    int32_t behind[CATALOGUE_NODES_MAX]; /* catalogue_allow_level */
+    size_t behind_n;
+    bool behind_known;
     int32_t older[CATALOGUE_NODES_MAX]; /* catalogue_allow_access */
     size_t older_n;
     bool older_known;

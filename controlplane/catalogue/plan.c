@@ -527,6 +527,7 @@ static size_t state_limit(const struct request *r, size_t most)
     case REQUEST_TOKEN_REVOKE:
     case REQUEST_NODE_REGISTER:
     case REQUEST_PRODUCER_IDS:
+    case REQUEST_LEVEL:
     case REQUEST_NODE_FENCE:
     case REQUEST_NODE_UNFENCE:
     case REQUEST_NODE_DEMOTE:

@@ -68,6 +68,7 @@ enum request_kind {
                            * ca_cert_pem, ca_key_pem, and name: its digest */
     REQUEST_GROUPS_DELETED, /* config: the names of consumer groups that their coordinator has
                              * deleted. Only for the audit log */
+    REQUEST_LEVEL,          /* every node can what this program can: view_level */
     REQUEST_KINDS
 };
 

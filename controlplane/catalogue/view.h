@@ -159,11 +159,20 @@ enum view_restore {
     RESTORE_BESIDE, /* new topics beside others, which clients go on using */
 };
 
+/* What every node of the cluster can do. The controller raises it when all have said so. */
+enum view_level {
+    VIEW_LEVEL_FIRST,
+    /* Transactions, compaction, the new protocol of groups, retries, records stored once. */
+    VIEW_LEVEL_ONCE,
+    VIEW_LEVEL_LAST = VIEW_LEVEL_ONCE, /* of this program */
+};
+
 struct view {
     uint64_t version;           /* the catalogue's: rises by one with each applied change */
     struct slice cluster_id;    /* 22 characters, base64url of 16 bytes */
     enum governance governance; /* of the whole cluster, where no policy says anything else */
     enum view_restore restore;
+    enum view_level level;
     const struct access_rules *access; /* who may do what; NULL: access is off */
     uint64_t access_version;           /* the change that switched it last; 0: none */
     int32_t controller;                /* node id, -1 unknown */

@@ -33,6 +33,7 @@ struct ask {
         ASK_VOTES,
         ASK_ADOPT,
         ASK_EXPIRE,
+        ASK_LEVEL,
         ASK_BOOTSTRAP,
     } owner;
     void *to;        /* the shell's */
@@ -201,6 +202,7 @@ void leader_beat(struct member *m); /* a heartbeat now */
 void leader_view(struct member *m);
 void leader_adopted(struct member *m, const struct result *r);
 void leader_expired(struct member *m, const struct result *r);
+void leader_raised(struct member *m);
 void leader_change(struct member *m); /* the clockwork is there while this node is controller */
 void leader_drive(struct member *m);
 void leader_asked(struct member *m, uint64_t number, const struct result *r);

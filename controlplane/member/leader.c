@@ -35,6 +35,7 @@ struct leader {
     int64_t adopt_ms; /* then the next look whether one is due */
     bool expiring;    /* the same of what has an end */
     int64_t expire_ms;
+    bool raising; /* the level */
 };
 
 struct leader *leader_new(void)
@@ -133,6 +134,7 @@ static void fill(const struct member *m, struct heartbeat *h)
         .parts = true,
         .subjects = true,
         .access = true,
+        .once = true,
         .stopping = m->leaving,
         .leaderships = (uint32_t)view_load_of(m->view, who_self(m)).led,
     };
@@ -344,11 +346,31 @@ void leader_expired(struct member *m, const struct result *r)
         m->leader->expire_ms = m->now.boot_ms + EXPIRE_AGAIN_MS;
 }
 
+/* ---- The cluster's level ---- */
+
+static void raise_level(struct member *m)
+{
+    int32_t behind;
+    if (m->leader->raising || !m->controller || m->view->level >= VIEW_LEVEL_LAST ||
+        m->view->nodes_n == 0 || controller_below_level(m->controller, &behind, 1))
+        return;
+    struct request *r = request_new(REQUEST_LEVEL);
+    r->principal = SLICE_LIT("controller");
+    m->leader->raising = true;
+    requests_own(m, r, ASK_LEVEL, 0);
+}
+
+void leader_raised(struct member *m)
+{
+    m->leader->raising = false;
+}
+
 void leader_tick(struct member *m)
 {
     struct leader *l = m->leader;
     adopt(m);
     expire(m);
+    raise_level(m);
     look_at_lost(m);
     if (m->hint >= 0 && m->now.boot_ms - l->heard_ms > HINT_MS)
         m->hint = -1;

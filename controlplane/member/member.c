@@ -101,6 +101,9 @@ static void give_answer(struct member *m, struct ask *a)
     case ASK_EXPIRE:
         leader_expired(m, &a->result);
         break;
+    case ASK_LEVEL:
+        leader_raised(m);
+        break;
     case ASK_BOOTSTRAP:
         if (a->result.code) {
             log_event(LOG_ERROR, "main", "the cluster cannot be made",

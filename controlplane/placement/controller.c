@@ -197,6 +197,18 @@ size_t controller_without_access(const struct controller *c, int32_t *out, size_
     return n;
 }
 
+size_t controller_below_level(const struct controller *c, int32_t *out, size_t cap)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
+        const struct view_node *node = &c->view->node[i];
+        const struct member *m = controller_member_of(c, node->id);
+        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->once))
+            out[n++] = node->id;
+    }
+    return n;
+}
+
 static void note_fit(struct controller *c, struct member *m)
 {
     m->unfit_beats = 0;
@@ -288,7 +300,9 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->applied_index = h->applied_index;
     if (h->enforced_version > m->enforced_version)
         m->enforced_version = h->enforced_version;
-    m->ready = h->ready;
+    /* An older program would store what it does not understand, and serve it wrongly. */
+    m->ready = h->ready && (h->once || c->view->level < VIEW_LEVEL_ONCE);
+    m->once = h->once;
     m->stopping = h->stopping;
     m->parts = h->parts;
     m->subjects = h->subjects;
@@ -297,7 +311,7 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     note_digest(c, m, h);
     memcpy(m->digest, h->digest, sizeof m->digest);
     out->fenced = n->fenced;
-    out->granted = h->ready && m->enforced_version >= required_version(c);
+    out->granted = m->ready && m->enforced_version >= required_version(c);
     if (out->granted)
         m->lease_until_ms = now_ms + c->config.lease_ms;
 }

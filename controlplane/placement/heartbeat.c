@@ -18,6 +18,7 @@ enum {
     PARTS_SHIFT = 31,
     SUBJECTS_SHIFT = 30,
     ACCESS_SHIFT = 29,
+    ONCE_SHIFT = 28,
     CLOCK_FRESH_MS = 1000, /* an older answer says nothing of the clocks */
 };
 
@@ -53,7 +54,7 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add_be32(out, h->disk_age_ms);
     bytes_add_be32(out, h->leaderships | (uint32_t)h->parts << PARTS_SHIFT |
                             (uint32_t)h->subjects << SUBJECTS_SHIFT |
-                            (uint32_t)h->access << ACCESS_SHIFT);
+                            (uint32_t)h->access << ACCESS_SHIFT | (uint32_t)h->once << ONCE_SHIFT);
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
 }
@@ -80,7 +81,8 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->parts = out->leaderships >> PARTS_SHIFT;
     out->subjects = out->leaderships >> SUBJECTS_SHIFT & 1;
     out->access = out->leaderships >> ACCESS_SHIFT & 1;
-    out->leaderships &= (UINT32_C(1) << ACCESS_SHIFT) - 1;
+    out->once = out->leaderships >> ONCE_SHIFT & 1;
+    out->leaderships &= (UINT32_C(1) << ONCE_SHIFT) - 1;
     uint32_t flags = take32(&c);
     out->ready = flags & READY;
     out->stopping = flags & STOPPING;

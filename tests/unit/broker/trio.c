@@ -161,6 +161,7 @@ static const struct view *make_view(struct trio *t)
     full->parts.topics = topics;
     full->parts.deleted = none;
     full->v = (struct view){.version = t->version,
+                            .level = VIEW_LEVEL_LAST,
                             .cluster_id = SLICE_LIT("trio"),
                             .governance = GOVERNANCE_OFF,
                             .topics_n = topics_n,

@@ -1,0 +1,12 @@
+/* The cluster's level (view.h): what all of its nodes can do. */
+#ifndef CATALOGUE_DECIDE_LEVEL_H
+#define CATALOGUE_DECIDE_LEVEL_H
+
+#include "catalogue/plan.h"
+
+/* May the plan do what needs this level? Where every node can and the level is not raised yet, the
+ * plan raises it. False: the plan is refused, with `what` and the nodes that cannot. */
+bool plan_needs_level(struct plan *p, enum view_level level, const char *what);
+void decide_level(struct plan *p);
+
+#endif
