@@ -62,7 +62,10 @@ void catalogue_answered(struct broker *b, struct result *result)
         return;
     }
     w->result = result;
-    w->version = result->code == ERR_OK && (result->changed || w->must_see) ? result->version : 0;
+    /* A topic that another client has made a moment ago is shown to this one too. */
+    bool sees = result->code == ERR_OK ? result->changed || w->must_see
+                                       : !strcmp(result->reason, "topic.exists");
+    w->version = sees ? result->version : 0;
     if (b->view->version >= w->version) {
         wait_finish(b, w);
         return;
