@@ -83,8 +83,11 @@ static void put_headers(struct channel *c)
 {
     const struct contract *k = c->contract;
     struct json_writer *w = c->w;
-    if (!k->headers_required.n && !k->signing.required)
+    bool id = k->once.id == ONCE_HEADER, listed = false;
+    if (!k->headers_required.n && !k->signing.required && !id)
         return;
+    for (size_t i = 0; i < k->headers_required.n; i++)
+        listed |= slice_eq(k->headers_required.item[i], k->once.header);
     json_name(w, "headers");
     json_begin_object(w);
     json_member_cstr(w, "type", "object");
@@ -99,6 +102,10 @@ static void put_headers(struct channel *c)
     json_begin_object(w);
     for (size_t i = 0; i < k->headers_required.n; i++)
         put_header(w, k->headers_required.item[i], NULL);
+    if (id && !listed) /* not among `required`: that would come back as headers.required */
+        put_header(
+            w, k->once.header,
+            "The record's id, which each must have: it is stored once, however often it is sent");
     if (k->signing.required)
         put_header(w, SLICE_LIT(ASYNCAPI_SIGNATURE),
                    "The record's signature: a detached JWS with an Ed25519 key");

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/assign.h"
+#include "catalogue/decide_once.h"
 #include "catalogue/placing.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
@@ -354,6 +355,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (!old)
         plan_tell_opened(p, &d->topic);
     tell_replicas(p, &d->topic, old);
+    plan_once(p, &d->topic, old);
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);

@@ -40,6 +40,7 @@ struct signer {
     struct slice sh[SIGN_SH_MAX];
     size_t sh_n;
     int64_t time_ms; /* -1: now */
+    const char *id;  /* NULL: a new one for each record */
     struct record rec;
 };
 
@@ -59,6 +60,9 @@ static int take_signer(const struct cli *c, struct signer *s)
     if (!s->key.has_secret)
         return cli_fail(CLI_USAGE, "%s holds a public key; signing needs the secret one", path);
     s->time_ms = -1;
+    s->id = cli_value(c, "id");
+    if (s->id != NULL && cli_flag(c, "batch"))
+        return cli_usage(c, "--id is of one record, and --batch signs many");
     if (when != NULL && !time_parse(slice_str(when), &s->time_ms))
         return cli_usage(c, "--time is a time such as 2026-11-25T09:00:00Z, not %s", when);
     s->kid = cli_value(c, "kid") != NULL ? cli_value(c, "kid") : s->key.kid;
@@ -75,9 +79,12 @@ static int take_signer(const struct cli *c, struct signer *s)
 
 static int make(struct signer *s, struct bytes *out)
 {
-    uint8_t jti[SIGN_JTI_BYTES];
+    uint8_t jti[crypto_hash_sha256_BYTES]; /* its first bytes */
     struct err err = {0};
-    randombytes_buf(jti, sizeof jti);
+    if (s->id != NULL)
+        crypto_hash_sha256(jti, (const uint8_t *)s->id, strlen(s->id));
+    else
+        randombytes_buf(jti, SIGN_JTI_BYTES);
     bytes_clear(out);
     if (sign_make(&s->rec.r, slice_str(s->kid), s->key.secret,
                   s->time_ms >= 0 ? s->time_ms : clock_now_ms(), jti, s->sh, s->sh_n, out,

@@ -1,6 +1,6 @@
 writ_room(NAME policy PURE
           SOURCES access.c caller.c compile.c describe.c errors.c fields.c grant.c grant_check.c judge.c later.c mapping.c parse.c pattern.c policy.c quarantine.c
-                  value.c verdict.c write.c
+                  once.c value.c verdict.c write.c
           USES base schema sign LIBS libpcre2-8)
 
 add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c)

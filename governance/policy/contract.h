@@ -40,6 +40,10 @@ enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
  */
 enum contract_timestamp { TIMESTAMP_UNSET, TIMESTAMP_CREATE, TIMESTAMP_APPEND };
 
+/* By what a record is known as a repeat, and where its first copy is looked for. */
+enum contract_once { ONCE_NONE, ONCE_SIGNATURE, ONCE_HEADER };
+enum contract_replay { REPLAY_UNSET, REPLAY_PARTITION, REPLAY_TOPIC };
+
 /* Must the topics of a name space have contracts, and do contracts count? */
 enum governance {
     GOVERNANCE_UNSET, /* in a policy: the next shorter prefix decides, last the cluster */
@@ -90,9 +94,16 @@ struct contract {
     struct name_list headers_required;
     struct {
         bool required;
-        int64_t window_ms;        /* default 2 min */
-        struct name_list headers; /* names that the signature must cover */
+        int64_t window_ms;           /* default 2 min */
+        struct name_list headers;    /* names that the signature must cover */
+        enum contract_replay replay; /* short for `once`: unset in a parsed document */
     } signing;
+    struct { /* all are set, or none */
+        enum contract_once id;
+        struct slice header; /* with ONCE_HEADER */
+        int64_t window_ms;
+        enum contract_replay replay;
+    } once;
     struct {
         int64_t time_ms;    /* -1: forever */
         int64_t size_bytes; /* -1: unlimited */
@@ -248,6 +259,12 @@ bool document_kind_parse(struct slice name, enum document_kind *out);
  * for format bytes and for other kinds), or ERR_INVALID with at least one error at /value/schema or
  * /value/examples/<i>. Costly: run it on a worker. */
 int document_compile(const struct document *d, struct schema **out, struct document_errors *errors);
+
+/* With `once` the time in a batch's header is at most so much before its storing. */
+enum { CONTRACT_ONCE_SLACK_MS = 60000 };
+/* Ids and signatures are read from the log after a start: so long after the time in its header a
+ * batch is needed for that. */
+int64_t contract_remembers_ms(const struct contract *c);
 
 /* The format of a key's schema; SCHEMA_BYTES: keys have none. */
 enum schema_format contract_key_schema(const struct contract *c);

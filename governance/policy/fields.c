@@ -73,6 +73,18 @@ static const struct field_choice key_formats[] = {
     {"msgpack", KEY_MSGPACK, true, "as values"}, END_OF_CHOICES,
 };
 
+static const struct field_choice once_ids[] = {
+    {"signature", ONCE_SIGNATURE, true, "key id and `jti` of its signature"},
+    {"header", ONCE_HEADER, true, "the value of `once.header`"},
+    END_OF_CHOICES,
+};
+
+static const struct field_choice replays[] = {
+    {"partition", REPLAY_PARTITION, true, "once in each partition"},
+    {"topic", REPLAY_TOPIC, true, "once in all of them together, at the cost of a hop"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice cleanups[] = {
     {"delete", CLEANUP_DELETE, true, "what is past retention goes away"},
     {"compact", CLEANUP_COMPACT, false, NULL},
@@ -190,7 +202,23 @@ static const struct field topic_fields[] = {
     {"signing.headers", FIELD_LIST, AT(contract, signing.headers), .most = SIGN_SH_MAX,
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that a signature must cover."},
-    {"signing.replay", FIELD_NOT_BUILT, .about = "How wide the replay memory reaches."},
+    {"signing.replay", FIELD_CHOICE, AT(contract, signing.replay), .choices = replays,
+     .standard = "null", .later = true,
+     .about = "Short for `once: { id: signature, replay: ... }`, and kept as that."},
+    {"once.id", FIELD_CHOICE, AT(contract, once.id), .choices = once_ids, .standard = "null",
+     .later = true,
+     .about = "By what a record is [stored once](once.md). Unset: `header` if one is named, else "
+              "nothing is asked."},
+    {"once.header", FIELD_TEXT, AT(contract, once.header), .most = POLICY_HEADER_NAME_MAX,
+     .standard = "", .later = true,
+     .about = "The header that has a record's id. Each record must carry it, with a value."},
+    {"once.window", FIELD_DURATION, AT(contract, once.window_ms), .least = 1000,
+     .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
+     .about =
+         "For how long after its storing an id is remembered. Unset: `1h`, or `retention.time` "
+         "if that is shorter."},
+    {"once.replay", FIELD_CHOICE, AT(contract, once.replay), .choices = replays, .standard = "null",
+     .later = true, .about = "Where an id is stored once. Unset: `partition`."},
     {"retention.time", FIELD_DURATION, AT(contract, retention.time_ms), .least = 1000,
      .most = INT64_MAX, .standard = "7d",
      .about = "How long records are kept; `forever` keeps them."},

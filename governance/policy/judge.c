@@ -271,6 +271,30 @@ static enum outcome rule_headers(struct judge *j)
     return PASS;
 }
 
+/* Whether the id was stored before is the broker's question: here only that there is one. */
+static enum outcome rule_once(struct judge *j)
+{
+    const struct contract *c = j->ctx->contract;
+    struct slice name = c->once.id == ONCE_HEADER ? c->once.header : SLICE_LIT(SIGN_HEADER_NAME);
+    char window[TIME_TEXT_SIZE];
+    bool found = c->once.id == ONCE_NONE;
+    for (size_t k = 0; k < j->rec->headers_n && !found; k++)
+        found = j->rec->headers[k].value.n > 0 && slice_eq(j->rec->headers[k].name, name);
+    if (!found && c->once.id == ONCE_HEADER)
+        return fail(j, VERDICT_HEADER_MISSING, "once.header", name,
+                    "the contract stores a record once by this header: it must have a value");
+    if (!found)
+        return skip(j, "the record is not signed, so it has no id and is stored each time");
+    if (j->note != NULL && c->once.id != ONCE_NONE) {
+        duration_text(c->once.window_ms, window);
+        (void)snprintf(j->note, NOTE_SIZE,
+                       "it has an id; if the %s has stored that within %s, the record is "
+                       "acknowledged and not stored again",
+                       c->once.replay == REPLAY_TOPIC ? "topic" : "partition", window);
+    }
+    return PASS;
+}
+
 static struct slice signature_name(void)
 {
     return slice_str(SIGN_HEADER_NAME);
@@ -462,13 +486,21 @@ static const struct {
     const char *name;
     enum outcome (*run)(struct judge *j);
 } rules[] = {
-    {"record.size", rule_size},          {"timestamp", rule_time},
-    {"tombstone", rule_tombstone},       {"key", rule_key},
-    {"headers", rule_headers},           {"signature.present", rule_present},
-    {"write.grant", rule_principal},     {"signature.format", rule_decode},
-    {"signature.key", rule_signing_key}, {"signature.grant", rule_grant},
-    {"signature.window", rule_window},   {"signature.context", rule_context},
-    {"value.schema", rule_schema},       {"signature.verify", rule_verify},
+    {"record.size", rule_size},
+    {"timestamp", rule_time},
+    {"tombstone", rule_tombstone},
+    {"key", rule_key},
+    {"headers", rule_headers},
+    {"signature.present", rule_present},
+    {"write.grant", rule_principal},
+    {"signature.format", rule_decode},
+    {"signature.key", rule_signing_key},
+    {"signature.grant", rule_grant},
+    {"signature.window", rule_window},
+    {"signature.context", rule_context},
+    {"value.schema", rule_schema},
+    {"signature.verify", rule_verify},
+    {"once", rule_once}, /* the last one: explain shows it only where it is asked for */
 };
 
 enum { RULES = sizeof rules / sizeof rules[0] };
@@ -517,5 +549,5 @@ size_t judge_explain(const struct judge_context *ctx, const struct judge_record 
         else
             step->outcome = o == FAIL ? JUDGE_FAIL : JUDGE_SKIP;
     }
-    return RULES;
+    return RULES - (ctx->contract->once.id == ONCE_NONE);
 }

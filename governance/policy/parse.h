@@ -36,5 +36,7 @@ void check_quota(struct parse *p, const struct quota *q);
 
 /* The contract's fields that travel as a tag. */
 void later_read(struct parse *p, struct contract *c);
+/* Checks the group `once`, and sets what was left out of it (once.c). */
+void once_read(struct document_errors *errors, struct contract *c);
 
 #endif

@@ -161,6 +161,7 @@ static bool is_unwritten(const struct field *f, const void *base)
     switch (f->type) {
     case FIELD_CHOICE:
         return GET(int, base, f->offset) == 0;
+    case FIELD_TEXT:
     case FIELD_SOURCE:
     case FIELD_CHOICE_TEXT:
         return GET(struct slice, base, f->offset).n == 0;

@@ -22,6 +22,7 @@ enum {
     /* Decompressed records of one batch. */
     ADMIT_RECORDS_MAX_BYTES = 64 << 20,
     ADMIT_SCRATCH_KEEP_BYTES = 4 << 20, /* of decompressed records, between batches */
+    ADMIT_KID_MAX = 512,                /* no longer one fits into a signature */
 };
 
 /* One refused record of a batch. */
@@ -38,6 +39,12 @@ struct admit_refusal {
 struct admit_spared {
     struct admit_refusal first;
     uint32_t count;
+};
+
+/* By what a record is stored once: the first half of a SHA-256. */
+struct admit_id {
+    bool present;
+    uint8_t bytes[16];
 };
 
 /* A batch on its way through the pool. Owned by whoever holds it; carries all it needs. */
@@ -63,6 +70,9 @@ struct admit_job {
     /* One for each record: 0, or the code for which the replay memory refuses it
      * (signature.replayed or .expired), so that it goes to the quarantine. Owned; NULL: none. */
     uint8_t *seen;
+    /* One for each record: its id is stored already, and `kept` is to have no record in its place.
+     * Owned; NULL: none. */
+    bool *repeats;
     int32_t *place; /* of what was left: where it stood in the batch as it came. Owned; NULL: all */
 
     /* Results of admit_judge. */
@@ -82,7 +92,8 @@ struct admit_job {
     uint64_t away_set;
     struct judge_signature *signature; /* one per record, when the topic is governed; owned */
     size_t signatures_n;
-    size_t signed_n; /* records whose signature was found good */
+    struct admit_id *id_of; /* as many, when the contract has `once`; owned */
+    size_t signed_n;        /* records whose signature was found good */
 };
 
 struct admit_job *admit_job_new(void);
@@ -131,6 +142,10 @@ typedef void (*admit_signature_seen)(void *arg, int32_t offset_delta,
                                      const struct judge_signature *signature);
 int admit_signatures(struct slice batch, struct admit_scratch *scratch, admit_signature_seen seen,
                      void *arg, struct err *err);
+/* The same for the ids of a contract with `once`. */
+typedef void (*admit_id_seen)(void *arg, int32_t offset_delta, const struct admit_id *id);
+int admit_ids(const struct wire_batch *batch, const struct contract *c,
+              struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err);
 /* A walk over the records of one batch, for comparing a retry with what is stored. `slot` (0 or 1)
  * says which of the scratch's two buffers holds the decompressed records. Going forward costs one
  * pass in all. False: the batch cannot be read, or has no such record. */

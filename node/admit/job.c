@@ -11,6 +11,7 @@ void admit_job_again(struct admit_job *job)
 {
     mem_free(job->refusal);
     mem_free(job->signature);
+    mem_free(job->id_of);
     mem_free(job->spared);
     buf_unref(job->away);
     buf_unref(job->kept);
@@ -18,6 +19,7 @@ void admit_job_again(struct admit_job *job)
     job->away_set = 0;
     job->refusal = NULL;
     job->signature = NULL;
+    job->id_of = NULL;
     job->spared = NULL;
     job->spared_n = 0;
     memset(job->spared_code, 0, sizeof job->spared_code);
@@ -38,6 +40,7 @@ void admit_job_free(struct admit_job *job)
     buf_unref(job->buf);
     mem_free(job->stored);
     mem_free(job->seen);
+    mem_free(job->repeats);
     mem_free(job->place);
     mem_free(job);
 }

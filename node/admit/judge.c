@@ -214,6 +214,15 @@ static bool judge_refused(struct admit_job *job, struct admit_split *split,
     return job->refusals_n < ADMIT_REFUSALS_MAX;
 }
 
+/* A record that is to be stored. The signature of a repeat is not, and is not remembered. */
+static void judge_id(struct admit_job *job, const struct wire_record *record)
+{
+    if (job->id_of)
+        admit_id_of(job->topic->contract, record, &job->id_of[record->index]);
+    if (job->repeats && job->repeats[record->index])
+        job->signature[record->index].present = false;
+}
+
 static void judge_records(struct admit_job *job, const struct wire_batch *batch,
                           struct slice records, struct admit_scratch *scratch)
 {
@@ -228,6 +237,8 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
     job->principal_granted = judging.ctx.principal_granted;
     job->signatures_n = (size_t)batch->records_count;
     job->signature = mem_zalloc(job->signatures_n, sizeof *job->signature);
+    if (t->contract->once.id != ONCE_NONE)
+        job->id_of = mem_zalloc(job->signatures_n, sizeof *job->id_of);
     struct wire_record_iter it;
     struct admit_split split, *splits = NULL;
     struct admit_returned was;
@@ -235,7 +246,9 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
     struct err err = {0};
     int more;
     if (job->redrives || t->contract->mode == MODE_QUARANTINE)
-        admit_split_begin(splits = &split, job, batch);
+        splits = &split;
+    if (splits || job->repeats)
+        admit_split_begin(&split, job, batch);
     wire_record_iter_init(&it, records, batch, true);
     while ((more = wire_record_next(&it, &was.record, &err)) == 1) {
         if (job->redrives && !admit_returned(&was, &err)) {
@@ -244,15 +257,17 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         }
         if (job->redrives)
             judge_as_it_came(job, &was, &judging.ctx);
-        if (!judge_accepts(job, batch, &was, &judging.ctx, scratch, &verdict) &&
-            !judge_refused(job, splits, &was, &verdict))
+        bool accepted = judge_accepts(job, batch, &was, &judging.ctx, scratch, &verdict);
+        if (!accepted && !judge_refused(job, splits, &was, &verdict))
             break;
+        if (accepted || !splits)
+            judge_id(job, &was.record);
         if (!splits && t->contract->mode == MODE_SHADOW &&
             verdict.code == VERDICT_WRITE_NOT_GRANTED)
             judge_as_granted(job, batch, &was.record, &judging.ctx, scratch);
     }
-    if (splits)
-        admit_split_end(splits, more < 0 ? SLICE_NULL : records);
+    if (splits || job->repeats)
+        admit_split_end(&split, more < 0 || job->refusals_n ? SLICE_NULL : records);
     if (more < 0)
         judge_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)

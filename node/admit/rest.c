@@ -54,7 +54,8 @@ int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct
     code = wire_batch_builder_finish(&bb, &out, err);
     wire_batch_builder_free(&bb);
     mem_free(job->stored);
-    job->stored = NULL;
+    mem_free(job->repeats); /* they are found again among the others */
+    job->stored = job->repeats = NULL;
     if (code) {
         mem_free(place);
     } else {

@@ -17,6 +17,8 @@ struct admit_scratch {
 /* Makes the job's batch anew without the records that job->stored names. */
 int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct err *err);
 
+void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out);
+
 /* A record that was in the quarantine. False: it was not. */
 struct admit_returned {
     struct wire_record record; /* as it was sent first */

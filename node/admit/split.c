@@ -87,7 +87,7 @@ static int split_keep(struct admit_split *s, struct slice records, struct err *e
     bb.base_timestamp = bb.max_timestamp = s->job->now_ms; /* of an empty one */
     wire_record_iter_init(&it, records, s->batch, true);
     while (wire_record_next(&it, &was.record, NULL) == 1) {
-        if (s->gone[was.record.index]) {
+        if (s->gone[was.record.index] || (s->job->repeats && s->job->repeats[was.record.index])) {
             wire_batch_builder_skip(&bb);
             continue;
         }
@@ -111,7 +111,7 @@ void admit_split_end(struct admit_split *s, struct slice records)
     struct err err = {0};
     int code = 0;
     if (!records.p || (s->away.records_count == 0 && !s->too_large)) {
-        code = records.p && job->redrives ? split_keep(s, records, &err) : 0;
+        code = records.p && (job->redrives || job->repeats) ? split_keep(s, records, &err) : 0;
         s->too_large = false;
     } else if (!s->too_large) {
         if (s->away.producer_id >= 0)

@@ -4,6 +4,7 @@
 #include "broker/groups.h"
 #include "broker/isr.h"
 #include "broker/login.h"
+#include "broker/once_memory.h"
 #include "broker/quarantine.h"
 #include "broker/quotas.h"
 #include "broker/rebuild.h"
@@ -63,6 +64,8 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         b->config.groups_partitions = BROKER_GROUPS_PARTITIONS;
     b->logins = logins_new(config, broker_random(b));
     b->replay = txn_replay_new(config->replay_memory_bytes, broker_random(b));
+    b->once.budget.max_bytes =
+        config->once_memory_bytes ? config->once_memory_bytes : BROKER_ONCE_MEMORY_BYTES;
     *out = b;
     return 0;
 }
@@ -92,6 +95,7 @@ void broker_free(struct broker *b)
     idmap_free(&b->rows);
     idmap_free(&b->judging);
     idmap_free(&b->away);
+    idmap_free(&b->once.asking);
     while (b->own_answers_n > 0)
         buf_unref(b->own_answer[--b->own_answers_n]);
     mem_free(b->own_answer);
@@ -244,12 +248,13 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_room(b);
         break;
     case EVENT_PEER_RESPONSE:
-        if (!quarantine_response(b, ev->frame))
+        if (!produce_told(b, ev->node, ev->frame) && !quarantine_response(b, ev->frame))
             fetcher_response(b, ev->node, ev->frame);
         break;
     case EVENT_PEER_CLOSED:
         fetcher_closed(b, ev->node);
         quarantine_closed(b, ev->node);
+        produce_untold(b, ev->node);
         break;
     case EVENT_GROUP_DELETE:
         groups_delete(b, ev->id, ev->group);
@@ -281,8 +286,10 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
     b->group_time.now_ms = ms;
     b->group_time.doubted = doubted;
     store_set_time(b->store, ms, doubted);
-    if (goes_back)
+    if (goes_back) {
         rebuild_replays(b);
+        once_memory_reload(b);
+    }
 }
 
 void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struct effects *out)
@@ -304,6 +311,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
         waiters_tell(b);
     } while (quarantine_take_own(b) || b->dirty);
     isr_flush(b);
+    once_memory_step(b);
     broker_look_at_times(b);
     if (b->fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
         fetchers_step(b);
@@ -327,6 +335,8 @@ int64_t broker_deadline_ms(const struct broker *b)
     least = groups < least ? groups : least;
     least = logins < least ? logins : least;
     least = fetch < least ? fetch : least;
+    int64_t once = once_memory_deadline_ms(b);
+    least = once < least ? once : least;
     if (b->led_replicated > 0 && b->isr_sweep_ms < least)
         least = b->isr_sweep_ms;
     return b->second_wakes && b->second_at_ms < least ? b->second_at_ms : least;

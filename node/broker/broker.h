@@ -39,6 +39,7 @@ struct broker_config {
     int64_t max_request_bytes; /* a frame; enforced by the runtime, told in errors */
     int64_t fetch_max_bytes;
     uint64_t replay_memory_bytes; /* bound of the replay memory of signed topics */
+    uint64_t once_memory_bytes;   /* ... and of the ids that are stored once; 0: 256 MiB */
     uint64_t broker_epoch;        /* of this life's registration; EVENT_EPOCH changes it */
     int64_t replica_lag_ms;       /* a follower that has not caught up for so long leaves the ISR;
                                    * 0: 10 s */

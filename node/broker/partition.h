@@ -74,6 +74,7 @@ struct partition {
     uint64_t replay_id;            /* its name in the replay memory */
     int64_t replay_window_ms;      /* 0: not governed */
     int64_t replay_blind_until_ms; /* the memory could not be rebuilt in full: refuse until then */
+    struct once_memory *once;      /* owned; when its contract has `once` */
     int64_t noted_offset;          /* producer state is noted up to here */
     uint64_t since_note_bytes, note_after_bytes;
     int64_t appended_ms; /* last append */

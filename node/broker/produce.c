@@ -7,6 +7,9 @@
  * Judging happens in the pool and finishes in any order; the admission queue puts it in order
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
+#include "broker/once.h"
+#include "broker/once_ask.h"
+#include "broker/once_memory.h"
 #include "broker/produce_queue.h"
 #include "broker/quarantine.h"
 #include "broker/rebuild.h"
@@ -85,10 +88,12 @@ static void part_append(struct broker *b, struct produce_part *part)
         part->append_time_ms = batch->max_timestamp = b->time_ms;
         wire_batch_set_log_append_time((uint8_t *)batch->bytes.p, batch->bytes.n, b->time_ms);
     } else {
+        batch->max_timestamp = once_stamp(b, part->partition, batch->max_timestamp);
         wire_batch_set_max_timestamp((uint8_t *)batch->bytes.p, batch->bytes.n,
                                      batch->max_timestamp);
     }
     produce_store(b, part, buf, batch);
+    once_stored(b, part);
     if (t->view->governed)
         produce_count_records(b, part, batch->records_count);
     if (part_is_rest(
@@ -97,6 +102,8 @@ static void part_append(struct broker *b, struct produce_part *part)
         part->base_offset -=
             part->job->place[0] < part->base_offset ? part->job->place[0] : part->base_offset;
     }
+    if (part->first_offset >= 0)
+        part->base_offset = part->first_offset;
     produce_wait(b, part);
 }
 
@@ -127,7 +134,8 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
 {
     enum replay_result found = replays_check(b, part);
     *append = false;
-    if (part_is_shadow(part) && (found == REPLAY_REFUSED || found == REPLAY_FULL))
+    if (part_is_shadow(part) &&
+        (found == REPLAY_REFUSED || found == REPLAY_FULL || found == REPLAY_OPEN))
         found = REPLAY_NONE; /* what was found is told when it is stored */
     switch (found) {
     case REPLAY_NONE:
@@ -144,6 +152,10 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
     case REPLAY_FULL:
         part_put_off(b, part, "the memory of signatures has no room now; try again");
         return true;
+    case REPLAY_OPEN:
+        part_put_off(b, part,
+                     "the same signature is in a transaction that has not ended; try again");
+        return true;
     case REPLAY_AWAY:
         produce_judge(b, part);
         return false;
@@ -151,6 +163,33 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
         if (part->job->stored)
             produce_judge(b, part); /* without these */
         return false;
+    }
+    UNREACHABLE();
+}
+
+/* The same for ids. Repeats are left out first: their signatures are nobody's business then. */
+static bool part_check_once(struct broker *b, struct produce_part *part, bool *append)
+{
+    const char *why = NULL;
+    *append = false;
+    switch (once_check(b, part, &why)) {
+    case ONCE_STORE:
+        return part_check_replay(b, part, append);
+    case ONCE_REPEAT:
+        part_is_duplicate(b, part, part->base_offset, part->needed_offset - 1);
+        return true;
+    case ONCE_JUDGE:
+        produce_judge(b, part);
+        return false;
+    case ONCE_WAIT:
+        return false;
+    case ONCE_PUT_OFF:
+        part_put_off(b, part, why);
+        return true;
+    case ONCE_TOO_MANY:
+        produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE,
+                       "the ids of the batch do not fit into one request (request-max)");
+        return true;
     }
     UNREACHABLE();
 }
@@ -214,7 +253,7 @@ static bool part_store(struct broker *b, struct produce_part *part)
 {
     const struct admit_job *job = part->job;
     bool append;
-    if (!part_check_replay(b, part, &append))
+    if (!part_check_once(b, part, &append))
         return false;
     if (append && job && job->away && part->away_set != job->away_set) {
         replays_forget(b, part); /* they are looked at again when it is stored */
@@ -231,8 +270,12 @@ static bool part_store(struct broker *b, struct produce_part *part)
 static int16_t part_sequence(struct broker *b, struct produce_part *part, struct txn_stored *stored,
                              const char **message)
 {
-    if (!part->redrives)
-        return sequence_check(b, part->partition, &part->batch, stored, message);
+    if (!part->redrives) {
+        int16_t error = sequence_check(b, part->partition, &part->batch, stored, message);
+        if (error < 0)
+            stored->base_offset = once_offset_again(b, part, stored->base_offset);
+        return error > 0 && once_is_stored_rest(b, part, stored) ? -1 : error;
+    }
     if (!part->job->error)
         produce_tell_returned(part);
     return sequence_returned(b, part->partition, &part->batch, stored, message);
@@ -245,6 +288,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     if (part->restores || part->quarantined) {
+        once_memory_bypassed(p);
         bool decided = part->restores ? restore_decide(b, part) : quarantine_decide(b, part);
         if (!decided)
             partition_wait_room(b, p);
@@ -370,9 +414,11 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         admit_begin(records, part->row->header.api_version, max, &part->batch, &why);
     /* A retry of what is stored is answered from memory, before anything is asked that may have
      * changed since: contract, grants, signatures, replicas, room. An operator who puts records
-     * back hears again which of them are still refused, so they are judged first. */
+     * back hears again which of them are still refused, so they are judged first. With `once`
+     * the offset to tell may be that of a first copy, which its ids find. */
     struct txn_stored stored;
-    if (!malformed && !part->redrives && sequence_is_stored(b, p, &part->batch, &stored)) {
+    if (!malformed && !part->redrives && !p->once &&
+        sequence_is_stored(b, p, &part->batch, &stored)) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
     }
@@ -431,10 +477,40 @@ void produce_quarantine(struct broker *b, struct produce_part *part, struct slic
     produce_kick(b, p);
 }
 
+/* All have answered, or one will not, or its time has passed: once_ask sees which. */
+static void produce_asked(struct broker *b, struct produce_part *part)
+{
+    once_ask_leave(b, part);
+    part->state = PART_JUDGED;
+    produce_kick(b, part->partition);
+}
+
+bool produce_told(struct broker *b, int32_t node, struct buf *frame)
+{
+    struct produce_part *done;
+    if (!once_ask_response(b, node, buf_bytes(frame), &done))
+        return false;
+    buf_unref(frame);
+    if (done)
+        produce_asked(b, done);
+    return true;
+}
+
+void produce_untold(struct broker *b, int32_t node)
+{
+    struct produce_part *part;
+    while ((part = once_ask_closed(b, node)))
+        produce_asked(b, part);
+}
+
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error)
 {
     struct partition *p = part->partition;
     ASSERT(part->state == PART_QUARANTINING && p->admission.first == part);
+    if (once_ask_waits(part)) {
+        produce_asked(b, part);
+        return;
+    }
     idmap_remove(&b->away, part->away_id);
     part->away_id = 0;
     part->state = PART_JUDGED;
@@ -455,6 +531,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         idmap_remove(&b->judging, part->job_id); /* the pool's job comes back to nobody */
         idmap_remove(&b->away, part->away_id);
         part->job_id = part->away_id = 0;
+        once_ask_leave(b, part);
         produce_answer(b, part, error);
     }
     while (p->ack_local.first)

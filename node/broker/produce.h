@@ -11,8 +11,8 @@ enum part_state {
     PART_WAIT_POOL, /* wants judging, the pool is full */
     PART_JUDGING,
     PART_JUDGED,       /* waits for those before it in its partition */
-    PART_QUARANTINING, /* its refused records are on their way to the quarantine; it keeps its turn
-                        */
+    PART_QUARANTINING, /* its refused records are on their way to the quarantine, or other
+                        * partitions are asked for its ids; it keeps its turn */
     PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
 };
@@ -37,6 +37,8 @@ struct produce_part {
     bool quarantined;  /* batch.bytes are what another topic has refused (quarantine.c) */
     bool restores;     /* batch.bytes are stored batches of a backup, one or more (restore.c) */
     bool other_time;   /* the clock is in doubt, and it was in vain by the first of the two times */
+    struct once_question *question; /* to other partitions; in the row's arena */
+    int64_t first_offset;           /* all its records are repeats: of the first copy; else -1 */
     /* The answer. */
     int16_t error;
     int64_t base_offset;
@@ -58,6 +60,9 @@ void produce_restore(struct broker *b, struct produce_part *part, struct slice r
 void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records);
 /* Its refused records are stored in the quarantine, or (error) are not for now. */
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error);
+/* A node's answer, if it is to a question about ids (once_ask.h): then the frame is taken. */
+bool produce_told(struct broker *b, int32_t node, struct buf *frame);
+void produce_untold(struct broker *b, int32_t node); /* the connection to it has ended */
 /* Appends a batch that lies in buf, counts it, and gives the part its offsets. */
 void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
                    const struct wire_batch *batch);

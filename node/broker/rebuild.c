@@ -3,6 +3,7 @@
  * few megabytes, so that only what came after the note is scanned; the note outlives the records
  * that it is about. */
 #include "broker/rebuild.h"
+#include "broker/once_memory.h"
 #include "broker/sequence.h"
 
 #include "base/log.h"
@@ -212,6 +213,7 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
         rebuild_producers(b, p);
     }
     rebuild_note(b, p);
+    once_memory_truncated(b, p);
     if (signatures_gone)
         return;
     /* Under a new name the old entries are found no more, and expire. */

@@ -3,6 +3,7 @@
  * stored without it. Anything else that shows the same key id and jti is refused
  * (docs/signatures.md). */
 #include "broker/replays.h"
+#include "broker/fate.h"
 
 #include <stdio.h>
 
@@ -106,14 +107,27 @@ static void replay_refuse(struct replay_compare *rc, struct produce_part *part, 
 struct replay_found {
     size_t seen, too_old;
     bool full;
+    bool open;    /* a first copy is in the open transaction of another producer */
     int64_t most; /* stored offset of those seen, the batch's own left out */
 };
+
+/* What an aborted transaction has stored has not used its signature up. */
+static bool replay_is_void(struct broker *b, struct partition *p, int64_t offset,
+                           struct fate_asker *asker, struct replay_found *f)
+{
+    if (offset >= plog_end_offset(p->log) || offset < plog_start_offset(p->log))
+        return false;
+    enum fate fate = fate_of(b, p, offset, asker);
+    f->open |= fate == FATE_OPEN;
+    return fate == FATE_ABORTED;
+}
 
 static struct replay_found replay_insert_all(struct broker *b, struct produce_part *part,
                                              int64_t *offset)
 {
-    const struct partition *p = part->partition;
+    struct partition *p = part->partition;
     const struct admit_job *job = part->job;
+    struct fate_asker asker = fate_asker_of(&part->batch);
     int64_t base = plog_end_offset(p->log);
     int64_t end = base + (int64_t)job->signatures_n; /* as if the batch were stored */
     struct replay_found f = {.most = -1};
@@ -126,8 +140,15 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
         int64_t seen = -1;
         /* One that comes back is late, and may lie in the quarantine twice. */
         int64_t from_ms = part->redrives ? b->early_ms : s->iat_ms;
-        switch (txn_replay_insert(b->replay, &key, base + (int64_t)i, from_ms + p->replay_window_ms,
-                                  end, b->early_ms, &seen)) {
+        int64_t expires_ms = from_ms + p->replay_window_ms;
+        enum txn_replay_answer answer = txn_replay_insert(b->replay, &key, base + (int64_t)i,
+                                                          expires_ms, end, b->early_ms, &seen);
+        if (answer == TXN_REPLAY_SEEN && replay_is_void(b, p, seen, &asker, &f)) {
+            txn_replay_remove(b->replay, &key);
+            answer = txn_replay_insert(b->replay, &key, base + (int64_t)i, expires_ms, end,
+                                       b->early_ms, &seen);
+        }
+        switch (answer) {
         case TXN_REPLAY_NEW:
             offset[i] = REPLAY_INSERTED;
             break;
@@ -184,6 +205,8 @@ static enum replay_result replay_judge(struct broker *b, struct produce_part *pa
     struct partition *p = part->partition;
     struct admit_job *job = part->job;
     struct replay_compare rc = {.b = b, .p = p, .batch = job->batch, .last = -1};
+    if (f->open)
+        return REPLAY_OPEN;
     if (f->most >= plog_stable_offset(p->log))
         return REPLAY_WAIT;
     if (!b->scratch)

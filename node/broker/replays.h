@@ -12,6 +12,7 @@ enum replay_result {
     REPLAY_AWAY,    /* mode quarantine: the pool is to split off what job->seen names */
     REPLAY_WAIT,    /* the record it repeats is on its way to the disk */
     REPLAY_FULL,    /* retriable */
+    REPLAY_OPEN,    /* likewise: it is in the open transaction of another producer */
 };
 enum replay_result replays_check(struct broker *b, struct produce_part *part);
 /* After REPLAY_NONE, when the batch is not appended yet: it will be asked about again. */

@@ -2,6 +2,8 @@
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
+#include "broker/once_ask.h"
+#include "broker/once_memory.h"
 #include "broker/produce.h"
 #include "broker/start.h"
 
@@ -150,6 +152,8 @@ static void metrics_topics(const struct broker *b, struct bytes *out)
          offsetof(struct topic_counters, fetched_bytes)},
         {"writ_topic_duplicate_batches_total", "Retries answered without storing again.",
          offsetof(struct topic_counters, duplicates)},
+        {"writ_topic_repeated_records_total", "Records whose id was stored already (once).",
+         offsetof(struct topic_counters, repeats)},
     };
     struct bytes label = {0};
     for (size_t m = 0; m < sizeof metrics / sizeof metrics[0]; m++) {
@@ -358,6 +362,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_replay_entries", "gauge", "Signatures remembered.", replay.entries);
     metric_one(out, "writ_replay_full_total", "counter",
                "Signed batches put off because the memory was full.", replay.full_refusals);
+    once_memory_metrics(b, out);
     metric_one(out, "writ_catalogue_view_version", "gauge", "Version of the view in force.",
                b->view ? b->view->version : 0);
     metrics_replicas(b, out);
@@ -409,7 +414,8 @@ static void check_partition(const struct broker *b, const struct partition *p)
         ASSERT(part->state == PART_JUDGING || part->state == PART_JUDGED ||
                part->state == PART_WAIT_POOL ||
                (part->state == PART_QUARANTINING && part == p->admission.first));
-        ASSERT((part->state == PART_QUARANTINING) == (idmap_get(&b->away, part->away_id) == part));
+        ASSERT((part->state == PART_QUARANTINING) ==
+               (idmap_get(&b->away, part->away_id) == part || once_ask_waits(part)));
         ASSERT((part->state == PART_JUDGING) == (idmap_get(&b->judging, part->job_id) == part));
     }
     for (const struct produce_part *part = p->ack.first; part; part = part->next) {

@@ -19,6 +19,7 @@
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "broker/metrics.h"
+#include "broker/once_state.h"
 #include "group/group.h"
 #include "quota/quota.h"
 #include "replica/follower.h"
@@ -129,6 +130,7 @@ struct broker {
     struct admit_scratch *scratch; /* for looking into stored batches; made when first needed */
     struct txn_replay *replay;     /* owned; one for all partitions */
     uint64_t next_replay_id;
+    struct once_state once;
     struct partition *unnoted; /* with bytes since the note of their producers */
     int64_t expire_at_ms;      /* when silent producers are looked for again */
     int64_t unled_until_ms; /* until then batches that came too early for a leadership come again */

@@ -2,6 +2,7 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/topics.h"
 #include "broker/nodes.h"
+#include "broker/once_memory.h"
 #include "broker/produce.h"
 #include "broker/rebuild.h"
 #include "broker/role.h"
@@ -22,13 +23,14 @@ static void partition_apply(struct broker *b, struct partition *p)
     bool forever = t->cleanup == CLEANUP_COMPACT; /* the newest value of a key stays */
     p->view = &t->partition[p->index];
     plog_set_settings(p->log, &(struct plog_settings){
-                                  .retention_ms = forever ? -1 : t->retention_ms,
+                                  .retention_ms = forever ? -1 : once_memory_retention_ms(t),
                                   .retention_bytes = forever ? -1 : t->retention_bytes,
                                   .segment_bytes = (uint64_t)t->segment_bytes,
                                   .segment_ms = config_own_number(t, "segment.ms"),
                                   .batch_bytes = (uint64_t)t->max_message_bytes,
                               });
     rebuild_replay(b, p);
+    once_memory_apply(b, p);
     role_apply(b, p);
 }
 
@@ -52,8 +54,9 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
     return p;
 }
 
-static void partition_free(struct partition *p)
+static void partition_free(struct broker *b, struct partition *p)
 {
+    once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);
     mem_free(p);
@@ -66,7 +69,7 @@ static void partition_remove(struct broker *b, struct partition *p, int16_t erro
     role_forget(b, p);
     rebuild_forget(b, p);
     store_delete(b->store, p->log, &b->ops);
-    partition_free(p);
+    partition_free(b, p);
 }
 
 /* ---- topics ---- */
@@ -258,7 +261,7 @@ void topics_free_all(struct broker *b)
         struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++)
             if (t->partition[i])
-                partition_free(t->partition[i]);
+                partition_free(b, t->partition[i]);
         mem_free(t->partition);
         mem_free((void *)t->name.p);
         mem_free(t);

@@ -8,6 +8,7 @@
 #include "broker/fetcher.h"
 #include "broker/groups.h"
 #include "broker/offsets.h"
+#include "broker/once_memory.h"
 #include "broker/produce.h"
 
 static void tell_readers(struct broker *b, struct partition *p, unsigned change)
@@ -34,6 +35,8 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
 {
     if (p->deletes && change & CHANGED_START)
         deletes_moved(b, p);
+    if (p->once && change & CHANGED_LOG)
+        once_memory_moved(b, p);
     if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK))
         produce_moved(b, p);
     if (p->waiters)

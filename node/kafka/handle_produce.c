@@ -1,5 +1,6 @@
 /* Produce (0): one part for each partition, gathered into one answer. */
 #include "broker/nodes.h"
+#include "broker/once_ask.h"
 #include "broker/quarantine.h"
 #include "broker/quotas.h"
 #include "broker/restore.h"
@@ -140,6 +141,10 @@ static void produce_check_writer(struct produce_part *part, const struct view_to
 static void produce_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
+    if (req->once_question.p && quarantine_by(b, row)) {
+        once_ask_answer(b, row);
+        return;
+    }
     struct produce_work *work = arena_alloc(&row->arena, sizeof *work);
     work->parts_n = 0;
     for (int32_t i = 0; i < req->topic_data_n; i++)

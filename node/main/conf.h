@@ -41,6 +41,7 @@ struct config {
         group_max_session_timeout_ms, group_max_members, offsets_retention_ms;
     int64_t group_memory_bytes, group_lag_ms;
     int64_t request_max_bytes, fetch_max_bytes, memory_bytes, replay_memory_bytes;
+    int64_t once_memory_bytes;
     int64_t max_connections, max_pending_requests;
     int64_t request_timeout_ms, idle_timeout_ms, write_timeout_ms;
     int64_t judge_threads;

@@ -169,6 +169,9 @@ KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,            
 KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL,                  \
     "Memory for the signatures seen, against replays. When it is full, signed topics answer with "\
     "a retriable error.")                                                                          \
+KEY("once-memory", once_memory_bytes, SIZE, "256MiB", KIB(64), INT64_MAX, NULL,                    \
+    "Memory for the ids of records that are stored once, 36 to 54 bytes each; taken as it is "     \
+    "needed. When it is full, new ids get a retriable error.")                                     \
 KEY("request-max", request_max_bytes, SIZE, "32MiB", KIB(64), GIB(1), NULL,                        \
     "Largest request. A larger one closes the connection.")                                        \
 KEY("fetch-max", fetch_max_bytes, SIZE, "55MiB", KIB(64), GIB(1), NULL,                            \

@@ -1,1 +1,1 @@
-writ_room(NAME txn PURE SOURCES producer.c ids.c replay.c USES base)
+writ_room(NAME txn PURE SOURCES producer.c ids.c replay.c once.c USES base)

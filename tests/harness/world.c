@@ -375,6 +375,7 @@ int world_start(struct world *w, struct err *err)
         .fetch_max_bytes = 50 << 20,
         .replay_memory_bytes =
             w->options.replay_memory_bytes ? w->options.replay_memory_bytes : 1 << 20,
+        .once_memory_bytes = w->options.replay_memory_bytes,
         .lease_checked = w->options.lease_checked,
         .seed = world_random(w, 0),
         .handlers = kafka_handlers,

@@ -213,12 +213,27 @@ static void test_not_built_is_refused_by_name(void **state)
         {TOPIC(",\"retention\":{\"cleanup\":\"compact\"}"), "/retention/cleanup", "\"compact\""},
         {TOPIC(",\"retention\":{\"cleanup\":\"compact,delete\"}"), "/retention/cleanup",
          "\"compact,delete\""},
-        {TOPIC(",\"signing\":{\"replay\":\"topic\"}"), "/signing/replay", "\"signing.replay\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
         help_refused(cases[i].json, "not-built", cases[i].pointer, cases[i].part);
+}
+
+static void test_once_refused(void **state)
+{
+    (void)state;
+    help_refused(TOPIC(",\"once\":{\"window\":\"1h\"}"), "field.missing", "/once/id",
+                 "header: NAME");
+    help_refused(TOPIC(",\"once\":{\"id\":\"header\"}"), "field.missing", "/once/header", "name");
+    help_refused(TOPIC(",\"once\":{\"id\":\"signature\",\"header\":\"a\"}"), "value.invalid",
+                 "/once/header", "no meaning");
+    help_refused(TOPIC(",\"once\":{\"header\":\"a\",\"window\":\"8d\"}"), "value.invalid",
+                 "/once/window", "retention.time, 7d");
+    help_refused(TOPIC(",\"once\":{\"header\":\"a\"},\"retention\":{\"bytes\":\"1GiB\"}"),
+                 "value.invalid", "/retention/bytes", "once.window");
+    help_refused(TOPIC(",\"once\":{\"header\":\"a\"},\"signing\":{\"replay\":\"topic\"}"),
+                 "value.invalid", "/signing/replay", "once.replay");
 }
 
 static void test_values_refused(void **state)
@@ -449,6 +464,7 @@ int main(void)
         cmocka_unit_test(test_unknown_fields_name_the_nearest),
         cmocka_unit_test(test_not_built_is_refused_by_name),
         cmocka_unit_test(test_values_refused),
+        cmocka_unit_test(test_once_refused),
         cmocka_unit_test(test_producers_and_policies_refused),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_many_errors),

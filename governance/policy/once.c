@@ -1,0 +1,76 @@
+/* The group `once` of a contract (docs/once.md). */
+#include "policy/parse.h"
+
+#include "base/codec.h"
+#include "sign/sign.h"
+
+enum { ONCE_WINDOW_DEFAULT_MS = 3600000 };
+
+int64_t contract_remembers_ms(const struct contract *c)
+{
+    int64_t signatures_ms = 2 * c->signing.window_ms; /* either way from the record's time */
+    int64_t ids_ms = c->once.id != ONCE_NONE ? c->once.window_ms + 2 * CONTRACT_ONCE_SLACK_MS : 0;
+    return ids_ms > signatures_ms ? ids_ms : signatures_ms;
+}
+
+static void read_short_form(struct document_errors *errors, struct contract *c)
+{
+    enum contract_replay replay = c->signing.replay;
+    c->signing.replay = REPLAY_UNSET;
+    if (replay == REPLAY_UNSET)
+        return;
+    if (c->once.id == ONCE_HEADER || c->once.header.n > 0 ||
+        (c->once.replay != REPLAY_UNSET && c->once.replay != replay)) {
+        document_errors_add(errors, "value.invalid", "/signing/replay",
+                            "is short for once, which says otherwise; use once.replay");
+        return;
+    }
+    c->once.id = ONCE_SIGNATURE;
+    c->once.replay = replay;
+}
+
+/* Ids are read from the log after a start, so it must hold them for the whole window. */
+static void check_retention(struct document_errors *errors, const struct contract *c)
+{
+    char time[TIME_TEXT_SIZE];
+    if (c->retention.time_ms >= 0 && c->once.window_ms > c->retention.time_ms &&
+        c->retention.cleanup != CLEANUP_COMPACT) {
+        duration_text(c->retention.time_ms, time);
+        document_errors_add(
+            errors, "value.invalid", "/once/window",
+            "is longer than retention.time, %s: ids are remembered by their records", time);
+    }
+    if (c->retention.size_bytes >= 0)
+        document_errors_add(
+            errors, "value.invalid", "/retention/bytes",
+            "may delete records within once.window, and ids are remembered by their "
+            "records; bound the topic by retention.time");
+}
+
+void once_read(struct document_errors *errors, struct contract *c)
+{
+    read_short_form(errors, c);
+    if (c->once.id == ONCE_NONE && c->once.header.n > 0)
+        c->once.id = ONCE_HEADER;
+    if (c->once.id == ONCE_NONE) {
+        if (c->once.window_ms >= 0 || c->once.replay != REPLAY_UNSET)
+            document_errors_add(errors, "field.missing", "/once/id",
+                                "say by what a record is known: id: signature, or header: NAME");
+        return;
+    }
+    if (c->once.id == ONCE_HEADER && c->once.header.n == 0)
+        document_errors_add(errors, "field.missing", "/once/header", "id: header needs its name");
+    if (c->once.id == ONCE_SIGNATURE && c->once.header.n > 0)
+        document_errors_add(errors, "value.invalid", "/once/header",
+                            "has no meaning with id: signature");
+    if (slice_eq_str(c->once.header, SIGN_HEADER_NAME))
+        document_errors_add(errors, "value.invalid", "/once/header",
+                            "is new at each signing; use id: signature");
+    if (c->once.window_ms < 0) {
+        bool shorter = c->retention.time_ms >= 0 && c->retention.time_ms < ONCE_WINDOW_DEFAULT_MS;
+        c->once.window_ms = shorter ? c->retention.time_ms : ONCE_WINDOW_DEFAULT_MS;
+    }
+    if (c->once.replay == REPLAY_UNSET)
+        c->once.replay = REPLAY_PARTITION;
+    check_retention(errors, c);
+}

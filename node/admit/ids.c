@@ -1,0 +1,65 @@
+/* The id by which a record is stored once: the same function of a record that a client sends and of
+ * one that lies in the log. */
+#include "admit/scratch.h"
+
+#include <openssl/sha.h>
+
+static void id_of_bytes(struct slice bytes, struct admit_id *out)
+{
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    SHA256(bytes.p, bytes.n, digest);
+    memcpy(out->bytes, digest, sizeof out->bytes);
+    out->present = true;
+}
+
+/* The last one that has a value, as Kafka's clients look a header up. */
+static struct slice header_value(const struct wire_record *record, struct slice name)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct slice value = SLICE_NULL;
+    wire_header_iter_init(&it, record);
+    while (wire_header_next(&it, &h))
+        if (h.value.n > 0 && slice_eq(h.key, name))
+            value = h.value;
+    return value;
+}
+
+void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out)
+{
+    bool by_header = c->once.id == ONCE_HEADER;
+    struct slice value =
+        header_value(record, by_header ? c->once.header : SLICE_LIT(SIGN_HEADER_NAME));
+    struct sign_envelope e;
+    uint8_t text[SIGN_JTI_BYTES + ADMIT_KID_MAX];
+    out->present = false;
+    if (value.n > 0 && by_header) {
+        id_of_bytes(value, out);
+    } else if (value.n > 0 && sign_decode(value, &e, NULL) == SIGN_OK && e.kid.n <= ADMIT_KID_MAX) {
+        memcpy(text, e.jti, SIGN_JTI_BYTES);
+        memcpy(text + SIGN_JTI_BYTES, e.kid.p, e.kid.n);
+        id_of_bytes(slice_of(text, SIGN_JTI_BYTES + e.kid.n), out);
+    }
+}
+
+int admit_ids(const struct wire_batch *batch, const struct contract *c,
+              struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err)
+{
+    struct slice records;
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct admit_id id;
+    if (batch->records_count == 0 || batch->attributes & WIRE_BATCH_CONTROL)
+        return 0;
+    int code = wire_batch_records(batch, ADMIT_RECORDS_MAX_BYTES, scratch->codec,
+                                  &scratch->records[0], &records, err);
+    if (code)
+        return code;
+    wire_record_iter_init(&it, records, batch, false);
+    while ((code = wire_record_next(&it, &record, err)) == 1) {
+        admit_id_of(c, &record, &id);
+        if (id.present)
+            seen(arg, record.offset_delta, &id);
+    }
+    return code;
+}

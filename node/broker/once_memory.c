@@ -1,0 +1,304 @@
+#include "broker/once_memory.h"
+#include "broker/fate.h"
+
+#include "base/log.h"
+
+/* ---- who has something to read ---- */
+
+static void memory_line_up(struct broker *b, struct once_memory *m)
+{
+    if (m->behind || m->stuck || m->known_to >= plog_stable_offset(m->partition->log))
+        return;
+    m->behind = true;
+    m->behind_next = NULL;
+    *(b->once.behind_first ? &b->once.behind_last->behind_next : &b->once.behind_first) = m;
+    b->once.behind_last = m;
+}
+
+static void memory_leave_line(struct broker *b, struct once_memory *m)
+{
+    struct once_memory **at = &b->once.behind_first, *before = NULL;
+    if (!m->behind)
+        return;
+    for (; *at != m; at = &(*at)->behind_next)
+        before = *at;
+    *at = m->behind_next;
+    if (b->once.behind_last == m)
+        b->once.behind_last = before;
+    m->behind = false;
+}
+
+static void memory_begin_anew(struct broker *b, struct once_memory *m)
+{
+    txn_once_free(m->ids);
+    m->ids = txn_once_new(&b->once.budget, broker_random(b));
+    m->known_to = -1;
+    m->led_epoch = -1;
+    m->stuck = false;
+    memory_line_up(b, m);
+}
+
+/* ---- life ---- */
+
+void once_memory_free(struct broker *b, struct partition *p)
+{
+    struct once_memory *m = p->once;
+    if (!m)
+        return;
+    memory_leave_line(b, m);
+    *(m->prev ? &m->prev->next : &b->once.all) = m->next;
+    if (m->next)
+        m->next->prev = m->prev;
+    txn_once_free(m->ids);
+    mem_free(m);
+    p->once = NULL;
+}
+
+int64_t once_memory_retention_ms(const struct view_topic *t)
+{
+    bool once = t->governed && t->contract->once.id != ONCE_NONE;
+    int64_t least_ms = once ? t->contract->once.window_ms + 2 * CONTRACT_ONCE_SLACK_MS : 0;
+    return t->retention_ms < 0 || t->retention_ms > least_ms ? t->retention_ms : least_ms;
+}
+
+void once_memory_apply(struct broker *b, struct partition *p)
+{
+    const struct view_topic *t = p->topic->view;
+    struct once_memory *m = p->once;
+    if (!t->governed || t->contract->once.id == ONCE_NONE) {
+        once_memory_free(b, p);
+        return;
+    }
+    if (!m) {
+        m = p->once = MEM_NEW(struct once_memory);
+        m->partition = p;
+        m->next = b->once.all;
+        if (m->next)
+            m->next->prev = m;
+        b->once.all = m;
+    }
+    uint64_t rule = hash_bytes(t->contract->once.header, (uint64_t)t->contract->once.id);
+    if (rule != m->rule || t->contract->once.window_ms > m->window_ms)
+        memory_begin_anew(b, m);
+    m->rule = rule;
+    m->window_ms = t->contract->once.window_ms;
+}
+
+static bool memory_is_led(const struct once_memory *m)
+{
+    return m->partition->lead && m->led_epoch == m->partition->leader_epoch;
+}
+
+void once_memory_moved(struct broker *b, struct partition *p)
+{
+    if (memory_is_led(p->once)) /* markers of transactions have no ids */
+        p->once->known_to = plog_end_offset(p->log);
+    memory_line_up(b, p->once);
+}
+
+void once_memory_truncated(struct broker *b, struct partition *p)
+{
+    struct once_memory *m = p->once;
+    int64_t end = plog_end_offset(p->log);
+    if (!m)
+        return;
+    txn_once_truncate(m->ids, end);
+    m->known_to = m->known_to < end ? m->known_to : end;
+    memory_line_up(b, m);
+}
+
+void once_memory_bypassed(struct partition *p)
+{
+    if (p->once)
+        p->once->led_epoch = -1;
+}
+
+void once_memory_reload(struct broker *b)
+{
+    for (struct once_memory *m = b->once.all; m; m = m->next)
+        memory_begin_anew(b, m);
+}
+
+/* ---- reading the log ---- */
+
+static int64_t memory_since_ms(const struct broker *b, const struct once_memory *m)
+{
+    return b->early_ms - m->window_ms;
+}
+
+/* The latest time at which it can have been stored (once_stamp). */
+static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *batch)
+{
+    return batch->max_timestamp < b->late_ms - CONTRACT_ONCE_SLACK_MS
+               ? batch->max_timestamp + CONTRACT_ONCE_SLACK_MS
+               : b->late_ms;
+}
+
+/* Times of batches are in no order, but all before one that was stored too long ago were too. */
+static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
+{
+    struct partition *p = m->partition;
+    struct wire_batch batch;
+    int64_t from = plog_start_offset(p->log), to = plog_stable_offset(p->log);
+    while (from < to) {
+        int64_t middle = from + (to - from) / 2;
+        if (fate_read_header(b, p, middle, &batch) && wire_batch_last_offset(&batch) >= middle &&
+            batch_stored_ms(b, &batch) < memory_since_ms(b, m))
+            from = wire_batch_last_offset(&batch) + 1;
+        else
+            to = middle;
+    }
+    return from;
+}
+
+struct memory_reading {
+    struct broker *b;
+    struct once_memory *m;
+    int64_t left_bytes;
+    int64_t base_offset, stored_ms; /* of the batch */
+    struct err err;
+};
+
+static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *id)
+{
+    struct memory_reading *r = arg;
+    if (r->base_offset + offset_delta >= r->m->known_to)
+        txn_once_add(r->m->ids, id->bytes, r->base_offset + offset_delta, r->stored_ms);
+}
+
+static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct memory_reading *r = arg;
+    struct once_memory *m = r->m;
+    struct wire_batch batch;
+    int code = wire_batch_parse(bytes, &batch, &r->err);
+    r->base_offset = base_offset;
+    r->stored_ms = code ? 0 : batch_stored_ms(r->b, &batch);
+    if (!code && r->stored_ms >= memory_since_ms(r->b, m))
+        code = txn_once_reserve(m->ids, (size_t)batch.records_count)
+                   ? admit_ids(&batch, m->partition->topic->view->contract, r->b->scratch,
+                               reading_id, r, &r->err)
+                   : err_set(&r->err, ERR_LIMIT, "once-memory is used up");
+    if (code) {
+        txn_once_truncate(m->ids, m->known_to);
+        m->stuck = true;
+        return false;
+    }
+    m->known_to = base_offset + wire_batch_offsets(&batch);
+    r->left_bytes -= (int64_t)bytes.n + (int64_t)batch.records_count * BROKER_ONCE_RECORD_BYTES;
+    return r->left_bytes > 0;
+}
+
+/* Returns what is left of the bytes. */
+static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t bytes)
+{
+    struct partition *p = m->partition;
+    struct memory_reading r = {.b = b, .m = m, .left_bytes = bytes};
+    if (!b->scratch)
+        b->scratch = admit_scratch_new();
+    if (m->known_to < 0)
+        m->known_to = memory_find_begin(b, m);
+    if (plog_scan(b->store, p->log, m->known_to, reading_batch, &r, &r.err))
+        m->stuck = true;
+    if (!m->stuck && r.left_bytes > 0 && m->known_to < plog_stable_offset(p->log))
+        m->known_to = plog_stable_offset(p->log); /* no batch has these offsets */
+    if (m->stuck && b->now_ms >= b->once.complain_at_ms) {
+        b->once.complain_at_ms = b->now_ms + BROKER_ONCE_COMPLAIN_MS;
+        log_event(LOG_ERROR, "broker", "stored ids are not all known",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_T("why", r.err.msg));
+    }
+    return r.left_bytes - BROKER_ONCE_RECORD_BYTES;
+}
+
+enum once_knows once_memory_knows(struct broker *b, struct partition *p)
+{
+    struct once_memory *m = p->once;
+    if (memory_is_led(m))
+        return ONCE_KNOWS_ALL;
+    int64_t stable = plog_stable_offset(p->log);
+    /* A follower that begins to lead lacks the last moments; a long way is the steps' work. */
+    if (!m->stuck && m->known_to < stable && b->once.hurried_ms != b->now_ms &&
+        memory_read(b, m, BROKER_ONCE_SLICE_BYTES) <= 0)
+        b->once.hurried_ms = b->now_ms;
+    if (m->known_to < stable)
+        return m->stuck ? ONCE_KNOWS_NO_MORE : ONCE_KNOWS_LATER;
+    if (m->known_to < plog_end_offset(p->log))
+        return ONCE_KNOWS_SOON;
+    m->led_epoch = p->leader_epoch;
+    return ONCE_KNOWS_ALL;
+}
+
+int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id)
+{
+    return txn_once_find(p->once->ids, id, memory_since_ms(b, p->once));
+}
+
+/* ---- the clockwork ---- */
+
+static void memories_expire(struct broker *b)
+{
+    b->once.expire_at_ms = b->now_ms + 1000;
+    b->once.any_stuck = false;
+    for (struct once_memory *m = b->once.all; m; m = m->next) {
+        txn_once_expire(m->ids, memory_since_ms(b, m));
+        b->once.any_stuck |= m->stuck;
+        m->stuck = false;
+        memory_line_up(b, m);
+    }
+}
+
+void once_memory_step(struct broker *b)
+{
+    if (b->once.all && b->now_ms >= b->once.expire_at_ms)
+        memories_expire(b);
+    if (!b->once.behind_first || b->now_ms < b->once.read_at_ms)
+        return;
+    int64_t bytes = BROKER_ONCE_SLICE_BYTES;
+    while (b->once.behind_first && bytes > 0) {
+        struct once_memory *m = b->once.behind_first;
+        memory_leave_line(b, m);
+        bytes = memory_read(b, m, bytes);
+        b->once.any_stuck |= m->stuck;
+        memory_line_up(b, m);
+    }
+    b->once.read_at_ms = b->now_ms + (bytes > 0 ? BROKER_ONCE_FOLLOW_MS : 1);
+}
+
+int64_t once_memory_deadline_ms(const struct broker *b)
+{
+    if (b->once.behind_first)
+        return b->once.read_at_ms;
+    bool waits = b->once.all && (b->once.budget.bytes > 0 || b->once.any_stuck);
+    return waits ? b->once.expire_at_ms : INT64_MAX;
+}
+
+static void metric(struct bytes *out, const char *name, const char *type, const char *help,
+                   uint64_t value)
+{
+    metric_head(out, name, type, help);
+    metric_line(out, name, NULL, value);
+}
+
+void once_memory_metrics(const struct broker *b, struct bytes *out)
+{
+    uint64_t unread = 0;
+    for (const struct once_memory *m = b->once.all; m; m = m->next) {
+        const struct plog *log = m->partition->log;
+        int64_t from = m->known_to > plog_start_offset(log) ? m->known_to : plog_start_offset(log);
+        unread += from < plog_stable_offset(log) ? (uint64_t)(plog_stable_offset(log) - from) : 0;
+    }
+    metric(out, "writ_once_ids", "gauge", "Ids remembered for contracts with once.",
+           b->once.budget.entries);
+    metric(out, "writ_once_memory_bytes", "gauge", "Their memory.", b->once.budget.bytes);
+    metric(out, "writ_once_memory_limit_bytes", "gauge", "Its bound.", b->once.budget.max_bytes);
+    metric(out, "writ_once_unread_records", "gauge",
+           "Records in the log whose ids are not known yet.", unread);
+    metric(out, "writ_once_full_total", "counter", "Batches put off because that memory was full.",
+           b->once.full);
+    metric(out, "writ_once_undecided_total", "counter",
+           "Batches put off because it was not known yet whether their ids are stored.",
+           b->once.undecided);
+    metric(out, "writ_once_questions_total", "counter",
+           "Times that the other partitions of a topic were asked for ids.", b->once.questions);
+}

@@ -1,0 +1,161 @@
+/* A ring of entries, and chains through it from the newest entry of a bucket to older ones. Entries
+ * have running numbers, and links name these: what has left the ring is known by its number, so
+ * that expiry touches no chain. */
+#include "txn/once.h"
+
+#include "base/check.h"
+#include "base/map.h"
+#include "base/mem.h"
+
+struct entry {
+    uint8_t id[TXN_ONCE_ID_BYTES];
+    int64_t offset;
+    uint32_t stored_s;
+    uint32_t older; /* number of the next one in its chain */
+};
+
+enum {
+    ONCE_FIRST = 64,
+    ONCE_MOST = 1 << 30,
+    PLACE_BYTES = sizeof(struct entry) + sizeof(uint32_t)
+};
+
+struct txn_once {
+    struct txn_once_budget *budget;
+    uint64_t seed;
+    struct entry *ring; /* owned, as is: */
+    uint32_t *bucket;   /* cap of them; each the number of its newest entry */
+    uint32_t cap, head, n;
+    uint32_t first; /* number of the entry at head */
+};
+
+struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t seed)
+{
+    struct txn_once *m = MEM_NEW(struct txn_once);
+    m->budget = budget;
+    m->seed = seed;
+    return m;
+}
+
+void txn_once_free(struct txn_once *m)
+{
+    if (!m)
+        return;
+    m->budget->bytes -= (uint64_t)m->cap * PLACE_BYTES;
+    m->budget->entries -= m->n;
+    mem_free(m->ring);
+    mem_free(m->bucket);
+    mem_free(m);
+}
+
+/* The i-th from the oldest on. */
+static struct entry *entry_at(const struct txn_once *m, uint32_t i)
+{
+    uint32_t at = m->head + i;
+    return &m->ring[at < m->cap ? at : at - m->cap];
+}
+
+static uint32_t *bucket_of(const struct txn_once *m, const uint8_t *id)
+{
+    return &m->bucket[((hash_bytes(slice_of(id, TXN_ONCE_ID_BYTES), m->seed) >> 32) * m->cap) >>
+                      32];
+}
+
+static void push(struct txn_once *m, const struct entry *e)
+{
+    uint32_t *bucket = bucket_of(m, e->id);
+    struct entry *to = entry_at(m, m->n);
+    *to = *e;
+    /* A number that has left the ring would be given again after 2^32 others. */
+    to->older = *bucket - m->first < m->n ? *bucket : m->first - 1;
+    *bucket = m->first + m->n++;
+}
+
+static void resize(struct txn_once *m, uint32_t cap)
+{
+    struct txn_once next = {.budget = m->budget, .seed = m->seed, .cap = cap, .first = 1};
+    if (cap) {
+        next.ring = mem_alloc((size_t)cap * sizeof *next.ring);
+        next.bucket = mem_zalloc(cap, sizeof *next.bucket);
+    }
+    for (uint32_t i = 0; cap && i < m->n; i++)
+        push(&next, entry_at(m, i));
+    m->budget->bytes += (uint64_t)cap * PLACE_BYTES;
+    m->budget->bytes -= (uint64_t)m->cap * PLACE_BYTES;
+    mem_free(m->ring);
+    mem_free(m->bucket);
+    *m = next;
+}
+
+/* Grows by half, and near the end of the budget by half of what is left: other partitions need
+ * room too. */
+bool txn_once_reserve(struct txn_once *m, size_t n)
+{
+    uint64_t need = (uint64_t)m->n + n;
+    if (need <= m->cap)
+        return true;
+    uint64_t left = (m->budget->max_bytes - m->budget->bytes) / PLACE_BYTES;
+    if (need > m->cap + left || need > ONCE_MOST)
+        return false;
+    uint64_t more = m->cap / 2 > ONCE_FIRST ? m->cap / 2 : ONCE_FIRST;
+    uint64_t cap = m->cap + (more < left / 2 ? more : left / 2);
+    cap = cap < ONCE_MOST ? cap : ONCE_MOST;
+    resize(m, (uint32_t)(cap > need ? cap : need));
+    return true;
+}
+
+void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms)
+{
+    ASSERT(m->n < m->cap && (m->n == 0 || entry_at(m, m->n - 1)->offset < offset));
+    struct entry e = {.offset = offset,
+                      .stored_s = stored_ms > 0 ? (uint32_t)((stored_ms + 999) / 1000) : 0};
+    memcpy(e.id, id, sizeof e.id);
+    push(m, &e);
+    m->budget->entries++;
+}
+
+static bool has_expired(const struct entry *e, int64_t since_ms)
+{
+    return (int64_t)e->stored_s * 1000 < since_ms;
+}
+
+int64_t txn_once_find(const struct txn_once *m, const uint8_t *id, int64_t since_ms)
+{
+    if (m->n == 0)
+        return -1;
+    uint32_t below = m->n, i = *bucket_of(m, id) - m->first;
+    while (i < below) {
+        const struct entry *e = entry_at(m, i);
+        if (memcmp(e->id, id, sizeof e->id) == 0 && !has_expired(e, since_ms))
+            return e->offset;
+        below = i;
+        i = e->older - m->first;
+    }
+    return -1;
+}
+
+void txn_once_truncate(struct txn_once *m, int64_t end_offset)
+{
+    while (m->n > 0 && entry_at(m, m->n - 1)->offset >= end_offset) {
+        const struct entry *e = entry_at(m, --m->n);
+        *bucket_of(m, e->id) = e->older;
+        m->budget->entries--;
+    }
+}
+
+void txn_once_expire(struct txn_once *m, int64_t since_ms)
+{
+    while (m->n > 0 && has_expired(entry_at(m, 0), since_ms)) {
+        m->head = m->head + 1 == m->cap ? 0 : m->head + 1;
+        m->first++;
+        m->n--;
+        m->budget->entries--;
+    }
+    if (m->cap && (m->n == 0 || (m->cap > ONCE_FIRST && m->n < m->cap / 2)))
+        resize(m, m->n + m->n / 4);
+}
+
+size_t txn_once_count(const struct txn_once *m)
+{
+    return m->n;
+}
