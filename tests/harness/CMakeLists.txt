@@ -34,3 +34,11 @@ add_test(NAME cluster_sim_plants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_pla
          $<TARGET_FILE:cluster_sim> 600)
 set_tests_properties(cluster_sim_long cluster_sim_plants
                      PROPERTIES TIMEOUT 1200 LABELS "unit;slow")
+
+# Ids that are stored once, and transactions: clients of their own in the same cluster.
+target_sources(cluster_sim PRIVATE exact.c exact_ledger.c exact_once.c exact_plant_once.c)
+foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_ask_answer)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_exact COMMAND cluster_sim --exact --count 4 --quiet)
+set_tests_properties(cluster_sim_exact PROPERTIES TIMEOUT 900 LABELS "unit")

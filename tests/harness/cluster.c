@@ -1,6 +1,8 @@
 /* The world of the simulated cluster: time, order, nodes, effects, faults. */
 #include "base/random.h"
 #include "harness/cluster_impl.h"
+#include "harness/exact.h"
+#include "harness/exact_plant.h"
 
 #include "base/log.h"
 #include "kafka/kafka.h"
@@ -232,6 +234,8 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
         return;
     check_replicas(c, n);
     check_groups(c, n);
+    if (c->exact)
+        ledger_follow(c, n);
     node_arm_tick(c, n);
 }
 
@@ -330,7 +334,7 @@ static bool everything_in_sync(struct cluster *c)
         if (!v || v->leader < 0 || v->isr_n < v->replicas_n)
             return false;
     }
-    return raft_is_whole(c);
+    return raft_is_whole(c) && (!c->exact || exact_is_in_sync(c));
 }
 
 static bool falls_due(struct cluster *c, unsigned mean_ms, int64_t step_us)
@@ -610,6 +614,8 @@ static void cluster_open(struct cluster *c, const struct cluster_options *o)
     arena_init(&c->arena, 0);
     raft_open_all(c);
     client_open_all(c);
+    if (o->exact || (o->plant >= PLANT_EXACT_FIRST && o->plant < PLANT_EXACT_END))
+        exact_open(c);
     for (int p = 0; p < PARTITIONS; p++)
         map_init(&c->history[p].batches, o->seed);
     for (int i = 0; i < c->nodes; i++) {
@@ -649,6 +655,7 @@ static void cluster_close(struct cluster *c)
     for (int i = 0; i < COMMITTERS; i++)
         mem_free(c->committer[i].progress.known_us);
     members_free_all(c);
+    exact_free(c);
     mem_free(c->ids);
     admit_scratch_free(c->scratch);
     arena_free(&c->arena);
@@ -669,15 +676,16 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
-        if (clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
-            check_whole(c, why, sizeof why))
+        if (c->exact ? exact_is_whole(c, why, sizeof why)
+                     : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
+                           check_whole(c, why, sizeof why))
             break;
         if (c->now_us - healed_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);
     }
     result->end_ms = (c->now_us - healed_us) / 1000;
     if (!result->violated)
-        check_end(c);
+        (c->exact ? ledger_check_end : check_end)(c);
     cluster_close(c);
     log_set_sink(NULL, NULL, LOG_ERROR);
     mem_free(c);

@@ -29,6 +29,7 @@ struct cluster_options {
     unsigned loss_ppm;                                       /* of heartbeats */
     unsigned drift_ppm; /* clocks run fast or slow by up to this */
     bool schemas;       /* applications register schemas, too */
+    bool exact;         /* other clients: of ids that are stored once, and of transactions */
     unsigned plant;     /* number of a planted bug, 0: none; cluster_plants */
     bool trace;         /* every fault and change of leadership on standard error */
 };

@@ -1,6 +1,7 @@
 /* The clients of the simulated cluster: consumers, and an operator who makes topics, takes grants
  * away and gives them back. Producers: cluster_writer.c. */
 #include "harness/cluster_impl.h"
+#include "harness/exact.h"
 
 #include <stdio.h>
 
@@ -262,6 +263,10 @@ void client_tick(struct cluster *c)
     schemas_step(c);
     if (!c->topics_made)
         return;
+    if (c->exact) {
+        exact_tick(c);
+        return;
+    }
     for (int i = 0; i < WRITERS; i++)
         writer_tick(c, i);
     for (int i = 0; i < READERS; i++)
@@ -321,6 +326,11 @@ static void apply_documents(struct cluster *c, const char *documents)
     document_errors_free(&errors);
     json_free(&doc);
     control_ask(c, &c->node[c->leader], r, ASK_OPERATOR);
+}
+
+void client_apply(struct cluster *c, const char *documents)
+{
+    apply_documents(c, documents);
 }
 
 #define GRANT(topics)                                                                              \

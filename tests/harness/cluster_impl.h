@@ -399,8 +399,9 @@ struct cluster {
     struct consumer_group group[GROUPS];
     struct group_member member[MEMBERS];
     struct registrar registrar[REGISTRARS];
-    int schemas;  /* texts that they have made */
-    int64_t *ids; /* producer ids that were given out */
+    struct exact *exact; /* exact.h; NULL: that is not played */
+    int schemas;         /* texts that they have made */
+    int64_t *ids;        /* producer ids that were given out */
     size_t ids_n;
     int64_t delete_told; /* of DELETED: log start as told to a client */
     bool revoked;        /* the grant of g.notes is gone, and that was acknowledged */
@@ -505,6 +506,7 @@ void client_receive(struct cluster *c, struct sim_conn *k, struct buf *frame);
 void client_closed(struct cluster *c, struct sim_conn *k);
 bool clients_are_done(const struct cluster *c);
 void client_operator(struct cluster *c);
+void client_apply(struct cluster *c, const char *documents); /* at the leader */
 void client_operator_done(struct cluster *c, const struct result *result);
 
 /* cluster_schema.c */

@@ -3,6 +3,7 @@
  * on. */
 #include "harness/cluster_plant.h"
 #include "harness/cluster_impl.h"
+#include "harness/exact_plant.h"
 
 #include "broker/groups.h"
 #include "broker/quarantine.h"
@@ -62,6 +63,7 @@ const struct cluster_plant cluster_plants[] = {
     {PLANT_QUARANTINED_TWICE, "quarantine", "a batch that comes again is quarantined again"},
     {PLANT_SUBJECT_MOVED, "registry",
      "a schema is registered though its subject has moved since it was compared"},
+    EXACT_PLANTS,
     {0},
 };
 

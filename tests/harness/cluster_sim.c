@@ -20,13 +20,14 @@ struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
     bool schemas, trace, twice, plants, quiet;
+    bool exact;
 };
 
 static int usage(const char *what)
 {
     fprintf(stderr,
             "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
-            "[--nodes N] [--schemas] [--trace] [--twice] [--plants] [--quiet]\n",
+            "[--nodes N] [--schemas] [--exact] [--trace] [--twice] [--plants] [--quiet]\n",
             what);
     return 2;
 }
@@ -37,11 +38,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
         struct {
             const char *name;
             bool *to;
-        } flags[] = {{"--trace", &a->trace},
-                     {"--schemas", &a->schemas},
-                     {"--twice", &a->twice},
-                     {"--plants", &a->plants},
-                     {"--quiet", &a->quiet}};
+        } flags[] = {{"--trace", &a->trace}, {"--schemas", &a->schemas}, {"--twice", &a->twice},
+                     {"--exact", &a->exact}, {"--plants", &a->plants},   {"--quiet", &a->quiet}};
         bool known = false;
         for (size_t k = 0; k < sizeof flags / sizeof flags[0]; k++)
             if (!strcmp(argv[i], flags[k].name))
@@ -72,6 +70,7 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
     struct cluster_result r, again;
     o.plant = a->plant;
     o.trace = a->trace;
+    o.exact = a->exact;
     o.schemas = a->schemas;
     if (a->nodes)
         o.nodes = a->nodes;
@@ -141,8 +140,8 @@ int main(int argc, char **argv)
             return 0;
         }
         printf("seed %" PRIu64 " breaks a rule; play it again with: cluster_sim --seed %" PRIu64
-               " --trace\n",
-               seed, seed);
+               "%s --trace\n",
+               seed, seed, a.exact ? " --exact" : "");
     }
     if (a.plant)
         printf("plant %u: NOT found by %" PRIu64 " seeds\n", a.plant, a.count);

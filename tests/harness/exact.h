@@ -1,0 +1,118 @@
+/* Exactly once in the simulated cluster: ids that are stored once, and transactions. With
+ * `cluster_sim --exact` these clients play in the place of the others. */
+#ifndef HARNESS_EXACT_H
+#define HARNESS_EXACT_H
+
+#include "harness/cluster_impl.h"
+
+enum {
+    /* Partitions: two of a topic without rules, two with once, three with once in the topic. */
+    EXACT_PLAIN = 0,
+    EXACT_NARROW = 2,
+    EXACT_WIDE = 4,
+    EXACT_PLACES = 7,
+    EXACT_SENDERS = 6,
+    EXACT_BATCH_MAX = 4,
+    EXACT_IDS_MAX = 1 << 15,
+    EXACT_GIVE_UP_US = 3500000,
+};
+
+/* A record's value. */
+struct exact_value {
+    int32_t id;  /* also its header */
+    int32_t txn; /* -1: of none */
+};
+
+/* A client's connection, with one request at a time. */
+struct line {
+    struct sim_caller at; /* the first member */
+    int16_t api, version;
+    /* The decoded answer; NULL: the connection is lost, and nobody knows what became of it. */
+    void (*heard)(struct cluster *c, struct line *l, void *answer);
+};
+
+/* A producer outside transactions that sends ids which others send too. */
+struct sender {
+    struct line line;    /* the first member */
+    int64_t producer_id; /* -1: it is not idempotent */
+    int32_t sequence[EXACT_PLACES];
+    int place, n; /* of its batch; n 0: it has none */
+    struct exact_value value[EXACT_BATCH_MAX];
+    bool again;     /* it was sent before */
+    int acked_last; /* batches, since all faults have ended */
+};
+
+/* An offset that is committed: below the high watermark of some replica. */
+struct fact {
+    enum { FACT_EMPTY, FACT_OPEN, FACT_COUNTS, FACT_ABORTED } state;
+    struct exact_value value;
+    int64_t producer_id;
+};
+
+struct ledger { /* of one partition */
+    struct fact *fact;
+    int64_t n, cap;
+    int64_t open_from; /* no fact below is FACT_OPEN */
+};
+
+struct id_fate {               /* in one partition, or in the whole of EXACT_WIDE */
+    bool logged, counts, owed; /* owed: somebody was told that it is stored */
+    int64_t offset;            /* where it counts */
+};
+
+struct exact {
+    int64_t setup_us;
+    bool made;
+    struct ledger ledger[EXACT_PLACES];
+    struct id_fate id[EXACT_WIDE + 1][EXACT_IDS_MAX];
+    int32_t next_id;
+    struct sender sender[EXACT_SENDERS];
+    uint64_t repeats;
+};
+
+/* ---- exact.c: the play, and its connections ---- */
+
+void exact_open(struct cluster *c);
+void exact_free(struct cluster *c);
+void exact_tick(struct cluster *c);
+bool exact_is_whole(struct cluster *c, char *why, size_t size);
+bool exact_is_in_sync(const struct cluster *c); /* every replica of every topic */
+
+const char *exact_topic(int place, int32_t *index);
+struct partition *exact_partition(const struct sim_node *n, int place);
+int exact_leader(struct cluster *c, int place); /* by some node's view; -1: none */
+
+/* May it send? Ends a request that has had no answer for too long. */
+bool line_is_free(struct cluster *c, struct line *l);
+void line_pause(struct cluster *c, struct line *l);
+/* False: nobody is there, and it pauses. */
+bool line_ask(struct cluster *c, struct line *l, int node, int16_t api, int16_t version,
+              const void *request);
+
+struct exact_batch {
+    int place;
+    const char *transactional_id; /* NULL: none */
+    int64_t producer_id;
+    int16_t epoch;
+    int32_t sequence;
+    const struct exact_value *value;
+    int n;
+};
+/* In the cluster's arena. */
+struct wire_produce_request *exact_produce(struct cluster *c, const struct exact_batch *b);
+enum { EXACT_PRODUCE_VERSION = 9 };
+
+/* ---- exact_ledger.c: what is committed, read from the logs ---- */
+
+void ledger_follow(struct cluster *c, struct sim_node *n); /* after each step of a node */
+struct id_fate *ledger_id(struct cluster *c, int place, int32_t id);
+void ledger_check_end(struct cluster *c);
+
+/* ---- exact_once.c ---- */
+
+int32_t once_pick_id(struct cluster *c);
+void senders_open(struct cluster *c);
+void senders_tick(struct cluster *c);
+bool senders_are_done(const struct cluster *c);
+
+#endif

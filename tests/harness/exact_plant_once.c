@@ -1,0 +1,49 @@
+/* Bugs of records that are stored once; exact_plant.h lists them. */
+#include "harness/exact_plant.h"
+
+#include "broker/once.h"
+#include "broker/once_ask.h"
+#include "broker/once_memory.h"
+
+WRAPPED(int, admit_ids, const struct wire_batch *batch, const struct contract *c,
+        struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err)
+{
+    return exact_planted(PLANT_IDS_NOT_READ) ? 0
+                                             : __real_admit_ids(batch, c, scratch, seen, arg, err);
+}
+
+WRAPPED(void, once_memory_truncated, struct broker *b, struct partition *p)
+{
+    if (!exact_planted(PLANT_IDS_OUTLIVE_TRUNCATION))
+        __real_once_memory_truncated(b, p);
+}
+
+WRAPPED(int64_t, once_stamp, const struct broker *b, const struct partition *p, int64_t max_ms)
+{
+    return exact_planted(PLANT_IDS_BY_RECORD_TIME) ? max_ms : __real_once_stamp(b, p, max_ms);
+}
+
+WRAPPED(enum once_asked, once_ask, struct broker *b, struct produce_part *part)
+{
+    enum once_asked asked = __real_once_ask(b, part);
+    return exact_planted(PLANT_SILENCE_IS_NO) && asked == ONCE_ASKED_IN_VAIN ? ONCE_ASKED_ALL
+                                                                             : asked;
+}
+
+WRAPPED(void, once_ask_answer, struct broker *b, struct request_row *row)
+{
+    enum { MOST = 8 };
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT("x.wide"));
+    struct produce_part *first[MOST] = {0};
+    int32_t n = t && exact_planted(PLANT_QUESTION_NOT_SEEN) ? t->partitions_n : 0;
+    for (int32_t i = 0; i < n && i < MOST; i++) {
+        if (t->partition[i]) {
+            first[i] = t->partition[i]->admission.first;
+            t->partition[i]->admission.first = NULL;
+        }
+    }
+    __real_once_ask_answer(b, row);
+    for (int32_t i = 0; i < n && i < MOST; i++)
+        if (first[i])
+            t->partition[i]->admission.first = first[i];
+}
