@@ -292,7 +292,7 @@ static void conn_free(struct broker *b, struct conn *c)
     conn_release_rows(b, c);
     quotas_conn_gone(b, c);
     login_closed(b, c);
-    fetch_session_free(c->session);
+    fetch_session_end(b, c);
     rights_free(b, c);
     idmap_remove(&b->conns, c->id);
     mem_free((void *)c->peer.p);

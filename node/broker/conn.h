@@ -25,7 +25,7 @@ struct conn {
     char software[BROKER_SOFTWARE_NAME_MAX * 2 + 2]; /* "name/version" from ApiVersions v3+ */
     struct request_row *first, *last; /* requests whose answers are not sent, in order */
     uint32_t pending;
-    struct fetch_session *session; /* owned; of a follower, NULL: none */
+    struct fetch_session *session; /* owned; NULL: none */
     struct quota_payer payer;      /* quotas.h */
     struct deadline rest;          /* until then it is not read from */
     struct rights *rights;         /* owned; NULL: nothing was asked for yet (rights.c) */

@@ -1,10 +1,10 @@
-/* Sessions of followers (KIP-227): fetch_session.c. */
+/* Sessions of followers and consumers (KIP-227): fetch_session.c. */
 #ifndef BROKER_FETCH_SESSION_H
 #define BROKER_FETCH_SESSION_H
 
 #include "broker/fetch_wait.h"
 
-void fetch_session_free(struct fetch_session *s); /* NULL is allowed */
+void fetch_session_end(struct broker *b, struct conn *c); /* if it has one */
 /* Takes the request into its connection's session, or begins one; row->request is all that is
  * asked then. 0, or the error for all of it. */
 int16_t fetch_session_begin(struct broker *b, struct request_row *row, int32_t follower);

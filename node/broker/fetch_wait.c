@@ -49,10 +49,17 @@ void fetch_mark(struct broker *b, struct request_row *row)
 
 /* ---- what happens to a partition ---- */
 
-static void fetch_shorten(struct broker *b, struct request_row *row)
+/* A follower hears of another high watermark soon; at once when consumers wait for it there. */
+static void fetch_shorten(struct broker *b, const struct fetch_part *part)
 {
-    if (row->deadline.at_ms > b->now_ms + BROKER_TELL_WATERMARK_MS)
+    struct request_row *row = part->row;
+    struct fetch_work *work = row->work;
+    if (part->has_readers) {
+        work->expired = true;
+        fetch_mark(b, row);
+    } else if (row->deadline.at_ms > b->now_ms + BROKER_TELL_WATERMARK_MS) {
         row_set_deadline(b, row, BROKER_TELL_WATERMARK_MS);
+    }
 }
 
 /* New records: only when all waiters' bytes may be enough is the log looked at again. */
@@ -63,7 +70,7 @@ void fetch_moved(struct broker *b, struct partition *p, bool visible)
         struct fetch_work *work = part->row->work;
         const struct wire_fetch_request *req = part->row->request;
         if (visible && work->follower >= 0)
-            fetch_shorten(b, part->row);
+            fetch_shorten(b, part);
         if (visible != (work->follower < 0))
             continue; /* not for this reader */
         bool look = size < part->seen_bytes;
@@ -85,11 +92,18 @@ void fetch_start_moved(struct broker *b, struct partition *p)
     }
 }
 
+bool fetch_role_serves(const struct fetch_part *part)
+{
+    const struct fetch_work *work = part->row->work;
+    enum partition_role role = part->partition->role;
+    return role == ROLE_LEADER || (role == ROLE_FOLLOWER && work->has_rack);
+}
+
 void fetch_role_moved(struct broker *b, struct partition *p)
 {
     for (struct fetch_part *part = p->waiters; part; part = part->next) {
-        part->error = p->role != ROLE_LEADER ? WIRE_E_NOT_LEADER_OR_FOLLOWER
-                                             : partition_check_epoch(p, part->epoch);
+        part->error = fetch_role_serves(part) ? partition_check_epoch(p, part->epoch)
+                                              : WIRE_E_NOT_LEADER_OR_FOLLOWER;
         fetch_mark(b, part->row);
     }
 }
@@ -175,5 +189,29 @@ void fetch_look_again(struct broker *b)
         b->dirty = row->dirty_next;
         row->dirty = false;
         row->handler->resume(b, row);
+    }
+}
+
+void fetch_print_metrics(const struct broker *b, struct bytes *out)
+{
+    const struct {
+        const char *name, *type, *help;
+        uint64_t value;
+    } all[] = {
+        {"writ_fetch_sessions", "gauge", "Fetch sessions of consumers.", b->sessions_n},
+        {"writ_fetch_sessions_bytes", "gauge", "Memory of consumers' fetch sessions.",
+         b->sessions_bytes},
+        {"writ_fetch_sessions_declined_total", "counter",
+         "Fetches that got no session for lack of room.", b->metrics.sessions_declined},
+        {"writ_fetch_sent_on_total", "counter",
+         "Times that a consumer was told to read a partition from another replica.",
+         b->metrics.sent_on},
+        {"writ_fetch_follower_bytes_total", "counter",
+         "Bytes of batches that consumers read from this node as a follower.",
+         b->metrics.follower_bytes_out},
+    };
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        metric_head(out, all[i].name, all[i].type, all[i].help);
+        metric_line(out, all[i].name, NULL, all[i].value);
     }
 }

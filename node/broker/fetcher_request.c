@@ -49,6 +49,7 @@ static void request_add(const struct broker *b, struct request_parts *r, struct 
     out->last_fetched_epoch = plog_last_epoch(p->log);
     out->log_start_offset = plog_start_offset(p->log);
     out->partition_max_bytes = copy_max_bytes(b, p);
+    out->has_readers = b->now_ms < p->readers_until_ms;
     out->synced_offset = p->told_synced = plog_stable_offset(p->log);
 }
 

@@ -46,6 +46,12 @@ enum {
     BROKER_FETCH_WAIT_MAX_MS = 300000,
     /* Partitions in the fetch session of a follower; one that follows more goes without. */
     BROKER_SESSION_PARTITIONS_MAX = 100000,
+    /* The same of a consumer, and the memory of all consumers' sessions (some 100,000 partitions).
+     */
+    BROKER_CONSUMER_SESSION_MAX = 20000,
+    BROKER_CONSUMER_SESSIONS_BYTES = 64 << 20,
+    /* So long after a consumer's Fetch a follower asks to be told each high watermark at once. */
+    BROKER_READERS_MS = 10000,
     /* Longest wait for the catalogue's answer. */
     BROKER_CATALOGUE_WAIT_MAX_MS = 30000,
     /* DescribeQuorum waits this long for the controller. */

@@ -81,6 +81,20 @@ size_t nodes_told(const struct broker *b, struct request_row *row, bool left_too
     return n;
 }
 
+const struct node_address *nodes_find(const struct node_address *node, size_t n, int32_t id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (node[i].id == id)
+            return &node[i];
+    return NULL;
+}
+
+bool nodes_reached(const struct broker *b, const struct conn *c, const struct view_node *node)
+{
+    struct node_address address;
+    return find_address(node, conn_listener(b, c), &address);
+}
+
 int32_t controller_told(const struct broker *b)
 {
     const struct view_node *node = view_node_by_id(b->view, b->view->controller);

@@ -13,6 +13,10 @@ struct node_address {
 };
 size_t nodes_told(const struct broker *b, struct request_row *row, bool left_too,
                   struct node_address **out);
+const struct node_address *nodes_find(const struct node_address *node, size_t n,
+                                      int32_t id); /* or NULL */
+/* Has the node the listener by which this client came? */
+bool nodes_reached(const struct broker *b, const struct conn *c, const struct view_node *node);
 /* There is a new view: who served under the old one, and does not now? */
 void nodes_note_left(struct broker *b, const struct view *old);
 

@@ -57,6 +57,7 @@ struct partition {
     struct fetcher *fetcher; /* of the leader's node; its list: */
     struct partition *fetch_prev, *fetch_next;
     int64_t leader_high_watermark; /* as last told by the leader; -1: not yet */
+    int64_t readers_until_ms;      /* consumers may read it here until then */
     bool barred;      /* not fetched until the log is stable to its end: it may have to be cut */
     bool unsynced;    /* fetched records are not stable yet */
     bool asked;       /* the leader's session has it, or the Fetch that begins one */

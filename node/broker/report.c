@@ -346,6 +346,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                b->rows.n);
     metric_one(out, "writ_fetch_long_polls_total", "counter", "Fetches that had to wait.",
                m->long_polls);
+    fetch_print_metrics(b, out);
     metric_one(out, "writ_batches_judged_total", "counter", "Batches sent to the verify pool.",
                m->judged_batches);
     metric_one(out, "writ_batches_judged_again_total", "counter",

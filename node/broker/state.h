@@ -112,6 +112,7 @@ struct broker {
     uint64_t next_catalogue_id;
     struct idmap reads; /* read id -> struct fetch_part */
     uint64_t next_read_id;
+    size_t sessions_n, sessions_bytes; /* fetch sessions of consumers */
 
     /* Topics and partitions. */
     struct map topics_by_name; /* -> struct topic_row */

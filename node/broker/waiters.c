@@ -15,7 +15,7 @@ static void tell_readers(struct broker *b, struct partition *p, unsigned change)
 {
     if (change & CHANGED_ROLE)
         fetch_role_moved(b, p);
-    if (change & CHANGED_WATERMARK)
+    if (change & (CHANGED_WATERMARK | CHANGED_START)) /* the last stable offset moves with both */
         fetch_moved(b, p, true);
     if (change & CHANGED_LOG)
         fetch_moved(b, p, false);

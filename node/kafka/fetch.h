@@ -1,17 +1,18 @@
-/* What the files of Fetch share: how it is answered, and who may ask as a follower. */
+/* What the files of Fetch share: how it is answered, who may ask as a follower, and where a
+ * consumer reads. */
 #ifndef KAFKA_FETCH_H
 #define KAFKA_FETCH_H
 
 #include "broker/fetch_wait.h"
-
-/* Versions: with an error of the whole answer, with topic ids, with replica_state. */
-enum { FETCH_TOP_ERROR = 7, FETCH_BY_ID = 13, FETCH_REPLICA_STATE = 15 };
 
 /* ---- fetch_answer.c ---- */
 
 /* The topic that is meant, by name or id. */
 struct topic_row *fetch_topic(const struct broker *b, const struct request_row *row,
                               const struct wire_fetch_request_topic *in);
+/* For read_committed: the aborted transactions within what was found. In the step in which that was
+ * found, since the log may forget them while it is brought into memory. */
+void fetch_find_aborted(struct request_row *row);
 /* Answers with what was found. */
 void fetch_answer(struct broker *b, struct request_row *row);
 /* One error for all of it. */
@@ -27,5 +28,14 @@ bool fetch_has_parted(struct fetch_part *part);
 /* What the follower's request says of its log counts before anything is read for it. */
 int16_t fetch_progress(struct broker *b, struct fetch_part *part,
                        const struct wire_fetch_request_partition *in);
+
+/* ---- fetch_nearest.c: consumers that name their rack ---- */
+
+/* This node does not lead the partition, which exists: the part gets the replica here, or is sent
+ * on to the leader, or gets an error. */
+void fetch_begin_following(struct broker *b, struct fetch_part *part, const struct topic_row *t,
+                           int32_t index);
+/* True: the consumer is not served here, but sent on. */
+bool fetch_send_on(const struct broker *b, struct fetch_part *part);
 
 #endif

@@ -1,11 +1,73 @@
 /* Fetch: the answer. Records go out as ranges of segment files between pieces of encoded text. */
 #include "broker/fetch_session.h"
+#include "broker/nodes.h"
 #include "broker/quotas.h"
+#include "broker/stable.h"
 #include "broker/start.h"
+#include "broker/visible.h"
 #include "kafka/fetch.h"
 
-/* Who leads instead is told from version 16 on, with the address (KIP-951): kafka-python 3 takes
- * one that it is told earlier for a node that does not exist, for ever. */
+/* Called twice for each: to count them, then with room for them. */
+static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset)
+{
+    struct fetch_part *part = arg;
+    if (part->aborted)
+        part->aborted[part->aborted_n] =
+            (struct wire_fetch_response_aborted_transaction){producer_id, first_offset};
+    part->aborted_n++;
+}
+
+void fetch_find_aborted(struct request_row *row)
+{
+    const struct fetch_work *work = row->work;
+    for (uint32_t i = 0; i < work->parts_n && work->committed; i++) {
+        struct fetch_part *part = &work->part[i];
+        if (part->range.size_bytes == 0)
+            continue;
+        int64_t from = part->range.first_offset, to = part->range.next_offset;
+        partition_aborted(part->partition, from, to, aborted_add, part);
+        if (part->aborted_n == 0)
+            continue;
+        part->aborted = arena_alloc(&row->arena, (size_t)part->aborted_n * sizeof *part->aborted);
+        part->aborted_n = 0;
+        partition_aborted(part->partition, from, to, aborted_add, part);
+    }
+}
+
+/* Who leads instead, and where (KIP-951). Not before the version that has the address: kafka-python
+ * 3 takes a leader without one for a node that does not exist, for ever. */
+static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
+                               struct wire_fetch_response *resp)
+{
+    struct node_address *node;
+    size_t n = nodes_told(b, row, false, &node);
+    resp->node_endpoints = arena_alloc(&row->arena, n * sizeof *resp->node_endpoints);
+    for (int32_t i = 0; i < resp->responses_n; i++) {
+        const struct topic_row *t = topic_by_id_live(b, resp->responses[i].topic_id);
+        for (int32_t j = 0; t && j < resp->responses[i].partitions_n; j++) {
+            struct wire_fetch_response_partition *o = &resp->responses[i].partitions[j];
+            bool fenced = o->error_code == WIRE_E_FENCED_LEADER_EPOCH;
+            if ((!fenced && o->error_code != WIRE_E_NOT_LEADER_OR_FOLLOWER) ||
+                o->partition_index < 0 || o->partition_index >= t->view->partitions_n)
+                continue;
+            const struct view_partition *v = &t->view->partition[o->partition_index];
+            const struct node_address *leader = nodes_find(node, n, v->leader);
+            /* Without a lease it leads as far as it knows: the client would come back at once. */
+            if (!leader || (leader->id == b->config.node_id && !fenced))
+                continue;
+            o->current_leader.leader_id = v->leader;
+            o->current_leader.leader_epoch = v->leader_epoch;
+            int32_t known = 0;
+            while (known < resp->node_endpoints_n &&
+                   resp->node_endpoints[known].node_id != leader->id)
+                known++;
+            if (known == resp->node_endpoints_n)
+                resp->node_endpoints[resp->node_endpoints_n++] = (struct wire_fetch_response_node){
+                    leader->id, leader->host, leader->port, leader->rack};
+        }
+    }
+}
+
 static void fetch_fill(const struct fetch_part *part, struct wire_fetch_response_partition *o,
                        int32_t index)
 {
@@ -18,18 +80,29 @@ static void fetch_fill(const struct fetch_part *part, struct wire_fetch_response
         o->diverging_epoch.epoch = part->diverging_epoch;
         o->diverging_epoch.end_offset = part->diverging_end;
     }
+    if (part->sent_on && !part->error)
+        o->preferred_read_replica = part->replica;
     if (!part->partition)
         return;
     const struct partition *p = part->partition;
     const struct fetch_work *work = part->row->work;
     o->high_watermark = o->last_stable_offset = p->high_watermark;
-    o->log_start_offset = start_told(p);
+    if (work->follower < 0) {
+        o->high_watermark = visible_offset(p, false);
+        o->last_stable_offset = visible_offset(p, true);
+    }
+    o->log_start_offset = p->lead || !work->has_rack ? start_told(p) : p->start_held;
     if (work->follower >= 0 && p->lead) {
         o->held_start_offset = o->log_start_offset;
         o->log_start_offset = p->start_wish;
     }
-    if (part->range.size_bytes)
-        o->records = slice_of(part, (size_t)part->range.size_bytes); /* found again at its cut */
+    if (part->range.size_bytes == 0)
+        return;
+    o->records = slice_of(part, (size_t)part->range.size_bytes); /* found again at its cut */
+    if (work->committed) {
+        o->aborted_transactions = part->aborted;
+        o->aborted_transactions_n = part->aborted_n;
+    }
 }
 
 /* Interleaves the encoded text with the file ranges. */
@@ -74,6 +147,9 @@ static void fetch_count(struct broker *b, const struct fetch_work *work, struct 
             b->metrics.fetch_error[part->error]++;
         if (part->partition)
             part->partition->topic->counters.fetched_bytes += part->range.size_bytes;
+        if (part->partition && !part->partition->lead)
+            b->metrics.follower_bytes_out += part->range.size_bytes;
+        b->metrics.sent_on += part->sent_on;
         bytes += part->range.size_bytes;
     }
     if (bytes)
@@ -100,6 +176,7 @@ void fetch_answer(struct broker *b, struct request_row *row)
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
     struct fetch_part *part = work->part;
+    bool any_error = false;
     for (int32_t i = 0; i < req->topics_n; i++) {
         struct wire_fetch_response_topic *out = &resp.responses[resp.responses_n];
         *out = wire_fetch_response_topic_default;
@@ -110,12 +187,15 @@ void fetch_answer(struct broker *b, struct request_row *row)
         for (int32_t j = 0; j < n; j++, part++) {
             struct wire_fetch_response_partition *o = &out->partitions[out->partitions_n];
             fetch_fill(part, o, req->topics[i].partitions[j].partition);
+            any_error |= part->error != 0;
             if (work->session && !fetch_session_news(work->session, part, o))
                 continue;
             out->partitions_n++;
         }
         resp.responses_n += out->partitions_n > 0 || !work->session;
     }
+    if (any_error && work->follower < 0 && row->header.api_version >= FETCH_WITH_LEADERS)
+        fetch_tell_leaders(b, row, &resp);
     struct wire_cut *cut = arena_alloc(&row->arena, work->parts_n * sizeof *cut);
     size_t cuts_n = 0;
     row_begin_answer(b, row);

@@ -2,15 +2,15 @@
  * when min_bytes are there, when something is wrong, or when max_wait_ms is 0; otherwise it waits
  * in the list of each of its partitions. Records go out as ranges of segment files. Ranges whose
  * CRCs were not checked since the start are brought in by a reader thread (EFFECT_READ) and checked
- * here before they are served. Sessions (KIP-227) are for followers (fetch_session.c): a consumer's
- * is declined, session id 0.
+ * here before they are served. A request of a session (KIP-227) is made whole first.
  *
- * Consumers see nothing above the high watermark. Followers (on the replica port only) get all that
+ * Consumers see what is below visible_offset. Followers (on the replica port only) get all that
  * is written, also what is not synced yet; their request tells how far they are themselves. */
 #include "broker/fetch_session.h"
 #include "broker/lease.h"
 #include "broker/quotas.h"
 #include "broker/start.h"
+#include "broker/visible.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 
@@ -23,7 +23,7 @@ static int64_t fetch_limit(const struct fetch_part *part)
 {
     const struct fetch_work *work = part->row->work;
     const struct partition *p = part->partition;
-    return work->follower >= 0 ? plog_written_offset(p->log) : p->high_watermark;
+    return work->follower >= 0 ? plog_written_offset(p->log) : visible_offset(p, work->committed);
 }
 
 /* One partition: error, or the range that is there. room: bytes that may still be sent. first:
@@ -71,7 +71,7 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     struct err err = {0};
     if (!p || part->error || part->range.size_bytes == 0 || part->range.verified)
         return;
-    if (p->role != ROLE_LEADER || p->leader_epoch != part->read_epoch) {
+    if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
         /* The log may have been truncated since: what was read is nobody's any more. */
         part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
         part->range.size_bytes = 0;
@@ -128,6 +128,13 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
 
 /* ---- deciding ---- */
 
+static bool fetch_is_served(const struct broker *b, struct fetch_part *part)
+{
+    const struct fetch_work *work = part->row->work;
+    bool parted = fetch_has_parted(part);
+    return !(work->has_rack && fetch_send_on(b, part)) && !parted;
+}
+
 static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *wrong)
 {
     const struct wire_fetch_request *req = row->request;
@@ -142,9 +149,12 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
     room = room < quota ? room : quota;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
-        if (part->partition && !part->error && !fetch_has_parted(part))
+        if (part->partition && !part->error && fetch_is_served(b, part))
             fetch_look(b, part, room > found ? room - found : 0, found == 0);
-        *wrong |= part->error != 0 || part->diverges;
+        if (part->error || part->diverges || part->sent_on) {
+            part->range.size_bytes = 0; /* what an earlier look has found */
+            *wrong = true;
+        }
         found += part->range.size_bytes;
     }
     return found;
@@ -162,6 +172,18 @@ static bool fetch_read_first(struct broker *b, struct fetch_work *work)
     }
     work->reading = work->reads > 0;
     return work->reading;
+}
+
+/* Do consumers wait at the follower that asks for a high watermark that it was not told? */
+static bool fetch_is_owed(const struct fetch_work *work)
+{
+    for (uint32_t i = 0; i < work->parts_n && work->follower >= 0; i++) {
+        const struct partition *p = work->part[i].partition;
+        if (work->part[i].has_readers && p && p->lead &&
+            replica_leader_owes(p->lead, work->follower))
+            return true;
+    }
+    return false;
 }
 
 /* How long a fetch may wait. A follower hears of another high watermark soon. */
@@ -198,7 +220,10 @@ static void fetch_decide(struct broker *b, struct request_row *row)
         return; /* decided when they are back */
     uint64_t found = fetch_look_all(b, row, &wrong);
     bool enough = found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
-    if (enough || wrong || work->expired || req->max_wait_ms <= 0) {
+    /* A consumer that closes its session asks for nothing, and waits for the answer. */
+    bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
+    if (enough || wrong || idle || work->expired || req->max_wait_ms <= 0 || fetch_is_owed(work)) {
+        fetch_find_aborted(row);
         fetch_unlink_all(work);
         deadlines_remove(&b->deadlines, &row->deadline);
         if (!fetch_read_first(b, work))
@@ -224,11 +249,14 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
     part->max_bytes = in->partition_max_bytes;
     part->epoch = in->current_leader_epoch;
     part->last_epoch = in->last_fetched_epoch;
+    part->has_readers = in->has_readers && work->follower >= 0;
     part->partition = partition_find(b, t, in->partition, &part->error);
     if (part->partition)
         part->error = partition_check_epoch(part->partition, part->epoch);
     else if (!t && part->row->header.api_version >= FETCH_BY_ID)
         part->error = WIRE_E_UNKNOWN_TOPIC_ID;
+    else if (work->has_rack && part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER)
+        fetch_begin_following(b, part, t, in->partition);
     if (part->partition && !part->error && work->follower >= 0)
         part->error = fetch_progress(b, part, in);
 }
@@ -307,6 +335,8 @@ static void fetch_begin(struct broker *b, struct request_row *row)
         work->parts_n += (uint32_t)req->topics[i].partitions_n;
     work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
     work->follower = follower;
+    work->committed = follower < 0 && req->isolation_level != 0;
+    work->has_rack = follower < 0 && req->rack_id.n > 0;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
     work->view_version = b->view->version;
     work->session = row->conn->session;
@@ -335,8 +365,10 @@ static bool fetch_is_early(const struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n; i++) {
         const struct partition *p = work->part[i].partition;
-        if (p && p->lead && !work->part[i].error && work->part[i].offset >= p->high_watermark &&
-            work->part[i].offset < replica_leader_epoch_start(p->lead))
+        if (!p || !p->lead || work->part[i].error)
+            continue;
+        int64_t begun = replica_leader_epoch_start(p->lead), offset = work->part[i].offset;
+        if (p->high_watermark < begun && offset < begun && offset >= fetch_limit(&work->part[i]))
             return true;
     }
     return false;

@@ -1,6 +1,7 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
- * time. There are no transactions yet, so the isolation level changes nothing. */
+ * time. For read_committed the log ends at its last stable offset. */
 #include "broker/start.h"
+#include "broker/visible.h"
 #include "kafka/handlers.h"
 
 #include "base/log.h"
@@ -19,16 +20,22 @@ static int16_t list_not_known(int16_t version)
     return version >= 5 ? WIRE_E_OFFSET_NOT_AVAILABLE : WIRE_E_LEADER_NOT_AVAILABLE;
 }
 
-/* Nothing above the high watermark is shown. A new leader does not know yet how far that was before
- * it (KIP-207): until its own epoch is reached it says so, or offsets would seem to go back. */
-static int16_t list_visible(const struct partition *p, int16_t version, bool found,
+static int64_t list_end(const struct request_row *row, const struct partition *p)
+{
+    const struct wire_list_offsets_request *req = row->request;
+    return visible_offset(p, req->isolation_level != 0);
+}
+
+/* Nothing behind the end is shown. A new leader does not know yet how far that was before it
+ * (KIP-207): until its own epoch is reached it says so, or offsets would seem to go back. */
+static int16_t list_visible(const struct request_row *row, const struct partition *p, bool found,
                             struct wire_list_offsets_response_partition *out)
 {
-    if (found && out->offset < p->high_watermark)
+    if (found && out->offset < list_end(row, p))
         return 0;
     bool known = p->high_watermark >= replica_leader_epoch_start(p->lead);
     if (!known)
-        return list_not_known(version);
+        return list_not_known(row->header.api_version);
     if (found)
         out->offset = out->timestamp = -1;
     return 0;
@@ -41,8 +48,8 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     int16_t version = row->header.api_version, error = 0;
     switch (wanted) {
     case LIST_LATEST:
-        error = list_visible(p, version, false, out);
-        out->offset = error ? -1 : p->high_watermark;
+        error = list_visible(row, p, false, out);
+        out->offset = error ? -1 : list_end(row, p);
         break;
     case LIST_EARLIEST_LOCAL:
         if (version < 8)
@@ -60,7 +67,7 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
         if (out->timestamp < 0)
             out->offset = -1;
         else
-            error = list_visible(p, version, true, out);
+            error = list_visible(row, p, true, out);
         break;
     case LIST_LATEST_TIERED:
         if (version < 9)
@@ -78,7 +85,7 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
         }
         if (out->offset < 0)
             out->timestamp = -1;
-        error = list_visible(p, version, out->offset >= 0, out);
+        error = list_visible(row, p, out->offset >= 0, out);
     }
     if (error)
         out->offset = out->timestamp = -1;

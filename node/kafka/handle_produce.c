@@ -7,6 +7,8 @@
 #include "broker/sequence.h"
 #include "kafka/handlers.h"
 
+enum { PRODUCE_BY_ID = 13 };
+
 struct produce_work {
     struct produce_part *part; /* in the order of the request */
     uint32_t parts_n;
@@ -16,18 +18,17 @@ static void tell_leader(const struct view_partition *p, const struct node_addres
                         struct wire_produce_response_partition *o,
                         struct wire_produce_response *resp)
 {
+    const struct node_address *leader = nodes_find(node, n, p->leader);
     int32_t known = 0;
+    if (!leader)
+        return;
+    o->current_leader.leader_id = p->leader;
+    o->current_leader.leader_epoch = p->leader_epoch;
     while (known < resp->node_endpoints_n && resp->node_endpoints[known].node_id != p->leader)
         known++;
-    for (size_t i = 0; i < n; i++) {
-        if (node[i].id != p->leader)
-            continue;
-        o->current_leader.leader_id = p->leader;
-        o->current_leader.leader_epoch = p->leader_epoch;
-        if (known == resp->node_endpoints_n)
-            resp->node_endpoints[resp->node_endpoints_n++] = (struct wire_produce_response_node){
-                node[i].id, node[i].host, node[i].port, node[i].rack};
-    }
+    if (known == resp->node_endpoints_n)
+        resp->node_endpoints[resp->node_endpoints_n++] = (struct wire_produce_response_node){
+            leader->id, leader->host, leader->port, leader->rack};
 }
 
 /* Who leads instead and where (KIP-951): clients go there without asking for metadata. A client
@@ -58,6 +59,16 @@ static bool produce_any_error(const struct produce_work *work)
     return false;
 }
 
+/* An id that no topic has (any more) has an error of its own, at which clients ask for the new one.
+ */
+static int16_t produce_error(const struct broker *b, const struct request_row *row,
+                             const struct wire_produce_request_topic *in, int16_t error)
+{
+    bool gone = error == WIRE_E_UNKNOWN_TOPIC_OR_PARTITION &&
+                row->header.api_version >= PRODUCE_BY_ID && !topic_by_id_live(b, in->topic_id);
+    return gone ? WIRE_E_UNKNOWN_TOPIC_ID : error;
+}
+
 static void produce_finish(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
@@ -81,6 +92,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
         struct wire_produce_response_topic *out = &resp->responses[i];
         *out = wire_produce_response_topic_default;
         out->name = in->name;
+        memcpy(out->topic_id, in->topic_id, sizeof out->topic_id);
         out->partition_responses_n = in->partition_data_n;
         out->partition_responses = arena_alloc(&row->arena, (size_t)in->partition_data_n *
                                                                 sizeof *out->partition_responses);
@@ -88,7 +100,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
             struct wire_produce_response_partition *o = &out->partition_responses[j];
             *o = wire_produce_response_partition_default;
             o->index = in->partition_data[j].index;
-            o->error_code = part->error;
+            o->error_code = produce_error(b, row, in, part->error);
             o->base_offset = part->base_offset;
             o->log_start_offset = part->start_offset;
             o->log_append_time_ms = part->append_time_ms;
@@ -138,6 +150,22 @@ static void produce_check_writer(struct produce_part *part, const struct view_to
     part->partition = NULL;
 }
 
+/* From here on topics are known by name, also a deleted one, of which its producers are told. The
+ * name stays empty for an id that is unknown, or whose name another topic has taken. */
+static void produce_name_topics(const struct broker *b, struct request_row *row)
+{
+    const struct wire_produce_request *req = row->request;
+    for (int32_t i = 0; i < req->topic_data_n; i++) {
+        struct wire_produce_request_topic *in = &req->topic_data[i];
+        struct topic_id id;
+        memcpy(id.bytes, in->topic_id, sizeof id.bytes);
+        const struct view_topic *t = view_topic_by_id(b->view, &id);
+        const struct topic_row *live = t ? topic_by_name(b, view_topic_name(t)) : NULL;
+        if (t && (!live || memcmp(live->id.bytes, id.bytes, sizeof id.bytes) == 0))
+            in->name = arena_copy(&row->arena, view_topic_name(t));
+    }
+}
+
 static void produce_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
@@ -158,11 +186,15 @@ static void produce_begin(struct broker *b, struct request_row *row)
         quotas_rest(b, c);
     int16_t whole = produce_request_error(row);
     bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
+    bool by_id = row->header.api_version >= PRODUCE_BY_ID;
+    if (by_id)
+        produce_name_topics(b, row);
     struct produce_part *part = work->part;
     for (int32_t i = 0; i < req->topic_data_n; i++) {
         const struct wire_produce_request_topic *in = &req->topic_data[i];
-        int16_t refused =
-            whole ? whole : access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, in->name);
+        int16_t refused = whole;
+        if (!whole && (in->name.n || !by_id))
+            refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, in->name);
         bool redrives = req->redrives && !refused && row->conn &&
                         (row->conn->by_api || row->conn->node == PEER_OPERATOR);
         if (redrives && !access_may_redrive(b, row, in->name))

@@ -145,6 +145,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     out->size_bytes = end - k.position;
     out->first_batch_bytes = k.batch.size_bytes;
     out->first_offset = k.batch.base_offset;
+    out->next_offset = next;
     out->verified = log_verified_has(g, k.position, end);
     out->epoch = log_epoch_find(p, k.batch.base_offset, &out->epoch_until);
     cursor_put(p, next, next == limit_offset && end == g->size && g != log_active(p) ? -1 : g->base,

@@ -182,6 +182,7 @@ struct plog_range {
     uint64_t size_bytes; /* at least the first batch, unless at the end of the log */
     uint64_t first_batch_bytes;
     int64_t first_offset; /* base offset of the first batch */
+    int64_t next_offset;  /* behind the last batch, where there is one */
     bool verified;
     /* For the check: leader epoch of the batches below epoch_until; beyond it is higher. */
     int32_t epoch;
