@@ -8,9 +8,10 @@
 #include "kafka/fetch.h"
 
 /* Called twice for each: to count them, then with room for them. */
-static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset)
+static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
 {
     struct fetch_part *part = arg;
+    (void)last_offset;
     if (part->aborted)
         part->aborted[part->aborted_n] =
             (struct wire_fetch_response_aborted_transaction){producer_id, first_offset};
