@@ -1,5 +1,7 @@
 #include "trio.h"
 
+#include "broker/conn.h"
+
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/random.h"
@@ -138,6 +140,7 @@ static const struct view *make_view(struct trio *t)
                                    .fenced = !t->node[i + 1].broker,
                                    .kafka_host = SLICE_LIT("localhost"),
                                    .kafka_port = 9000 + i,
+                                   .rack = text_or_null(t->node[i + 1].rack),
                                    .replica_host = SLICE_LIT("localhost"),
                                    .replica_port = 9100 + i};
     *vt = (struct view_topic){.name = t->groups ? SLICE_LIT(VIEW_GROUPS_TOPIC) : SLICE_LIT("t"),
@@ -161,7 +164,7 @@ static const struct view *make_view(struct trio *t)
     full->parts.topics = topics;
     full->parts.deleted = none;
     full->v = (struct view){.version = t->version,
-                            .level = VIEW_LEVEL_LAST,
+                            .level = t->older ? 0 : VIEW_LEVEL_LAST,
                             .cluster_id = SLICE_LIT("trio"),
                             .governance = GOVERNANCE_OFF,
                             .topics_n = topics_n,

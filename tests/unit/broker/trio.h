@@ -73,6 +73,7 @@ struct trio_node {
     uint64_t ahead; /* the broker's is so much higher: its registration is not in the view yet */
     struct effects fx;
     bool hears_views;
+    const char *rack; /* NULL: none */
 };
 
 struct trio {
@@ -100,6 +101,7 @@ struct trio {
     uint64_t garbled;
     int64_t lag_ms;
     bool lease_checked;
+    bool older;  /* not all nodes run this program: view.level is 0 */
     bool groups; /* the topic is __consumer_offsets; a topic "t" is known beside it */
     struct group_config group_config;
     struct arena arena;
