@@ -4,6 +4,8 @@
 
 #include "broker/state.h"
 
+struct conn;
+
 /* The nodes that whoever sent the request is told of, with their addresses of the listener by which
  * it came: those that have it and serve, this one, and with left_too those that stopped serving a
  * moment ago (BROKER_LEFT_TOLD_MS); in the row's arena. Returns their number. */

@@ -45,7 +45,7 @@ $WRIT_KAFKA") # the library leaks names of its own
 add_library(fault_io MODULE fault_io.c)
 target_link_libraries(fault_io PRIVATE ${CMAKE_DL_LIBS})
 foreach(name asyncapi disk durability folders stopping limits observing faults framing governing modes commands cluster groups group_lag large
-             openapi operating pages checking reading registry rights upgrading dev_cluster https public_keys quotas
+             openapi operating pages checking reading registry rights upgrading dev_cluster https public_keys quotas racks
              once opening)
   add_test(NAME system_${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 600 ENVIRONMENT

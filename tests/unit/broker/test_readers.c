@@ -143,17 +143,17 @@ static void test_session_is_its_connections(void **state)
     struct trio *t = trio_new(3, 1, 3, 1);
     uint64_t c = trio_connect(t, 1, PEER_CLIENT), other = trio_connect(t, 1, PEER_CLIENT);
     int32_t id = ask(t, c, (struct ask){.parts_n = 3})->session_id;
-    assert_int_equal(ask(t, other, (struct ask){0, id, 1})->error_code,
+    assert_int_equal(ask(t, other, (struct ask){0, id, .epoch = 1})->error_code,
                      WIRE_E_FETCH_SESSION_ID_NOT_FOUND);
     /* As Java's consumer comes back: with the old id, to close it, and all its partitions. */
     struct wire_fetch_response *r = ask(t, other, (struct ask){0, id, 0, .parts_n = 3});
     assert_true(r->session_id > 0 && r->session_id != id);
     assert_int_equal(named(r), 3);
-    assert_int_equal(ask(t, c, (struct ask){0, id, 2})->error_code,
+    assert_int_equal(ask(t, c, (struct ask){0, id, .epoch = 2})->error_code,
                      WIRE_E_INVALID_FETCH_SESSION_EPOCH);
-    assert_int_equal(ask(t, c, (struct ask){13, id, 1})->error_code,
+    assert_int_equal(ask(t, c, (struct ask){13, id, .epoch = 1})->error_code,
                      WIRE_E_FETCH_SESSION_TOPIC_ID_ERROR);
-    assert_int_equal(ask(t, c, (struct ask){0, id, 1})->error_code, 0);
+    assert_int_equal(ask(t, c, (struct ask){0, id, .epoch = 1})->error_code, 0);
     ask_send(t, c, (struct ask){0, id, 2, .wait_ms = 5000});
     trio_run_ms(t, 10);
     assert_int_equal(t->node[1].broker->sessions_n, 2);
@@ -274,7 +274,7 @@ static void test_follower_shows_only_what_is_replicated(void **state)
     struct wire_fetch_response *r = NULL;
     trio_cut(t, 3, true);
     trio_produce(t, at[1], 0, -1, 30000, -1, -1, "b");
-    TRIO_UNTIL(t, 100, trio_end(t, 2, 0) == 2);
+    TRIO_UNTIL(t, 100, plog_stable_offset(trio_part(t, 2, 0)->log) == 2);
     ask_send(t, at[2], (struct ask){.parts_n = 1, .offset = 1, .wait_ms = 30000, .rack = "b"});
     trio_run_ms(t, 200);
     assert_null(trio_poll(t, at[2], WIRE_FETCH, 12));
@@ -351,7 +351,7 @@ static void test_follower_whose_log_has_parted(void **state)
     struct wire_fetch_response *r = NULL;
     trio_cut(t, 2, true);
     trio_produce(t, at[1], 0, -1, 30000, -1, -1, "lost");
-    TRIO_UNTIL(t, 100, trio_end(t, 3, 0) == 2);
+    TRIO_UNTIL(t, 100, plog_stable_offset(trio_part(t, 3, 0)->log) == 2);
     ask_send(t, at[3], (struct ask){.parts_n = 1, .offset = 1, .wait_ms = 30000, .rack = "c"});
     trio_run_ms(t, 10);
     trio_elect(t, 0, 2);
@@ -386,7 +386,7 @@ static void test_told_who_leads(void **state)
         assert_int_equal(only(r)->current_leader.leader_id, 3);
         assert_int_equal(only(r)->current_leader.leader_epoch, old + 1);
         assert_int_equal(r->node_endpoints_n, 1);
-        assert_int_equal(r->node_endpoints[0].port, 9002);
+        assert_int_equal(r->node_endpoints[0].node_id, 3);
     }
     trio_free(t);
 }

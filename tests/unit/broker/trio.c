@@ -1,7 +1,5 @@
 #include "trio.h"
 
-#include "broker/conn.h"
-
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/random.h"
@@ -135,14 +133,15 @@ static const struct view *make_view(struct trio *t)
                                         .isr_n = p->isr.n};
     }
     for (int i = 0; i < t->nodes_n; i++)
-        vn[i] = (struct view_node){.id = i + 1,
-                                   .broker_epoch = t->node[i + 1].epoch,
-                                   .fenced = !t->node[i + 1].broker,
-                                   .kafka_host = SLICE_LIT("localhost"),
-                                   .kafka_port = 9000 + i,
-                                   .rack = text_or_null(t->node[i + 1].rack),
-                                   .replica_host = SLICE_LIT("localhost"),
-                                   .replica_port = 9100 + i};
+        vn[i] =
+            (struct view_node){.id = i + 1,
+                               .broker_epoch = t->node[i + 1].epoch,
+                               .fenced = !t->node[i + 1].broker,
+                               .kafka_host = SLICE_LIT("localhost"),
+                               .kafka_port = 9000 + i,
+                               .rack = slice_str(t->node[i + 1].rack ? t->node[i + 1].rack : ""),
+                               .replica_host = SLICE_LIT("localhost"),
+                               .replica_port = 9100 + i};
     *vt = (struct view_topic){.name = t->groups ? SLICE_LIT(VIEW_GROUPS_TOPIC) : SLICE_LIT("t"),
                               .internal = t->groups,
                               .version = t->version,

@@ -1,0 +1,38 @@
+"""A consumer reads from the replica in its rack, and goes on when that one dies."""
+import subprocess
+import threading
+
+from cluster import Cluster
+from node import wait
+
+
+def served_as_follower(c: Cluster, node: int) -> int:
+    text = c.at(node, "GET", "/metrics")[1]
+    return next(int(line.split()[1]) for line in text.splitlines() if line.startswith("writ_fetch_follower_bytes_total "))
+
+
+def main() -> None:
+    with Cluster("--governance", "off", "--set", "rack=zone-%i") as c:
+        c.create("t")
+        near = c.partition("t")["leader"] % 3 + 1
+        command = ["kcat", "-C", "-E", "-u", "-q", "-b", c.kafka, "-t", "t", "-p", "0", "-o", "beginning",
+                   "-X", f"client.rack=zone-{near}"]
+        sent, got = ["first"], []
+
+        def send() -> bool:
+            sent.append(str(len(sent)))
+            c.kcat("-P", "-t", "t", "-p", "0", "-X", "enable.idempotence=true", stdin=sent[-1] + "\n")
+            wait(lambda: got == sent)
+            return True
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as reader:
+            threading.Thread(target=lambda: [got.append(line.strip()) for line in reader.stdout or []]).start()
+            try:
+                wait(lambda: send() and served_as_follower(c, near) > 0)
+                c.call("kill", str(near))
+                send()
+            finally:
+                reader.kill()
+
+
+if __name__ == "__main__":
+    main()
