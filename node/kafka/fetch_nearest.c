@@ -1,7 +1,7 @@
 /* Fetch: a consumer that names its rack reads from a replica in that rack (KIP-392). The leader
  * sends it on, by preferred_read_replica, to a follower that keeps up; the follower serves it below
  * the high watermark that it knows. When the follower cannot, it sends the consumer back in the
- * same way: at an error librdkafka and older Java clients would stay with it for minutes. */
+ * same way: at an error older librdkafka and Java clients would stay with it for minutes. */
 #include "broker/fetcher.h"
 #include "broker/nodes.h"
 #include "broker/start.h"

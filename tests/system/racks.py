@@ -1,4 +1,4 @@
-"""A consumer reads from the replica in its rack, and goes on when that one dies."""
+"""A consumer reads from the replica in its rack, and goes on when that one is back after a crash."""
 import subprocess
 import threading
 
@@ -29,6 +29,7 @@ def main() -> None:
             try:
                 wait(lambda: send() and served_as_follower(c, near) > 0)
                 c.call("kill", str(near))
+                c.call("start", str(near), "--wait")  # Debian's librdkafka would wait five minutes for it
                 send()
             finally:
                 reader.kill()

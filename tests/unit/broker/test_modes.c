@@ -288,7 +288,8 @@ static int16_t send_refused(struct shop *s, uint64_t node, int32_t epoch, const 
     struct bytes batch = {0};
     client_batch(s->w, &none, &r, 1, &batch);
     p.records = bytes_slice(&batch);
-    t = (struct wire_produce_request_topic){SLICE_LIT(REFUSED), &p, 1};
+    t = (struct wire_produce_request_topic){
+        .name = SLICE_LIT(REFUSED), .partition_data = &p, .partition_data_n = 1};
     req.acks = -1;
     req.topic_data = &t;
     req.topic_data_n = 1;
@@ -375,7 +376,8 @@ static void test_each_partition_has_its_time(void **state)
     uint64_t other = world_connect(s.w);
     p[0].records = p[1].records = bytes_slice(&batch);
     p[1].index = 1; /* behind the first one's, for two seconds more */
-    t = (struct wire_produce_request_topic){SLICE_LIT("shop.tried"), p, 2};
+    t = (struct wire_produce_request_topic){
+        .name = SLICE_LIT("shop.tried"), .partition_data = p, .partition_data_n = 2};
     req.acks = -1;
     req.topic_data = &t;
     req.topic_data_n = 1;
@@ -406,7 +408,8 @@ static int32_t put_back(struct shop *s, int64_t offset, int32_t sequence)
     uint64_t root = world_connect(s->w);
     ((struct conn *)idmap_get(&world_broker(s->w)->conns, root))->node = PEER_OPERATOR;
     p.records = bytes_slice(&batch);
-    t = (struct wire_produce_request_topic){SLICE_LIT("shop.tried"), &p, 1};
+    t = (struct wire_produce_request_topic){
+        .name = SLICE_LIT("shop.tried"), .partition_data = &p, .partition_data_n = 1};
     req.acks = -1;
     req.topic_data = &t;
     req.topic_data_n = 1;
