@@ -31,7 +31,7 @@ static void test_api_versions(void **state)
     assert_int_equal(r->finalized_features[0].max_version_level, 21);
     assert_int_equal(r->api_keys[0].api_key, WIRE_PRODUCE);
     assert_int_equal(r->api_keys[0].min_version, 0);
-    assert_int_equal(r->api_keys[0].max_version, 10);
+    assert_int_equal(r->api_keys[0].max_version, 13);
     world_free(w);
 }
 

@@ -275,7 +275,7 @@ static void try_need(int16_t key, struct access_need need)
     struct client_producer none = CLIENT_PRODUCER_NONE;
     client_batch(w, &none, &(struct client_record){.value = SLICE_LIT("y")}, 1, &batch);
     struct sample x = {.need = need,
-                       .version = key == WIRE_FETCH ? 12 : api->last, /* 13 has ids, no names */
+                       .version = key <= WIRE_FETCH ? 12 : api->last, /* 13: ids, no names */
                        .topic = need.operation == ACCESS_CREATE || key == WIRE_CREATE_TOPICS
                                     ? SLICE_LIT("new")
                                     : SLICE_LIT("t"),
@@ -380,7 +380,7 @@ static void try_rules(const struct declaration *d)
     struct client_producer none = CLIENT_PRODUCER_NONE;
     client_batch(w, &none, &(struct client_record){.value = SLICE_LIT("y")}, 1, &batch);
     struct sample x = {.need = d->need[0],
-                       .version = d->key == WIRE_FETCH ? 12 : api->last,
+                       .version = d->key <= WIRE_FETCH ? 12 : api->last,
                        .topic = d->key == WIRE_CREATE_TOPICS ? SLICE_LIT("new") : SLICE_LIT("t"),
                        .records = bytes_slice(&batch),
                        .a = world_arena(w)};
