@@ -25,8 +25,9 @@ static int by_name(const void *a, const void *b)
  * states as for types: so Kafka's tools take them. */
 static bool check_state(struct api_ctx *x)
 {
-    static const char *const states[] = {"Empty", "PreparingRebalance", "CompletingRebalance",
-                                         "Stable", "Dead"};
+    static const char *const states[] = {
+        "Empty", "PreparingRebalance", "CompletingRebalance", "Stable",
+        "Dead",  "Assigning",          "Reconciling"};
     struct slice want = api_query(x, "state");
     if (!want.p)
         return true;
@@ -34,9 +35,9 @@ static bool check_state(struct api_ctx *x)
         if (slice_eq_nocase(want, slice_str(states[i])))
             return true;
     api_problem(x, 400, "query.invalid",
-                "no state \"%.*s\" of consumer groups; there are: %s, %s, %s, %s, %s",
+                "no state \"%.*s\" of consumer groups; there are: %s, %s, %s, %s, %s, %s, %s",
                 (int)(want.n > 64 ? 64 : want.n), (const char *)want.p, states[0], states[1],
-                states[2], states[3], states[4]);
+                states[2], states[3], states[4], states[5], states[6]);
     return false;
 }
 

@@ -289,6 +289,7 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     config.time = &b->group_time;
     config.keeps = keeps_topic;
     config.keeps_arg = b;
+    groups_show_topics(b, &config);
     c->shard = group_shard_new(&config, p->index, b->now_ms);
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;

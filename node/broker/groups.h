@@ -48,6 +48,9 @@ void coordinator_serve(struct broker *b,
 bool coordinator_append_held(struct broker *b, struct coordinator *c);
 void groups_add_stats(struct group_stats *to, const struct group_stats *from); /* counters only */
 
+/* group_topics.c: a shard with this configuration sees the topics of the broker's view. */
+void groups_show_topics(const struct broker *b, struct group_config *config);
+
 /* ---- all of them ---- */
 
 void groups_lead(struct broker *b, struct partition *p);   /* of the internal topic */

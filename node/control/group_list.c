@@ -12,7 +12,7 @@ enum { LIST_MAX_BYTES = 64 << 20 };
 
 struct listed {
     struct slice id, protocol_type, protocol;
-    const char *state;
+    const char *type, *state;
     int32_t generation;
     size_t members_n, offsets_n;
 };
@@ -41,6 +41,7 @@ static void list_group(void *arg, const struct group_fact *g)
     l->group[l->n++] = (struct listed){.id = arena_copy(&l->arena, g->id),
                                        .protocol_type = arena_copy(&l->arena, g->protocol_type),
                                        .protocol = arena_copy(&l->arena, g->protocol),
+                                       .type = g->type,
                                        .state = g->state,
                                        .generation = g->generation,
                                        .members_n = g->members_n,
@@ -55,6 +56,8 @@ static void put_group(struct json_writer *w, const struct listed *g, int32_t nod
     json_put_string(w, g->id);
     json_name(w, "state");
     json_put_cstr(w, g->state);
+    json_name(w, "group_protocol");
+    json_put_cstr(w, g->type);
     json_member_text(w, "protocol_type", g->protocol_type);
     json_member_text(w, "protocol", g->protocol);
     json_name(w, "generation");

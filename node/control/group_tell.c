@@ -229,6 +229,8 @@ void group_tell_end(const struct group_tell *t, const struct lag *l, int64_t now
     json_member_text(&w, "name", t->id);
     json_name(&w, "state");
     json_put_cstr(&w, t->fact.state);
+    json_name(&w, "group_protocol");
+    json_put_cstr(&w, t->fact.type);
     json_member_text(&w, "protocol_type", t->fact.protocol_type);
     json_member_text(&w, "protocol", t->fact.protocol);
     json_member_known(&w, "generation", t->fact.generation);

@@ -117,3 +117,52 @@ void members_resign(struct group *g, struct group_out *out)
             sync_answer(m, WIRE_E_NOT_COORDINATOR, out);
     }
 }
+
+/* ---- classic members of a group of the new protocol ---- */
+
+static struct slice put(uint8_t **at, struct slice s)
+{
+    struct slice copy = slice_of(*at, s.n);
+    if (s.n > 0)
+        memcpy(*at, s.p, s.n);
+    *at += s.n;
+    return copy;
+}
+
+struct late_answer *late_answer_new(bool is_sync, int32_t generation, struct slice member_id,
+                                    struct slice protocol, struct slice assignment)
+{
+    struct late_answer *late = mem_alloc(sizeof *late + member_id.n + protocol.n + assignment.n);
+    uint8_t *at = (uint8_t *)(late + 1);
+    late->is_sync = is_sync;
+    late->generation = generation;
+    late->member_id = put(&at, member_id);
+    late->protocol = put(&at, protocol);
+    late->assignment = put(&at, assignment);
+    return late;
+}
+
+void late_answer_give(struct late_answer *late, const struct group_call *call, int16_t error,
+                      struct group_out *out)
+{
+    if (error && late->is_sync) {
+        sync_answer_call(NULL, NULL, call, error, out);
+    } else if (error) {
+        join_refuse_call(call, late->member_id, error, out);
+    } else if (late->is_sync) {
+        struct wire_sync_group_response *r = arena_alloc(&out->arena, sizeof *r);
+        *r = wire_sync_group_response_default;
+        r->protocol_type = SLICE_LIT("consumer");
+        r->protocol_name = keep(out, late->protocol);
+        r->assignment = keep(out, late->assignment);
+        group_answer(out, call, 0, r);
+    } else {
+        struct wire_join_group_response *r = new_response(out, late->member_id);
+        r->generation_id = late->generation;
+        r->protocol_type = SLICE_LIT("consumer");
+        r->protocol_name = keep(out, late->protocol);
+        r->leader = SLICE_LIT(""); /* nobody leads */
+        group_answer(out, call, 0, r);
+    }
+    mem_free(late);
+}

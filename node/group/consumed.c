@@ -1,5 +1,5 @@
 /* What the consumers of a group want and have, by topic. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 #include <stdlib.h>
 
@@ -66,7 +66,7 @@ static struct consumed_topic *row_of(struct group *g, struct slice topic)
 
 /* The version stands before the message; of a version that is not known yet, the newest that is
  * known can be read (bytes behind are ignored). */
-static int read_opaque(enum wire_data kind, struct slice in, struct arena *a, void **out)
+int consumed_read_opaque(enum wire_data kind, struct slice in, struct arena *a, void **out)
 {
     if (in.n < 2)
         return ERR_INVALID;
@@ -89,8 +89,8 @@ static bool read_subscription(struct group *g, const struct member *m, struct ar
 {
     void *out;
     arena_reset(a);
-    if (read_opaque(WIRE_DATA_consumer_protocol_subscription, member_metadata(m, g->protocol), a,
-                    &out) != 0)
+    if (consumed_read_opaque(WIRE_DATA_consumer_protocol_subscription,
+                             member_metadata(m, g->protocol), a, &out) != 0)
         return false;
     const struct wire_consumer_protocol_subscription *sub = out;
     for (int32_t i = 0; i < sub->topics_n; i++) {
@@ -124,6 +124,10 @@ bool members_subscribe(const struct group *g, struct slice topic)
 {
     if (g->state == GROUP_EMPTY)
         return false;
+    if (g->modern) {
+        const struct modern_topic *t = map_get(&g->modern->by_name, topic);
+        return g->modern->unscanned_n > 0 || (t && t->wanted_n > 0);
+    }
     if (g->consumed == NULL || !g->consumed->subscribed)
         return true;
     const struct consumed_topic *row = map_get(&g->consumed->rows, topic);
@@ -163,7 +167,7 @@ static bool read_assignment(struct group *g, const struct member *m, struct aren
     arena_reset(a);
     if (m->assignment.n == 0)
         return true;
-    if (read_opaque(WIRE_DATA_consumer_protocol_assignment, m->assignment, a, &out) != 0)
+    if (consumed_read_opaque(WIRE_DATA_consumer_protocol_assignment, m->assignment, a, &out) != 0)
         return false;
     const struct wire_consumer_protocol_assignment *assignment = out;
     for (int32_t i = 0; i < assignment->assigned_partitions_n; i++) {
@@ -218,6 +222,10 @@ void consumed_disown(struct group *g)
 
 const struct member *members_assigned(const struct group *g, struct slice topic, int32_t partition)
 {
+    if (g->modern) {
+        const struct modern_topic *t = map_get(&g->modern->by_name, topic);
+        return t && partition >= 0 && partition < t->slots_n ? t->slot[partition].owner : NULL;
+    }
     if (g->consumed == NULL || !g->consumed->owned)
         return NULL;
     const struct consumed_topic *row = map_get(&g->consumed->rows, topic);
@@ -228,14 +236,31 @@ const struct member *members_assigned(const struct group *g, struct slice topic,
     return o ? o->member : NULL;
 }
 
+static bool next_held(const struct modern *mg, struct assigned_place *p)
+{
+    do {
+        const struct modern_topic *t = p->topic.value;
+        while (t && t->wanted_n > 0 && p->at < (size_t)t->slots_n) {
+            p->partition = (int32_t)p->at;
+            p->member = t->slot[p->at++].owner;
+            if (p->member)
+                return true;
+        }
+        p->at = 0;
+    } while (map_next(&mg->by_name, &p->topic));
+    return false;
+}
+
 bool members_next_assigned(const struct group *g, struct assigned_place *p)
 {
-    if (g->consumed == NULL || !g->consumed->owned)
+    if (g->modern == NULL && (g->consumed == NULL || !g->consumed->owned))
         return false;
     if (p->assignment == 0)
         p->assignment = g->assignments_n;
     if (p->assignment != g->assignments_n)
         return false;
+    if (g->modern)
+        return next_held(g->modern, p);
     for (;;) {
         const struct consumed_topic *row = p->topic.value;
         /* What a leader assigns is not checked: it may name a partition twice. */

@@ -8,7 +8,10 @@ static void end_wait(struct group_shard *s, int16_t error, struct group_out *out
     struct write_wait w = write_wait_pop(s->store);
     if (w.group == NULL) {
         struct group_call call = {.request = w.request, .part = w.part};
-        group_answer(out, &call, error, NULL);
+        if (w.late)
+            late_answer_give(w.late, &call, error, out);
+        else
+            group_answer(out, &call, error, NULL);
         return;
     }
     if (error != WIRE_E_NOT_COORDINATOR) /* then members_resign answers */

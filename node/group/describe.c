@@ -1,5 +1,5 @@
 /* Groups as others ask for them: DescribeGroups, and facts for pages and metrics. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 static const char *state_name(enum group_state state)
 {
@@ -16,6 +16,21 @@ static const char *state_name(enum group_state state)
     UNREACHABLE();
 }
 
+/* For tools that know the classic protocol only, a group of the new one is told in its words. */
+static enum group_state classic_state(const struct group *g)
+{
+    static const enum group_state like[] = {[MODERN_EMPTY] = GROUP_EMPTY,
+                                            [MODERN_ASSIGNING] = GROUP_PREPARING,
+                                            [MODERN_RECONCILING] = GROUP_COMPLETING,
+                                            [MODERN_STABLE] = GROUP_STABLE};
+    return g->modern ? like[modern_state_of(g)] : g->state;
+}
+
+static struct slice protocol_of(const struct group *g)
+{
+    return g->modern && g->members_n > 0 ? slice_str(assignor_name(assignor_of(g))) : g->protocol;
+}
+
 static void describe_members(const struct group *g, struct arena *a,
                              struct wire_describe_groups_response_group *resp)
 {
@@ -27,6 +42,11 @@ static void describe_members(const struct group *g, struct arena *a,
         d->group_instance_id = m->instance_id;
         d->client_id = m->client_id;
         d->client_host = m->client_host;
+        if (g->modern) {
+            d->member_assignment = holding_as_classic(m, a);
+            d->member_metadata = modern_subscription_as_classic(m, a);
+            continue;
+        }
         if (g->state != GROUP_COMPLETING) /* not stored yet. While members join: what they had */
             d->member_assignment = m->assignment;
         if (g->state == GROUP_STABLE)
@@ -44,21 +64,22 @@ void group_describe(const struct group_shard *s, struct slice group_id, struct a
         resp->group_state = SLICE_LIT("Dead");
         return;
     }
-    resp->group_state = slice_str(state_name(g->state));
+    resp->group_state = slice_str(state_name(classic_state(g)));
     if (g->protocol_type.p)
         resp->protocol_type = g->protocol_type;
     if (g->state == GROUP_STABLE)
-        resp->protocol_data = g->protocol;
+        resp->protocol_data = protocol_of(g);
     if (g->members_n > 0)
         describe_members(g, a, resp);
 }
 
 struct group_fact group_fact_of(const struct group *g)
 {
-    return (struct group_fact){.id = g->id,
+    return (struct group_fact){.type = g->modern ? "consumer" : "classic",
+                               .id = g->id,
                                .protocol_type = g->protocol_type,
-                               .protocol = g->protocol,
-                               .state = state_name(g->state),
+                               .protocol = protocol_of(g),
+                               .state = g->modern ? modern_state_name(g) : state_name(g->state),
                                .generation = g->generation,
                                .members_n = g->members_n,
                                .offsets_n = g->committed_n};

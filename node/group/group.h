@@ -1,5 +1,5 @@
-/* Consumer groups (KIP-62, 345, 394, 429, 462, 800, 814; Kafka's classic protocol): members,
- * generations, assignments and committed offsets. Pure core.
+/* Consumer groups (KIP-62, 345, 394, 429, 462, 800, 814; Kafka's classic protocol, and the new
+ * one of KIP-848): members, generations, assignments and committed offsets. Pure core.
  *
  * The groups of one partition of the internal topic __consumer_offsets are a *shard*. The node that
  * leads the partition coordinates them; whatever must survive it is a record of that partition. A
@@ -38,6 +38,20 @@ struct group_time {
     bool doubted; /* it may be wrong: no offset expires */
 };
 
+/* The topics of the cluster, for groups whose partitions the coordinator assigns. */
+struct group_topic {
+    struct slice name; /* valid during the call into the shard */
+    uint8_t id[16];
+    int32_t partitions_n;
+    bool internal; /* no pattern matches it */
+};
+struct group_topics {
+    uint64_t (*version)(const void *arg); /* another one when topics or rights may have changed */
+    bool (*find)(const void *arg, struct slice name, struct group_topic *out);
+    size_t (*count)(const void *arg);
+    void (*at)(const void *arg, size_t i, struct group_topic *out); /* in the order of names */
+};
+
 struct group_config {
     int32_t session_timeout_min_ms;     /* 6 s; outside of min..max: INVALID_SESSION_TIMEOUT */
     int32_t session_timeout_max_ms;     /* 30 min */
@@ -54,6 +68,11 @@ struct group_config {
      * NULL: none has. */
     bool (*keeps)(const void *arg, struct slice topic);
     const void *keeps_arg;
+    /* Of members of the new protocol, who do not choose them. */
+    int32_t consumer_session_timeout_ms;    /* 45 s */
+    int32_t consumer_heartbeat_interval_ms; /* 5 s; some are asked to come sooner */
+    const struct group_topics *topics;      /* borrowed; NULL: there are none */
+    const void *topics_arg;
 };
 struct group_config group_config_default(void);
 
@@ -86,6 +105,10 @@ struct group_call {
     uint32_t part;    /* likewise, for requests about several groups */
     int16_t version;  /* of the API */
     struct slice client_id, client_host;
+    /* For patterns of topics: who it is, and whether it may know of one. NULL: of all. */
+    struct slice principal;
+    bool (*may_describe)(const void *rights, struct slice topic);
+    const void *rights;
 };
 
 /* ---- life ---- */
@@ -144,6 +167,14 @@ void group_leave(struct group_shard *s, const struct group_call *call,
                  const struct wire_leave_group_request *req, int64_t now_ms, struct arena *a,
                  struct wire_leave_group_response *resp, struct group_out *out);
 
+/* ConsumerGroupHeartbeat. *resp is filled at once, arrays in `a`; it holds when the one reply that
+ * follows has no error, and else when it has an error of its own. */
+void group_consumer_heartbeat(struct group_shard *s, const struct group_call *call,
+                              const struct wire_consumer_group_heartbeat_request *req,
+                              int64_t now_ms, struct arena *a,
+                              struct wire_consumer_group_heartbeat_response *resp,
+                              struct group_out *out);
+
 /* ---- offsets ---- */
 
 struct group_commit_item {
@@ -171,6 +202,9 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
 void group_offset_fetch(const struct group_shard *s,
                         const struct wire_offset_fetch_request_group *req, struct arena *a,
                         struct wire_offset_fetch_response_group *resp);
+/* Of a member of the new protocol that names itself: 0, UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH. */
+int16_t group_may_fetch(const struct group_shard *s,
+                        const struct wire_offset_fetch_request_group *req);
 /* One topic partition each; item.error as in commits, GROUP_SUBSCRIBED_TO_TOPIC where a member
  * reads the topic. One reply follows: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP (another protocol than
  * consumers'), or what happened to all the others. */
@@ -192,9 +226,17 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
 void group_describe(const struct group_shard *s, struct slice group_id, struct arena *a,
                     struct wire_describe_groups_response_group *resp);
 
+/* ConsumerGroupDescribe; of a classic group as of none: GROUP_ID_NOT_FOUND. Texts point into the
+ * shard. */
+void group_consumer_describe(const struct group_shard *s, struct slice group_id, struct arena *a,
+                             struct wire_consumer_group_describe_response_group *resp);
+
 struct group_fact {
+    const char
+        *type; /* "classic"; "consumer": of the new protocol, with the assignor as protocol */
     struct slice id, protocol_type, protocol;
-    const char *state; /* "Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead" */
+    const char *state; /* "Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead";
+                        * of the new protocol: "Empty", "Assigning", "Reconciling", "Stable" */
     int32_t generation;
     size_t members_n;
     size_t offsets_n;

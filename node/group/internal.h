@@ -65,8 +65,9 @@ struct member {
     uint64_t stored_by;       /* the told write that ends before the join is answered; 0: none */
     struct slice replaced_id; /* owned; the id that this one took the place of, until then */
     uint64_t bytes;
-    uint64_t record_bytes;      /* its part of the group's record, without the assignment */
-    struct member *prev, *next; /* in the order of joining */
+    uint64_t record_bytes;        /* its part of the group's record, without the assignment */
+    struct modern_member *modern; /* owned; in a group of the new protocol: modern.h */
+    struct member *prev, *next;   /* in the order of joining */
 };
 
 /* A member id that was given out (KIP-394) and not used yet. */
@@ -134,6 +135,7 @@ struct group {
     struct consumed *consumed;       /* owned: describe.c; what consumers want and have */
     uint64_t assignments_n;          /* times that it was read who has what */
     uint64_t bytes;                  /* of memory: group_account */
+    struct modern *modern;           /* owned; NULL: a classic group */
     size_t committed_n;              /* offsets that clients see */
     /* The store's own. */
     struct map offsets;    /* be32 partition, topic -> struct offset_row */
@@ -158,7 +160,7 @@ struct group_shard {
     struct group *first, *last;
     uint64_t bytes; /* of memory */
     uint64_t rng;
-    struct deadlines sessions, pendings, rebalances;
+    struct deadlines sessions, pendings, rebalances, overdue;
     struct group_stats stats;
     struct arena arena;  /* scratch of one call */
     struct store *store; /* owned: group/store.h */
@@ -191,6 +193,14 @@ struct write_batch {
     int64_t end_offset; /* behind its last record; -1: not appended yet */
 };
 
+/* What a classic member of a group of the new protocol hears when its record is committed. One
+ * block of the heap with its texts. */
+struct late_answer {
+    bool is_sync; /* else of a join */
+    int32_t generation;
+    struct slice member_id, protocol, assignment;
+};
+
 /* Who waits for a record; in the order of sequence numbers. */
 struct write_wait {
     uint64_t seq;
@@ -199,6 +209,7 @@ struct write_wait {
     int32_t generation;  /* of the group */
     uint64_t request;    /* of the reply */
     uint32_t part;
+    struct late_answer *late; /* owned; NULL: the reply is its error alone */
 };
 
 /* A place in members_next_assigned. */
@@ -251,6 +262,9 @@ struct store {
     struct cursor walk; /* of group_walk */
 
     struct topic_gone *gone; /* owned */
+
+    struct map aside; /* loading: modern_load.c */
+    uint64_t aside_bytes;
 
     struct bytes key, value;
     struct arena arena;
@@ -331,6 +345,8 @@ void member_assign(struct member *m, struct slice assignment);
 void member_synced(struct member *m, bool synced);
 /* A static member's client came back: same row, new id. */
 void member_rename(struct member *m, struct slice id);
+/* Another client, or other time-outs; the ids stay. */
+void member_restate(struct member *m, const struct member_about *about);
 /* It must not wait for anything. The group does not hear of it: see rebalance.c. */
 void member_remove(struct member *m);
 /* Bytes of the group's record, and of memory, that a member takes with these. */
@@ -371,6 +387,8 @@ void consumed_read_wanted(struct group *g); /* a generation begins: read what it
 void consumed_read_owned(struct group *g);  /* it is stable: read who has what */
 void consumed_disown(struct group *g);      /* it is not any more */
 void consumed_forget(struct group *g);
+/* A subscription or an assignment, behind its version. */
+int consumed_read_opaque(enum wire_data kind, struct slice in, struct arena *a, void **out);
 /* Does a member of this group of consumers subscribe to the topic? Unknown subscriptions (another
  * protocol type, bytes that cannot be read) count as yes. */
 bool members_subscribe(const struct group *g, struct slice topic);
@@ -408,6 +426,8 @@ void group_drop_if_unused(struct group *g);
 enum {
     KEY_OFFSET = 1, /* 0 is the same, older */
     KEY_GROUP = 2,
+    KEY_MEMBER = 848, /* of a group of the new protocol; not one of Kafka's */
+    MEMBER_VERSION = 0,
     OFFSET_VERSION = 3,
     OFFSET_VERSION_EXPIRES = 1, /* the only one that can say when it expires */
     OFFSET_VERSION_LAST = 4,
@@ -440,6 +460,11 @@ void write_group_again(struct group *g);
 bool write_group(struct group *g, bool told);
 /* A reply when all that was written so far is committed. */
 void write_await(struct group_shard *s, const struct group_call *call);
+void write_await_late(struct group_shard *s, const struct group_call *call,
+                      struct late_answer *late); /* taken */
+/* store.key and the value (NULL: a tombstone) become a record by which nothing is changed when it
+ * is committed. Returns its bytes. */
+size_t write_plain(struct group_shard *s, struct slice value);
 const struct write_wait *write_wait_first(const struct store *st); /* NULL: nobody waits */
 struct write_wait write_wait_pop(struct store *st);
 int64_t write_deadline_ms(const struct store *st);
@@ -450,6 +475,11 @@ void write_appended(struct store *st, int64_t base_offset);
 void write_committed(struct store *st, int64_t high_watermark);
 void write_free(struct group_shard *s);
 void write_check_invariants(const struct group_shard *s);
+
+/* ---- modern_record.c ---- */
+/* Once more one member of the new protocol whose last record is not behind after_seq; its bytes are
+ * added. False: there is none. */
+bool modern_write_again(struct group *g, uint64_t after_seq, uint64_t *bytes);
 
 /* ---- rewrite.c ---- */
 void rewrite_step(struct group_shard *s);
@@ -478,6 +508,11 @@ void sync_answer(struct member *m, int16_t error, struct group_out *out);
 /* The assignment has failed or is void: all that wait hear the error. */
 void sync_void(struct group *g, int16_t error, struct group_out *out);
 void members_resign(struct group *g, struct group_out *out);
+struct late_answer *late_answer_new(bool is_sync, int32_t generation, struct slice member_id,
+                                    struct slice protocol, struct slice assignment);
+/* The answer, or the error in its place; it is freed. */
+void late_answer_give(struct late_answer *late, const struct group_call *call, int16_t error,
+                      struct group_out *out);
 
 /* ---- rebalance.c: phases and their ends ---- */
 /* Begin a rebalance, unless one is going on; it may end at once. */
@@ -489,7 +524,8 @@ void rebalance_try(struct group *g, struct group_out *out);
 void rebalance_take_out(struct member *m, struct group_out *out);
 void rebalance_after(struct group *g, struct group_out *out);
 /* May this member commit? 0, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID,
- * REBALANCE_IN_PROGRESS. Counts as a heartbeat. */
+ * REBALANCE_IN_PROGRESS; of the new protocol, where the generation is the member's epoch, also
+ * STALE_MEMBER_EPOCH. Of a classic member it counts as a heartbeat. */
 int16_t members_may_commit(struct group *g, const struct group_commit *c);
 void members_tick(struct group_shard *s, struct group_out *out);
 int64_t members_deadline_ms(const struct group_shard *s);

@@ -1,5 +1,5 @@
 /* JoinGroup: who may join, and the ways in. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 /* ---- waiting ---- */
 
@@ -251,6 +251,12 @@ void group_join(struct group_shard *s, const struct group_call *call,
         join_refuse_call(call, req->member_id, WIRE_E_COORDINATOR_NOT_AVAILABLE, out);
         return;
     }
+    if (g->modern && g->members_n > 0) {
+        struct member_about about = about_of(call, req, req->member_id);
+        mixed_join(g, call, &about, req, out);
+        return;
+    }
+    modern_end(g); /* an empty group is of the kind of who comes */
     join_group(g, call, req, out);
     group_drop_if_unused(g);
 }

@@ -27,4 +27,18 @@ enum {
                                 * time has passed: it was set */
 };
 
+/* Of the new protocol (KIP-848). A member's record holds what it wants, for a classic one twice,
+ * and what it holds: together at most GROUP_RECORD_MAX_BYTES. */
+enum {
+    GROUP_SUBSCRIPTION_MAX_BYTES = 256 << 10, /* names and pattern of one member */
+    GROUP_HELD_MAX_BYTES = 496 << 10, /* some 60,000 partitions; the rest is not given out */
+    GROUP_PATTERN_MAX_BYTES = 8192,
+    GROUP_PATTERN_STEP_WORK = 4096, /* ordinary matches of names in one heartbeat */
+    GROUP_PATTERN_EVERY_MS = 1000,  /* between two scans of all topics for one pattern, at least */
+    GROUP_QUICK_MS = 200,           /* between the heartbeats of who is likely to hear something */
+    GROUP_QUICK_EACH_MS = 5,        /* after a change: between two heartbeats of one group */
+    GROUP_HEIR_ONE_IN = 16,         /* members that always come so often */
+    GROUP_HEIRS_MAX = 64,
+};
+
 #endif

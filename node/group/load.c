@@ -1,5 +1,5 @@
 /* A shard is read back from the records of its log. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 #include "base/codec.h"
 
@@ -162,6 +162,8 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
         return load_offset_record(s, r, err);
     if (kind == KEY_GROUP)
         return load_group_record(s, r, err);
+    if (kind == KEY_MEMBER)
+        return modern_load_record(s, r, err);
     s->stats.records_skipped++;
     return 0;
 }

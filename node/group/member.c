@@ -138,7 +138,7 @@ static bool named_before(const struct wire_join_group_request_protocol *p, int32
 void member_offer(struct member *m, const struct wire_join_group_request_protocol *p, int32_t n)
 {
     unoffer(m);
-    m->protocol = mem_zalloc((size_t)n, sizeof *m->protocol);
+    m->protocol = n > 0 ? mem_zalloc((size_t)n, sizeof *m->protocol) : NULL;
     for (int32_t i = 0; i < n; i++) {
         if (named_before(p, i))
             continue;
@@ -201,6 +201,17 @@ void member_rename(struct member *m, struct slice id)
     m->id = slice_own(id);
     void *before = map_put(&g->members, m->id, m);
     ASSERT(before == NULL);
+    account_again(m);
+}
+
+void member_restate(struct member *m, const struct member_about *about)
+{
+    slice_disown(&m->client_id);
+    slice_disown(&m->client_host);
+    m->client_id = slice_own(about->client_id);
+    m->client_host = slice_own(about->client_host);
+    m->session_timeout_ms = about->session_timeout_ms;
+    m->rebalance_timeout_ms = about->rebalance_timeout_ms;
     account_again(m);
 }
 

@@ -1,9 +1,10 @@
 /* All members of a group at once: from a record and into one, freed, what holds of them. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 static void remove_all(struct group *g)
 {
     consumed_forget(g);
+    modern_end(g);
     while (g->first)
         member_remove(g->first);
     ASSERT(g->members_n == 0 && g->members_record_bytes == 0 && g->leader == NULL);
@@ -80,6 +81,10 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
     if (leader)
         g->leader = leader;
     group_set_state(g, g->members_n ? GROUP_STABLE : GROUP_EMPTY);
+    if (v->members_n == 0 && slice_eq_str(v->protocol, MODERN_PROTOCOL)) {
+        modern_begin(g);
+        g->state = v->leader.p ? GROUP_STABLE : GROUP_EMPTY;
+    }
     g->state_since_ms = group_load_time(g->shard, v->current_state_timestamp);
     return rc;
 }
@@ -94,7 +99,12 @@ void members_encode(const struct group *g, struct arena *a, struct wire_group_me
     out->current_state_timestamp = g->state_since_ms;
     out->protocol = SLICE_NULL;
     out->leader = SLICE_NULL;
-    if (g->members_n == 0)
+    if (g->modern) { /* the members have records of their own; an empty leader says that there are
+                      */
+        out->protocol = SLICE_LIT(MODERN_PROTOCOL);
+        out->leader = g->state == GROUP_EMPTY ? SLICE_NULL : SLICE_LIT("");
+    }
+    if (g->members_n == 0 || g->modern)
         return;
     ASSERT(g->state == GROUP_STABLE || g->storing);
     out->protocol = g->protocol;
@@ -143,6 +153,10 @@ void members_check_invariants(const struct group *g)
     size_t n = 0, joins = 0, instances = 0, unsynced = 0;
     uint64_t record_bytes = 0, bytes = 0;
     bool led = false;
+    if (g->modern) {
+        modern_check_invariants(g);
+        return;
+    }
     for (const struct member *m = g->first; m; m = m->next, n++) {
         check_member(g, m);
         joins += m->join.waits;

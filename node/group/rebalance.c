@@ -1,5 +1,5 @@
 /* Phases and their ends: sessions, Heartbeat, LeaveGroup, who may commit. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 #include <stddef.h>
 
@@ -124,6 +124,8 @@ void members_loaded(struct group_shard *s)
 {
     struct group_out out = {0};
     for (struct group *g = s->first; g; g = g->next) {
+        if (g->modern)
+            continue;
         consumed_read_wanted(g);
         consumed_read_owned(g);
         for (struct member *m = g->first; m; m = m->next)
@@ -133,12 +135,17 @@ void members_loaded(struct group_shard *s)
     }
     ASSERT(out.n == 0); /* nobody waits yet */
     group_out_free(&out);
+    modern_loaded(s);
 }
 
 /* ---- members go ---- */
 
 void rebalance_take_out(struct member *m, struct group_out *out)
 {
+    if (m->modern) {
+        modern_take_out(m);
+        return;
+    }
     if (m->join.waits)
         join_refuse(m, WIRE_E_UNKNOWN_MEMBER_ID, out);
     if (m->sync.waits)
@@ -148,6 +155,8 @@ void rebalance_take_out(struct member *m, struct group_out *out)
 
 void rebalance_after(struct group *g, struct group_out *out)
 {
+    if (g->modern)
+        return;
     if (g->state == GROUP_COMPLETING || g->state == GROUP_STABLE)
         rebalance_prepare(g, out);
     else
@@ -218,17 +227,32 @@ void members_tick(struct group_shard *s, struct group_out *out)
         pending_ended(ROW(d, struct pending_member, deadline), out);
     while ((d = deadlines_pop(&s->rebalances, s->now_ms)) != NULL)
         phase_ended(ROW(d, struct group, rebalance), out);
+    modern_tick(s);
 }
 
 int64_t members_deadline_ms(const struct group_shard *s)
 {
     int64_t a = deadlines_next_ms(&s->sessions), b = deadlines_next_ms(&s->pendings),
-            c = deadlines_next_ms(&s->rebalances);
+            c = deadlines_next_ms(&s->rebalances), d = deadlines_next_ms(&s->overdue);
+    c = c < d ? c : d;
     a = a < b ? a : b;
     return a < c ? a : c;
 }
 
 /* ---- heartbeats and commits ---- */
+
+/* Once the group is classic again its members rebalance, so that one of them knows that it leads.
+ */
+static int16_t heartbeat_in_modern(struct group *g, const struct wire_heartbeat_request *req)
+{
+    struct group_out out = {0};
+    int16_t error = mixed_heartbeat(g, req);
+    if (error || !mixed_downgrade(g))
+        return error;
+    rebalance_prepare(g, &out);
+    ASSERT(out.n == 0); /* nobody waits */
+    return WIRE_E_REBALANCE_IN_PROGRESS;
+}
 
 int16_t group_heartbeat(struct group_shard *s, const struct wire_heartbeat_request *req,
                         int64_t now_ms)
@@ -239,6 +263,8 @@ int16_t group_heartbeat(struct group_shard *s, const struct wire_heartbeat_reque
     struct group *g = group_find(s, req->group_id);
     if (g == NULL)
         return WIRE_E_UNKNOWN_MEMBER_ID;
+    if (g->modern)
+        return heartbeat_in_modern(g, req);
     struct member *m;
     int16_t error = member_check(g, req->member_id, req->group_instance_id, &m);
     if (error)
@@ -260,6 +286,8 @@ int16_t members_may_commit(struct group *g, const struct group_commit *c)
     int16_t error = member_check(g, c->member_id, c->group_instance_id, &m);
     if (error)
         return error;
+    if (g->modern)
+        return modern_may_commit(m, c);
     if (c->generation != g->generation)
         return WIRE_E_ILLEGAL_GENERATION;
     session_heard(m);

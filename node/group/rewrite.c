@@ -46,6 +46,9 @@ void rewrite_step(struct group_shard *s)
         if (bytes >= GROUP_REWRITE_STEP_BYTES ||
             !write_has_room(st, GROUP_RECORD_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
             return;
+        if (!st->rewrite.in_rows &&
+            modern_write_again(st->rewrite.group, st->rewrite_after_seq, &bytes))
+            continue;
         rewrite_one(st, &bytes);
         cursor_next(&st->rewrite);
     }

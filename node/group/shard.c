@@ -1,5 +1,5 @@
 /* The shard as a whole: its life, its groups, its memory, its time. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 #include "base/codec.h"
 #include "base/random.h"
@@ -15,6 +15,8 @@ struct group_config group_config_default(void)
         .write_timeout_ms = 5000,
         .memory_max_bytes = 256 << 20,
         .seed = 1,
+        .consumer_session_timeout_ms = 45000,
+        .consumer_heartbeat_interval_ms = 5000,
     };
 }
 
@@ -65,6 +67,7 @@ struct group_shard *group_shard_new(const struct group_config *config, int32_t i
     s->rng = config->seed;
     map_init(&s->groups, random_next(&s->rng));
     s->store = MEM_NEW(struct store);
+    map_init(&s->store->aside, s->groups.seed ^ 3);
     s->store->next_seq = 1;
     s->store->rewritten = -1;
     s->store->expiry_ms = INT64_MAX;
@@ -77,12 +80,14 @@ void group_shard_free(struct group_shard *s)
         return;
     write_free(s);
     topics_gone_free(s->store);
+    modern_load_free(s->store);
     while (s->first)
         group_free(s->first);
     map_free(&s->groups);
     deadlines_free(&s->sessions);
     deadlines_free(&s->pendings);
     deadlines_free(&s->rebalances);
+    deadlines_free(&s->overdue);
     arena_free(&s->arena);
     arena_free(&s->store->arena);
     bytes_free(&s->store->key);
@@ -194,7 +199,7 @@ void group_shard_check_invariants(const struct group_shard *s)
     for (const struct group *g = s->first; g; g = g->next) {
         groups++;
         bytes += g->bytes;
-        live_bytes += g->record_bytes;
+        live_bytes += g->record_bytes + (g->modern ? g->modern->record_bytes : 0);
         ASSERT(g->in_log == (g->record.p != NULL) && g->in_log == (g->record_bytes > 0));
         ASSERT(group_find(s, g->id) == g);
         check_rows(g, &committed, &live_bytes);

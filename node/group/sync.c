@@ -1,5 +1,5 @@
 /* SyncGroup: the assignment is stored, then given out. */
-#include "group/internal.h"
+#include "group/modern.h"
 
 /* ---- the assignment is stored ---- */
 
@@ -128,6 +128,10 @@ void group_sync(struct group_shard *s, const struct group_call *call,
 {
     s->now_ms = now_ms;
     struct group *g = group_find(s, req->group_id);
+    if (g && g->modern) {
+        mixed_sync(g, call, req, out);
+        return;
+    }
     struct member *m;
     int16_t error = req->group_id.n == 0 ? WIRE_E_INVALID_GROUP_ID : check(g, call, req, &m);
     if (error) {

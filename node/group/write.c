@@ -87,6 +87,13 @@ static struct note *write_record(struct group_shard *s, struct slice value, size
 
 /* ---- what is written ---- */
 
+size_t write_plain(struct group_shard *s, struct slice value)
+{
+    size_t n;
+    write_record(s, value, &n);
+    return n;
+}
+
 static void write_row(struct offset_row *row, const struct committed *value)
 {
     struct group *g = row->group;
@@ -197,6 +204,12 @@ void write_await(struct group_shard *s, const struct group_call *call)
     wait_push(s, (struct write_wait){.request = call->request, .part = call->part});
 }
 
+void write_await_late(struct group_shard *s, const struct group_call *call,
+                      struct late_answer *late)
+{
+    wait_push(s, (struct write_wait){.request = call->request, .part = call->part, .late = late});
+}
+
 bool write_group(struct group *g, bool told)
 {
     struct group_shard *s = g->shard;
@@ -208,7 +221,9 @@ bool write_group(struct group *g, bool told)
     if (record_group_value(&st->value, &v) != 0)
         return false;
     size_t n = record_bytes(st->key.n, st->value.n);
-    if (n > GROUP_RECORD_MAX_BYTES || !write_has_room(st, n, GROUP_PENDING_MAX_BYTES))
+    /* Of the new protocol it is small, and goes with a member that comes or goes. */
+    if (n > GROUP_RECORD_MAX_BYTES ||
+        (!g->modern && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES)))
         return false;
     n = write_group_record(g, bytes_slice(&st->value));
     group_set_record(g, bytes_slice(&st->value), n, st->next_seq - 1);
@@ -300,6 +315,7 @@ void write_free(struct group_shard *s)
         struct group *g = st->wait[(st->waits_first + i) % st->waits_cap].group;
         if (g)
             g->pending_n--;
+        mem_free(st->wait[(st->waits_first + i) % st->waits_cap].late);
     }
     mem_free(st->wait);
     for (struct write_batch *b = st->first, *next; b; b = next) {

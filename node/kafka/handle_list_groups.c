@@ -13,8 +13,6 @@ struct list_work {
     int32_t cap;
 };
 
-static const char type_name[] = "classic"; /* KIP-848's "consumer" is not built */
-
 /* Kafka's clients spell states and types in their own case. */
 static bool list_wanted(const struct slice *filter, int32_t n, const char *value)
 {
@@ -28,6 +26,7 @@ static void list_one(void *arg, const struct group_fact *g)
 {
     struct list_work *w = arg;
     if (!list_wanted(w->req->states_filter, w->req->states_filter_n, g->state) ||
+        !list_wanted(w->req->types_filter, w->req->types_filter_n, g->type) ||
         (!w->sees_all && access_refused(w->b, w->row, ACCESS_DESCRIBE, ACCESS_GROUP, g->id)))
         return;
     if (w->resp.groups_n == w->cap) {
@@ -44,7 +43,7 @@ static void list_one(void *arg, const struct group_fact *g)
     o->group_id = g->id;
     o->protocol_type = g->protocol_type.p ? g->protocol_type : SLICE_LIT("");
     o->group_state = slice_str(g->state);
-    o->group_type = slice_str(type_name);
+    o->group_type = slice_str(g->type);
 }
 
 static void list_begin(struct broker *b, struct request_row *row)
@@ -57,8 +56,7 @@ static void list_begin(struct broker *b, struct request_row *row)
         .arena = &row->arena,
         .resp = wire_list_groups_response_default,
     };
-    if (list_wanted(w.req->types_filter, w.req->types_filter_n, type_name))
-        broker_groups_each(b, list_one, &w);
+    broker_groups_each(b, list_one, &w);
     for (const struct coordinator *c = b->coordinators; c; c = c->next)
         if (c->state == COORDINATOR_LOADS)
             w.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;

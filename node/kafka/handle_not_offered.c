@@ -1,6 +1,5 @@
 /* Requests for features that are not offered, answered as by a Kafka broker where they are off,
- * with what to do instead: AlterReplicaLogDirs (34), UpdateFeatures (57), UnregisterBroker (64),
- * ConsumerGroupHeartbeat (68). */
+ * with what to do instead: AlterReplicaLogDirs (34), UpdateFeatures (57), UnregisterBroker (64). */
 #include "kafka/handlers.h"
 
 /* A node has one folder: all replicas are there already, and cannot go to another one. */
@@ -87,24 +86,4 @@ static void unregister_broker_begin(struct broker *b, struct request_row *row)
 
 const struct handler handler_unregister_broker = {
     .begin = unregister_broker_begin,
-};
-
-/* KIP-848. Clients that were not told of this API would wait without a word. */
-static void consumer_group_heartbeat_begin(struct broker *b, struct request_row *row)
-{
-    const struct wire_consumer_group_heartbeat_request *req = row->request;
-    struct wire_consumer_group_heartbeat_response resp =
-        wire_consumer_group_heartbeat_response_default;
-    resp.error_code = access_refused(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id);
-    resp.error_message = SLICE_LIT(ACCESS_REFUSED);
-    if (!resp.error_code) {
-        resp.error_code = WIRE_E_UNSUPPORTED_VERSION;
-        resp.error_message =
-            SLICE_LIT("groups have the classic protocol here: set group.protocol=classic");
-    }
-    row_answer(b, row, &resp);
-}
-
-const struct handler handler_consumer_group_heartbeat = {
-    .begin = consumer_group_heartbeat_begin,
 };

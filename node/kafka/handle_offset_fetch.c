@@ -41,7 +41,7 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
     out->error_code = access_group(b, row, ACCESS_DESCRIBE, in->group_id, true, &c);
     if (c && groups_may_be_old(b, c))
         out->error_code = WIRE_E_NOT_COORDINATOR; /* the client asks another node who it is */
-    else if (c)
+    else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
     offsets_hide(b, row, in->topics_n >= 0, out);
 }

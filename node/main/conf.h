@@ -40,6 +40,7 @@ struct config {
     int64_t groups_partitions, group_initial_rebalance_delay_ms, group_min_session_timeout_ms,
         group_max_session_timeout_ms, group_max_members, offsets_retention_ms;
     int64_t group_memory_bytes, group_lag_ms;
+    int64_t group_consumer_session_timeout_ms, group_consumer_heartbeat_interval_ms;
     int64_t request_max_bytes, fetch_max_bytes, memory_bytes, replay_memory_bytes;
     int64_t once_memory_bytes;
     int64_t max_connections, max_pending_requests;

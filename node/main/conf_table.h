@@ -152,6 +152,12 @@ KEY("group-min-session-timeout", group_min_session_timeout_ms, DURATION, "6s", 1
     "Shortest session timeout that a member may ask for.")                                         \
 KEY("group-max-session-timeout", group_max_session_timeout_ms, DURATION, "30m", 1000, DAYS(7), NULL,\
     "Longest session timeout that a member may ask for.")                                          \
+KEY("group-consumer-session-timeout", group_consumer_session_timeout_ms, DURATION, "45s", 100, SECONDS(3600), NULL,\
+    "A member of the new protocol (group.protocol=consumer) that is not heard for so long is "     \
+    "taken out.")                                                                                  \
+KEY("group-consumer-heartbeat-interval", group_consumer_heartbeat_interval_ms, DURATION, "5s", 10, SECONDS(3600), NULL,\
+    "Such members send heartbeats at least so often, and three times in a session; more often "    \
+    "when they are likely to hear something.")                                                     \
 KEY("group-max-members", group_max_members, NUMBER, "10000", 1, 1000000, NULL,                      \
     "Members of one group; further ones are refused.")                                             \
 KEY("group-memory", group_memory_bytes, SIZE, "64MiB", MIB(1), GIB(64), NULL,                      \

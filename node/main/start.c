@@ -257,6 +257,8 @@ static struct group_config groups_config_of(const struct config *c)
     g.session_timeout_min_ms = (int32_t)c->group_min_session_timeout_ms;
     g.session_timeout_max_ms = (int32_t)c->group_max_session_timeout_ms;
     g.initial_rebalance_delay_ms = (int32_t)c->group_initial_rebalance_delay_ms;
+    g.consumer_session_timeout_ms = (int32_t)c->group_consumer_session_timeout_ms;
+    g.consumer_heartbeat_interval_ms = (int32_t)c->group_consumer_heartbeat_interval_ms;
     g.members_max = (int32_t)c->group_max_members;
     g.offsets_retention_ms = c->offsets_retention_ms;
     g.memory_max_bytes = (uint64_t)c->group_memory_bytes;

@@ -92,6 +92,7 @@ ROOM_CALLS = {
     "sign": r"crypto_\w+ sodium_\w+ SHA256\w* EVP_\w+ CRYPTO_\w+",
     "sasl": r"EVP_\w+ HMAC SHA256_\w+ SHA512_\w+ CRYPTO_memcmp OPENSSL_cleanse",
     "policy": r"pcre2_\w+_8 crypto_\w+ SHA256\w* EVP_\w+",
+    "group": r"pcre2_\w+_8",
     "jwt": r"EVP_\w+ OSSL_PARAM_\w+ BN_\w+ ECDSA_SIG_\w+ i2d_ECDSA_SIG ERR_clear_error",
     "audit": r"SHA256\w* EVP_\w+ crypto_\w+",
     # SQLite in memory: a data structure behind SQL.

@@ -1,0 +1,46 @@
+/* The topics of the view, as the coordinators of groups ask for them. */
+#include "broker/groups.h"
+
+static const struct view *view_of(const void *arg)
+{
+    return ((const struct broker *)arg)->view;
+}
+
+static void tell(const struct view_topic *t, struct group_topic *out)
+{
+    *out = (struct group_topic){
+        .name = t->name, .partitions_n = t->partitions_n, .internal = t->internal};
+    memcpy(out->id, t->id.bytes, sizeof out->id);
+}
+
+static uint64_t topics_version(const void *arg)
+{
+    return view_of(arg)->version;
+}
+
+static bool topics_find(const void *arg, struct slice name, struct group_topic *out)
+{
+    const struct view_topic *t = view_topic_by_name(view_of(arg), name);
+    if (!t || t->deleted)
+        return false;
+    tell(t, out);
+    return true;
+}
+
+static size_t topics_count(const void *arg)
+{
+    return view_of(arg)->topics_n;
+}
+
+static void topics_at(const void *arg, size_t i, struct group_topic *out)
+{
+    tell(view_topic_at(view_of(arg), i), out);
+}
+
+void groups_show_topics(const struct broker *b, struct group_config *config)
+{
+    static const struct group_topics topics = {topics_version, topics_find, topics_count,
+                                               topics_at};
+    config->topics = &topics;
+    config->topics_arg = b;
+}

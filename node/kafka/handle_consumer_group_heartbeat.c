@@ -1,0 +1,84 @@
+/* ConsumerGroupHeartbeat (68), the new protocol of groups (KIP-848): answered when what the member
+ * is told stands on all in-sync replicas. */
+#include "broker/groups.h"
+#include "kafka/handlers.h"
+
+struct beat_work {
+    const struct broker *b;
+    const struct request_row *row;
+    bool may_be_old;
+    struct wire_consumer_group_heartbeat_response resp;
+};
+
+static void beat_refuse(struct broker *b, struct request_row *row, int16_t error, const char *why)
+{
+    struct wire_consumer_group_heartbeat_response resp =
+        wire_consumer_group_heartbeat_response_default;
+    resp.error_code = error;
+    resp.error_message = text_or_null(why);
+    row_answer(b, row, &resp);
+}
+
+static bool may_describe(const void *rights, struct slice topic)
+{
+    const struct beat_work *work = rights;
+    return access_refused(work->b, work->row, ACCESS_DESCRIBE, ACCESS_TOPIC, topic) == 0;
+}
+
+static int16_t beat_refused(struct broker *b, struct request_row *row, const char **why)
+{
+    const struct wire_consumer_group_heartbeat_request *req = row->request;
+    int16_t error = access_refused_text(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id, why);
+    for (int32_t i = 0; !error && i < req->subscribed_topic_names_n; i++)
+        error = access_refused_text(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC,
+                                    req->subscribed_topic_names[i], why);
+    if (error || b->view->level >= VIEW_LEVEL_ONCE)
+        return error;
+    /* An older node that took the group over would give its partitions out a second time. */
+    *why = "the new protocol of groups begins when every node of the cluster has been upgraded: "
+           "until then set group.protocol=classic";
+    return WIRE_E_UNSUPPORTED_VERSION;
+}
+
+static void beat_begin(struct broker *b, struct request_row *row)
+{
+    const struct wire_consumer_group_heartbeat_request *req = row->request;
+    const char *why = NULL;
+    struct coordinator *c = NULL;
+    int16_t error = beat_refused(b, row, &why);
+    if (!error)
+        error = groups_find(b, req->group_id, false, &c);
+    if (error) {
+        beat_refuse(b, row, error, why);
+        return;
+    }
+    struct beat_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
+    struct group_call call = groups_call(row, 0);
+    work->b = b;
+    work->row = row;
+    work->may_be_old = groups_may_be_old(b, c);
+    if (row->conn)
+        call.principal = slice_of(row->conn->principal, row->conn->principal_n);
+    call.may_describe = may_describe;
+    call.rights = work;
+    group_consumer_heartbeat(c->shard, &call, req, b->now_ms, &row->arena, &work->resp,
+                             &b->group_out);
+    groups_called(b, c);
+}
+
+/* A node that may have been replaced lets nobody believe that all is as it was. */
+static void beat_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
+{
+    const struct beat_work *work = row->work;
+    if (work->may_be_old)
+        beat_refuse(b, row, WIRE_E_NOT_COORDINATOR, NULL);
+    else if (r->error && !work->resp.error_code)
+        beat_refuse(b, row, r->error, NULL);
+    else
+        row_answer(b, row, &work->resp);
+}
+
+const struct handler handler_consumer_group_heartbeat = {
+    .begin = beat_begin,
+    .group_reply = beat_reply,
+};
