@@ -82,6 +82,7 @@ static const struct column group_columns[] = {
     {"LAG_SECONDS", "lag_seconds"},
     {"UNCOMMITTED", "uncommitted"},
     {"COORDINATOR", "coordinator"},
+    {"PROTOCOL", "group_protocol"},
 };
 
 #define COLUMNS(list) list, sizeof(list) / sizeof((list)[0])

@@ -46,7 +46,7 @@ int group_print(const cJSON *group)
     put_line(group, "Group", "name", "");
     put_line(group, "State", "state", "");
     put_line(group, "Protocol", "protocol_type", "");
-    put_line(group, "Kind", "group_protocol", "");
+    put_line(group, "Speaks", "group_protocol", " protocol");
     put_line(group, "Assignor", "protocol", "");
     put_line(group, "Generation", "generation", "");
     put_line(group, "Coordinator", "coordinator", "");

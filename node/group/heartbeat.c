@@ -299,10 +299,11 @@ static void stay(struct beat *b, struct arena *a,
     mm->untold = false;
 }
 
-static void leave(struct beat *b, struct wire_consumer_group_heartbeat_response *resp)
+static void leave(struct beat *b, struct arena *a,
+                  struct wire_consumer_group_heartbeat_response *resp)
 {
     struct member *m = b->member;
-    resp->member_id = b->req->member_id;
+    resp->member_id = arena_copy(a, m->id);
     resp->member_epoch = b->req->member_epoch;
     if (b->req->member_epoch == EPOCH_LEAVE) {
         modern_take_out(m);
@@ -347,7 +348,7 @@ void group_consumer_heartbeat(struct group_shard *s, const struct group_call *ca
         return;
     }
     if (req->member_epoch < 0)
-        leave(&b, resp);
+        leave(&b, a, resp);
     else
         stay(&b, a, resp);
     /* Nobody is told what the next coordinator would not know. */

@@ -12,7 +12,8 @@ static void visit_group(void *arg, const struct group_fact *g)
     struct bytes *out = arg;
     bytes_add_slice(out, g->id);
     bytes_add_be32(out, (uint32_t)g->members_n);
-    bytes_add_be32(out, (uint32_t)g->generation);
+    if (strcmp(g->type, "classic") == 0) /* the others begin an epoch with each coordinator */
+        bytes_add_be32(out, (uint32_t)g->generation);
     bytes_add_slice(out, g->protocol_type);
     bytes_add_slice(out, g->protocol);
 }

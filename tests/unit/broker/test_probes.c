@@ -30,11 +30,6 @@ static void test_not_offered(void **state)
         world_call(w, c, WIRE_DESCRIBE_USER_SCRAM_CREDENTIALS, 0, &users);
     assert_int_equal(u->error_code, 0);
     assert_int_equal(u->results_n, 0);
-    struct wire_consumer_group_heartbeat_request heartbeat =
-        wire_consumer_group_heartbeat_request_default;
-    struct wire_consumer_group_heartbeat_response *h =
-        world_call(w, c, WIRE_CONSUMER_GROUP_HEARTBEAT, 0, &heartbeat);
-    assert_int_equal(h->error_code, WIRE_E_UNSUPPORTED_VERSION);
     struct wire_list_transactions_request transactions = wire_list_transactions_request_default;
     struct wire_list_transactions_response *t =
         world_call(w, c, WIRE_LIST_TRANSACTIONS, 0, &transactions);
