@@ -24,6 +24,17 @@ static struct wish wish_in(const struct wire_consumer_protocol_subscription *sub
     return (struct wish){.name = sub->topics, .names_n = (size_t)sub->topics_n};
 }
 
+/* Can the coordinator do what this assignor did? Not if that tells its members more than
+ * partitions, as that of Kafka Streams does. librdkafka's sticky one only says again what they have
+ * sent. */
+static bool can_replace(struct slice assignor, struct slice user_data)
+{
+    if (slice_eq_str(assignor, "stream"))
+        return false;
+    return user_data.n == 0 || slice_eq_str(assignor, "cooperative-sticky") ||
+           slice_eq_str(assignor, "sticky");
+}
+
 /* ---- from classic ---- */
 
 /* What a leader has assigned is not checked: who is named first has a partition. */
@@ -49,10 +60,11 @@ static bool upgrade_member(struct member *m, struct arena *a)
     const struct wire_consumer_protocol_assignment *has =
         &wire_consumer_protocol_assignment_default;
     struct subscription *subscription;
+    struct slice assignor = m->group->protocol.p ? m->group->protocol : m->protocol[0].name;
     const char *why;
     if (m->assignment.n > 0)
         has = read_as(WIRE_DATA_consumer_protocol_assignment, m->assignment, a);
-    if (!sub || !has || has->user_data.n > 0 ||
+    if (!sub || !has || !can_replace(assignor, has->user_data) ||
         m->bytes + m->assignment.n > GROUP_SUBSCRIPTION_MAX_BYTES)
         return false;
     struct wish wish = wish_in(sub);
@@ -268,7 +280,8 @@ void mixed_join(struct group *g, const struct group_call *call, const struct mem
     struct member *m = NULL;
     const char *why;
     arena_reset(&g->shard->arena);
-    if (req->protocols_n > 0 && slice_eq_str(req->protocol_type, "consumer"))
+    if (req->protocols_n > 0 && slice_eq_str(req->protocol_type, "consumer") &&
+        can_replace(req->protocols[0].name, SLICE_NULL))
         sub = subscription_in(req->protocols[0].metadata, &g->shard->arena);
     int16_t error = sub ? find_joiner(g, req, sub, &m) : WIRE_E_INCONSISTENT_GROUP_PROTOCOL;
     if (!error)

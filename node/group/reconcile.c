@@ -210,24 +210,28 @@ bool reconcile_would_move(const struct member *m)
 
 /* ---- who may commit ---- */
 
-static bool held_since(const struct member *m, const struct group_commit_item *item, int32_t epoch)
+static bool is_stale(const struct member *m, const struct group_commit_item *item, int32_t epoch)
 {
     const struct modern_topic *t = map_get(&m->group->modern->by_name, item->topic);
-    if (t == NULL || item->partition < 0 || item->partition >= t->slots_n)
-        return false;
-    return t->slot[item->partition].owner == m && t->slot[item->partition].since <= epoch;
+    const struct slot *slot = NULL;
+    if (t && item->partition >= 0 && item->partition < t->slots_n)
+        slot = &t->slot[item->partition];
+    if (slot && slot->owner && slot->since > epoch)
+        return true;
+    return epoch < m->modern->epoch && (slot == NULL || slot->owner != m);
 }
 
 /* A commit may cross the heartbeat that brings a new epoch. It is good for partitions that the
- * member has held ever since its epoch (KIP-1251). */
+ * member has held ever since its epoch (KIP-1251). And a member that stays in its epoch, because it
+ * has more to give back, does not commit for what another one has got by now. */
 int16_t modern_may_commit(struct member *m, const struct group_commit *c)
 {
     const struct modern_member *mm = m->modern;
     int16_t stale = member_is_classic(m) ? WIRE_E_ILLEGAL_GENERATION : WIRE_E_STALE_MEMBER_EPOCH;
     if (mm->away || c->generation > mm->epoch || c->generation < 0)
         return stale;
-    for (size_t i = 0; i < c->items_n && c->generation < mm->epoch; i++)
-        if (c->item[i].error == 0 && !held_since(m, &c->item[i], c->generation))
+    for (size_t i = 0; i < c->items_n; i++)
+        if (c->item[i].error == 0 && is_stale(m, &c->item[i], c->generation))
             return stale;
     if (member_is_classic(m))
         session_heard(m);

@@ -100,6 +100,12 @@ writ_system_test(NAME refusal SET governance on
 writ_system_test(NAME compat_kafka_python_new LABELS ci TIMEOUT 600
                  COMMAND sh -c "${compat}/kafka_python_new.sh ${CMAKE_BINARY_DIR} \
 $<TARGET_FILE:wire_recode> $WRIT_KAFKA")
+add_test(NAME system_new_groups
+         COMMAND sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 && $0/venv/bin/python $2"
+                 ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python
+                 ${CMAKE_CURRENT_SOURCE_DIR}/new_groups.py)
+set_tests_properties(system_new_groups PROPERTIES LABELS ci TIMEOUT 600
+                     ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
 add_test(NAME librdkafka_new_build COMMAND ${compat}/librdkafka_new.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(librdkafka_new_build PROPERTIES TIMEOUT 900 LABELS "ci"
                      FIXTURES_SETUP librdkafka_new FIXTURES_REQUIRED clients_packages)

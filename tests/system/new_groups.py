@@ -1,0 +1,159 @@
+"""The new protocol of groups (KIP-848) with librdkafka, through confluent-kafka from PyPI: a group goes on
+over the loss of its coordinator, follows a pattern, and changes its protocol and back while it reads."""
+import collections
+import json
+import sys
+import time
+from typing import Any, Callable
+
+from confluent_kafka import Consumer, ConsumerGroupType, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
+
+from cluster import Cluster
+from node import main
+
+FLAGS = ("--governance", "off", "--set", "group-initial-rebalance-delay=0ms",
+         "--set", "group-consumer-heartbeat-interval=500ms")
+NEW = {"group.protocol": "consumer"}
+EAGER = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "range"}
+COOPERATIVE = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "cooperative-sticky"}
+
+
+class Group:
+    """Its consumers, polled by one thread; what they own by their callbacks, and what they have read."""
+
+    def __init__(self, c: Cluster) -> None:
+        self.servers = {"bootstrap.servers": c.kafka, "log_level": 0}
+        self.admin = AdminClient(self.servers)
+        self.producer = Producer({**self.servers, "enable.idempotence": True})
+        self.members: dict[str, Any] = {}
+        self.owner: dict[tuple[str, int], str] = {}
+        self.read: collections.Counter[bytes] = collections.Counter()
+        self.wrong: list[str] = []
+        self.revoked = self.sent = 0
+
+    def create(self, topic: str, partitions: int) -> None:
+        self.admin.create_topics([NewTopic(topic, partitions)])[topic].result(60)
+
+    def join(self, name: str, topic: str, settings: dict[str, Any]) -> None:
+        def assigned(_: Any, parts: list[Any]) -> None:
+            for p in parts:
+                if (p.topic, p.partition) in self.owner:
+                    self.wrong.append(f"{name} gets {p.topic}/{p.partition} of {self.owner[p.topic, p.partition]}")
+                self.owner[p.topic, p.partition] = name
+
+        def revoked(_: Any, parts: list[Any]) -> None:
+            for p in parts:
+                self.revoked += 1
+                del self.owner[p.topic, p.partition]
+
+        def lost(consumer: Any, parts: list[Any]) -> None:
+            self.wrong.append(f"{name} has lost {parts}")
+            revoked(consumer, parts)
+
+        self.members[name] = Consumer({**self.servers, "group.id": "g", "client.id": name, "fetch.wait.max.ms": 50,
+                                       "auto.offset.reset": "earliest", **settings})
+        self.members[name].subscribe([topic], on_assign=assigned, on_revoke=revoked, on_lost=lost)
+
+    def leave(self, name: str) -> None:
+        self.members.pop(name).close()
+
+    def poll(self) -> None:
+        for member in self.members.values():
+            records = member.consume(100, 0.02)
+            self.wrong += [str(r.error()) for r in records if r.error() and r.error().fatal()]
+            self.read.update(r.value() for r in records if not r.error())
+
+    def until(self, what: Callable[[], bool]) -> None:
+        end = time.monotonic() + 90
+        while not what():
+            assert time.monotonic() < end and not self.wrong, (self.wrong, self.owner, len(self.read), self.sent)
+            self.poll()
+        assert not self.wrong, self.wrong
+
+    def share(self, partitions: int) -> None:
+        """Until every partition is owned and every member has its part."""
+        def even() -> bool:
+            loads = [list(self.owner.values()).count(name) for name in self.members]
+            return len(self.owner) == partitions and max(loads) - min(loads) <= 1
+        self.until(even)
+
+    def flow(self, topic: str, partitions: int) -> None:
+        for partition in range(partitions):
+            self.sent += 1
+            self.producer.produce(topic, str(self.sent), partition=partition)
+        assert self.producer.flush(60) == 0
+        self.until(lambda: len(self.read) == self.sent)
+
+    def described(self) -> Any:
+        return self.admin.describe_consumer_groups(["g"], request_timeout=60)["g"].result()
+
+    def end(self) -> None:
+        for name in list(self.members):
+            self.leave(name)
+        assert not self.wrong and set(self.read.values()) == {1}, (self.wrong, self.read.most_common(3))
+
+
+def test_coordinator_is_killed_and_topics_come() -> None:
+    with Cluster(*FLAGS) as c:
+        g = Group(c)
+        g.create("orders.eu", 6)
+        g.create("other", 1)
+        for name in "abc":
+            g.join(name, r"^orders\..*", {**NEW, "group.instance.id": name})
+        g.share(6)
+        g.flow("orders.eu", 6)
+        told = json.loads(c.writ("describe", "group", "g", "-o", "json").stdout)
+        assert (told["group_protocol"], told["protocol"], len(told["members"])) == ("consumer", "uniform", 3), told
+        assert all(o["member"] for o in told["offsets"]) and len(told["offsets"]) == 6, told
+
+        # Neither another coordinator, nor a restart of a static member, nor more partitions take one away.
+        revoked = g.revoked
+        c.call("kill", str(told["coordinator"]))
+        g.flow("orders.eu", 6)
+        c.call("start", str(told["coordinator"]), "--wait")
+        before = dict(g.owner)
+        g.leave("b")
+        g.join("b", r"^orders\..*", {**NEW, "group.instance.id": "b"})
+        g.share(6)
+        assert g.owner == before
+        g.create("orders.us", 1)
+        g.share(7)
+        g.admin.create_partitions([NewPartitions("orders.us", 3)])["orders.us"].result(60)
+        g.share(9)
+        assert g.revoked == revoked + 2
+        g.flow("orders.eu", 6)
+
+        described = g.described()
+        assert described.type == ConsumerGroupType.CONSUMER
+        assert sorted(len(m.assignment.topic_partitions) for m in described.members) == [3, 3, 3]
+        g.admin.delete_topics(["orders.us"])["orders.us"].result(60)
+        g.share(6)
+        g.end()
+
+
+def test_the_protocol_changes_while_the_group_reads() -> None:
+    with Cluster(*FLAGS) as c:
+        g = Group(c)
+        g.create("t", 6)
+        for name in "ab":
+            g.join(name, "t", EAGER)
+        g.share(6)
+        for settings, kind in ((NEW, "CONSUMER"), (COOPERATIVE, "CLASSIC"), (NEW, "CONSUMER")):
+            for name in "ab":
+                g.flow("t", 6)
+                g.leave(name)
+                g.join(name, "t", settings)
+                g.share(6)
+            g.until(lambda kind=kind: g.described().type.name == kind)  # type: ignore[misc]
+        g.flow("t", 6)
+        g.end()
+        reader = Consumer({**g.servers, "group.id": "g", **NEW})
+        committed = reader.committed([TopicPartition("t", p) for p in range(6)], 60)
+        assert sum(p.offset for p in committed) == g.sent
+        reader.close()
+        g.admin.delete_consumer_groups(["g"], request_timeout=60)["g"].result()
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
