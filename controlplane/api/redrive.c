@@ -2,6 +2,8 @@
  * log before it begins. */
 #include "api/internal.h"
 
+#include "catalogue/view_ladder.h"
+
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     (void)p;
@@ -13,9 +15,21 @@ static void on_result(struct api_ctx *x, struct api_pending *p, const struct res
 
 void api_begin_redrive(struct api_ctx *x)
 {
+    char spelled[LADDER_NAME_SIZE];
+    struct slice name = x->param[0], group = api_query(x, "group");
+    if (group.p) { /* its dead letters */
+        struct ladder_name l = {.topic = name, .group = ladder_group_spell(group, spelled)};
+        const struct view_topic *dead = view_ladder_topic(x->view, &l, LADDER_DEAD);
+        if (!dead) {
+            api_problem(x, 404, "topic.unknown", "this group has no dead letters of %.*s",
+                        SLICE_FMT(name));
+            return;
+        }
+        name = dead->name;
+    }
     struct request *r = api_request_new(x, REQUEST_REDRIVE);
     struct api_pending *p = api_pending_new(x);
-    r->name = arena_copy(&r->arena, x->param[0]);
+    r->name = arena_copy(&r->arena, name);
     p->on_result = on_result;
     api_ask_catalogue(x, r, p);
 }

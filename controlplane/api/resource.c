@@ -1,5 +1,6 @@
 /* A resource as it stands in the view. */
 #include "api/internal.h"
+#include "catalogue/view_ladder.h"
 
 #include "base/codec.h"
 
@@ -37,6 +38,21 @@ static void put_head(struct json_writer *w, const char *kind, struct slice name,
     json_put_cstr(w, when);
 }
 
+/* Of a topic of a retry ladder: whose it is. */
+static void put_ladder(struct json_writer *w, const struct view_topic *t)
+{
+    struct ladder_name l;
+    if (!view_ladder_name(t, &l))
+        return;
+    json_name(w, "ladder");
+    json_begin_object(w);
+    json_member_text(w, "topic", l.topic);
+    json_member_text(w, "group", l.group);
+    json_member_int(w, "rung", l.rung);
+    json_member_int(w, "delay_ms", view_ladder_delay_ms(t));
+    json_end_object(w);
+}
+
 void api_write_topic(struct json_writer *w, const struct view_topic *t)
 {
     json_begin_object(w);
@@ -54,6 +70,7 @@ void api_write_topic(struct json_writer *w, const struct view_topic *t)
         json_put_null(w);
     json_name(w, "partitions");
     json_put_int(w, t->partitions_n);
+    put_ladder(w, t);
     json_name(w, "document");
     if (t->contract) {
         struct bytes text = {0};

@@ -1,6 +1,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
+#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
 
 #include <inttypes.h>
@@ -37,6 +38,9 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     const struct view_topic *refused = quarantine_of_topic(p, t);
     if (refused)
         plan_topic_delete(p, index, refused, guarded);
+    size_t at = 0;
+    for (const struct view_topic *back; (back = ladder_next(p, t, &at));)
+        plan_topic_delete(p, index, back, guarded);
     p->topic_id = t->id;
 }
 

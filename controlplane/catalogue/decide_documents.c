@@ -1,6 +1,7 @@
 /* A set of documents, looked at in steps. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
 
 static void index_documents(struct plan *p)
@@ -123,10 +124,12 @@ static void plan_one(struct plan *p, size_t i)
     case DOCUMENT_KINDS:
         break;
     case DOCUMENT_TOPIC:
-        if (quarantine_is_named(p, (int)i, d->document->name))
+        if (quarantine_is_named(p, (int)i, d->document->name) ||
+            ladder_is_named(p, (int)i, d->document->name))
             break;
         plan_topic(p, (int)i, d);
         plan_quarantine(p, (int)i, &d->document->topic);
+        plan_ladders(p, (int)i, &d->document->topic);
         break;
     }
 }

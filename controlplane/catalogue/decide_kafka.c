@@ -7,6 +7,7 @@
 #include "catalogue/placing.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
+#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
 
 #include <stdio.h>
@@ -202,6 +203,8 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
 void decide_topic_create(struct plan *p)
 {
     p->action = "topic.create";
+    if (decide_ladder(p))
+        return;
     const struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
     if (config && check_min_insync(p, config, 1, p->r->replicas))
         put_new_topic(p, p->r->name, p->r->replicas, config, p->r->config_n);
@@ -225,7 +228,7 @@ void decide_partitions_add(struct plan *p)
     const struct request *r = p->r;
     p->action = "partitions.add";
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
-    if (!t)
+    if (!t || !ladder_is_not(p, t))
         return;
     if (r->partitions <= t->partitions_n || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
         outcome_set(p->out, ERR_INVALID, "partitions.invalid",
@@ -379,7 +382,7 @@ void decide_config_set(struct plan *p)
     const struct request *r = p->r;
     p->action = "config.set";
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
-    const struct view_config *config = t ? read_configs(p) : NULL;
+    const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
     if (!config ||
         !check_min_insync(p, config, t->min_insync_replicas, placing_replicas(&t->partition[0])) ||
         cuts_alone(p, t, config))

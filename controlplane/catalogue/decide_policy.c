@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
+#include "catalogue/view_ladder.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
                       struct slice *text)
@@ -55,7 +56,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
         return;
     enum governance now = policy_governance(p->policy, p->policies_n, t->name, p->v->governance);
     if (!t->contract) {
-        if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t))
+        if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t) && !view_is_ladder(t))
             plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
                         "has no contract: writes to it are refused until it has one");
         return;

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/plan_consent.h"
+#include "catalogue/plan_ladder.h"
 #include "policy/quarantine.h"
 
 #include <inttypes.h>
@@ -172,6 +173,9 @@ bool grave_emptied(struct plan *p)
     end_kept(p, t);
     if (q)
         end_kept(p, q);
+    size_t at = 0;
+    while ((q = ladder_next(p, t, &at)))
+        end_kept(p, q);
     return true;
 }
 
@@ -203,6 +207,9 @@ void decide_undelete(struct plan *p)
         plan_owner(p, -1, t->contract->team);
     bring_back(p, t);
     if ((q = kept_quarantine(p, t)))
+        bring_back(p, q);
+    size_t at = 0;
+    while ((q = ladder_next(p, t, &at)))
         bring_back(p, q);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name)));
     p->topic_id = t->id;

@@ -3,6 +3,7 @@
 
 #include "catalogue/placing.h"
 #include "catalogue/plan_grave.h"
+#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>
@@ -164,16 +165,18 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
 
 struct slice quarantine_team(struct plan *p, const struct view_topic *t)
 {
-    return view_is_quarantine(t) ? view_topic_team(p->v, t) : SLICE_NULL;
+    return view_is_quarantine(t) || view_is_ladder(t) ? view_topic_team(p->v, t) : SLICE_NULL;
 }
 
 /* Who put refused records back, and when: the records themselves are the brokers'. */
 void decide_redrive(struct plan *p)
 {
-    const struct view_topic *t = view_topic_live(p->v, p->r->name);
+    struct ladder_name l;
+    const struct view_topic *of = view_ladder_origin(p->v, p->r->name, &l);
+    const struct view_topic *t = of ? of : view_topic_live(p->v, p->r->name);
     struct row now;
     p->action = "redrive";
-    if (!t || !t->contract) {
+    if (!t || !t->contract || !view_topic_live(p->v, p->r->name)) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no contract %.*s",
                     SLICE_FMT(p->r->name));
         return;
@@ -183,6 +186,8 @@ void decide_redrive(struct plan *p)
     struct row row = meta_row("redriven", p->r->now_ms, t->name);
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
+    if (of) /* a group's dead letters; the name of a topic needs no escapes */
+        bytes_printf(&p->detail, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
 }
 
 bool quarantine_returns(const struct view *v, struct slice name)

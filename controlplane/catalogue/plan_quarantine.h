@@ -18,8 +18,8 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t);
 void decide_redrive(struct plan *p);
 /* A backup brings the quarantine of a topic that is there, and may have another mode by now. */
 bool quarantine_returns(const struct view *v, struct slice name);
-/* The team that answers for it is its topic's. Empty: it is no quarantine, or its topic has no
- * contract. */
+/* The team that answers for it is its topic's. Empty: it is no quarantine and of no ladder, or its
+ * topic has no contract. */
 struct slice quarantine_team(struct plan *p, const struct view_topic *t);
 
 #endif

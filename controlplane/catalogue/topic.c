@@ -5,6 +5,7 @@
 #include "catalogue/assign.h"
 #include "catalogue/placing.h"
 #include "catalogue/plan_grave.h"
+#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>
@@ -80,9 +81,13 @@ int64_t grave_time(struct plan *p, struct slice name)
     struct slice of;
     if (grave_waived(p))
         return 0;
-    /* A quarantine goes with its topic, and as long. */
-    struct policy rules =
-        policy_resolve(p->policy, p->policies_n, quarantine_name(name, &of) ? of : name);
+    /* A quarantine goes with its topic, and as long; so do its ladders. */
+    struct ladder_name l;
+    if (view_ladder_origin(p->v, name, &l))
+        of = l.topic;
+    else if (!quarantine_name(name, &of))
+        of = name;
+    struct policy rules = policy_resolve(p->policy, p->policies_n, of);
     p->policies_checked = true;
     return rules.deletion_grace_ms > 0 ? rules.deletion_grace_ms : 0;
 }

@@ -1,14 +1,16 @@
 /* Who may do what, by the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/internal.h"
+#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
 {
-    struct slice of;
-    if (view_is_quarantine(t) && quarantine_name(view_topic_name(t), &of)) {
-        const struct view_topic *live = view_topic_live(v, of);
-        t = live ? live : view_topic_kept(v, of);
+    struct ladder_name of;
+    if (view_ladder_name(t, &of) ||
+        (view_is_quarantine(t) && quarantine_name(view_topic_name(t), &of.topic))) {
+        const struct view_topic *live = view_topic_live(v, of.topic);
+        t = live ? live : view_topic_kept(v, of.topic);
     }
     return t && t->contract ? t->contract->team : SLICE_NULL;
 }

@@ -175,6 +175,7 @@ static const struct cli_option read_options[] = {
 };
 static const struct cli_option redrive_options[] = {
     {"dry-run", 0, NULL, "only judge: nothing is written"},
+    {"group", 0, "GROUP", "this consumer group's dead letters, in place of the quarantine"},
     END_OF_OPTIONS,
 };
 static const struct cli_option password_options[] = {
@@ -497,9 +498,12 @@ static const struct cli_command commands[] = {
      "What "
      "is still refused\ngoes behind the end of TOPIC.quarantine with today's reasons. It may be "
      "stopped, "
-     "and goes on where it was;\nno record gets into the topic twice.\n\n"
+     "and goes on where it was;\nno record gets into the topic twice. With --group that group's "
+     "dead letters are judged, and go to its\nfirst retry topic, where no other group sees "
+     "them.\n\n"
      "  writ redrive shop.orders --dry-run    # how many would pass, and why the others do not\n"
-     "  writ redrive shop.orders\n"},
+     "  writ redrive shop.orders\n"
+     "  writ redrive shop.orders --group billing\n"},
     {"rejections", "", 0, 0, rejection_options, true, true, cli_rejections,
      "the ledger of refused records",
      "  writ rejections --topic shop.orders --code payload.invalid\n"

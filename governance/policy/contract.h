@@ -119,6 +119,7 @@ struct contract {
     int64_t record_limit_bytes;
     enum contract_flush flush;
     enum contract_mode mode;
+    struct name_list retry;                 /* delays, each a duration (ladder.h) */
     struct name_list tag_names, tag_values; /* parallel */
 };
 

@@ -99,7 +99,7 @@ static enum outcome rule_time(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
     int64_t time = j->rec->timestamp_ms, now = came_ms(j);
-    if (c->timestamp.source == TIMESTAMP_APPEND)
+    if (c->timestamp.source == TIMESTAMP_APPEND || j->ctx->handed_back)
         return skip(j, "the broker gives the time");
     if (c->timestamp.past_ms < 0 || (time >= 0 && now - time <= c->timestamp.past_ms))
         return PASS;
@@ -371,12 +371,13 @@ static enum outcome rule_signing_key(struct judge *j)
         return fail(j, VERDICT_SIGNATURE_KEY_REVOKED, "producer.keys", signature_name(),
                     "the key %.*s was revoked", KID(e));
     char when[TIME_TEXT_SIZE];
-    if (key->not_before_ms != 0 && j->ctx->now_ms < key->not_before_ms) {
+    int64_t used_ms = j->ctx->handed_back ? e->iat_ms : j->ctx->now_ms;
+    if (key->not_before_ms != 0 && used_ms < key->not_before_ms) {
         time_text(key->not_before_ms, when);
         return fail(j, VERDICT_SIGNATURE_KEY_INACTIVE, "producer.keys", signature_name(),
                     "the key %.*s is not valid before %s", KID(e), when);
     }
-    if (key->not_after_ms != 0 && j->ctx->now_ms > key->not_after_ms) {
+    if (key->not_after_ms != 0 && used_ms > key->not_after_ms) {
         time_text(key->not_after_ms, when);
         return fail(j, VERDICT_SIGNATURE_KEY_INACTIVE, "producer.keys", signature_name(),
                     "the key %.*s is not valid after %s", KID(e), when);
@@ -426,6 +427,8 @@ static enum outcome rule_window(struct judge *j)
 {
     if (!j->decoded)
         return skip(j, "no readable signature");
+    if (j->ctx->handed_back)
+        return skip(j, "it was in time when it was stored");
     enum outcome o = compare_times(j, came_ms(j), "the broker's");
     if (o != PASS || j->ctx->contract->timestamp.source == TIMESTAMP_APPEND)
         return o; /* the record's own time is not kept */

@@ -49,6 +49,9 @@ struct judge_context {
     struct schema *key_schema; /* NULL: keys have none */
     int64_t now_ms;
     int64_t came_ms; /* by which times are judged, of a record that came before; 0: now_ms */
+    /* A consumer hands it back, any time after it was stored: its times are not judged again, and
+     * those of its key by when it was signed. */
+    bool handed_back;
     /* Does the connection's principal belong to a granted producer? For unsigned records. */
     bool principal_granted;
     struct slice principal;

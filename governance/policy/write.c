@@ -165,6 +165,7 @@ static bool is_unwritten(const struct field *f, const void *base)
     case FIELD_SOURCE:
     case FIELD_CHOICE_TEXT:
         return GET(struct slice, base, f->offset).n == 0;
+    case FIELD_LIST:
     case FIELD_SOURCES:
     case FIELD_TAGS:
         return GET(struct name_list, base, f->offset).n == 0;

@@ -3,6 +3,7 @@
 #include "admit/scratch.h"
 
 #include "base/mem.h"
+#include "catalogue/view_ladder.h"
 #include "wire/error.h"
 
 #include <inttypes.h>
@@ -56,8 +57,8 @@ void admit_describe(struct admit_refusal *r, const struct wire_record *record)
     judge_copy_text(r->correlation_id, sizeof r->correlation_id, id.n ? id : trace);
 }
 
-static void judge_refuse(struct admit_job *job, const struct wire_record *record,
-                         const struct verdict *verdict)
+void admit_refuse(struct admit_job *job, const struct wire_record *record,
+                  const struct verdict *verdict)
 {
     if (!job->refusal)
         job->refusal = mem_alloc(sizeof *job->refusal);
@@ -210,7 +211,7 @@ static bool judge_refused(struct admit_job *job, struct admit_split *split,
         admit_spare(job, &was->record, verdict);
         return true;
     }
-    judge_refuse(job, &was->record, verdict);
+    admit_refuse(job, &was->record, verdict);
     return job->refusals_n < ADMIT_REFUSALS_MAX;
 }
 
@@ -300,7 +301,7 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
         judge_time(job, wire_record_timestamp(batch, &record));
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
             (judge_no_key(job, &record, &verdict) || judge_is_ahead(job, batch, &record, &verdict)))
-            judge_refuse(job, &record, &verdict);
+            admit_refuse(job, &record, &verdict);
     }
     if (more < 0)
         judge_fail(job, WIRE_E_INVALID_RECORD, err.msg);
@@ -323,7 +324,9 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
         judge_fail(job, judge_error_of(code), err.msg);
         return;
     }
-    if (job->redrives && !job->topic->contract)
+    if (view_is_ladder(job->topic))
+        admit_ladder(job, &batch, records, scratch);
+    else if (job->redrives && !job->topic->contract)
         judge_fail(job, WIRE_E_INVALID_RECORD, "the topic has no contract to judge them by");
     else if (job->topic->governed || job->redrives)
         judge_records(job, &batch, records, scratch);

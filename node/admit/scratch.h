@@ -19,6 +19,14 @@ int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct
 
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out);
 
+/* Describes a record for which its batch is refused. */
+void admit_refuse(struct admit_job *job, const struct wire_record *record,
+                  const struct verdict *verdict);
+/* The job's topic is one of a retry ladder (ladder.c): makes its `kept` and `away`, or its error.
+ */
+void admit_ladder(struct admit_job *job, const struct wire_batch *batch, struct slice records,
+                  struct admit_scratch *scratch);
+
 /* A record that was in the quarantine. False: it was not. */
 struct admit_returned {
     struct wire_record record; /* as it was sent first */

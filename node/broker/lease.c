@@ -2,6 +2,8 @@
  * (EVENT_LEASE); without one others may lead by now, and rules may have changed. */
 #include "broker/lease.h"
 
+#include "catalogue/view_ladder.h"
+
 bool lease_confirmed(const struct broker *b)
 {
     return !b->config.lease_checked || b->boot_ms <= b->lease_until_ms;
@@ -9,7 +11,8 @@ bool lease_confirmed(const struct broker *b)
 
 bool lease_holds(const struct broker *b, const struct partition *p)
 {
-    return (!p->topic->view->governed && !b->view->access) || lease_confirmed(b);
+    const struct view_topic *t = p->topic->view;
+    return (!t->governed && !view_is_ladder(t) && !b->view->access) || lease_confirmed(b);
 }
 
 bool lease_lets_read(const struct broker *b, const struct conn *c)

@@ -38,6 +38,13 @@ enum partition_role {
     ROLE_FOLLOWER,
 };
 
+/* Of a retry ladder's rung: the first record that was not due when the log was asked last. */
+struct partition_waiting {
+    int64_t offset, appended_ms; /* appended_ms 0: none is known */
+    int64_t found_ms;            /* all before it were appended until then */
+    int32_t epoch;
+};
+
 struct partition {
     struct topic_row *topic;
     int32_t index;
@@ -84,6 +91,7 @@ struct partition {
     struct produce_queue admission; /* first in, first out */
     struct produce_queue ack;       /* acks=all: appended, or duplicates of what is */
     struct produce_queue ack_local; /* acks=1: the same */
+    struct partition_waiting waiting;
     struct fetch_part *waiters;
     struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
     struct coordinator *coordinator; /* of groups: of the internal topic, when it leads */

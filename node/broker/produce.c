@@ -6,6 +6,7 @@
  *
  * Judging happens in the pool and finishes in any order; the admission queue puts it in order
  * again, so sequence numbers and offsets follow arrival. */
+#include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/once.h"
 #include "broker/once_ask.h"
@@ -434,8 +435,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         return;
     }
     error = malformed;
-    bool plain = !t->governed && !part->redrives && t->cleanup == CLEANUP_DELETE &&
-                 wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
+    bool plain = !t->governed && !view_is_ladder(t) && !part->redrives &&
+                 t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, t, b->late_ms, &why);
     if (error == WIRE_E_INVALID_TIMESTAMP) { /* the pool finds which, and it is said in its turn */

@@ -1,4 +1,5 @@
 /* The outcome of a batch: for the answer, and of a refusal for the ledger too. */
+#include "broker/ladder.h"
 #include "broker/produce.h"
 #include "broker/start.h"
 
@@ -186,7 +187,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
         part->record_error[i] = wire_produce_response_record_error_default;
         part->record_error[i].batch_index = refusal[i].batch_index;
         part->record_error[i].batch_index_error_message = arena_copy(a, slice_str(text));
-        if (t->governed) /* else no contract was broken: Kafka's rule of compacted topics */
+        if (t->governed || view_is_ladder(t)) /* else Kafka's rule of compacted topics */
             part_reject_record(b, part, &refusal[i]);
     }
     struct slice first = part->record_error[0].batch_index_error_message;

@@ -1,4 +1,5 @@
 /* Judging: batches go to the pool and come back in any order. */
+#include "broker/ladder.h"
 #include "broker/quarantine.h"
 
 #include <stdio.h>
@@ -94,7 +95,7 @@ struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job
     part->job = job;
     part->job_id = 0;
     part->judged_version = job->view->version;
-    part->judged_governed = job->topic->governed;
+    part->judged_governed = job->topic->governed || view_is_ladder(job->topic);
     part->batch.max_timestamp = job->max_timestamp_ms;
     part->state = PART_JUDGED;
     if (part->other_time || !produce_may_be_in_time(b, job))

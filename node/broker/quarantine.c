@@ -5,6 +5,7 @@
 #include "broker/sequence.h"
 
 #include "base/codec.h"
+#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>
@@ -16,6 +17,11 @@ enum { PRODUCE_VERSION = 10, REQUEST_HEAD_BYTES = 1024 /* with the topic's name 
 static const struct topic_row *quarantine_of(const struct broker *b, const struct topic_row *t)
 {
     char name[BROKER_TOPIC_NAME_MAX + 1];
+    struct ladder_name l;
+    if (view_is_rung(t->view) && view_ladder_name(t->view, &l)) { /* what a redrive leaves dead */
+        const struct view_topic *dead = view_ladder_topic(b->view, &l, LADDER_DEAD);
+        return dead ? topic_by_name(b, dead->name) : NULL;
+    }
     int n = snprintf(name, sizeof name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(t->name));
     const struct topic_row *q =
         n < (int)sizeof name ? topic_by_name(b, slice_of(name, (size_t)n)) : NULL;
@@ -24,7 +30,7 @@ static const struct topic_row *quarantine_of(const struct broker *b, const struc
 
 bool quarantine_exists(const struct broker *b, const struct topic_row *t)
 {
-    return t->view->contract && quarantine_of(b, t) != NULL;
+    return (t->view->contract || view_is_rung(t->view)) && quarantine_of(b, t) != NULL;
 }
 
 size_t quarantine_max_bytes(const struct broker *b)
@@ -169,9 +175,15 @@ bool quarantine_by(const struct broker *b, const struct request_row *row)
 static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
 {
     const struct wire_produce_request *req = part->row->request;
+    char room[LADDER_NAME_SIZE];
+    struct ladder_name l;
     struct slice name;
-    if (req->from_epoch < 0 || !quarantine_name(part->partition->topic->name, &name))
-        return req->from_epoch < 0;
+    if (req->from_epoch < 0)
+        return true;
+    if (view_ladder_name(part->partition->topic->view, &l))
+        name = ladder_name_of(&l, 1, room);
+    else if (!quarantine_name(part->partition->topic->name, &name))
+        return false;
     const struct topic_row *t = topic_by_name(b, name);
     int32_t i = req->from_partition;
     return t && i >= 0 && i < t->view->partitions_n &&

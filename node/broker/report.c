@@ -4,6 +4,7 @@
 #include "broker/groups.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
+#include "broker/ladder.h"
 #include "broker/produce.h"
 #include "broker/start.h"
 
@@ -326,6 +327,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                    m->fetch_error);
     metrics_topics(b, out);
     metrics_verdicts(b, out);
+    ladder_metrics(b, out);
     metric_one(out, "writ_kafka_connections", "gauge", "Kafka connections.", b->conns.n);
     metric_one(out, "writ_kafka_connections_opened_total", "counter", "Connections opened.",
                m->conns_opened);

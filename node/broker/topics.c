@@ -1,6 +1,7 @@
 /* The view as the broker works with it: a row for each topic, a row for each partition that this
  * node holds. Switching to another view touches only what differs. */
 #include "broker/topics.h"
+#include "broker/ladder.h"
 #include "broker/nodes.h"
 #include "broker/once_memory.h"
 #include "broker/produce.h"
@@ -207,7 +208,8 @@ static bool same_rules(const struct view *a, const struct view *b)
 
 static void topic_judge(struct topic_row *t, const struct view *v)
 {
-    t->closed = !t->view->contract && !t->view->internal && !view_name_ungoverned(v, t->name);
+    t->closed = !t->view->contract && !t->view->internal && !view_is_ladder(t->view) &&
+                !view_name_ungoverned(v, t->name);
 }
 
 /* Which topics are closed to writes follows from the policies, too. */

@@ -4,6 +4,7 @@
 #include "broker/groups.h"
 #include "broker/rights.h"
 #include "catalogue/tokens.h"
+#include "catalogue/view_ladder.h"
 
 /* What each request declares, up to an empty place. */
 enum { NEEDS_MAX = 4 };
@@ -45,8 +46,8 @@ static bool only_reads(struct access_need need)
 }
 
 /* Inline: it is in the way of every Produce and Fetch. */
-static inline bool may(const struct broker *b, const struct request_row *row,
-                       struct access_need need, struct slice name)
+static inline bool may_by_name(const struct broker *b, const struct request_row *row,
+                               struct access_need need, struct slice name)
 {
     /* Produce with acks=0 stands in no connection's line. */
     struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
@@ -67,6 +68,42 @@ static inline bool may(const struct broker *b, const struct request_row *row,
         q.name = SLICE_NULL;
     }
     return b->config.access ? b->config.access(&q) : rights_may(b, c, &q);
+}
+
+/* A retry ladder needs no grants of its own. Its records are those of its topic, so only who reads
+ * that reads them; and only who reads it as this group hands back, whatever else it may write. */
+static bool may_on_ladder(const struct broker *b, const struct request_row *row,
+                          struct access_need need, struct slice name, const struct ladder_name *l)
+{
+    static const struct access_need reads = {ACCESS_READ, ACCESS_TOPIC},
+                                    joins = {ACCESS_READ, ACCESS_GROUP},
+                                    redrives = {ACCESS_ALTER, ACCESS_TOPIC};
+    char room[LADDER_NAME_SIZE];
+    bool writes = need.operation == ACCESS_WRITE;
+    bool of_records = writes || need.operation == ACCESS_READ;
+    if (row->conn && row->conn->by_api && may_by_name(b, row, redrives, l->topic) &&
+        (!of_records || may_by_name(b, row, reads, l->topic)))
+        return true;
+    if (!of_records && need.operation != ACCESS_DESCRIBE)
+        return may_by_name(b, row, need, name);
+    if (!may_by_name(b, row, reads, l->topic))
+        return !of_records && may_by_name(b, row, need, name);
+    return may_by_name(b, row, joins, ladder_group(l, room)) ||
+           (!writes && may_by_name(b, row, need, name));
+}
+
+static inline bool may(const struct broker *b, const struct request_row *row,
+                       struct access_need need, struct slice name)
+{
+    struct ladder_name l;
+    if (need.resource == ACCESS_TOPIC && view_ladder_origin(b->view, name, &l))
+        return may_on_ladder(b, row, need, name, &l);
+    return may_by_name(b, row, need, name);
+}
+
+bool access_may_hand_back(const struct broker *b, const struct request_row *row, struct slice topic)
+{
+    return may(b, row, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, topic);
 }
 
 int16_t access_refused(const struct broker *b, const struct request_row *row,

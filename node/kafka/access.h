@@ -35,6 +35,10 @@ int16_t access_refused_text(const struct broker *b, const struct request_row *ro
 bool access_is_administrator(const struct broker *b, const struct request_row *row);
 /* May it put back what the topic has refused? Only by the admin port: writ redrive. */
 bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic);
+/* May it have the topics of a retry ladder made, of which this name is one? Who may hand back may.
+ */
+bool access_may_hand_back(const struct broker *b, const struct request_row *row,
+                          struct slice topic);
 /* groups_find for a client that needs this right on the group. */
 int16_t access_group(struct broker *b, const struct request_row *row,
                      enum access_operation operation, struct slice group, bool may_be_empty,

@@ -3,6 +3,7 @@
  * another replica leads (KIP-107). */
 #include "broker/deletes.h"
 #include "broker/restore.h"
+#include "catalogue/view_ladder.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "policy/quarantine.h"
@@ -38,6 +39,8 @@ static bool is_redrive(const struct broker *b, const struct request_row *row,
                        const struct topic_row *t)
 {
     struct slice of;
+    if (view_is_ladder(t->view)) /* and so from a group's dead letters */
+        return !view_is_rung(t->view) && access_may_redrive(b, row, t->name);
     return view_is_quarantine(t->view) && quarantine_name(t->name, &of) &&
            access_may_redrive(b, row, of);
 }

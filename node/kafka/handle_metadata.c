@@ -2,6 +2,7 @@
  */
 #include "broker/catalogue_wait.h"
 #include "broker/nodes.h"
+#include "catalogue/view_ladder.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "kafka/vain.h"
@@ -157,6 +158,13 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
                                 struct slice name)
 {
     const struct wire_metadata_request *req = row->request;
+    struct ladder_name l;
+    /* Consumers do not ask for creation, and must find their retry topics before anything is handed
+     * back: they would look again only minutes later. */
+    if (view_ladder_origin(b->view, name, &l))
+        return view_ladder_is_wanted(b->view, name) && topic_name_valid(name) &&
+               (l.rung != LADDER_DEAD || req->allow_auto_topic_creation) &&
+               access_may_hand_back(b, row, name);
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
            view_name_ungoverned(b->view, name) && !metadata_refused(b, row, name);
@@ -186,7 +194,9 @@ static void metadata_begin(struct broker *b, struct request_row *row)
     for (int32_t i = 0; i < req->topics_n && asked < BROKER_ADMIN_TOPICS_MAX; i++) {
         if (!metadata_may_create(b, row, req->topics[i].name))
             continue;
-        int16_t refused = access_create_refused(b, row, req->topics[i].name);
+        int16_t refused = 0;
+        if (!view_ladder_is_wanted(b->view, req->topics[i].name))
+            refused = access_create_refused(b, row, req->topics[i].name);
         /* Who used a topic that is deleted has rights on its name: it is told that it is gone. */
         if (refused && !view_topic_kept(b->view, req->topics[i].name))
             work->error[i] = refused;

@@ -1,6 +1,7 @@
 /* OffsetFetch (9): one group up to version 7, several from version 8 (KIP-709), each from its own
  * coordinator on this node. There are no open transactions, so require_stable is always so. */
 #include "broker/groups.h"
+#include "broker/ladder.h"
 #include "kafka/handlers.h"
 
 enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };
@@ -32,6 +33,19 @@ static void offsets_hide(const struct broker *b, const struct request_row *row, 
     out->topics_n = kept;
 }
 
+/* A group begins at the start of its retry topics, whatever its auto.offset.reset says. */
+static void offsets_of_retries(const struct broker *b, told_group *out)
+{
+    for (int32_t i = 0; i < out->topics_n; i++) {
+        struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
+        if (!ladder_is_read_whole(b, t->name, out->group_id))
+            continue;
+        for (int32_t k = 0; k < t->partitions_n; k++)
+            if (t->partitions[k].committed_offset < 0 && !t->partitions[k].error_code)
+                t->partitions[k].committed_offset = 0;
+    }
+}
+
 static void offsets_of(struct broker *b, struct request_row *row, const asked_group *in,
                        told_group *out)
 {
@@ -44,6 +58,7 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
     else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
     offsets_hide(b, row, in->topics_n >= 0, out);
+    offsets_of_retries(b, out);
 }
 
 /* ---- several groups ---- */

@@ -1,4 +1,5 @@
 /* Produce (0): one part for each partition, gathered into one answer. */
+#include "broker/ladder.h"
 #include "broker/nodes.h"
 #include "broker/once_ask.h"
 #include "broker/quarantine.h"
@@ -141,6 +142,8 @@ static bool produce_unanswered(const struct conn *c, const struct request_row *r
 static void produce_check_writer(struct produce_part *part, const struct view_topic *t,
                                  bool restores, bool quarantines)
 {
+    if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: also what a redrive leaves there */
+        return;
     if (!t->internal && (view_is_quarantine(t) ? restores || quarantines : !quarantines))
         return;
     part->error = WIRE_E_INVALID_TOPIC_EXCEPTION;

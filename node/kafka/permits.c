@@ -1,6 +1,7 @@
 /* Which topics Kafka's requests may make and change. */
 #include "kafka/permits.h"
 
+#include "catalogue/view_ladder.h"
 #include "policy/policy.h"
 
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,
@@ -15,7 +16,8 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
         *message = arena_printf(a, "topic %.*s has a contract: %s", SLICE_FMT(name), verb);
         return true;
     }
-    if (view_name_ungoverned(b->view, name))
+    if (view_name_ungoverned(b->view, name) || view_ladder_is_wanted(b->view, name) ||
+        view_ladder_returns(b->view, name))
         return false;
     *message = arena_printf(a, "topics named like %.*s need a contract: %s", SLICE_FMT(name), verb);
     return true;

@@ -8,8 +8,8 @@ enum {
     PRODUCE_TIMEOUT_MS = 30000,
 };
 
-int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
-                  struct slice *records, struct err *err)
+static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                 bool committed, const struct wire_fetch_response_partition **got, struct err *err)
 {
     struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
     struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
@@ -29,6 +29,7 @@ int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_
     req.topics_n = 1;
     req.max_wait_ms = FETCH_WAIT_MS;
     req.min_bytes = 1;
+    req.isolation_level = (int8_t)committed;
     req.max_bytes = RECORDS_FETCH_BYTES;
     rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
     const struct wire_fetch_response *r = rc == 0 ? response : NULL;
@@ -37,11 +38,27 @@ int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_
     if (r->error_code != 0 || r->responses_n != 1 || r->responses[0].partitions_n != 1)
         return err_set(err, ERR_UNAVAILABLE, "node %d gives no records: %s", node,
                        wire_error_name(r->error_code));
-    *records = r->responses[0].partitions[0].records;
+    *got = &r->responses[0].partitions[0];
     if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
         return err_set(err, ERR_LIMIT, "offset %lld is not there", (long long)offset);
     return kafka_error_of("read", r->responses[0].partitions[0].error_code, "topic", topic,
                           partition, err);
+}
+
+int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                  struct slice *records, struct err *err)
+{
+    const struct wire_fetch_response_partition *got = NULL;
+    int rc = fetch(k, topic, partition, offset, false, &got, err);
+    if (got != NULL)
+        *records = got->records;
+    return rc;
+}
+
+int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                            const struct wire_fetch_response_partition **got, struct err *err)
+{
+    return fetch(k, topic, partition, offset, true, got, err);
 }
 
 int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,

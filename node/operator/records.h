@@ -12,6 +12,11 @@ enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* in one answer, or a single batch that
 int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                   struct slice *records, struct err *err);
 
+/* The same of what is decided (isolation.level=read_committed), with the transactions that were
+ * aborted among it. */
+int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                            const struct wire_fetch_response_partition **got, struct err *err);
+
 /* The first offset of that time or later; that of the next record when there is none. */
 int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
                       int64_t *offset, struct err *err);

@@ -1,6 +1,7 @@
 #include "read/read.h"
 
 #include "base/codec.h"
+#include "policy/ladder.h"
 #include "policy/quarantine.h"
 #include "read/last.h"
 #include "read/print.h"
@@ -217,16 +218,36 @@ static void tell_none(const struct look *l)
         (void)fprintf(stderr, "None there.\n");
 }
 
+/* The topic whose contract and signatures the records have. That a name is of a retry ladder, and
+ * not only looks so, the cluster says. */
+static struct slice origin_of(const struct cli *c, const char *topic)
+{
+    struct slice name = slice_str(topic), of = name;
+    struct ladder_name ladder;
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, topic);
+    if (ladder_name_parse(name, &ladder) &&
+        answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
+        (a.status == 403 || cJSON_HasObjectItem(a.json, "ladder")))
+        of = ladder.topic;
+    else if (!quarantine_name(name, &of))
+        of = name;
+    answer_free(&a);
+    bytes_free(&path);
+    return of;
+}
+
 int read_run(struct cli *c)
 {
     struct look l = {.c = c, .p = {.c = c, .topic = slice_str(c->argument[0])}};
     uint64_t shown = 0;
     l.p.signers.c = c;
-    if (!quarantine_name(l.p.topic, &l.p.origin))
-        l.p.origin = l.p.topic;
     int rc = take_options(&l);
     if (rc != 0)
         return rc;
+    l.p.origin = origin_of(c, c->argument[0]);
     rc = values_open(&l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
     if (rc == 0)
         rc = kafka_open(&l.k, c);

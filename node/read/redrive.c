@@ -2,13 +2,16 @@
  * quarantine (node/broker/produce.c); here its batches are handed over one by one, each with a
  * producer id and a sequence that follow from its place in the quarantine. So one that is handed
  * over again, because the answer was lost or this program ended, is stored once. What has been
- * handed over is deleted there: its log start is all that has to be remembered. */
+ * handed over is deleted there: its log start is all that has to be remembered.
+ *
+ * A group's dead letters are taken in the same way, and go to the first rung of its ladder. */
 #include "read/read.h"
 
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "operator/records.h"
+#include "policy/ladder.h"
 #include "policy/quarantine.h"
 #include "wire/batch.h"
 
@@ -27,10 +30,13 @@ struct reason {
 struct redrive {
     struct cli *c;
     struct kafka k;
-    struct slice topic;
-    char *quarantine; /* owned */
-    bool asks;        /* --dry-run */
+    struct slice topic; /* where they go */
+    char *quarantine;   /* owned; where they lie: a group's dead letters too */
+    const char *group;  /* NULL: they are the topic's refused ones */
+    char rung[LADDER_NAME_SIZE];
+    bool asks; /* --dry-run */
     uint64_t seen, refused, total;
+    uint64_t undecided; /* offsets from where a transaction is open */
     struct reason reason[REASONS_MAX];
     size_t reasons_n;
     struct progress progress;
@@ -95,6 +101,17 @@ static int partition_of(const struct wire_batch *b, int32_t *out, struct err *er
     return rc;
 }
 
+/* A ladder's topics have as many partitions each. */
+static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, struct err *err)
+{
+    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->topic);
+    *out = from;
+    return t != NULL ? 0
+                     : err_set(err, ERR_NOT_FOUND,
+                               "there is no topic %.*s: it is made when the group subscribes to it",
+                               SLICE_FMT(r->topic));
+}
+
 static int hand_over_once(struct redrive *r, int32_t partition,
                           const struct wire_produce_response_partition **answer, struct err *err)
 {
@@ -133,11 +150,13 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
     const struct wire_produce_response_partition *answer = NULL;
     int64_t since_ms = 0;
     int32_t partition = 0;
-    int rc = partition_of(b, &partition, err);
+    int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
+                              : partition_of(b, &partition, err);
     if (rc != 0)
         return rc;
     bytes_clear(&r->batch);
     bytes_add_slice(&r->batch, b->bytes);
+    wire_batch_clear_attributes(r->batch.p, WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_TRANSACTIONAL);
     wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
                             (int32_t)(b->base_offset & INT32_MAX));
     do
@@ -183,17 +202,38 @@ static int forget(struct redrive *r, int32_t partition, int64_t offset, struct e
     return rc;
 }
 
-static int redrive_batches(struct redrive *r, int32_t partition, struct slice records,
-                           int64_t *next, int64_t end, struct err *err)
+/* What one Fetch has brought; the answer that held it is gone with the next request. */
+struct fetched {
+    struct bytes records;
+    struct wire_fetch_response_aborted_transaction *aborted; /* owned; until their markers */
+    int32_t aborted_n;
+};
+
+/* Are these records that somebody has put aside for good? Not those of a transaction that was
+ * aborted: their sender sends them again, or does not mean them. */
+static bool is_meant(struct fetched *f, const struct wire_batch *b)
 {
-    struct bytes all = {0}; /* the answer that holds them is gone with the next request */
+    bool marker = (b->attributes & WIRE_BATCH_CONTROL) != 0;
+    for (int32_t i = 0; i < f->aborted_n && (b->attributes & WIRE_BATCH_TRANSACTIONAL); i++) {
+        if (f->aborted[i].producer_id != b->producer_id ||
+            f->aborted[i].first_offset > b->base_offset)
+            continue;
+        if (marker)
+            f->aborted[i] = f->aborted[--f->aborted_n];
+        return false;
+    }
+    return !marker && b->records_count > 0;
+}
+
+static int redrive_batches(struct redrive *r, int32_t partition, struct fetched *f, int64_t *next,
+                           int64_t end, struct err *err)
+{
+    struct slice records = bytes_slice(&f->records);
     struct wire_batch b;
     int rc = 0;
-    bytes_add_slice(&all, records);
-    records = bytes_slice(&all);
     while (rc == 0 && records.n > 0 && *next < end && stopped == 0) {
         rc = wire_batch_parse(records, &b, err);
-        if (rc == 0)
+        if (rc == 0 && is_meant(f, &b))
             rc = hand_over(r, partition, &b, err);
         if (rc != 0)
             break;
@@ -203,7 +243,6 @@ static int redrive_batches(struct redrive *r, int32_t partition, struct slice re
         records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
         progress_step(&r->progress, r->seen, r->total);
     }
-    bytes_free(&all);
     return rc;
 }
 
@@ -212,13 +251,27 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
 {
     int rc = 0;
     while (rc == 0 && next < end && stopped == 0) {
-        struct slice records = SLICE_NULL;
+        const struct wire_fetch_response_partition *got = NULL;
+        struct fetched f = {0};
         int64_t since_ms = 0;
         do
-            rc = records_fetch(&r->k, slice_str(r->quarantine), partition, next, &records, err);
+            rc = records_fetch_committed(&r->k, slice_str(r->quarantine), partition, next, &got,
+                                         err);
         while (kafka_again(&r->k, rc, &since_ms));
-        if (rc == 0)
-            rc = redrive_batches(r, partition, records, &next, end, err);
+        if (rc != 0)
+            break;
+        if (got->records.n == 0 && got->high_watermark >= end && got->last_stable_offset <= next) {
+            r->undecided += (uint64_t)(end - next);
+            break;
+        }
+        bytes_add_slice(&f.records, got->records);
+        f.aborted_n = got->aborted_transactions_n > 0 ? got->aborted_transactions_n : 0;
+        f.aborted = mem_zalloc((size_t)f.aborted_n + 1, sizeof *f.aborted);
+        for (int32_t i = 0; i < f.aborted_n; i++)
+            f.aborted[i] = got->aborted_transactions[i];
+        rc = redrive_batches(r, partition, &f, &next, end, err);
+        bytes_free(&f.records);
+        mem_free(f.aborted);
     }
     return rc;
 }
@@ -229,8 +282,13 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
 static int redrive_all(struct redrive *r, struct err *err)
 {
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
+    if (t == NULL && r->group != NULL)
+        return err_set(err, ERR_NOT_FOUND,
+                       "there is no topic %s: the group has handed nothing back", r->quarantine);
     if (t == NULL)
-        return err_set(err, ERR_NOT_FOUND, "%.*s has no quarantine: nothing was ever put aside",
+        return err_set(err, ERR_NOT_FOUND,
+                       "%.*s has no quarantine: nothing was ever put aside. A group's dead "
+                       "letters: --group GROUP",
                        SLICE_FMT(r->topic));
     int32_t n = t->partitions_n;
     int64_t *start = mem_zalloc((size_t)n, sizeof *start),
@@ -260,6 +318,7 @@ static int tell_audit(const struct redrive *r)
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, r->c->argument[0]);
     bytes_add_str(&path, "/redrive");
+    query_add(&path, "group", r->group);
     int rc = answer_get(r->c, "POST", bytes_cstr(&path), NULL, &a);
     answer_free(&a);
     bytes_free(&path);
@@ -313,18 +372,40 @@ static void tell(const struct redrive *r)
     (void)printf("\n");
     for (size_t i = 0; i < r->reasons_n; i++)
         (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
+    if (r->undecided > 0)
+        (void)printf("Up to %" PRIu64 " more wait for a transaction that is open: run this again\n",
+                     r->undecided);
+}
+
+/* Where they lie, and where they go. */
+static int find_names(struct redrive *r)
+{
+    char spelled[LADDER_NAME_SIZE], dead[LADDER_NAME_SIZE];
+    struct ladder_name l = {.topic = r->topic};
+    struct bytes name = {0};
+    if (r->group != NULL) {
+        l.group = ladder_group_spell(slice_str(r->group), spelled);
+        r->topic = ladder_name_of(&l, 1, r->rung);
+        if (l.group.n == 0 || r->topic.p == NULL)
+            return cli_usage(r->c, "--group is the name of a group that has retry topics");
+        bytes_add_slice(&name, ladder_name_of(&l, LADDER_DEAD, dead));
+    } else {
+        bytes_printf(&name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(r->topic));
+    }
+    r->quarantine = mem_strndup(bytes_cstr(&name), name.n);
+    bytes_free(&name);
+    return 0;
 }
 
 int redrive_run(struct cli *c)
 {
     struct redrive r = {.c = c, .topic = slice_str(c->argument[0]), .asks = cli_flag(c, "dry-run")};
     struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
-    struct bytes name = {0};
     struct err err = {0};
-    bytes_printf(&name, "%s" QUARANTINE_SUFFIX, c->argument[0]);
-    r.quarantine = mem_strndup(bytes_cstr(&name), name.n);
-    bytes_free(&name);
-    int rc = r.asks ? 0 : tell_audit(&r);
+    r.group = cli_value(c, "group");
+    int rc = find_names(&r);
+    if (rc == 0 && !r.asks)
+        rc = tell_audit(&r);
     if (rc == 0)
         rc = kafka_open(&r.k, c);
     if (rc == 0) {

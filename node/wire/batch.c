@@ -159,6 +159,11 @@ void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms)
     wire_batch_set_crc(p, n);
 }
 
+void wire_batch_clear_attributes(uint8_t *p, int attributes)
+{
+    be16_put(p + 21, (uint16_t)(be16_get(p + 21) & ~attributes));
+}
+
 void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence)
 {
     ASSERT(n >= WIRE_BATCH_HEADER_BYTES);

@@ -105,6 +105,8 @@ void wire_batch_set_log_append_time(uint8_t *p, size_t n, int64_t time_ms);
 /* Puts the largest timestamp right, and the CRC with it; nothing happens when it is. */
 void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms);
 
+/* Takes these bits of enum wire_batch_attribute away; the CRC is the caller's to write. */
+void wire_batch_clear_attributes(uint8_t *p, int attributes);
 /* As if this idempotent producer had sent it. Writes the CRC anew. */
 void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence);
 /* As if no idempotent producer had sent it: the number of one belongs to its cluster. Writes the

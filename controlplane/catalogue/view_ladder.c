@@ -1,0 +1,53 @@
+#include "catalogue/view_ladder.h"
+
+#include "catalogue/config.h"
+#include "catalogue/internal.h"
+
+bool view_ladder_name(const struct view_topic *t, struct ladder_name *out)
+{
+    return view_is_ladder(t) && ladder_name_parse(view_topic_name(t), out);
+}
+
+int64_t view_ladder_delay_ms(const struct view_topic *t)
+{
+    return config_own_number(t, VIEW_LADDER_DELAY);
+}
+
+const struct view_topic *view_ladder_topic(const struct view *v, const struct ladder_name *l,
+                                           int rung)
+{
+    char room[LADDER_NAME_SIZE];
+    struct slice name = ladder_name_of(l, rung, room);
+    const struct view_topic *t = name.p ? view_topic_live(v, name) : NULL;
+    return t && view_is_ladder(t) ? t : NULL;
+}
+
+static const struct view_topic *with_contract(const struct view *v, struct slice name,
+                                              struct ladder_name *l)
+{
+    const struct view_topic *of = ladder_name_parse(name, l) ? view_topic_live(v, l->topic) : NULL;
+    return of && of->contract ? of : NULL;
+}
+
+const struct view_topic *view_ladder_origin(const struct view *v, struct slice name,
+                                            struct ladder_name *out)
+{
+    const struct view_topic *of = with_contract(v, name, out);
+    if (!of)
+        return NULL;
+    const struct view_topic *t = view_topic_live(v, name);
+    return (t ? view_is_ladder(t) : of->contract->retry.n > 0) ? of : NULL;
+}
+
+bool view_ladder_is_wanted(const struct view *v, struct slice name)
+{
+    struct ladder_name l;
+    const struct view_topic *of = view_ladder_origin(v, name, &l);
+    return of && !view_topic_live(v, name) && (size_t)l.rung <= of->contract->retry.n;
+}
+
+bool view_ladder_returns(const struct view *v, struct slice name)
+{
+    struct ladder_name l;
+    return v->restore != RESTORE_NONE && with_contract(v, name, &l) && !view_topic_live(v, name);
+}

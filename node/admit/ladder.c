@@ -1,0 +1,282 @@
+/* Records that a consumer hands back to a topic of its group's ladder, and dead letters that an
+ * operator puts on it again. They are judged by the contract of the topic that they come from, and
+ * the batch is made anew, with the ladder's headers behind each record's own.
+ *
+ * A rung takes only what the contract takes: the group will process it as one of that topic. The
+ * dead letters take everything, and say what is wrong, so that a record which was good under an
+ * older contract or key has a place to go. */
+#include "admit/scratch.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "catalogue/view_ladder.h"
+#include "wire/error.h"
+
+#include <stdio.h>
+
+enum { COUNT_MAX = 999999999, NUMBER_SIZE = 16, REFUSED_SIZE = 768 };
+
+struct ladder {
+    struct admit_job *job;
+    struct admit_scratch *scratch;
+    const struct wire_batch *batch;
+    struct ladder_name name;
+    struct slice next; /* in next_room; SLICE_NULL: these are the dead letters */
+    char next_room[LADDER_NAME_SIZE];
+    bool judges;
+    struct view_judging judging;
+    struct wire_batch_builder kept, away; /* away: of a redrive, what stays among the dead */
+    uint64_t away_set;
+    /* The record at hand. */
+    struct wire_record_header *header; /* owned; its own, and room for the ladder's */
+    size_t headers_n, headers_cap;
+    struct slice said[LADDER_HEADERS];
+};
+
+static void fail(struct admit_job *job, int16_t error, const char *message)
+{
+    job->error = error;
+    (void)snprintf(job->message, sizeof job->message, "%.*s", (int)sizeof job->message - 1,
+                   message);
+}
+
+/* ---- one record ---- */
+
+static int header_of(struct slice name)
+{
+    int i = 0;
+    while (i < LADDER_HEADERS && !slice_eq_str(name, ladder_header_name[i]))
+        i++;
+    return i;
+}
+
+/* A consumer adds its headers to those that it has read: so the last reason counts, and the first
+ * origin. */
+static void take_apart(struct ladder *l, const struct wire_record *in, struct judge_record *out)
+{
+    struct admit_scratch *s = l->scratch;
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    size_t room = (size_t)in->headers_count + LADDER_HEADERS, size = in->key.n + in->value.n;
+    if (room > l->headers_cap)
+        l->header = mem_realloc(l->header, (l->headers_cap = room) * sizeof *l->header);
+    if (room > s->headers_cap)
+        s->header = mem_realloc(s->header, (s->headers_cap = room) * sizeof *s->header);
+    memset(l->said, 0, sizeof l->said);
+    l->headers_n = 0;
+    wire_header_iter_init(&it, in);
+    while (wire_header_next(&it, &h)) {
+        int i = header_of(h.key);
+        if (i == LADDER_HEADERS) {
+            s->header[l->headers_n] = (struct sign_header){.name = h.key, .value = h.value};
+            l->header[l->headers_n++] = h;
+            size += h.key.n + h.value.n;
+        } else if (i != LADDER_ORIGIN || !l->said[i].n) {
+            l->said[i] = h.value;
+        }
+    }
+    *out = (struct judge_record){.key = in->key,
+                                 .value = in->value,
+                                 .headers = s->header,
+                                 .headers_n = l->headers_n,
+                                 .timestamp_ms = l->job->now_ms,
+                                 .size_bytes = size};
+}
+
+static int count_of(struct slice text)
+{
+    int n = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.p[i] < '0' || text.p[i] > '9' || n > COUNT_MAX / 10)
+            return 0;
+        n = n * 10 + (text.p[i] - '0');
+    }
+    return n;
+}
+
+static struct slice count_text(int n, char room[NUMBER_SIZE])
+{
+    (void)snprintf(room, NUMBER_SIZE, "%d", n < COUNT_MAX ? n : COUNT_MAX);
+    return n > 0 ? slice_str(room) : SLICE_NULL;
+}
+
+/* Between two characters, where it is UTF-8. */
+static struct slice cut(struct slice text, size_t most)
+{
+    size_t n = text.n > most ? most : text.n;
+    while (n < text.n && most - n < 3 && (text.p[n] & 0xC0) == 0x80)
+        n--;
+    return slice_of(text.p, n);
+}
+
+/* verdict: why the contract does not take it; NULL: it does. */
+static void add(struct ladder *l, struct wire_batch_builder *to, const struct wire_record *record,
+                const struct verdict *verdict)
+{
+    const struct admit_job *job = l->job;
+    const struct view_topic *of = l->judging.topic;
+    char attempts_text[NUMBER_SIZE], redrives_text[NUMBER_SIZE], refused[REFUSED_SIZE];
+    int attempts = count_of(l->said[LADDER_ATTEMPTS]) + !job->redrives;
+    int redrives = count_of(l->said[LADDER_REDRIVES]) + (job->redrives && !verdict);
+    struct slice origin = l->said[LADDER_ORIGIN];
+    if (verdict)
+        verdict_text(verdict, of->name, of->version, refused, sizeof refused);
+    struct slice value[LADDER_HEADERS] = {
+        [LADDER_REASON] = cut(l->said[LADDER_REASON], LADDER_REASON_MAX_BYTES),
+        [LADDER_ORIGIN] = origin.n ? cut(origin, LADDER_ORIGIN_MAX_BYTES) : of->name,
+        [LADDER_ATTEMPTS] =
+            count_text(attempts > l->name.rung ? attempts : l->name.rung, attempts_text),
+        [LADDER_BY] = job->redrives ? l->said[LADDER_BY] : job->principal,
+        [LADDER_NEXT] = verdict ? SLICE_NULL : l->next,
+        [LADDER_REDRIVES] = count_text(redrives, redrives_text),
+        [LADDER_REFUSED] = verdict ? slice_str(refused) : SLICE_NULL,
+    };
+    size_t n = l->headers_n;
+    for (int i = 0; i < LADDER_HEADERS; i++)
+        if (value[i].p)
+            l->header[n++] =
+                (struct wire_record_header){slice_str(ladder_header_name[i]), value[i]};
+    wire_batch_builder_add(to, job->now_ms, record->key, record->value, l->header, n);
+}
+
+static bool is_handed_back(const struct ladder *l, struct verdict *out)
+{
+    bool has_room = l->headers_n <= WIRE_RECORD_HEADERS_MAX - LADDER_HEADERS;
+    if (has_room && l->said[LADDER_REASON].p)
+        return true;
+    *out = (struct verdict){.code = has_room ? VERDICT_HEADER_MISSING : VERDICT_RECORD_TOO_LARGE};
+    (void)snprintf(out->rule, sizeof out->rule, "retry");
+    (void)snprintf(out->path, sizeof out->path, "%s", ladder_header_name[LADDER_REASON]);
+    (void)snprintf(out->detail, sizeof out->detail, "%s",
+                   has_room ? "a record is handed back with this header, which says why"
+                            : "the record has too many headers to get those of a retry");
+    return false;
+}
+
+static void take_record(struct ladder *l, const struct wire_record *record)
+{
+    struct admit_job *job = l->job;
+    struct judge_record rec;
+    struct judge_signature unused; /* it is a copy: no memory of signatures is asked */
+    struct verdict verdict;
+    take_apart(l, record, &rec);
+    bool handed_back = is_handed_back(l, &verdict);
+    if (handed_back && (!l->judges || judge_record(&l->judging.ctx, &rec, l->scratch->judge,
+                                                   &verdict, &unused) == VERDICT_ACCEPTED)) {
+        add(l, &l->kept, record, NULL);
+    } else if (handed_back && l->name.rung == LADDER_DEAD) {
+        add(l, &l->kept, record, &verdict);
+    } else if (handed_back && job->redrives) {
+        admit_spare(job, record, &verdict);
+        add(l, &l->away, record, &verdict);
+        l->away_set = hash_bytes(record->bytes, l->away_set);
+    } else {
+        admit_refuse(job, record, &verdict);
+    }
+}
+
+/* ---- the batch ---- */
+
+static void begin_batch(const struct ladder *l, struct wire_batch_builder *bb)
+{
+    wire_batch_builder_init(bb, wire_batch_codec(l->batch));
+    bb->attributes = (int16_t)(l->batch->attributes & ~WIRE_BATCH_CODEC_MASK);
+    bb->producer_id = l->batch->producer_id;
+    bb->producer_epoch = l->batch->producer_epoch;
+    bb->base_sequence = l->batch->base_sequence;
+    bb->times_given = true;
+    bb->base_timestamp = bb->max_timestamp = l->job->now_ms;
+}
+
+/* Only to a rung that the group has: nobody would read another one. */
+static struct slice next_of(struct ladder *l, const struct contract *k)
+{
+    int rung = l->name.rung + 1;
+    if (l->name.rung == LADDER_DEAD)
+        return SLICE_NULL;
+    if ((size_t)rung > k->retry.n || !view_ladder_topic(l->job->view, &l->name, rung))
+        rung = LADDER_DEAD;
+    return ladder_name_of(&l->name, rung, l->next_room);
+}
+
+static bool begin(struct ladder *l)
+{
+    struct admit_job *job = l->job;
+    const struct view_topic *of = view_ladder_origin(job->view, job->topic->name, &l->name);
+    if (!of || !view_judging_begin(&l->judging, job->view, of, job->principal, job->now_ms)) {
+        fail(job, WIRE_E_INVALID_RECORD, "there is no contract to judge the records by");
+        return false;
+    }
+    /* A topic that stores what breaks its contract gives that to its consumers too. */
+    l->judges = of->governed && of->contract->mode != MODE_SHADOW;
+    l->judging.ctx.handed_back = true;
+    l->judging.ctx.principal_granted = true; /* who may hand back is a matter of access */
+    l->next = next_of(l, of->contract);
+    l->away_set = (uint64_t)l->batch->base_sequence;
+    begin_batch(l, &l->kept);
+    begin_batch(l, &l->away);
+    return true;
+}
+
+static void fail_large(struct ladder *l)
+{
+    /* Clients that can split the batch do; one record alone is refused for good. */
+    fail(l->job, l->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD,
+         "the records are too large with the headers that a retry adds");
+}
+
+static struct buf *finish_batch(struct ladder *l, struct wire_batch_builder *bb)
+{
+    struct bytes out = {0};
+    bool fits = !wire_batch_builder_finish(bb, &out, NULL) && out.n <= l->job->away_max_bytes;
+    struct buf *buf = fits ? buf_from(out.p, out.n) : NULL;
+    if (!fits)
+        fail_large(l);
+    bytes_free(&out);
+    return buf;
+}
+
+/* The batch takes as many sequences as it came with. Those of records that stay among the dead are
+ * its last ones, so that a batch which waits begins where its first record is. */
+static void finish(struct ladder *l)
+{
+    struct admit_job *job = l->job;
+    while (l->kept.offsets < l->batch->records_count)
+        wire_batch_builder_skip(&l->kept);
+    job->max_timestamp_ms = job->now_ms;
+    job->kept = finish_batch(l, &l->kept);
+    if (l->away.records_count == 0)
+        return;
+    if (l->away.producer_id >= 0) /* by which they are known again, as in a quarantine */
+        l->away.base_sequence = (int32_t)(l->away_set & INT32_MAX);
+    job->away = finish_batch(l, &l->away);
+    job->away_set = l->away_set | 1;
+}
+
+void admit_ladder(struct admit_job *job, const struct wire_batch *batch, struct slice records,
+                  struct admit_scratch *scratch)
+{
+    struct ladder l = {.job = job, .scratch = scratch, .batch = batch};
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct err err = {0};
+    int more = 0;
+    if (!begin(&l))
+        return;
+    wire_record_iter_init(&it, records, batch, true);
+    while (!job->error && job->refusals_n < ADMIT_REFUSALS_MAX &&
+           (more = wire_record_next(&it, &record, &err)) == 1) {
+        take_record(&l, &record);
+        if (l.kept.records.n + l.away.records.n > ADMIT_RECORDS_MAX_BYTES)
+            fail_large(&l);
+    }
+    if (more < 0)
+        fail(job, WIRE_E_INVALID_RECORD, err.msg);
+    else if (job->refusals_n)
+        job->error = WIRE_E_INVALID_RECORD;
+    else if (!job->error)
+        finish(&l);
+    wire_batch_builder_free(&l.kept);
+    wire_batch_builder_free(&l.away);
+    mem_free(l.header);
+}
