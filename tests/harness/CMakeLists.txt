@@ -10,14 +10,15 @@ writ_link(writ_world USES harness kafka broker catalogue policy sign LIBS libsod
 # Several brokers, the catalogue, placement and replication in one process. The functions that the
 # linker wraps are those that cluster_plant*.c break on request.
 add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_client.c cluster_clock.c
-               cluster_control.c cluster_group.c cluster_group_check.c cluster_link.c cluster_member.c
-               cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
+               cluster_control.c cluster_group.c cluster_group_check.c cluster_ladder.c cluster_link.c cluster_member.c
+               cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_ladder.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
 writ_link(cluster_sim USES harness kafka broker member placement replica catalogue policy sign LIBS libsodium)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
         replica_leader_propose replica_leader_raise_start catalogue_decide_begin catalogue_decide_entry controller_enforced
         lease_end_ms requests_leadership lease_enforced ask_in_force feed_restored
         controller_new group_shard_load group_shard_committed rebuild_replicated rebuild_producers rebuild_truncated rebuild_start_moved
         quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset plog_truncate
+        ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
         groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
@@ -26,6 +27,8 @@ endforeach()
 # each has some to spare.
 add_test(NAME cluster_sim COMMAND cluster_sim --count 6 --twice --quiet)
 set_tests_properties(cluster_sim PROPERTIES TIMEOUT 900 LABELS "unit") # with sanitizers, too
+add_test(NAME cluster_sim_ladder COMMAND cluster_sim --ladder --count 2 --quiet)
+set_tests_properties(cluster_sim_ladder PROPERTIES TIMEOUT 900 LABELS "unit")
 add_test(NAME cluster_sim_schemas COMMAND cluster_sim --schemas --count 4 --quiet)
 set_tests_properties(cluster_sim_schemas PROPERTIES TIMEOUT 900 LABELS "unit")
 add_test(NAME cluster_sim_long COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_long.sh

@@ -334,7 +334,7 @@ static bool everything_in_sync(struct cluster *c)
         if (!v || v->leader < 0 || v->isr_n < v->replicas_n)
             return false;
     }
-    return raft_is_whole(c) && (!c->exact || exact_is_in_sync(c));
+    return raft_is_whole(c) && ladder_is_in_sync(c) && (!c->exact || exact_is_in_sync(c));
 }
 
 static bool falls_due(struct cluster *c, unsigned mean_ms, int64_t step_us)
@@ -654,6 +654,7 @@ static void cluster_close(struct cluster *c)
         mem_free(c->writer[i].offset);
     for (int i = 0; i < COMMITTERS; i++)
         mem_free(c->committer[i].progress.known_us);
+    ladder_close(c);
     members_free_all(c);
     exact_free(c);
     mem_free(c->ids);
@@ -678,7 +679,7 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
         cluster_until(c, c->now_us + STEP_MS * 1000);
         if (c->exact ? exact_is_whole(c, why, sizeof why)
                      : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
-                           check_whole(c, why, sizeof why))
+                           ladder_is_climbed(c, why, sizeof why) && check_whole(c, why, sizeof why))
             break;
         if (c->now_us - healed_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);

@@ -253,6 +253,7 @@ void client_open_all(struct cluster *c)
     writer_open_all(c);
     for (int i = 0; i < READERS; i++)
         c->reader[i].partition = i % PARTITIONS;
+    ladder_open(c);
     committers_open(c);
     members_open(c);
 }
@@ -271,6 +272,7 @@ void client_tick(struct cluster *c)
         writer_tick(c, i);
     for (int i = 0; i < READERS; i++)
         reader_tick(c, &c->reader[i], i);
+    ladder_tick(c);
     committers_tick(c);
     members_tick_all(c);
 }
@@ -311,6 +313,9 @@ static void apply_documents(struct cluster *c, const char *documents)
     struct json_doc doc = {0};
     struct err err = {0};
     struct document_errors errors = {0};
+    if (c->setup == 0) /* before its last bracket */
+        documents = arena_printf(&c->arena, "%.*s%s]", (int)strlen(documents) - 1, documents,
+                                 ladder_documents(c));
     int rc = json_parse(&doc, slice_str(documents), NULL, &err);
     ASSERT(rc == 0);
     struct request *r = request_new(REQUEST_APPLY);

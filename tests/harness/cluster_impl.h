@@ -398,6 +398,7 @@ struct cluster {
     struct watcher watcher[COMMITTERS];
     struct consumer_group group[GROUPS];
     struct group_member member[MEMBERS];
+    struct sim_ladder *ladder; /* NULL: none is played */
     struct registrar registrar[REGISTRARS];
     struct exact *exact; /* exact.h; NULL: that is not played */
     int schemas;         /* texts that they have made */
@@ -508,6 +509,14 @@ bool clients_are_done(const struct cluster *c);
 void client_operator(struct cluster *c);
 void client_apply(struct cluster *c, const char *documents); /* at the leader */
 void client_operator_done(struct cluster *c, const struct result *result);
+
+/* cluster_ladder.c */
+void ladder_open(struct cluster *c);
+void ladder_close(struct cluster *c);
+const char *ladder_documents(const struct cluster *c); /* for the operator's list */
+void ladder_tick(struct cluster *c);
+bool ladder_is_climbed(const struct cluster *c, char *why, size_t size);
+bool ladder_is_in_sync(const struct cluster *c);
 
 /* cluster_schema.c */
 void schemas_step(struct cluster *c);

@@ -1,6 +1,7 @@
 /* Plays histories of the simulated cluster.
  *
- *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--schemas] [--trace]
+ *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--ladder] [--schemas]
+ * [--trace]
  * [--twice]
  *
  * A history that breaks a rule is named with the command that plays it again; exit status 1. With
@@ -19,6 +20,7 @@
 struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
+    bool ladder;
     bool schemas, trace, twice, plants, quiet;
     bool exact;
 };
@@ -39,7 +41,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
             const char *name;
             bool *to;
         } flags[] = {{"--trace", &a->trace}, {"--schemas", &a->schemas}, {"--twice", &a->twice},
-                     {"--exact", &a->exact}, {"--plants", &a->plants},   {"--quiet", &a->quiet}};
+                     {"--exact", &a->exact}, {"--ladder", &a->ladder},   {"--plants", &a->plants},
+                     {"--quiet", &a->quiet}};
         bool known = false;
         for (size_t k = 0; k < sizeof flags / sizeof flags[0]; k++)
             if (!strcmp(argv[i], flags[k].name))
@@ -71,6 +74,9 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
     o.plant = a->plant;
     o.trace = a->trace;
     o.exact = a->exact;
+    o.ladder = a->ladder || cluster_plant_is_of_ladder(a->plant);
+    if (o.ladder) /* delays are as exact as clocks agree */
+        o.clock_ms = o.drift_ppm = 0;
     o.schemas = a->schemas;
     if (a->nodes)
         o.nodes = a->nodes;
@@ -94,11 +100,11 @@ static void tell(const struct cluster_result *r, uint64_t seed)
            ", truncations %" PRIu64 ", log starts %" PRIu64 ", ids %" PRIu64
            ", epochs raised %" PRIu64 ", probes refused %" PRIu64 ", deletions %" PRIu64
            ", schemas %" PRIu64 ", assignments %" PRIu64 ", late commits refused %" PRIu64
-           ", whole after %" PRId64 " ms, hash %016" PRIx64 "\n",
+           ", retried %" PRIu64 ", whole after %" PRId64 " ms, hash %016" PRIx64 "\n",
            seed, r->violated ? r->what : "holds", r->acked, r->read, r->commits, r->controllers,
            r->crashes, r->power_cuts, r->cuts, r->stalls, r->wipes, r->revokes, r->jumps,
            r->truncations, r->starts, r->ids, r->epochs, r->refused_probes, r->deletes, r->schemas,
-           r->assignments, r->late_commits, r->end_ms, r->hash);
+           r->assignments, r->late_commits, r->retried, r->end_ms, r->hash);
     fflush(stdout);
 }
 

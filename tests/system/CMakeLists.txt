@@ -69,7 +69,7 @@ foreach(test killed clients_wait new_cluster deleted_topic made_anew dead_node n
 endforeach()
 
 # Of these a quick case every day, the whole in .ci/run.
-foreach(quick deleting:test_goes_in_its_time logins:test_backup_has_users oauth:test_clients_log_in
+foreach(quick retries:test_up_the_ladder_and_back deleting:test_goes_in_its_time logins:test_backup_has_users oauth:test_clients_log_in
               tls:test_three_nodes)
   string(REPLACE ":" ";" quick ${quick})
   list(GET quick 0 name)

@@ -1,5 +1,6 @@
 writ_test(NAME broker_basics SOURCES test_basics.c USES world)
 writ_test(NAME broker_time SOURCES test_time.c USES world)
+writ_test(NAME broker_ladder SOURCES test_ladder.c USES world)
 writ_test(NAME broker_lag SOURCES test_lag.c USES world)
 writ_test(NAME broker_listeners SOURCES test_listeners.c USES world)
 writ_test(NAME broker_quotas SOURCES test_quotas.c USES world)

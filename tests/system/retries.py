@@ -1,0 +1,154 @@
+"""The retry ladder with real clients: the page's consumer loop, while leaders die and all nodes restart."""
+import json
+import os
+import subprocess
+import sys
+import time
+from typing import Any
+
+from cluster import Cluster
+from deleting import writ
+from pages import code
+
+import node
+
+TOPIC, DEAD = "shop.orders", "shop.orders.dead.billing"
+RUNG = [f"shop.orders.retry-{n}.billing" for n in (1, 2, 3)]
+# A total says how often its record fails. The loop ends when its group loses a commit, and is run again.
+APPLICATION = """
+import json, sys, time
+
+def process(r):
+    said = {name: value.decode() for name, value in r.headers}
+    total = json.loads(r.value)["total"]
+    print(json.dumps({"key": r.key.decode(), "topic": r.topic, "at": time.time(), "said": said}), flush=True)
+    if int(said.get("writ-retry-attempts", 0)) < total and "writ-retry-redrives" not in said:
+        raise TimeoutError("bank is down")
+
+for _ in range(20):
+    try:
+        consume(sys.argv[1], process)
+    except KafkaError as e:
+        print(repr(e), file=sys.stderr)
+"""
+
+
+def apply(n: Any, retry: list[str], most: int = 99, **more: Any) -> Any:
+    schema = {"type": "object", "properties": {"total": {"type": "number", "maximum": most}}}
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [
+        {"kind": "Team", "name": "orders"},
+        {"kind": "Producer", "name": "shop", "team": "orders", "topics": ["shop.*"], "principals": ["anonymous"]},
+        {"kind": "Topic", "name": TOPIC, "team": "orders", "value": {"format": "json", "schema": schema},
+         "retry": retry, **more}]})
+    assert status == 200, body
+    return body
+
+
+class Application:
+    """with Application(n) as a: the loop of docs/retries.md in a process of its own."""
+
+    def __init__(self, n: Any) -> None:
+        self.path = os.path.join(n.base, "processed")
+        with open(self.path, "a", encoding="utf-8") as out:
+            program = code("docs/retries.md", "## The consumer", "python") + APPLICATION
+            self.process = subprocess.Popen([sys.executable, "-c", program, n.kafka], stdout=out)
+
+    def __enter__(self) -> "Application":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def seen(self, key: str) -> dict[str, Any]:
+        """By topic, when it came there first."""
+        with open(self.path, encoding="utf-8") as f:
+            lines = [json.loads(line) for line in f if line.endswith("\n")]
+        return {x["topic"]: x for x in reversed(lines) if x["key"] == key}
+
+
+def read(n: Any, topic: str) -> list[dict[str, Any]]:
+    records = [json.loads(x) for x in writ(n, "read", topic, "--from", "start", "-o", "json").splitlines()]
+    return [r | {h["name"]: h["value"] for h in r["headers"]} for r in records]
+
+
+def climbed(a: Application, key: str, delays_s: list[float]) -> None:
+    topics = [TOPIC, *RUNG[:len(delays_s)]]
+    node.wait(lambda: topics[-1] in a.seen(key), 120, lambda: a.seen(key))
+    seen = a.seen(key)
+    assert set(seen) == set(topics), seen
+    for before, now, delay_s in zip(topics, topics[1:], delays_s, strict=False):
+        assert seen[now]["at"] - seen[before]["at"] >= delay_s - 0.002, f"early: {seen}"
+
+
+def test_up_the_ladder_and_back() -> None:
+    with node.Node("--set", "group-initial-rebalance-delay=0ms") as n:
+        apply(n, ["300ms", "600ms", "200ms"])
+        with Application(n) as a:
+            n.produce(TOPIC, ['a:{"total": 0}', 'b:{"total": 2}', 'c:{"total": 8}', 'd:{"total": 9}'], "-K:")
+            climbed(a, "a", [])
+            climbed(a, "b", [0.3, 0.6])
+            climbed(a, "d", [0.3, 0.6, 0.2])
+            node.wait(lambda: len(n.consume(DEAD)) == 2)
+            dead = read(n, DEAD)[0]
+            assert (dead["value"], dead["writ-retry-attempts"], dead["writ-retry-origin"]) == (
+                {"total": 8}, "4", "shop.orders/0/2"), dead
+            assert dead["writ-retry-reason"] == "TimeoutError('bank is down')", dead
+            assert 'writ_retry_dead_records{topic="shop.orders",group="billing"} 2' in n.http("GET", "/metrics")[1]
+
+            apply(n, ["300ms", "600ms", "200ms"], most=8)
+            told = writ(n, "redrive", TOPIC, "--group", "billing")
+            assert f"1 record went into {RUNG[0]}, 1 is still refused" in told, told
+            node.wait(lambda: "writ-retry-redrives" in open(a.path, encoding="utf-8").read())
+        assert [(r["key"], r["writ-retry-refused"].split()[0].rstrip(":")) for r in read(n, DEAD)] == [
+            ("d", "payload.invalid")]
+        assert len(n.consume(TOPIC)) == 4
+        audited = n.http("GET", "/v1/audit?action=redrive")[1]["items"]
+        assert (audited[0]["target"], audited[0]["detail"]["from"]) == ("Topic/shop.orders", DEAD), audited
+
+
+def test_a_backup_has_what_waits() -> None:
+    with node.Node() as old, node.Node() as new:
+        apply(old, ["1h", "1h"])
+        for topic in (RUNG[1], DEAD):
+            old.produce(topic, ['{"total": 1}'], "-H", "writ-retry-reason=later")
+        apply(old, ["1h"])  # the second rung is left over
+        assert old.consume(RUNG[1]) == []
+        folder = os.path.join(old.base, "backup")
+        writ(old, "backup", folder)
+        writ(new, "restore", folder)
+        assert read(new, RUNG[1]) == read(old, RUNG[1]) != []
+        assert (new.consume(RUNG[1]), new.consume(DEAD)) == ([], ['{"total": 1}'])
+        apply(new, ["100ms", "100ms"])
+        assert new.consume(RUNG[1]) == ['{"total": 1}']
+        exported = os.path.join(new.base, "asyncapi.yaml")
+        with open(exported, "w", encoding="utf-8") as f:
+            f.write(writ(new, "export", "--asyncapi"))
+        assert "Nothing to change" in writ(new, "plan", "-f", exported)
+
+
+def test_delays_outlive_nodes() -> None:
+    """The leader of the first rung is killed while records wait there; all nodes while they wait on the second."""
+    keys = [f"k{i}" for i in range(10)]
+    with Cluster() as c:
+        apply(c, ["8s", "15s", "1s"], replicas=3, min_insync_replicas=2)
+        with Application(c) as a:
+            c.produce(TOPIC, [key + ':{"total": 3}' for key in keys], "-K:")
+            node.wait(lambda: TOPIC in a.seen(keys[-1]) and len(read(c, RUNG[0])) >= len(keys))
+            victim = str(c.partition(RUNG[0])["leader"])
+            c.call("kill", victim)
+            node.wait(lambda: RUNG[0] in a.seen(keys[-1]) and len(read(c, RUNG[1])) >= len(keys), 120)
+            for number in "123":
+                if number != victim:
+                    c.call("kill", number)
+            time.sleep(0.5)
+            for number in "123":
+                c.call("start", number)
+            for key in keys:
+                climbed(a, key, [8, 15, 1])
+        assert len(c.consume(TOPIC)) == len(keys)
+        assert c.consume(DEAD) == []
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
