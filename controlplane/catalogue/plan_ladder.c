@@ -327,18 +327,15 @@ bool decide_ladder(struct plan *p)
 {
     struct ladder_name l;
     const struct view_topic *of = view_ladder_origin(p->v, p->r->name, &l);
-    const struct view_topic *t = view_topic_live(p->v, p->r->name);
     if (is_restored(p)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))
             make(p, k, &l, l.rung, p->r->partitions);
         return true;
     }
-    if (!of)
+    if (!of || view_topic_live(p->v, p->r->name))
         return false;
-    if (t) /* another member of the group was sooner */
-        p->topic_id = p->out->topic_id = t->id;
-    else if ((size_t)l.rung > of->contract->retry.n)
+    if ((size_t)l.rung > of->contract->retry.n)
         outcome_set(p->out, ERR_DENIED, "topic.governed", "the contract of %.*s has %zu delays",
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else

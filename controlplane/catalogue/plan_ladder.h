@@ -10,7 +10,8 @@
 void plan_ladders(struct plan *p, int index, const struct contract *k);
 /* A contract for a name that belongs to a ladder: a violation. */
 bool ladder_is_named(struct plan *p, int index, struct slice name);
-/* REQUEST_TOPIC_CREATE. False: the name is of no ladder, and nothing was decided. */
+/* REQUEST_TOPIC_CREATE. False: the name is of no ladder, or the topic is there; nothing was
+ * decided. */
 bool decide_ladder(struct plan *p);
 /* Kafka's requests do not change it: false, and the result says so. */
 bool ladder_is_not(struct plan *p, const struct view_topic *t);

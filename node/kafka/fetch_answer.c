@@ -69,8 +69,8 @@ static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
     }
 }
 
-static void fetch_fill(const struct fetch_part *part, struct wire_fetch_response_partition *o,
-                       int32_t index)
+static void fetch_fill(const struct broker *b, const struct fetch_part *part,
+                       struct wire_fetch_response_partition *o, int32_t index)
 {
     *o = wire_fetch_response_partition_default;
     o->partition_index = index;
@@ -89,8 +89,8 @@ static void fetch_fill(const struct fetch_part *part, struct wire_fetch_response
     const struct fetch_work *work = part->row->work;
     o->high_watermark = o->last_stable_offset = p->high_watermark;
     if (work->follower < 0) {
-        o->high_watermark = visible_offset(p, false);
-        o->last_stable_offset = visible_offset(p, true);
+        o->high_watermark = visible_offset(b, part->row->conn, part->partition, false);
+        o->last_stable_offset = visible_offset(b, part->row->conn, part->partition, true);
     }
     o->log_start_offset = p->lead || !work->has_rack ? start_told(p) : p->start_held;
     if (work->follower >= 0 && p->lead) {
@@ -187,7 +187,7 @@ void fetch_answer(struct broker *b, struct request_row *row)
         out->partitions = arena_alloc(&row->arena, (size_t)n * sizeof *out->partitions);
         for (int32_t j = 0; j < n; j++, part++) {
             struct wire_fetch_response_partition *o = &out->partitions[out->partitions_n];
-            fetch_fill(part, o, req->topics[i].partitions[j].partition);
+            fetch_fill(b, part, o, req->topics[i].partitions[j].partition);
             any_error |= part->error != 0;
             if (work->session && !fetch_session_news(work->session, part, o))
                 continue;

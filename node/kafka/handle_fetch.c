@@ -7,6 +7,7 @@
  * Consumers see what is below visible_offset. Followers (on the replica port only) get all that
  * is written, also what is not synced yet; their request tells how far they are themselves. */
 #include "broker/fetch_session.h"
+#include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/quotas.h"
 #include "broker/start.h"
@@ -19,11 +20,12 @@
 /* ---- looking ---- */
 
 /* What this reader may see of the log. */
-static int64_t fetch_limit(const struct fetch_part *part)
+static int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
 {
     const struct fetch_work *work = part->row->work;
-    const struct partition *p = part->partition;
-    return work->follower >= 0 ? plog_written_offset(p->log) : visible_offset(p, work->committed);
+    struct partition *p = part->partition;
+    return work->follower >= 0 ? plog_written_offset(p->log)
+                               : visible_offset(b, part->row->conn, p, work->committed);
 }
 
 /* One partition: error, or the range that is there. room: bytes that may still be sent. first:
@@ -33,7 +35,7 @@ static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room,
     struct partition *p = part->partition;
     const struct fetch_work *work = part->row->work;
     struct err err = {0};
-    int64_t limit = fetch_limit(part);
+    int64_t limit = fetch_limit(b, part);
     part->range = (struct plog_range){0};
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
     uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
@@ -237,6 +239,12 @@ static void fetch_decide(struct broker *b, struct request_row *row)
         b->metrics.long_polls++;
         row_set_deadline(b, row, fetch_wait_ms(row));
     }
+    for (uint32_t i = 0; i < work->parts_n && work->follower < 0; i++) {
+        const struct partition *p = work->part[i].partition;
+        int64_t due_ms = p ? ladder_due_in_ms(b, p) : INT64_MAX;
+        if (due_ms < row->deadline.at_ms - b->now_ms)
+            row_set_deadline(b, row, due_ms);
+    }
 }
 
 /* ---- the handler ---- */
@@ -361,14 +369,14 @@ static void fetch_resume(struct broker *b, struct request_row *row)
 /* Is there a record that nobody may read yet because its leader has just begun, and does not know
  * how far the high watermark had come? An empty answer would say that the log ends there, and who
  * reads up to the end (kcat -e) would miss what was acknowledged long ago. */
-static bool fetch_is_early(const struct fetch_work *work)
+static bool fetch_is_early(const struct broker *b, const struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n; i++) {
         const struct partition *p = work->part[i].partition;
         if (!p || !p->lead || work->part[i].error)
             continue;
         int64_t begun = replica_leader_epoch_start(p->lead), offset = work->part[i].offset;
-        if (p->high_watermark < begun && offset < begun && offset >= fetch_limit(&work->part[i]))
+        if (p->high_watermark < begun && offset < begun && offset >= fetch_limit(b, &work->part[i]))
             return true;
     }
     return false;
@@ -390,7 +398,7 @@ static void fetch_expire(struct broker *b, struct request_row *row)
     enum { EARLY_MS = 3000, AGAIN_MS = 50 };
     struct fetch_work *work = row->work;
     if (work->follower < 0 && !work->known_bytes && b->now_ms - row->received_ms < EARLY_MS &&
-        fetch_is_early(work)) {
+        fetch_is_early(b, work)) {
         row_set_deadline(b, row, AGAIN_MS);
         return;
     }

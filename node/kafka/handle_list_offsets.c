@@ -20,18 +20,19 @@ static int16_t list_not_known(int16_t version)
     return version >= 5 ? WIRE_E_OFFSET_NOT_AVAILABLE : WIRE_E_LEADER_NOT_AVAILABLE;
 }
 
-static int64_t list_end(const struct request_row *row, const struct partition *p)
+static int64_t list_end(const struct broker *b, const struct request_row *row, struct partition *p)
 {
     const struct wire_list_offsets_request *req = row->request;
-    return visible_offset(p, req->isolation_level != 0);
+    return visible_offset(b, row->conn, p, req->isolation_level != 0);
 }
 
 /* Nothing behind the end is shown. A new leader does not know yet how far that was before it
  * (KIP-207): until its own epoch is reached it says so, or offsets would seem to go back. */
-static int16_t list_visible(const struct request_row *row, const struct partition *p, bool found,
+static int16_t list_visible(const struct broker *b, const struct request_row *row,
+                            struct partition *p, bool found,
                             struct wire_list_offsets_response_partition *out)
 {
-    if (found && out->offset < list_end(row, p))
+    if (found && out->offset < list_end(b, row, p))
         return 0;
     bool known = p->high_watermark >= replica_leader_epoch_start(p->lead);
     if (!known)
@@ -48,8 +49,8 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     int16_t version = row->header.api_version, error = 0;
     switch (wanted) {
     case LIST_LATEST:
-        error = list_visible(row, p, false, out);
-        out->offset = error ? -1 : list_end(row, p);
+        error = list_visible(b, row, p, false, out);
+        out->offset = error ? -1 : list_end(b, row, p);
         break;
     case LIST_EARLIEST_LOCAL:
         if (version < 8)
@@ -67,7 +68,7 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
         if (out->timestamp < 0)
             out->offset = -1;
         else
-            error = list_visible(row, p, true, out);
+            error = list_visible(b, row, p, true, out);
         break;
     case LIST_LATEST_TIERED:
         if (version < 9)
@@ -85,7 +86,7 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
         }
         if (out->offset < 0)
             out->timestamp = -1;
-        error = list_visible(row, p, out->offset >= 0, out);
+        error = list_visible(b, row, p, out->offset >= 0, out);
     }
     if (error)
         out->offset = out->timestamp = -1;
