@@ -96,7 +96,7 @@ static void put_items(struct json_writer *w, const struct field *f)
             json_member_cstr(w, "pattern", f->form);
     }
     json_end_object(w);
-    if (f->type != FIELD_SOURCES)
+    if (f->type != FIELD_SOURCES && !f->repeats)
         json_member_bool(w, "uniqueItems", true);
 }
 

@@ -251,7 +251,7 @@ static const struct field topic_fields[] = {
     {"mode", FIELD_CHOICE, AT(contract, mode), .choices = modes, .standard = "enforce",
      .about = "How the contract is applied. (YAML 1.1 reads `off` as false: both are off.)"},
     {"retry", FIELD_LIST, AT(contract, retry), .most = LADDER_RUNGS_MAX, .item_most = 32,
-     .standard = "", .later = true, .form = "^[0-9]+(ms|s|m|h|d)",
+     .repeats = true, .standard = "", .later = true, .form = "^[0-9]+(ms|s|m|h|d)",
      .about = "Delays, such as `[10s, 1m, 10m]`, after which a record that a consumer hands back "
               "comes to its group again ([retries](retries.md)). Each from 100ms to 30d."},
     {"stale", FIELD_NOT_BUILT, .about = "What a node does whose view of the rules is too old."},

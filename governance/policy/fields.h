@@ -48,7 +48,8 @@ struct field {
     /* What else parse.c asks of the text, or of each item, as document_describe tells it: a regular
      * expression of JSON Schema, or NULL. */
     const char *form;
-    bool later; /* came after the first release: written only when it is set (later.c) */
+    bool repeats; /* of a list: an item may stand in it twice */
+    bool later;   /* came after the first release: written only when it is set (later.c) */
 };
 
 struct field_table {

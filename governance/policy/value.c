@@ -310,7 +310,7 @@ static void set_list(struct parse *p, const struct field *f, void *base, const c
         } else if (!length_ok(p, at, text.n, 1, f->item_most)) {
             continue;
         }
-        for (size_t k = 0; f->type != FIELD_SOURCES && k < list.n; k++) {
+        for (size_t k = 0; f->type != FIELD_SOURCES && !f->repeats && k < list.n; k++) {
             if (slice_eq(list.item[k], text)) {
                 parse_invalid(p, at, "stands in the list twice");
                 break;
