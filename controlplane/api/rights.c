@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "catalogue/view_ladder.h"
 
 #include <stdlib.h>
 
@@ -179,6 +180,21 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
         arena_printf(x->arena, "%s%s", why_text(x, a), a->allowed ? contract_text(x, q) : ""));
 }
 
+struct explaining {
+    struct access_question *q;
+    struct access_answer *answer;
+};
+
+static bool explain_other(void *arg, struct access_need need, struct slice name)
+{
+    const struct explaining *e = arg;
+    struct access_question q = *e->q;
+    q.need = need;
+    q.name = name;
+    access_decide(&q, e->answer);
+    return e->answer->allowed;
+}
+
 void api_explain_access(struct api_ctx *x)
 {
     struct slice operation = api_query(x, "operation"), resource = api_query(x, "resource");
@@ -196,8 +212,12 @@ void api_explain_access(struct api_ctx *x)
     struct access_rules *rules = view_access_rules(x->view);
     struct access_answer answer;
     struct json_writer w;
+    struct ladder_name l;
     q.rules = rules;
-    access_decide(&q, &answer);
+    if (q.need.resource == ACCESS_TOPIC && view_ladder_origin(x->view, q.name, &l))
+        view_ladder_allows(&l, q.need, q.name, explain_other, &(struct explaining){&q, &answer});
+    else
+        access_decide(&q, &answer);
     api_json(x, 200, &w);
     json_begin_object(&w);
     put_why(x, &w, &q, &answer);

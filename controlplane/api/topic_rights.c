@@ -1,5 +1,6 @@
 /* Who may write and read a topic, and which document says so. */
 #include "api/internal.h"
+#include "catalogue/view_ladder.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -45,11 +46,27 @@ static uint32_t granted(const struct grant *g, struct slice topic)
                                        : access_role_operations(g->role, ACCESS_TOPIC);
 }
 
+/* Of a retry ladder: what this one Grant gives by itself (view_ladder_allows). */
+static uint32_t granted_on_ladder(const struct grant *g, struct slice name,
+                                  const struct ladder_name *l)
+{
+    char room[LADDER_NAME_SIZE];
+    uint32_t own = granted(g, name);
+    if (!(granted(g, l->topic) & BIT(READ)))
+        return own & BIT(ALTER);
+    bool as_group = g->deny || g->topics.n == 0 || fits(&g->groups, ladder_group(l, room));
+    return as_group ? own | BIT(READ) | BIT(WRITE) : own & ~BIT(WRITE);
+}
+
 static void put_document(struct json_writer *w, const struct document *d,
                          const struct view_topic *t, struct slice team)
 {
     uint32_t operations = d->kind == DOCUMENT_GRANT ? granted(&d->grant, t->name) : 0;
-    if (d->kind == DOCUMENT_PRODUCER && view_producer_granted(&d->producer, t->name))
+    struct ladder_name l;
+    if (d->kind == DOCUMENT_GRANT && view_ladder_name(t, &l))
+        operations = granted_on_ladder(&d->grant, t->name, &l);
+    if (d->kind == DOCUMENT_PRODUCER && !view_is_ladder(t) &&
+        view_producer_granted(&d->producer, t->name))
         put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), false);
     else if (d->kind == DOCUMENT_TEAM && slice_eq(team, d->name))
         put_rule(w, "Team", d->name, &d->team.members, ACCESS_ALL_OPERATIONS, false);

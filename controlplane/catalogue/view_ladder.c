@@ -46,6 +46,20 @@ bool view_ladder_is_wanted(const struct view *v, struct slice name)
     return of && !view_topic_live(v, name) && (size_t)l.rung <= of->contract->retry.n;
 }
 
+bool view_ladder_allows(const struct ladder_name *l, struct access_need need, struct slice name,
+                        view_ladder_asks *may, void *arg)
+{
+    char room[LADDER_NAME_SIZE];
+    bool writes = need.operation == ACCESS_WRITE;
+    bool of_records = writes || need.operation == ACCESS_READ;
+    if (!of_records && need.operation != ACCESS_DESCRIBE)
+        return may(arg, need, name);
+    if (!may(arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic))
+        return !of_records && may(arg, need, name);
+    return may(arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, ladder_group(l, room)) ||
+           (!writes && may(arg, need, name));
+}
+
 bool view_ladder_returns(const struct view *v, struct slice name)
 {
     struct ladder_name l;

@@ -39,4 +39,12 @@ bool view_ladder_is_wanted(const struct view *v, struct slice name);
  * have no `retry` any more. */
 bool view_ladder_returns(const struct view *v, struct slice name);
 
+/* Who may do this with `name`, a topic of that ladder. It needs no grants of its own: its records
+ * are those of its topic, so only who reads that reads them; and only who reads it as this group
+ * hands back, whatever else it may write. `may` answers for other names; its last answer is the one
+ * that decides. */
+typedef bool view_ladder_asks(void *arg, struct access_need need, struct slice name);
+bool view_ladder_allows(const struct ladder_name *l, struct access_need need, struct slice name,
+                        view_ladder_asks *may, void *arg);
+
 #endif

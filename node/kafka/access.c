@@ -70,26 +70,27 @@ static inline bool may_by_name(const struct broker *b, const struct request_row 
     return b->config.access ? b->config.access(&q) : rights_may(b, c, &q);
 }
 
-/* A retry ladder needs no grants of its own. Its records are those of its topic, so only who reads
- * that reads them; and only who reads it as this group hands back, whatever else it may write. */
+struct asker {
+    const struct broker *b;
+    const struct request_row *row;
+};
+
+static bool asker_may(void *arg, struct access_need need, struct slice name)
+{
+    const struct asker *a = arg;
+    return may_by_name(a->b, a->row, need, name);
+}
+
+/* Who may redrive a topic, and read it, does so with the dead letters of all its groups. */
 static bool may_on_ladder(const struct broker *b, const struct request_row *row,
                           struct access_need need, struct slice name, const struct ladder_name *l)
 {
-    static const struct access_need reads = {ACCESS_READ, ACCESS_TOPIC},
-                                    joins = {ACCESS_READ, ACCESS_GROUP},
-                                    redrives = {ACCESS_ALTER, ACCESS_TOPIC};
-    char room[LADDER_NAME_SIZE];
-    bool writes = need.operation == ACCESS_WRITE;
-    bool of_records = writes || need.operation == ACCESS_READ;
-    if (row->conn && row->conn->by_api && may_by_name(b, row, redrives, l->topic) &&
-        (!of_records || may_by_name(b, row, reads, l->topic)))
+    struct asker a = {b, row};
+    if (row->conn && row->conn->by_api &&
+        asker_may(&a, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, l->topic) &&
+        asker_may(&a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic))
         return true;
-    if (!of_records && need.operation != ACCESS_DESCRIBE)
-        return may_by_name(b, row, need, name);
-    if (!may_by_name(b, row, reads, l->topic))
-        return !of_records && may_by_name(b, row, need, name);
-    return may_by_name(b, row, joins, ladder_group(l, room)) ||
-           (!writes && may_by_name(b, row, need, name));
+    return view_ladder_allows(l, need, name, asker_may, &a);
 }
 
 static inline bool may(const struct broker *b, const struct request_row *row,

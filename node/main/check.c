@@ -50,6 +50,7 @@ static void begin(struct judge *j)
     struct err err = {0};
     *j = (struct judge){.api = api_new(&config), .now_ms = clock_now_ms()};
     ASSERT(catalogue_open(&j->catalogue, &err) == 0);
+    catalogue_allow_access(j->catalogue, NULL, 0);
     catalogue_allow_level(j->catalogue, NULL, 0);
     begin_request(j, request_new(REQUEST_BOOTSTRAP));
     for (int32_t id = 1; id <= NODES; id++) {
