@@ -4,7 +4,8 @@ import os
 import subprocess
 import sys
 import time
-from typing import Any
+from pathlib import Path
+from typing import Any, Self
 
 from cluster import Cluster
 from deleting import writ
@@ -53,7 +54,7 @@ class Application:
             program = code("docs/retries.md", "## The consumer", "python") + APPLICATION
             self.process = subprocess.Popen([sys.executable, "-c", program, n.kafka], stdout=out)
 
-    def __enter__(self) -> "Application":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -99,7 +100,7 @@ def test_up_the_ladder_and_back() -> None:
             apply(n, ["300ms", "600ms", "200ms"], most=8)
             told = writ(n, "redrive", TOPIC, "--group", "billing")
             assert f"1 record went into {RUNG[0]}, 1 is still refused" in told, told
-            node.wait(lambda: "writ-retry-redrives" in open(a.path, encoding="utf-8").read())
+            node.wait(lambda: "writ-retry-redrives" in Path(a.path).read_text("utf-8"))
         assert [(r["key"], r["writ-retry-refused"].split()[0].rstrip(":")) for r in read(n, DEAD)] == [
             ("d", "payload.invalid")]
         assert len(n.consume(TOPIC)) == 4
