@@ -56,6 +56,7 @@ void reader_close(struct reader *r)
     for (int32_t i = 0; i < r->partitions_n; i++) {
         bytes_free(&r->partition[i].batches);
         bytes_free(&r->partition[i].plain);
+        records_aborted_free(&r->partition[i].aborted);
     }
     mem_free(r->partition);
     mem_free(r->topic);
@@ -78,9 +79,10 @@ static int open_batch(struct reader *r, struct reader_partition *p, struct err *
         if (rc != 0)
             return rc;
         p->batches_at += b->bytes.n;
+        bool is_void = records_are_void(&p->aborted, b);
         if (wire_batch_last_offset(b) < p->next)
             continue;
-        if ((b->attributes & WIRE_BATCH_CONTROL) != 0) {
+        if (is_void) {
             p->next = wire_batch_last_offset(b) + 1;
             continue;
         }
@@ -175,6 +177,11 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
             bytes_clear(&p->batches);
             p->batches_at = 0;
             bytes_add_slice(&p->batches, a->records);
+            records_aborted_take(&p->aborted, a);
+            if (p->end != READER_ENDLESS && records_are_undecided(a, p->next)) {
+                p->end = p->next;
+                p->undecided = *came = true;
+            }
             *came |= a->records.n > 0;
         }
     }
@@ -199,6 +206,7 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     req.topics_n = 1;
     req.max_wait_ms = (int32_t)wait_ms;
     req.min_bytes = 1;
+    req.isolation_level = 1;
     req.max_bytes = RECORDS_FETCH_BYTES;
     int rc = kafka_call(r->k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
     return rc != 0 ? rc : take_answer(r, response, came, err);

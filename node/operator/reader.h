@@ -1,5 +1,5 @@
 /* The records of a topic one after the other: all partitions in order of their times, decompressed,
- * over changes of leaders. */
+ * over changes of leaders. Of transactions only those that are committed. */
 #ifndef OPERATOR_READER_H
 #define OPERATOR_READER_H
 
@@ -16,9 +16,11 @@ struct reader_record {
 
 struct reader_partition {
     int32_t index;
-    int64_t next; /* the offset to read next */
-    int64_t end;  /* not read: this one and what follows. READER_ENDLESS: waits for new ones */
+    int64_t next;   /* the offset to read next */
+    int64_t end;    /* not read: this one and what follows. READER_ENDLESS: waits for new ones */
+    bool undecided; /* the end was moved back to a transaction that is open */
     /* The reader's own: */
+    struct records_aborted aborted;
     struct bytes batches; /* as they came; */
     size_t batches_at;    /* the next one begins here */
     struct bytes plain;   /* the records of the one at hand */

@@ -4,6 +4,7 @@
 #define OPERATOR_RECORDS_H
 
 #include "operator/kafka.h"
+#include "wire/batch.h"
 
 enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* in one answer, or a single batch that is larger */
 
@@ -16,6 +17,19 @@ int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_
  * aborted among it. */
 int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                             const struct wire_fetch_response_partition **got, struct err *err);
+
+/* Those transactions, each until its marker has been passed. Zeroed to begin with. */
+struct records_aborted {
+    struct wire_fetch_response_aborted_transaction *item; /* owned */
+    int32_t n;
+};
+void records_aborted_take(struct records_aborted *a,
+                          const struct wire_fetch_response_partition *got);
+/* For each batch of that answer, in order: is it a marker, or of one of them? */
+bool records_are_void(struct records_aborted *a, const struct wire_batch *b);
+void records_aborted_free(struct records_aborted *a);
+/* Does a transaction that is open keep back what follows from `offset` on? */
+bool records_are_undecided(const struct wire_fetch_response_partition *got, int64_t offset);
 
 /* The first offset of that time or later; that of the next record when there is none. */
 int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,

@@ -218,6 +218,16 @@ static void tell_none(const struct look *l)
         (void)fprintf(stderr, "None there.\n");
 }
 
+static void tell_undecided(const struct look *l)
+{
+    for (int32_t i = 0; i < l->r.partitions_n; i++)
+        if (l->r.partition[i].undecided)
+            (void)fprintf(stderr,
+                          "writ: partition %d has a transaction that is open: what lies behind its "
+                          "first record is not shown yet\n",
+                          i);
+}
+
 /* The topic whose contract and signatures the records have. That a name is of a retry ladder, and
  * not only looks so, the cluster says. */
 static struct slice origin_of(const struct cli *c, const char *topic)
@@ -259,6 +269,8 @@ int read_run(struct cli *c)
         l.k.trouble_max_ms = TOLD_AFTER_MS;
         if (rc == 0)
             rc = show_records(&l, &shown);
+        if (rc == 0 && !l.follow)
+            tell_undecided(&l);
         if (rc == 0 && shown == 0 && stopped == 0 && c->format == CLI_TABLE)
             tell_none(&l);
         reader_close(&l.r);

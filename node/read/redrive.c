@@ -205,25 +205,8 @@ static int forget(struct redrive *r, int32_t partition, int64_t offset, struct e
 /* What one Fetch has brought; the answer that held it is gone with the next request. */
 struct fetched {
     struct bytes records;
-    struct wire_fetch_response_aborted_transaction *aborted; /* owned; until their markers */
-    int32_t aborted_n;
+    struct records_aborted aborted;
 };
-
-/* Are these records that somebody has put aside for good? Not those of a transaction that was
- * aborted: their sender sends them again, or does not mean them. */
-static bool is_meant(struct fetched *f, const struct wire_batch *b)
-{
-    bool marker = (b->attributes & WIRE_BATCH_CONTROL) != 0;
-    for (int32_t i = 0; i < f->aborted_n && (b->attributes & WIRE_BATCH_TRANSACTIONAL); i++) {
-        if (f->aborted[i].producer_id != b->producer_id ||
-            f->aborted[i].first_offset > b->base_offset)
-            continue;
-        if (marker)
-            f->aborted[i] = f->aborted[--f->aborted_n];
-        return false;
-    }
-    return !marker && b->records_count > 0;
-}
 
 static int redrive_batches(struct redrive *r, int32_t partition, struct fetched *f, int64_t *next,
                            int64_t end, struct err *err)
@@ -233,7 +216,7 @@ static int redrive_batches(struct redrive *r, int32_t partition, struct fetched 
     int rc = 0;
     while (rc == 0 && records.n > 0 && *next < end && stopped == 0) {
         rc = wire_batch_parse(records, &b, err);
-        if (rc == 0 && is_meant(f, &b))
+        if (rc == 0 && !records_are_void(&f->aborted, &b) && b.records_count > 0)
             rc = hand_over(r, partition, &b, err);
         if (rc != 0)
             break;
@@ -260,18 +243,15 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
         while (kafka_again(&r->k, rc, &since_ms));
         if (rc != 0)
             break;
-        if (got->records.n == 0 && got->high_watermark >= end && got->last_stable_offset <= next) {
+        if (records_are_undecided(got, next)) {
             r->undecided += (uint64_t)(end - next);
             break;
         }
         bytes_add_slice(&f.records, got->records);
-        f.aborted_n = got->aborted_transactions_n > 0 ? got->aborted_transactions_n : 0;
-        f.aborted = mem_zalloc((size_t)f.aborted_n + 1, sizeof *f.aborted);
-        for (int32_t i = 0; i < f.aborted_n; i++)
-            f.aborted[i] = got->aborted_transactions[i];
+        records_aborted_take(&f.aborted, got);
         rc = redrive_batches(r, partition, &f, &next, end, err);
         bytes_free(&f.records);
-        mem_free(f.aborted);
+        records_aborted_free(&f.aborted);
     }
     return rc;
 }
@@ -339,6 +319,8 @@ static void tell_json(const struct redrive *r)
     json_put_int(&w, (int64_t)(r->seen - r->refused));
     json_name(&w, "refused");
     json_put_int(&w, (int64_t)r->refused);
+    if (r->undecided > 0)
+        json_member_int(&w, "undecided", (int64_t)r->undecided);
     json_name(&w, "reasons");
     json_begin_array(&w);
     for (size_t i = 0; i < r->reasons_n; i++) {
