@@ -2,9 +2,9 @@
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
+#include "broker/ladder.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
-#include "broker/ladder.h"
 #include "broker/produce.h"
 #include "broker/start.h"
 
