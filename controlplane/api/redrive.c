@@ -2,8 +2,6 @@
  * log before it begins. */
 #include "api/internal.h"
 
-#include "catalogue/view_ladder.h"
-
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     (void)p;

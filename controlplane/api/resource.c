@@ -1,6 +1,5 @@
 /* A resource as it stands in the view. */
 #include "api/internal.h"
-#include "catalogue/view_ladder.h"
 
 #include "base/codec.h"
 

@@ -5,7 +5,6 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "catalogue/view_ladder.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,5 @@
 /* Who may write and read a topic, and which document says so. */
 #include "api/internal.h"
-#include "catalogue/view_ladder.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 

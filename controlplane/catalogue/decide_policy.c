@@ -2,7 +2,6 @@
 #include "base/check.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/view_ladder.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
                       struct slice *text)

@@ -4,7 +4,6 @@
 #define CATALOGUE_PLAN_LADDER_H
 
 #include "catalogue/plan.h"
-#include "catalogue/view_ladder.h"
 
 /* The contract comes into force, or stays: the ladders that it has are made to fit. */
 void plan_ladders(struct plan *p, int index, const struct contract *k);

@@ -3,7 +3,6 @@
 
 #include "catalogue/placing.h"
 #include "catalogue/plan_grave.h"
-#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>

@@ -5,7 +5,6 @@
 #include "catalogue/assign.h"
 #include "catalogue/placing.h"
 #include "catalogue/plan_grave.h"
-#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>

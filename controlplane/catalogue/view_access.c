@@ -1,7 +1,6 @@
 /* Who may do what, by the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/internal.h"
-#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)

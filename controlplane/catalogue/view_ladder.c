@@ -1,5 +1,3 @@
-#include "catalogue/view_ladder.h"
-
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
 

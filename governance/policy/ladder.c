@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "policy/parse.h"
 
 #include <stdio.h>
 
@@ -131,22 +130,24 @@ int64_t ladder_delay_ms(const struct contract *c, int rung)
     int64_t ms = 0;
     ASSERT(rung >= 1 && (size_t)rung <= c->retry.n);
     bool good = duration_parse(c->retry.item[rung - 1], &ms);
-    ASSERT(good); /* check_retry */
+    ASSERT(good); /* ladder_check */
     return ms;
 }
 
-void check_retry(struct parse *p, const struct contract *c)
+void ladder_check(struct document_errors *errors, const struct contract *c)
 {
     for (size_t i = 0; i < c->retry.n; i++) {
-        char at[POINTER_MAX];
+        char at[32];
         int64_t ms = 0;
-        pointer_item(at, "/retry", (uint32_t)i);
+        (void)snprintf(at, sizeof at, "/retry/%zu", i);
         if (!duration_parse(c->retry.item[i], &ms) || ms < LADDER_DELAY_MIN_MS ||
             ms > LADDER_DELAY_MAX_MS)
-            parse_invalid(p, at, "must be a duration from 100ms to 30d, such as 10s or 5m");
+            document_errors_add(errors, "value.invalid", at,
+                                "must be a duration from 100ms to 30d, such as 10s or 5m");
     }
     if (c->retry.n > 0 && c->name.n > 0 && !ladder_topic_ok(c->name))
-        parse_invalid(p, "/retry",
-                      "needs topics called <name>.retry-1.<group>, so the name has at most 239 "
-                      "bytes, and no part \"dead\" or \"retry-1\" behind a dot");
+        document_errors_add(
+            errors, "value.invalid", "/retry",
+            "needs topics called <name>.retry-1.<group>, so the name has at most 239 "
+            "bytes, and no part \"dead\" or \"retry-1\" behind a dot");
 }

@@ -50,6 +50,8 @@ bool ladder_topic_ok(struct slice topic);
 struct slice ladder_group_spell(struct slice group, char room[LADDER_NAME_SIZE]);
 struct slice ladder_group(const struct ladder_name *l, char room[LADDER_NAME_SIZE]);
 
+/* What is wrong with the field `retry`. */
+void ladder_check(struct document_errors *errors, const struct contract *c);
 /* The contract's delay of a rung that it has. */
 int64_t ladder_delay_ms(const struct contract *c, int rung);
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/ladder.h"
 
 #include <stdio.h>
 
@@ -167,7 +168,7 @@ static void check_topic(struct parse *p, struct contract *c)
                       "has no meaning with source append: the records' own times are not kept");
     check_key(p, c);
     once_read(p->errors, c);
-    check_retry(p, c);
+    ladder_check(p->errors, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)
         document_errors_add(p->errors, "field.missing", "/value/schema", "format %s needs a schema",

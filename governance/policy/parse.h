@@ -34,9 +34,6 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
 void check_grant(struct parse *p, struct grant *g); /* sets operations */
 void check_quota(struct parse *p, const struct quota *q);
 
-/* ladder.c */
-void check_retry(struct parse *p, const struct contract *c);
-
 /* The contract's fields that travel as a tag. */
 void later_read(struct parse *p, struct contract *c);
 /* Checks the group `once`, and sets what was left out of it (once.c). */

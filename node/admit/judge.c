@@ -3,7 +3,6 @@
 #include "admit/scratch.h"
 
 #include "base/mem.h"
-#include "catalogue/view_ladder.h"
 #include "wire/error.h"
 
 #include <inttypes.h>

@@ -9,7 +9,6 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/view_ladder.h"
 #include "wire/error.h"
 
 #include <stdio.h>

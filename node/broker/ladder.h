@@ -6,7 +6,6 @@
 
 #include "broker/conn.h"
 #include "broker/partition.h"
-#include "catalogue/view_ladder.h"
 
 /* `bound`, or the first offset below it that has to wait yet. Operators, who look at records and
  * back them up, see all. */

@@ -2,8 +2,6 @@
  * (EVENT_LEASE); without one others may lead by now, and rules may have changed. */
 #include "broker/lease.h"
 
-#include "catalogue/view_ladder.h"
-
 bool lease_confirmed(const struct broker *b)
 {
     return !b->config.lease_checked || b->boot_ms <= b->lease_until_ms;

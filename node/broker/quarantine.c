@@ -5,7 +5,6 @@
 #include "broker/sequence.h"
 
 #include "base/codec.h"
-#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #include "broker/groups.h"
 #include "broker/rights.h"
 #include "catalogue/tokens.h"
-#include "catalogue/view_ladder.h"
 
 /* What each request declares, up to an empty place. */
 enum { NEEDS_MAX = 4 };

@@ -3,7 +3,6 @@
  * another replica leads (KIP-107). */
 #include "broker/deletes.h"
 #include "broker/restore.h"
-#include "catalogue/view_ladder.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "policy/quarantine.h"

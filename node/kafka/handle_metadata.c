@@ -2,7 +2,6 @@
  */
 #include "broker/catalogue_wait.h"
 #include "broker/nodes.h"
-#include "catalogue/view_ladder.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "kafka/vain.h"

@@ -1,7 +1,6 @@
 /* Which topics Kafka's requests may make and change. */
 #include "kafka/permits.h"
 
-#include "catalogue/view_ladder.h"
 #include "policy/policy.h"
 
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,

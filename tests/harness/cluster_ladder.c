@@ -5,8 +5,6 @@
  * read on a rung before its delay has passed since it was sent there. */
 #include "harness/cluster_impl.h"
 
-#include "catalogue/view_ladder.h"
-
 #include <stdio.h>
 
 enum { MAIN, RUNG_1, RUNG_2, DEAD, STAGES, FEEDER = STAGES };

@@ -2,7 +2,6 @@
  * it, who may, and dead letters that are put back. */
 #include "governed.h"
 
-#include "catalogue/view_ladder.h"
 #include "policy/quarantine.h"
 
 #define T      "shop.paid"
