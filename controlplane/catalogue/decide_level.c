@@ -27,6 +27,6 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
 void decide_level(struct plan *p)
 {
     p->action = "cluster.level";
-    if (plan_needs_level(p, VIEW_LEVEL_LAST, "the next level"))
+    if (plan_needs_level(p, VIEW_LEVEL_LAST, "this"))
         bytes_printf(&p->detail, ",\"level\":%d", VIEW_LEVEL_LAST);
 }

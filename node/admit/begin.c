@@ -41,10 +41,6 @@ int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_b
         err_set(why, ERR_INVALID, "clients may not write control batches");
         return WIRE_E_INVALID_RECORD;
     }
-    if (out->attributes & WIRE_BATCH_TRANSACTIONAL) {
-        err_set(why, ERR_UNSUPPORTED, "transactions are not supported");
-        return WIRE_E_INVALID_TXN_STATE;
-    }
     if (wire_batch_codec(out) == WIRE_CODEC_ZSTD && produce_version < 7) {
         err_set(why, ERR_UNSUPPORTED, "zstd needs Produce version 7 (KIP-110)");
         return WIRE_E_UNSUPPORTED_COMPRESSION_TYPE;

@@ -20,6 +20,7 @@ void admit_split_begin(struct admit_split *s, struct admit_job *job, const struc
     s->gone = mem_zalloc((size_t)batch->records_count, sizeof *s->gone);
     wire_batch_builder_init(&s->away, wire_batch_codec(batch));
     s->away.producer_id = batch->producer_id;
+    s->away.attributes |= batch->attributes & WIRE_BATCH_TRANSACTIONAL;
     s->away.producer_epoch = batch->producer_epoch;
     s->away.base_sequence = -1; /* admit_split_end */
     s->set = (uint64_t)batch->base_sequence;

@@ -13,6 +13,7 @@
 #include "broker/sequence.h"
 #include "broker/start.h"
 #include "broker/topics.h"
+#include "broker/transactions.h"
 #include "broker/waiters.h"
 
 #include <stdio.h>
@@ -62,6 +63,10 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         b->config.groups = group_config_default();
     if (b->config.groups_partitions <= 0)
         b->config.groups_partitions = BROKER_GROUPS_PARTITIONS;
+    if (b->config.transaction_timeout_max_ms <= 0)
+        b->config.transaction_timeout_max_ms = BROKER_TXN_TIMEOUT_MAX_MS;
+    b->txn = MEM_NEW(struct transactions);
+    b->txn->next_question = (uint64_t)now_ms << 20; /* an answer to an earlier life fits none */
     b->logins = logins_new(config, broker_random(b));
     b->replay = txn_replay_new(config->replay_memory_bytes, broker_random(b));
     b->once.budget.max_bytes =
@@ -82,6 +87,7 @@ void broker_free(struct broker *b)
     topics_forget_batches(b); /* which stand in the rows' arenas */
     conn_free_all(b);
     groups_free_all(b);
+    transactions_free(b);
     catalogue_free_all(b);
     topics_free_all(b);
     logins_free(b->logins);
@@ -158,6 +164,7 @@ static void broker_tick(struct broker *b)
         start_retain(b);
     }
     groups_tick(b);
+    transactions_tick(b);
 }
 
 /* Memory that expires. Only while there is some is the broker woken for it. */
@@ -305,11 +312,13 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     broker_second(b);
     isr_sweep(b);
     waiters_tell(b);
-    groups_step(b);
     do {
-        fetch_look_again(b);
-        waiters_tell(b);
-    } while (quarantine_take_own(b) || b->dirty);
+        groups_step(b);
+        do {
+            fetch_look_again(b);
+            waiters_tell(b);
+        } while (quarantine_take_own(b) || b->dirty);
+    } while (transactions_step(b));
     isr_flush(b);
     once_memory_step(b);
     broker_look_at_times(b);
@@ -333,6 +342,8 @@ int64_t broker_deadline_ms(const struct broker *b)
     int64_t times = store_times_deadline_ms(b->store);
     least = times < least ? times : least;
     least = groups < least ? groups : least;
+    int64_t transactions = transactions_deadline_ms(b);
+    least = transactions < least ? transactions : least;
     least = logins < least ? logins : least;
     least = fetch < least ? fetch : least;
     int64_t once = once_memory_deadline_ms(b);

@@ -50,6 +50,7 @@ struct broker_config {
     bool lease_checked;
     struct group_config groups; /* all zero: group_config_default; the seed is the broker's */
     int32_t groups_partitions;  /* of __consumer_offsets, when this cluster makes it; 0: 16 */
+    int32_t transaction_timeout_max_ms; /* 0: 15 minutes */
     uint64_t seed;
     /* Who answers Kafka's requests: by API key, WIRE_API_KEYS places (kafka/handlers.h). */
     const struct handler *const *handlers;

@@ -25,7 +25,7 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
     w->id = r->id = ++b->next_catalogue_id;
     w->row = row;
     w->row_id = row ? row->id : 0;
-    w->must_see = r->kind == REQUEST_GROUPS_TOPIC;
+    w->must_see = r->kind == REQUEST_GROUPS_TOPIC || r->kind == REQUEST_LEVEL;
     if (row)
         row->catalogue_waits++;
     w->part = part;

@@ -254,7 +254,7 @@ void conn_open(struct broker *b, const struct event *ev)
     memcpy(c->principal, principal.p, principal.n);
     c->principal_n = principal.n;
     idmap_put(&b->conns, c->id, c);
-    b->metrics.conns_opened++;
+    c->order = ++b->metrics.conns_opened;
     login_opened(b, c);
     if (!conn_turn_away(b, c)) {
         quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
@@ -390,7 +390,8 @@ static bool conn_serves(const struct conn *c, const struct wire_request_header *
         return h->api_version <= api->last;
     return h->api_version <= api->codec_last &&
            (h->api_key == WIRE_FETCH || h->api_key == WIRE_PRODUCE ||
-            h->api_key == WIRE_API_VERSIONS || h->api_key == WIRE_OFFSET_FOR_LEADER_EPOCH);
+            h->api_key == WIRE_WRITE_TXN_MARKERS || h->api_key == WIRE_API_VERSIONS ||
+            h->api_key == WIRE_OFFSET_FOR_LEADER_EPOCH);
 }
 
 /* A message of the login without Kafka's header stands for a SaslAuthenticate. */

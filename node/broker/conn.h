@@ -9,6 +9,7 @@ struct login;
 
 struct conn {
     uint64_t id;
+    uint64_t order;      /* higher for one that was opened later */
     int32_t node;        /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
     struct slice peer;   /* owned text */
     char principal[128]; /* "anonymous" on listeners without authentication */

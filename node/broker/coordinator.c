@@ -1,6 +1,8 @@
 /* One coordinator: it loads the groups of a partition, answers for them, has their records written
  * and keeps the log small. */
 #include "broker/groups.h"
+#include "broker/txn_shard.h"
+#include "broker/txn_state.h"
 
 #include "base/log.h"
 
@@ -120,6 +122,8 @@ static void coordinator_trim(struct broker *b, struct coordinator *c)
 void coordinator_serve(struct broker *b, struct coordinator *c)
 {
     group_shard_committed(c->shard, c->partition->high_watermark, b->now_ms, &b->group_out);
+    txn_coordinator_stored(c->transactions, group_shard_stored(c->shard), txn_now(b));
+    b->txn->markers_moved |= c->partition->outcomes != NULL; /* some wait for offsets */
     groups_deliver(b);
     coordinator_trim(b, c);
     coordinator_write(b, c);
@@ -232,6 +236,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     struct group_stats stats;
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
+    txn_shard_loaded(b, c);
     coordinator_forget_gone(b, c);
     group_shard_stats(c->shard, &stats);
     metric_observe(&b->metrics.group_load, b->now_ms - c->began_ms);
@@ -306,6 +311,7 @@ void coordinator_drop_shard(struct broker *b, struct coordinator *c)
     struct group_stats stats;
     group_shard_stats(c->shard, &stats);
     groups_add_stats(&b->groups_gone, &stats);
+    txn_shard_drop(b, c);
     group_shard_free(c->shard);
     c->shard = NULL;
     c->read_id = 0;

@@ -39,3 +39,15 @@ void effects_free(struct effects *fx)
     mem_free(fx->effect);
     *fx = (struct effects){0};
 }
+
+void broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request)
+{
+    struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
+    e->node = to->id;
+    e->host = arena_copy(&b->fx->arena, to->replica_host);
+    e->port = to->replica_port;
+    e->parts_n = 1;
+    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
+    e->part->buf = request;
+    e->part->bytes = buf_bytes(request);
+}

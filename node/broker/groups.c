@@ -257,8 +257,10 @@ void groups_check_invariants(const struct broker *b)
         ASSERT(!c->shard || group_shard_is_loaded(c->shard) == (c->state == COORDINATOR_SERVES));
         ASSERT(!c->dirty || b->groups_dirty);
         ASSERT(!c->held || c->waits_room);
-        if (c->state == COORDINATOR_SERVES)
-            group_shard_check_invariants(c->shard);
+        if (c->state != COORDINATOR_SERVES)
+            continue;
+        group_shard_check_invariants(c->shard);
+        txn_coordinator_check_invariants(c->transactions);
     }
     ASSERT(b->group_out.n == 0);
 }

@@ -8,6 +8,7 @@
 
 #include "broker/catalogue_wait.h"
 #include "broker/partition.h"
+#include "txn/coordinator.h"
 
 enum coordinator_state {
     COORDINATOR_LOADS,
@@ -18,7 +19,9 @@ enum coordinator_state {
 struct coordinator {
     struct coordinator *next; /* in the broker's list */
     struct partition *partition;
-    struct group_shard *shard; /* owned; NULL: failed */
+    struct group_shard *shard;            /* owned; NULL: failed */
+    struct txn_coordinator *transactions; /* owned; while it serves (txn_shard.h) */
+    struct broker *broker;                /* for what that one asks */
     enum coordinator_state state;
     bool dirty; /* looked at before the step ends */
     /* While it loads: */

@@ -116,6 +116,16 @@ enum {
     BROKER_STILL_MS = 1500,
     /* FindCoordinator waits this long for the topic to be made. */
     BROKER_GROUP_TOPIC_WAIT_MS = 2000,
+    BROKER_TXN_TIMEOUT_MAX_MS = 900000,
+    BROKER_TXN_WAIT_MS = 5000, /* of a request for its transaction's coordinator */
+    /* A partition asks a coordinator so long, while others wait behind the batch; again when it has
+     * heard nothing; and when it was told to. */
+    BROKER_TXN_ASK_MS = 1000,
+    BROKER_TXN_ASK_AGAIN_MS = 100,
+    BROKER_TXN_ASK_SOON_MS = 2,
+    BROKER_TXN_POSTS_MAX = 2000,        /* in one frame */
+    BROKER_TXN_ABORTS_MAX = 100,        /* partitions in an operator's WriteTxnMarkers */
+    BROKER_TXN_LISTED_BYTES = 64 << 20, /* of an answer that describes producers or transactions */
     /* Bytes of a topic name (Kafka's limit: file names). */
     BROKER_TOPIC_NAME_MAX = 249,
 };

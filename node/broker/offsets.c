@@ -10,6 +10,8 @@ static void watermark_rise(struct broker *b, struct partition *p, int64_t offset
         return;
     p->high_watermark = offset;
     plog_set_high_watermark(b->store, p->log, offset);
+    if (p->outcomes)
+        txn_outcomes_settle(p->outcomes, offset);
     partition_note(b, p, CHANGED_WATERMARK);
 }
 

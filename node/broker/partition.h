@@ -30,6 +30,7 @@ enum partition_change {
     CHANGED_WISH = 1 << 3,      /* followers are to raise their log start */
     CHANGED_ROLE = 1 << 4,      /* another leader epoch */
     CHANGED_ISR = 1 << 5,
+    CHANGED_PERMIT = 1 << 6, /* which transactions may write (txn_gate.h) */
 };
 
 enum partition_role {
@@ -77,6 +78,7 @@ struct partition {
     int64_t copy_from, copy_to; /* fetcher_copy.c: this round; -1: none yet */
     bool copy_free;             /* ... and it is held no more */
     struct txn_producers *producers;
+    struct txn_outcomes *outcomes; /* owned; NULL: it has seen no transaction */
     int64_t put_off_ms;            /* a batch was told to come again last; so are those behind it */
     int16_t put_off_error;         /* ... and so they are told */
     uint64_t replay_id;            /* its name in the replay memory */

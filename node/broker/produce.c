@@ -282,6 +282,54 @@ static int16_t part_sequence(struct broker *b, struct produce_part *part, struct
     return sequence_returned(b, part->partition, &part->batch, stored, message);
 }
 
+/* 0: it is in no transaction and need not be, or in one that may write here. */
+static int16_t part_gate(struct broker *b, struct produce_part *part)
+{
+    const struct wire_batch *batch = &part->batch;
+    if (part->gate.id.p)
+        return gate_check(b, part->partition, part->row, &part->gate);
+    if (batch->producer_id < 0 || !part->partition->outcomes)
+        return 0;
+    struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
+    return w.last.epoch > batch->producer_epoch ? WIRE_E_PRODUCER_FENCED
+           : w.open_offset >= 0                 ? WIRE_E_INVALID_TXN_STATE
+                                                : 0;
+}
+
+static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
+{
+    if (error == WIRE_E_COORDINATOR_NOT_AVAILABLE) {
+        part_put_off(b, part, "the coordinator of the transaction does not answer; try again");
+        return;
+    }
+    sequence_refused(part->partition, &part->batch);
+    if (error == WIRE_E_PRODUCER_FENCED)
+        produce_refuse(b, part, WIRE_E_INVALID_PRODUCER_EPOCH,
+                       "the producer is fenced: another has its transactional id, or its "
+                       "transaction has timed out");
+    else
+        produce_refuse(b, part, error, "the partition is not in the producer's open transaction");
+}
+
+/* Its transaction is the one that may write when it arrives, however long it waits then. */
+static int16_t part_enter_transaction(struct broker *b, struct produce_part *part, struct err *why)
+{
+    const struct wire_produce_request *req = part->row->request;
+    if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
+        return 0;
+    if (!req->transactional_id.p || part->acks == 0) {
+        err_set(why, ERR_INVALID, "a transactional batch needs a transactional id, and an answer");
+        return WIRE_E_INVALID_TXN_STATE;
+    }
+    part->acks = -1; /* or it could be lost, and the rest commit */
+    part->gate = (struct txn_gate){.id = req->transactional_id,
+                                   .producer_id = part->batch.producer_id,
+                                   .epoch = part->batch.producer_epoch,
+                                   .number = -1};
+    gate_check(b, part->partition, part->row, &part->gate);
+    return 0;
+}
+
 /* The verdict is known and it is this batch's turn. In order: was it stored already (by sequence),
  * was it refused, is its sequence next, may this node still decide, are enough replicas in sync, is
  * there room, were its signatures seen. False: not yet. */
@@ -298,11 +346,16 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     const struct admit_job *job = part->job;
     struct txn_stored stored;
     const char *message = NULL;
+    int16_t gate = part_gate(b, part);
+    if (gate == TXN_WAIT)
+        return false;
     int16_t sequence = part_sequence(b, part, &stored, &message);
     if (part->redrives == 2 && !job->error) { /* only a question */
         produce_answer(b, part, 0);
     } else if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
+    } else if (gate) {
+        part_refuse_gate(b, part, gate);
     } else if (job && (job->error || job->away) && produce_may_be_in_time(b, job)) {
         part_put_off(b, part, clock_doubted);
     } else if (job && job->error) {
@@ -413,6 +466,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     int64_t max = t->contract ? b->config.max_request_bytes : t->max_message_bytes;
     int16_t malformed =
         admit_begin(records, part->row->header.api_version, max, &part->batch, &why);
+    if (!malformed)
+        malformed = part_enter_transaction(b, part, &why);
     /* A retry of what is stored is answered from memory, before anything is asked that may have
      * changed since: contract, grants, signatures, replicas, room. An operator who puts records
      * back hears again which of them are still refused, so they are judged first. With `once`

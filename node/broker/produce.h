@@ -4,6 +4,7 @@
 
 #include "broker/conn.h"
 #include "broker/partition.h"
+#include "broker/txn_gate.h"
 
 /* One partition's part of a Produce request, from arrival to answer. */
 enum part_state {
@@ -39,6 +40,7 @@ struct produce_part {
     bool other_time;   /* the clock is in doubt, and it was in vain by the first of the two times */
     struct once_question *question; /* to other partitions; in the row's arena */
     int64_t first_offset;           /* all its records are repeats: of the first copy; else -1 */
+    struct txn_gate gate;
     /* The answer. */
     int16_t error;
     int64_t base_offset;

@@ -5,6 +5,14 @@
 
 #include <stdio.h>
 
+/* Is something of its transaction refused for good? Not a batch that is only too large: clients
+ * split that. */
+static bool dooms(const struct produce_part *part)
+{
+    return part->error == WIRE_E_INVALID_RECORD || part->error == WIRE_E_POLICY_VIOLATION ||
+           (part->error && part->record_errors_n > 0);
+}
+
 void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
 {
     struct partition *p = part->partition;
@@ -18,6 +26,8 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         part->base_offset = part->append_time_ms = -1;
     if (error >= 0 && error < METRIC_ERRORS)
         b->metrics.produce_error[error]++;
+    if (part->gate.id.p && !part->gate.joins && dooms(part))
+        gate_doom(b, p, part);
     if (--part->row->left == 0)
         part->row->handler->resume(b, part->row);
 }

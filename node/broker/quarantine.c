@@ -61,24 +61,14 @@ static struct buf *quarantine_request(struct broker *b, const struct produce_par
     req.timeout_ms = BROKER_QUARANTINE_WAIT_MS;
     req.from_partition = part->partition->index;
     req.from_epoch = part->partition->leader_epoch;
+    req.transactional_id = part->gate.id;
+    req.from_transaction = part->gate.id.p ? part->gate.number : -1;
     bytes_clear(&b->out);
     size_t start = wire_begin_request(&b->out, &h);
     int code = wire_encode_request(WIRE_PRODUCE, PRODUCE_VERSION, &req, &b->out);
     ASSERT(code == 0);
     wire_end_frame(&b->out, start, 0);
     return buf_from(b->out.p, b->out.n);
-}
-
-static void quarantine_send_to(struct broker *b, const struct view_node *to, struct buf *request)
-{
-    struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
-    e->node = to->id;
-    e->host = arena_copy(&b->fx->arena, to->replica_host);
-    e->port = to->replica_port;
-    e->parts_n = 1;
-    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
-    e->part->buf = request;
-    e->part->bytes = buf_bytes(request);
 }
 
 const char *quarantine_send(struct broker *b, struct produce_part *part)
@@ -103,7 +93,7 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
         row_begin_own(b, buf_from(request->data + 4, request->n - 4));
         buf_unref(request);
     } else {
-        quarantine_send_to(b, to, request);
+        broker_peer_send(b, to, request);
     }
     return NULL;
 }
@@ -189,6 +179,23 @@ static bool quarantine_is_from_leader(const struct broker *b, const struct produ
            t->view->partition[i].leader_epoch == req->from_epoch;
 }
 
+/* Refused records belong to the transaction that sent them. */
+static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
+{
+    const struct wire_produce_request *req = part->row->request;
+    if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
+        return 0;
+    if (!req->transactional_id.p || req->from_transaction < 0)
+        return WIRE_E_INVALID_TXN_STATE;
+    if (!part->gate.id.p)
+        part->gate = (struct txn_gate){.id = req->transactional_id,
+                                       .producer_id = part->batch.producer_id,
+                                       .epoch = part->batch.producer_epoch,
+                                       .joins = true,
+                                       .number = req->from_transaction};
+    return gate_check(b, part->partition, part->row, &part->gate);
+}
+
 /* What a producer sends again after a lost answer comes here again with the same sequence. Those
  * between are not missing: they had nothing to refuse. */
 bool quarantine_decide(struct broker *b, struct produce_part *part)
@@ -196,6 +203,7 @@ bool quarantine_decide(struct broker *b, struct produce_part *part)
     struct partition *p = part->partition;
     struct txn_stored stored;
     struct err why = {0};
+    int16_t gate;
     if (wire_batch_parse(part->batch.bytes, &part->batch, &why) ||
         wire_batch_check(&part->batch, &why)) {
         produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
@@ -209,8 +217,11 @@ bool quarantine_decide(struct broker *b, struct produce_part *part)
     } else if ((part->acks == -1 && !replica_leader_accepts(p->lead)) || store_is_full(b->store) ||
                part->batch.bytes.n > store_room_max(b->store)) {
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, NULL);
-    } else if (store_room(b->store) < part->batch.bytes.n) {
+    } else if (store_room(b->store) < part->batch.bytes.n ||
+               (gate = quarantine_gate(b, part)) == TXN_WAIT) {
         return false;
+    } else if (gate) {
+        produce_refuse(b, part, gate, NULL);
     } else {
         produce_store(b, part, part->row->frame, &part->batch);
         produce_wait(b, part);

@@ -5,7 +5,9 @@
 #include "broker/rebuild.h"
 #include "broker/once_memory.h"
 #include "broker/sequence.h"
+#include "broker/stable.h"
 
+#include "base/codec.h"
 #include "base/log.h"
 #include "policy/quarantine.h"
 
@@ -14,7 +16,12 @@
 struct rebuild_producers {
     struct broker *b;
     struct partition *p;
+    struct bytes list; /* of the marker that was read last */
 };
+
+/* A note of a partition that has seen transactions: this version, the bytes of the producers' own
+ * note (4), that note, then the outcomes. */
+enum { NOTE_WITH_OUTCOMES = 2, NOTE_HEAD_BYTES = 8 };
 
 static bool rebuild_producer(void *arg, int64_t base_offset, struct slice bytes)
 {
@@ -23,26 +30,71 @@ static bool rebuild_producer(void *arg, int64_t base_offset, struct slice bytes)
     if (wire_batch_parse(bytes, &batch, NULL))
         return true;
     r->b->metrics.rebuilt_batches++;
-    if (batch.producer_id < 0)
-        return true;
-    struct txn_batch t = sequence_batch(&batch);
     /* Its silence counts from now, later than true: txn_lead makes up for it. */
-    txn_record(r->p->producers, &t, base_offset, -1, r->b->now_ms);
+    sequence_appended(r->b, r->p, &batch, base_offset);
+    if (r->p->outcomes)
+        txn_outcomes_settle(r->p->outcomes, plog_high_watermark(r->p->log));
     return true;
+}
+
+static bool take_list(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct wire_batch batch;
+    struct txn_marker marker;
+    (void)base_offset;
+    if (wire_batch_parse(bytes, &batch, NULL) == 0 && txn_marker_read(&batch, &marker))
+        bytes_add_slice(arg, marker.index);
+    return false;
+}
+
+static struct slice list_at(void *arg, int64_t offset)
+{
+    struct rebuild_producers *r = arg;
+    struct err err = {0};
+    bytes_clear(&r->list);
+    if (offset >= plog_start_offset(r->p->log) &&
+        plog_scan(r->b->store, r->p->log, offset, take_list, &r->list, &err))
+        log_event(LOG_ERROR, "broker", "aborted transactions are not all known",
+                  LOG_S("topic", r->p->topic->name), LOG_I("partition", r->p->index),
+                  LOG_T("why", err.msg));
+    return bytes_slice(&r->list);
+}
+
+static int note_decode(struct rebuild_producers *r, struct slice note, struct err *err)
+{
+    if (note.n < NOTE_HEAD_BYTES || be32_get(note.p) != NOTE_WITH_OUTCOMES)
+        return txn_decode(r->p->producers, note, r->b->now_ms, err);
+    size_t n = be32_get(note.p + 4), both = note.n - NOTE_HEAD_BYTES;
+    const uint8_t *at = note.p + NOTE_HEAD_BYTES;
+    bool whole =
+        n <= both && txn_outcomes_decode(partition_outcomes(r->b, r->p), slice_of(at + n, both - n),
+                                         list_at, r, r->b->now_ms);
+    bytes_free(&r->list);
+    if (!whole)
+        return err_set(err, ERR_CORRUPT, "the transactions' note is malformed");
+    txn_outcomes_settle(r->p->outcomes, plog_high_watermark(r->p->log));
+    return txn_decode(r->p->producers, slice_of(at, n), r->b->now_ms, err);
+}
+
+static void memories_empty(struct broker *b, struct partition *p)
+{
+    txn_producers_free(p->producers);
+    txn_outcomes_free(p->outcomes);
+    p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+    p->outcomes = NULL;
 }
 
 void rebuild_producers(struct broker *b, struct partition *p)
 {
     struct err err = {0};
-    struct rebuild_producers arg = {b, p};
+    struct rebuild_producers arg = {.b = b, .p = p};
     int64_t from = -1;
-    p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+    memories_empty(b, p);
     struct slice note = plog_note(p->log, &from);
-    if (note.p && txn_decode(p->producers, note, b->now_ms, &err)) {
+    if (note.p && note_decode(&arg, note, &err)) {
         log_event(LOG_ERROR, "broker", "producer note unreadable", LOG_S("topic", p->topic->name),
                   LOG_I("partition", p->index), LOG_T("why", err.msg));
-        txn_producers_free(p->producers);
-        p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+        memories_empty(b, p);
         note.p = NULL;
     }
     if (!note.p || from < plog_start_offset(p->log))
@@ -58,7 +110,13 @@ void rebuild_producers(struct broker *b, struct partition *p)
 void rebuild_note(struct broker *b, struct partition *p)
 {
     struct bytes note = {0};
+    if (p->outcomes)
+        bytes_add_be64(&note, (uint64_t)NOTE_WITH_OUTCOMES << 32);
     txn_encode(p->producers, &note);
+    if (p->outcomes) {
+        be32_put(note.p + 4, (uint32_t)(note.n - NOTE_HEAD_BYTES));
+        txn_outcomes_encode(p->outcomes, &note);
+    }
     p->noted_offset = plog_end_offset(p->log);
     p->note_after_bytes = note.n * 64 > BROKER_NOTE_BYTES ? note.n * 64 : BROKER_NOTE_BYTES;
     p->since_note_bytes = 0;
@@ -109,7 +167,10 @@ void rebuild_forget(struct broker *b, struct partition *p)
 /* Retention has passed the note: what the note does not say would be lost with the records. */
 void rebuild_start_moved(struct broker *b, struct partition *p)
 {
-    if (plog_start_offset(p->log) > p->noted_offset && txn_producers_count(p->producers) > 0)
+    if (p->outcomes)
+        txn_aborted_trim(txn_outcomes_aborted(p->outcomes), plog_start_offset(p->log));
+    if (plog_start_offset(p->log) > p->noted_offset &&
+        (p->outcomes || txn_producers_count(p->producers) > 0))
         rebuild_note(b, p);
 }
 
@@ -159,10 +220,7 @@ static bool rebuild_batch(void *arg, int64_t base_offset, struct slice bytes)
 
 void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch)
 {
-    if (batch->producer_id >= 0) {
-        struct txn_batch t = sequence_batch(batch);
-        txn_record(p->producers, &t, batch->base_offset, -1, b->now_ms);
-    }
+    sequence_appended(b, p, batch, batch->base_offset);
     if (p->replay_window_ms > 0) {
         struct rebuild_replay r = {
             .b = b, .p = p, .base_offset = batch->base_offset, .returned = is_returned(batch)};
@@ -208,9 +266,15 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
 {
     /* Mostly the batches that went are among the last of each producer; else the whole log is read
      * from the last note on. */
-    if (!txn_truncate(p->producers, plog_end_offset(p->log))) {
-        txn_producers_free(p->producers);
+    int64_t end = plog_end_offset(p->log);
+    if (p->outcomes && !txn_outcomes_truncate(p->outcomes, end)) {
         rebuild_producers(b, p);
+    } else if (!txn_truncate(p->producers, end)) {
+        struct txn_outcomes *kept = p->outcomes; /* it knows of records that are gone */
+        p->outcomes = NULL;
+        rebuild_producers(b, p);
+        txn_outcomes_free(p->outcomes);
+        p->outcomes = kept;
     }
     rebuild_note(b, p);
     once_memory_truncated(b, p);
@@ -226,8 +290,7 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
  * is told so, and begins anew; by what was known before, its next batch would look like a gap. */
 void rebuild_reset(struct broker *b, struct partition *p)
 {
-    txn_producers_free(p->producers);
-    p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+    memories_empty(b, p);
     rebuild_truncated(b, p, false);
 }
 

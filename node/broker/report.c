@@ -7,6 +7,7 @@
 #include "broker/once_memory.h"
 #include "broker/produce.h"
 #include "broker/start.h"
+#include "broker/transactions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -370,6 +371,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                b->view ? b->view->version : 0);
     metrics_replicas(b, out);
     groups_metrics(b, out);
+    transactions_metrics(b, out);
     metrics_store(b, out);
 }
 
@@ -410,6 +412,8 @@ static void check_partition(const struct broker *b, const struct partition *p)
 {
     ASSERT(plog_user(p->log) == p);
     txn_check_invariants(p->producers);
+    if (p->outcomes)
+        txn_outcomes_check_invariants(p->outcomes);
     ASSERT(plog_start_offset(p->log) <= plog_stable_offset(p->log));
     ASSERT(plog_stable_offset(p->log) <= plog_end_offset(p->log));
     for (const struct produce_part *part = p->admission.first; part; part = part->next) {

@@ -11,6 +11,7 @@
  * come in order then. */
 #include "broker/sequence.h"
 #include "broker/lease.h"
+#include "broker/stable.h"
 
 struct txn_batch sequence_batch(const struct wire_batch *batch)
 {
@@ -149,10 +150,18 @@ int16_t sequence_returned(struct broker *b, struct partition *p, const struct wi
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        int64_t base_offset)
 {
+    struct txn_marker marker;
     if (batch->producer_id < 0)
         return;
+    if (batch->attributes & WIRE_BATCH_CONTROL) {
+        if (txn_marker_read(batch, &marker))
+            txn_outcomes_marker(partition_outcomes(b, p), &marker, base_offset, b->now_ms);
+        return;
+    }
     struct txn_batch t = sequence_batch(batch);
     txn_record(p->producers, &t, base_offset, -1, b->now_ms);
+    if (batch->attributes & WIRE_BATCH_TRANSACTIONAL && batch->records_count > 0)
+        txn_outcomes_batch(partition_outcomes(b, p), batch->producer_id, base_offset, b->now_ms);
 }
 
 void sequence_tick(struct broker *b)
@@ -163,8 +172,12 @@ void sequence_tick(struct broker *b)
     struct map_iter it = {0};
     while (map_next(&b->topics_by_id, &it)) {
         const struct topic_row *t = it.value;
-        for (int32_t i = 0; i < t->partitions_n; i++)
-            if (t->partition[i])
-                txn_expire(t->partition[i]->producers, b->now_ms);
+        for (int32_t i = 0; i < t->partitions_n; i++) {
+            const struct partition *p = t->partition[i];
+            if (p)
+                txn_expire(p->producers, b->now_ms);
+            if (p && p->outcomes)
+                txn_outcomes_expire(p->outcomes, b->now_ms);
+        }
     }
 }

@@ -1,24 +1,35 @@
+/* A partition's memory of transactions, for readers. It is made when the first one comes. */
 #include "broker/stable.h"
 
 int64_t partition_stable_offset(const struct partition *p)
 {
-    return p->high_watermark;
+    int64_t open = p->outcomes ? txn_outcomes_first_open(p->outcomes, NULL) : INT64_MAX;
+    if (open >= p->high_watermark)
+        return p->high_watermark;
+    int64_t start = plog_start_offset(p->log); /* DeleteRecords may have cut into it */
+    return open > start ? open : start < p->high_watermark ? start : p->high_watermark;
 }
 
 bool partition_is_aborted(const struct partition *p, int64_t producer_id, int64_t offset)
 {
-    (void)p, (void)producer_id, (void)offset;
-    return false;
+    return p->outcomes && txn_aborted_has(txn_outcomes_aborted(p->outcomes), producer_id, offset);
 }
 
 int64_t partition_open_since(const struct partition *p, int64_t producer_id)
 {
-    (void)p, (void)producer_id;
-    return -1;
+    return txn_outcomes_writer(p->outcomes, producer_id).open_offset;
 }
 
 void partition_aborted(const struct partition *p, int64_t from, int64_t to, aborted_visit visit,
                        void *arg)
 {
-    (void)p, (void)from, (void)to, (void)visit, (void)arg;
+    if (p->outcomes)
+        txn_aborted_each(txn_outcomes_aborted(p->outcomes), from, to, visit, arg);
+}
+
+struct txn_outcomes *partition_outcomes(struct broker *b, struct partition *p)
+{
+    if (!p->outcomes)
+        p->outcomes = txn_outcomes_new(broker_random(b));
+    return p->outcomes;
 }

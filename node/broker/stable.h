@@ -20,4 +20,7 @@ typedef void (*aborted_visit)(void *arg, int64_t producer_id, int64_t first_offs
 void partition_aborted(const struct partition *p, int64_t from, int64_t to, aborted_visit visit,
                        void *arg);
 
+struct txn_outcomes *partition_outcomes(struct broker *b,
+                                        struct partition *p); /* made if need be */
+
 #endif

@@ -7,6 +7,7 @@
  * tells clients nothing. replica/leader.h has the rules. */
 #include "broker/start.h"
 #include "broker/fetcher.h"
+#include "broker/stable.h"
 
 #include "base/log.h"
 
@@ -80,7 +81,8 @@ void start_retain(struct broker *b)
             if (!p || !p->lead)
                 continue;
             int64_t offset = plog_retention_offset(p->log, b->now_ms);
-            start_wish(b, p, offset < p->high_watermark ? offset : p->high_watermark);
+            int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
+            start_wish(b, p, offset < stable ? offset : stable);
             start_raise(b, p); /* the ISR may be another one */
         }
     }

@@ -26,6 +26,7 @@
 #include "replica/leader.h"
 #include "timer/deadline.h"
 #include "txn/ids.h"
+#include "txn/outcomes.h"
 #include "txn/producer.h"
 #include "txn/replay.h"
 #include "wire/api.h"
@@ -43,6 +44,7 @@ struct logins;
 struct partition;
 struct produce_part;
 struct request_row;
+struct transactions;
 
 struct node_left {
     int32_t id;
@@ -156,6 +158,8 @@ struct broker {
     struct group_out group_out; /* answers of one call; empty between calls */
     struct group_stats groups_gone; /* counters of coordinators that ended */
 
+    struct transactions *txn; /* owned: txn_state.h */
+
     /* For handlers (the room kafka). */
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
@@ -165,6 +169,8 @@ struct broker {
 };
 
 struct effect *broker_effect(struct broker *b, enum effect_kind kind); /* appended, zeroed */
+/* A request with its length, which is taken, to the replica port of another node. */
+void broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request);
 static inline uint64_t broker_random(struct broker *b)
 {
     return random_next(&b->rng);

@@ -60,6 +60,7 @@ static void partition_free(struct broker *b, struct partition *p)
     once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);
+    txn_outcomes_free(p->outcomes);
     mem_free(p);
 }
 

@@ -37,8 +37,10 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
         deletes_moved(b, p);
     if (p->once && change & CHANGED_LOG)
         once_memory_moved(b, p);
-    if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK))
+    if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_PERMIT))
         produce_moved(b, p);
+    if (p->lead && p->outcomes && change & CHANGED_WATERMARK)
+        b->txn->markers_moved = true;
     if (p->waiters)
         tell_readers(b, p, change);
     if (p->coordinator && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_ISR))

@@ -3,5 +3,5 @@ writ_room(NAME group PURE
           consumed.c members.c groups.c record.c write.c modern_record.c
           rewrite.c expire.c answer.c reconcile.c mixed.c heartbeat.c modern_describe.c modern_load.c
           rebalance.c join.c sync.c describe.c offsets.c load.c cycle.c
-          shard.c
+          shard.c entry.c transaction.c
   USES base timer wire LIBS libpcre2-8)

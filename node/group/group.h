@@ -192,6 +192,9 @@ struct group_commit {
     int64_t retention_ms; /* as old clients wish (versions 2 to 4); 0 or less: by the setting */
     struct group_commit_item *item;
     size_t items_n;
+    /* Within a transaction: they wait for group_transaction_end. */
+    bool transactional;
+    int64_t producer_id, number;
 };
 /* Item errors are set at once; one reply follows with the error of all the others. (Also when none
  * is left.) */
@@ -215,6 +218,33 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
 void group_topic_gone(struct group_shard *s, struct slice topic, int64_t now_ms);
 /* It was deleted, and is back: what was read of it counts as committed now. */
 void group_topic_back(struct group_shard *s, struct slice topic, int64_t now_ms);
+
+/* ---- offsets within transactions ---- */
+
+/* Do offsets wait for this transaction of the producer, or for an earlier one? */
+bool group_transaction_has(const struct group_shard *s, int64_t producer_id, int64_t number);
+/* They are written as committed, or dropped. False: there is no memory for them now. */
+bool group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t number, bool commit,
+                           int64_t now_ms);
+/* May a transaction still change what is shown of it (KIP-447)? */
+bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct slice topic,
+                              int32_t partition);
+
+/* ---- entries: values by key, of others, in the same log ---- */
+
+/* In front of their keys, far from those that Kafka uses. */
+enum group_entry_kind { GROUP_ENTRY_TRANSACTION = 1000, GROUP_ENTRY_OFFSETS = 1001 };
+/* value NULL: it goes. Returns the number of its record. */
+uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,
+                         struct slice value);
+/* Ask before what can be refused: is the log keeping up, and is there memory for so many bytes
+ * more? Entries may take as much as groups, beside these. */
+bool group_entry_has_room(const struct group_shard *s, size_t more_bytes);
+void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
+                      void (*visit)(void *arg, struct slice name, struct slice value), void *arg);
+/* The number of the last record of any kind that is committed, and that is written. */
+uint64_t group_shard_stored(const struct group_shard *s);
+uint64_t group_shard_written(const struct group_shard *s);
 
 /* ---- whole groups ---- */
 

@@ -235,6 +235,19 @@ struct topic_gone {
     struct slice name; /* owned */
 };
 
+struct entries {
+    struct map by_key;
+    struct entry *first, *last; /* owned */
+    struct entry *rewrite;      /* the next that a rewrite looks at */
+    uint64_t memory_bytes, live_bytes;
+};
+
+struct waiting_offsets {
+    struct map by_producer; /* -> struct waiting, owned */
+    struct map places;      /* an offset's key -> how many transactions have it, owned */
+    struct waiting *shown_first, *shown_last; /* owned: ended, and their records not committed */
+};
+
 struct store {
     struct write_batch *first, *last; /* owned */
     struct write_batch *waiting;      /* the first that is not taken */
@@ -262,6 +275,8 @@ struct store {
     struct cursor walk; /* of group_walk */
 
     struct topic_gone *gone; /* owned */
+    struct entries entries;
+    struct waiting_offsets waiting_offsets;
 
     struct map aside; /* loading: modern_load.c */
     uint64_t aside_bytes;
@@ -454,6 +469,7 @@ void write_group_gone(struct group *g);
 /* Once more what the log holds already. */
 void write_offset_again(struct offset_row *row);
 void write_group_again(struct group *g);
+void write_entry(struct group_shard *s, struct slice value); /* its key is in store.key */
 /* Writes the group as members_encode says it now. false: it does not fit (GROUP_RECORD_MAX_BYTES)
  * or too much waits. told: members_stored is called later, exactly once and in the order of the
  * writes, when it is committed or when that has taken too long; not when the shard has resigned. */
@@ -480,6 +496,19 @@ void write_check_invariants(const struct group_shard *s);
 /* Once more one member of the new protocol whose last record is not behind after_seq; its bytes are
  * added. False: there is none. */
 bool modern_write_again(struct group *g, uint64_t after_seq, uint64_t *bytes);
+
+/* ---- entry.c ---- */
+int entry_load(struct group_shard *s, struct slice key, struct slice value, struct err *err);
+void entry_rewrite_next(struct group_shard *s);
+void entry_free_all(struct entries *all);
+
+/* ---- transaction.c: offsets that wait for the end of a transaction ---- */
+int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c);
+/* They are overtaken by a later commit, or deleted. NULL and -1 fit all. */
+void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slice topic,
+                          int32_t partition);
+void waiting_offsets_loaded(struct group_shard *s);
+void waiting_offsets_free(struct store *st);
 
 /* ---- rewrite.c ---- */
 void rewrite_step(struct group_shard *s);

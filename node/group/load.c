@@ -164,6 +164,8 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
         return load_group_record(s, r, err);
     if (kind == KEY_MEMBER)
         return modern_load_record(s, r, err);
+    if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS)
+        return entry_load(s, r->key, r->value, err);
     s->stats.records_skipped++;
     return 0;
 }
@@ -210,7 +212,10 @@ int group_shard_load(struct group_shard *s, struct slice batch, struct err *err)
     if (rv != 0)
         return ERR_INVALID;
     s->store->end_offset = wire_batch_last_offset(&b) + 1;
-    if (b.attributes & (WIRE_BATCH_CONTROL | WIRE_BATCH_TRANSACTIONAL)) {
+    if (b.attributes &
+        WIRE_BATCH_CONTROL) /* what a marker does to offsets has records of its own */
+        return 0;
+    if (b.attributes & WIRE_BATCH_TRANSACTIONAL) {
         s->stats.records_skipped += (uint64_t)b.records_count;
         return 0;
     }

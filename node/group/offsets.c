@@ -19,8 +19,13 @@ static int16_t commit_refusal(struct group_shard *s, int16_t version, const stru
     if (c->generation < 0 && g->state == GROUP_EMPTY)
         return 0;
     if (c->generation < 0 && c->member_id.n == 0 && c->group_instance_id.p == NULL)
-        return WIRE_E_UNKNOWN_MEMBER_ID;
-    return members_may_commit(g, c);
+        return c->transactional ? 0 : WIRE_E_UNKNOWN_MEMBER_ID; /* a producer from before KIP-447 */
+    int16_t error = members_may_commit(g, c);
+    /* Who gets its partitions next waits for the transaction, by require_stable. */
+    if (c->transactional && error == WIRE_E_REBALANCE_IN_PROGRESS)
+        return 0;
+    return c->transactional && error == WIRE_E_STALE_MEMBER_EPOCH ? WIRE_E_ILLEGAL_GENERATION
+                                                                  : error;
 }
 
 static int16_t item_refusal(const struct group_commit_item *item)
@@ -79,6 +84,7 @@ static void commit_write(struct group *g, const struct group_commit *c)
                                   .metadata = item->metadata,
                                   .expires_ms = expires ? time_ms + c->retention_ms : -1};
         write_offset(row, &value);
+        waiting_offsets_drop(s, g->id, item->topic, item->partition);
         s->stats.commits++;
     }
 }
@@ -100,13 +106,14 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
     else if (!write_has_room(s->store, need.record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) ||
              (need.memory_bytes > 0 && !group_has_room(s, need.memory_bytes)))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    else if (c->transactional && need.items_n > 0)
+        error = waiting_offsets_add(s, c);
     if (error != 0 || need.items_n == 0) {
         group_answer(out, call, error, NULL);
         return;
     }
-    if (g == NULL)
-        g = group_create(s, c->group_id);
-    commit_write(g, c);
+    if (!c->transactional)
+        commit_write(g ? g : group_create(s, c->group_id), c);
     write_await(s, call);
 }
 
@@ -218,6 +225,8 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
             item[i].error == 0 ? row_find(g, item[i].topic, item[i].partition) : NULL;
         if (row)
             write_offset_gone(row);
+        if (item[i].error == 0 && item[i].partition >= 0)
+            waiting_offsets_drop(s, g->id, item[i].topic, item[i].partition);
     }
     if (s->store->next_seq != before)
         write_await(s, call);
@@ -227,6 +236,7 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
 
 static void forget_topic(struct group_shard *s, struct slice topic)
 {
+    waiting_offsets_drop(s, SLICE_NULL, topic, -1);
     for (struct group *g = s->first; g; g = g->next) {
         struct topic_row *t = topic_row_find(g, topic);
         for (struct offset_row *row = t ? t->first : NULL; row; row = row->topic_next)
@@ -282,6 +292,7 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
     }
     for (struct offset_row *row = g->first_row; row; row = row->next)
         write_offset_gone(row);
+    waiting_offsets_drop(s, g->id, SLICE_NULL, -1);
     write_group_gone(g);
     write_await(s, call);
 }

@@ -20,6 +20,7 @@ void group_shard_rewrite(struct group_shard *s)
     st->rewrite_last_seq = UINT64_MAX;
     st->rewrite_base = -1;
     cursor_start(&st->rewrite, s);
+    st->entries.rewrite = st->entries.first;
 }
 
 static void rewrite_one(struct store *st, uint64_t *bytes)
@@ -52,7 +53,14 @@ void rewrite_step(struct group_shard *s)
         rewrite_one(st, &bytes);
         cursor_next(&st->rewrite);
     }
-    if (st->rewrite.group == NULL) {
+    uint64_t from = st->waiting_bytes;
+    for (size_t n = 0; n < GROUP_STEP_ROWS && !st->rewrite.group && st->entries.rewrite; n++) {
+        if (st->waiting_bytes - from >= GROUP_REWRITE_STEP_BYTES ||
+            !write_has_room(st, GROUP_RECORD_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
+            return;
+        entry_rewrite_next(s);
+    }
+    if (st->rewrite.group == NULL && st->entries.rewrite == NULL) {
         st->rewrite_last_seq = st->next_seq - 1;
         rewrite_committed(s);
     }
@@ -78,7 +86,7 @@ void rewrite_committed(struct group_shard *s)
 int64_t rewrite_deadline_ms(const struct group_shard *s)
 {
     const struct store *st = s->store;
-    bool idle = st->rewriting && st->rewrite.group && st->first == NULL;
+    bool idle = st->rewriting && st->rewrite_last_seq == UINT64_MAX && st->first == NULL;
     return idle ? s->now_ms + GROUP_STEP_MS : INT64_MAX;
 }
 

@@ -69,6 +69,9 @@ struct group_shard *group_shard_new(const struct group_config *config, int32_t i
     s->store = MEM_NEW(struct store);
     map_init(&s->store->aside, s->groups.seed ^ 3);
     s->store->next_seq = 1;
+    map_init(&s->store->entries.by_key, s->groups.seed ^ 3);
+    map_init(&s->store->waiting_offsets.by_producer, s->groups.seed ^ 4);
+    map_init(&s->store->waiting_offsets.places, s->groups.seed ^ 5);
     s->store->rewritten = -1;
     s->store->expiry_ms = INT64_MAX;
     return s;
@@ -81,6 +84,8 @@ void group_shard_free(struct group_shard *s)
     write_free(s);
     topics_gone_free(s->store);
     modern_load_free(s->store);
+    waiting_offsets_free(s->store);
+    entry_free_all(&s->store->entries);
     while (s->first)
         group_free(s->first);
     map_free(&s->groups);
@@ -106,6 +111,7 @@ void group_shard_loaded(struct group_shard *s, int64_t now_ms)
     s->store->expiry_ms = now_ms + GROUP_EXPIRE_EVERY_MS;
     s->store->time_off_ms = group_time_ms(s) - now_ms;
     members_loaded(s);
+    waiting_offsets_loaded(s);
     topics_gone_loaded(s);
 }
 
@@ -159,12 +165,12 @@ void group_shard_stats(const struct group_shard *s, struct group_stats *out)
     for (const struct group *g = s->first; g; g = g->next)
         out->members += g->members_n;
     out->pending_records = st->waiting_n;
-    out->memory_bytes = s->bytes + st->waiting_bytes;
+    out->memory_bytes = s->bytes + st->waiting_bytes + st->entries.memory_bytes;
 }
 
 uint64_t group_shard_live_bytes(const struct group_shard *s)
 {
-    return s->stats.live_bytes;
+    return s->stats.live_bytes + s->store->entries.live_bytes;
 }
 
 static void check_rows(const struct group *g, size_t *committed, uint64_t *live_bytes)

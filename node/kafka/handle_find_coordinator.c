@@ -1,10 +1,12 @@
-/* FindCoordinator (10): the node that leads the group's partition of __consumer_offsets. The first
- * one in a cluster makes that topic. There are no transactions yet: a transactional id is refused
- * as InitProducerId refuses it, so that a client says so at once. */
+/* FindCoordinator (10): the node that leads the partition of __consumer_offsets to which the group
+ * or transactional id belongs. The first one in a cluster makes that topic. While a node is too old
+ * for transactions these are refused as that node refuses them, with the controller's reason. */
 #include "broker/groups.h"
 #include "broker/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/vain.h"
+
+#include "base/log.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { SEVERAL = 4 }; /* the version from which a request names several keys */
@@ -26,7 +28,7 @@ static struct found find_group(const struct broker *b, const struct alive *alive
 {
     const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
     struct found none = {.error = WIRE_E_COORDINATOR_NOT_AVAILABLE,
-                         .message = "nobody coordinates the group now",
+                         .message = "nobody coordinates it now",
                          .node = nowhere};
     if (!groups_id_valid(key, true)) {
         none.error = WIRE_E_INVALID_GROUP_ID;
@@ -40,6 +42,21 @@ static struct found find_group(const struct broker *b, const struct alive *alive
         if (alive->node[i].id == leader)
             return (struct found){.node = alive->node[i]};
     return none;
+}
+
+/* row->work: why the cluster has no transactions; NULL: it is not known. */
+static struct found find_transaction(const struct broker *b, const struct request_row *row,
+                                     const struct alive *alive, struct slice key)
+{
+    if (!groups_id_valid(key, false))
+        return (struct found){WIRE_E_INVALID_REQUEST, "a transactional id has 1 to 1024 bytes",
+                              nowhere};
+    if (b->view->level >= VIEW_LEVEL_ONCE)
+        return find_group(b, alive, key);
+    if (row->work)
+        return (struct found){WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, row->work, nowhere};
+    return (struct found){WIRE_E_COORDINATOR_NOT_AVAILABLE,
+                          "it is not known yet whether every node has transactions", nowhere};
 }
 
 static int16_t find_refused(const struct broker *b, const struct request_row *row, struct slice key)
@@ -64,9 +81,7 @@ static struct found find_one(const struct broker *b, const struct request_row *r
     if (key_type == KEY_GROUP)
         return find_group(b, alive, key);
     if (key_type == KEY_TRANSACTION)
-        return (struct found){.error = WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                              .message = "transactions are not built yet",
-                              .node = nowhere};
+        return find_transaction(b, row, alive, key);
     return (struct found){
         .error = WIRE_E_INVALID_REQUEST, .message = "no such kind of coordinator", .node = nowhere};
 }
@@ -124,15 +139,46 @@ static bool find_may_any(const struct broker *b, const struct request_row *row)
     return false;
 }
 
+static void find_make_topic(struct broker *b, struct request_row *row)
+{
+    if (topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC)) || !groups_ask_topic(b, row, find_made))
+        find_answer(b, row);
+    else
+        row_set_deadline(b, row, BROKER_GROUP_TOPIC_WAIT_MS);
+}
+
+static void find_raised(struct broker *b, struct request_row *row, uint32_t part,
+                        const struct result *r)
+{
+    (void)part;
+    if (b->view->level >= VIEW_LEVEL_ONCE) {
+        find_make_topic(b, row);
+        return;
+    }
+    if (r->code != ERR_OK && r->code != ERR_UNAVAILABLE) {
+        const char *why =
+            r->code == ERR_CONFLICT
+                ? catalogue_message(r, &row->arena)
+                : "every node must be at this release or a later one; the controller is not";
+        row->work = arena_printf(&row->arena, "no transactions yet: %s", why);
+        log_event(LOG_WARN, "transactions", "a transactional producer is refused",
+                  LOG_T("why", why));
+    }
+    find_answer(b, row);
+}
+
 static void find_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_find_coordinator_request *req = row->request;
-    if (req->key_type != KEY_GROUP || !find_may_any(b, row) ||
-        topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC)) || !groups_ask_topic(b, row, find_made)) {
+    bool early = req->key_type == KEY_TRANSACTION && b->view->level < VIEW_LEVEL_ONCE;
+    bool may =
+        (req->key_type == KEY_GROUP || req->key_type == KEY_TRANSACTION) && find_may_any(b, row);
+    if (may && !early)
+        find_make_topic(b, row);
+    else if (may && catalogue_ask(b, request_new(REQUEST_LEVEL), row, 0, find_raised))
+        row_set_deadline(b, row, BROKER_GROUP_TOPIC_WAIT_MS);
+    else
         find_answer(b, row);
-        return;
-    }
-    row_set_deadline(b, row, BROKER_GROUP_TOPIC_WAIT_MS);
 }
 
 /* The catalogue is slow: the client asks again. */

@@ -1,17 +1,21 @@
-/* InitProducerId (22): ids come in blocks from the catalogue, each given out once. A transactional
- * id is refused: there are no transactions yet. For an idempotent producer that asks again, a new
- * id is the safe answer (KIP-360 raises epochs only for transactional ones). */
+/* InitProducerId (22): ids come in blocks from the catalogue, each given out once. For an
+ * idempotent producer that asks again, a new id is the safe answer; a transactional one gets the
+ * next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
 #include "kafka/handlers.h"
+#include "kafka/transaction.h"
 
-enum { IDS_LOW = BROKER_PRODUCER_IDS_BLOCK / 4 };
+enum { IDS_LOW = BROKER_PRODUCER_IDS_BLOCK / 4, FENCED_FROM = 4 };
 
-static void ids_answer(struct broker *b, struct request_row *row, int16_t error, int64_t id)
+static void init_try(struct broker *b, struct request_row *row);
+
+static void ids_answer(struct broker *b, struct request_row *row, int16_t error, int64_t id,
+                       int16_t epoch)
 {
     struct wire_init_producer_id_response resp = wire_init_producer_id_response_default;
     resp.error_code = error;
-    resp.producer_id = id;
-    resp.producer_epoch = error ? -1 : 0;
+    resp.producer_id = error ? -1 : id;
+    resp.producer_epoch = error ? -1 : epoch;
     row_answer(b, row, &resp);
 }
 
@@ -19,10 +23,12 @@ static void ids_answer(struct broker *b, struct request_row *row, int16_t error,
 static void ids_unlink(struct broker *b, struct request_row *row)
 {
     struct request_row *before = NULL, *at = b->ids_first;
-    while (at != row) {
+    while (at && at != row) {
         before = at;
         at = at->wait_next;
     }
+    if (!at) /* it waits for its coordinator */
+        return;
     if (before)
         before->wait_next = row->wait_next;
     else
@@ -40,7 +46,7 @@ static void ids_serve(struct broker *b)
         if (!b->ids_first)
             b->ids_last = NULL;
         row->wait_next = NULL;
-        ids_answer(b, row, 0, txn_ids_take(&b->ids));
+        init_try(b, row);
     }
 }
 
@@ -71,48 +77,74 @@ static void ids_arrived(struct broker *b, struct request_row *none, uint32_t par
         ids_ask(b);
 }
 
-/* Who may write to any topic may do it idempotently (KIP-679). */
-static int16_t ids_refused(const struct broker *b, const struct request_row *row,
-                           struct slice transactional_id)
+/* False: the row waits in line for the next block. */
+static bool ids_take(struct broker *b, struct request_row *row, int64_t *id)
 {
-    if (transactional_id.p) {
-        int16_t refused =
-            access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, transactional_id);
-        return refused ? refused : WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED; /* no offer */
+    bool has = txn_ids_left(&b->ids) > 0;
+    if (has) {
+        *id = txn_ids_take(&b->ids);
+    } else {
+        *(b->ids_last ? &b->ids_last->wait_next : &b->ids_first) = row;
+        b->ids_last = row;
+        row_set_deadline(b, row, BROKER_PRODUCER_IDS_WAIT_MS);
     }
-    if (!access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL))
-        return 0;
-    return access_cluster_refused(b, row, ACCESS_IDEMPOTENT_WRITE);
+    ids_ask(b);
+    return has;
+}
+
+static void init_transactional(struct broker *b, struct request_row *row)
+{
+    const struct wire_init_producer_id_request *req = row->request;
+    struct txn_init *init = row->work;
+    struct coordinator *c;
+    struct txn_call call;
+    int16_t error = transaction_call(b, row, req->transactional_id, req->producer_id,
+                                     req->producer_epoch, &c, &call);
+    if (!error && (req->producer_id < 0) != (req->producer_epoch < 0))
+        error = WIRE_E_INVALID_REQUEST;
+    if (!error)
+        error = txn_init(c->transactions, &call, init);
+    if (error == TXN_NEEDS_ID) {
+        if (!ids_take(b, row, &init->unused_id))
+            return;
+        error = txn_init(c->transactions, &call, init);
+    }
+    if (transaction_settled(b, row, c, FENCED_FROM, &error))
+        ids_answer(b, row, error, init->producer_id, init->epoch);
+}
+
+static void init_try(struct broker *b, struct request_row *row)
+{
+    int64_t id;
+    if (row->work)
+        init_transactional(b, row);
+    else if (ids_take(b, row, &id))
+        ids_answer(b, row, 0, id, 0);
 }
 
 static void init_producer_id_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_init_producer_id_request *req = row->request;
-    int16_t refused = ids_refused(b, row, req->transactional_id);
-    if (refused) {
-        ids_answer(b, row, refused, -1);
-        return;
+    int16_t refused = 0;
+    if (req->transactional_id.p) {
+        struct txn_init *init = row->work = arena_zalloc(&row->arena, 1, sizeof *init);
+        init->timeout_ms = req->transaction_timeout_ms;
+        init->unused_id = -1;
+    } else if (access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL)) {
+        /* Who may write to any topic may do it idempotently (KIP-679). */
+        refused = access_cluster_refused(b, row, ACCESS_IDEMPOTENT_WRITE);
     }
-    if (txn_ids_left(&b->ids) > 0) {
-        ids_answer(b, row, 0, txn_ids_take(&b->ids));
-        ids_ask(b);
-        return;
-    }
-    row->wait_next = NULL;
-    if (b->ids_last)
-        b->ids_last->wait_next = row;
+    if (refused)
+        ids_answer(b, row, refused, -1, -1);
     else
-        b->ids_first = row;
-    b->ids_last = row;
-    row_set_deadline(b, row, BROKER_PRODUCER_IDS_WAIT_MS);
-    ids_ask(b);
+        init_try(b, row);
 }
 
-/* The catalogue is away: every client tries again after 14. */
+/* The catalogue is away, or replicas are: every client tries again after 14. */
 static void init_producer_id_expire(struct broker *b, struct request_row *row)
 {
     ids_unlink(b, row);
-    ids_answer(b, row, WIRE_E_COORDINATOR_LOAD_IN_PROGRESS, -1);
+    ids_answer(b, row, WIRE_E_COORDINATOR_LOAD_IN_PROGRESS, -1, -1);
 }
 
 static bool init_producer_id_abandon(struct broker *b, struct request_row *row)
@@ -123,6 +155,7 @@ static bool init_producer_id_abandon(struct broker *b, struct request_row *row)
 
 const struct handler handler_init_producer_id = {
     .begin = init_producer_id_begin,
+    .resume = init_try,
     .expire = init_producer_id_expire,
     .abandon = init_producer_id_abandon,
 };

@@ -1,5 +1,6 @@
 /* OffsetFetch (9): one group up to version 7, several from version 8 (KIP-709), each from its own
- * coordinator on this node. There are no open transactions, so require_stable is always so. */
+ * coordinator on this node. With require_stable an offset that a transaction may still change is
+ * not told (KIP-447). */
 #include "broker/groups.h"
 #include "broker/ladder.h"
 #include "kafka/handlers.h"
@@ -46,6 +47,21 @@ static void offsets_of_retries(const struct broker *b, told_group *out)
     }
 }
 
+static void offsets_hold_back(struct coordinator *c, told_group *out)
+{
+    for (int32_t i = 0; i < out->topics_n; i++) {
+        const struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            struct wire_offset_fetch_response_group_partition *p = &t->partitions[k];
+            if (!group_offset_is_unstable(c->shard, out->group_id, t->name, p->partition_index))
+                continue;
+            p->committed_offset = p->committed_leader_epoch = -1;
+            p->metadata = SLICE_LIT("");
+            p->error_code = WIRE_E_UNSTABLE_OFFSET_COMMIT;
+        }
+    }
+}
+
 static void offsets_of(struct broker *b, struct request_row *row, const asked_group *in,
                        told_group *out)
 {
@@ -57,6 +73,8 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
         out->error_code = WIRE_E_NOT_COORDINATOR; /* the client asks another node who it is */
     else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
+    if (c && ((const struct wire_offset_fetch_request *)row->request)->require_stable)
+        offsets_hold_back(c, out);
     offsets_hide(b, row, in->topics_n >= 0, out);
     offsets_of_retries(b, out);
 }

@@ -7,6 +7,7 @@
 #include "broker/restore.h"
 #include "broker/sequence.h"
 #include "kafka/handlers.h"
+#include "kafka/transaction.h"
 
 enum { PRODUCE_BY_ID = 13 };
 
@@ -120,16 +121,14 @@ static void produce_finish(struct broker *b, struct request_row *row)
 }
 
 /* An error that concerns the request as a whole; 0: none. */
-static int16_t produce_request_error(const struct request_row *row)
+static int16_t produce_request_error(const struct broker *b, const struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
     if (!wire_api_serves(WIRE_PRODUCE, row->header.api_version))
         return WIRE_E_UNSUPPORTED_VERSION;
     if (req->acks != 0 && req->acks != 1 && req->acks != -1)
         return WIRE_E_INVALID_REQUIRED_ACKS;
-    if (req->transactional_id.p)
-        return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-    return 0;
+    return req->transactional_id.p ? transaction_refused(b, row, req->transactional_id) : 0;
 }
 
 static bool produce_unanswered(const struct conn *c, const struct request_row *row)
@@ -187,7 +186,7 @@ static void produce_begin(struct broker *b, struct request_row *row)
     quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
     if (c) /* at once: more may lie in its socket, and acks=0 has no answer */
         quotas_rest(b, c);
-    int16_t whole = produce_request_error(row);
+    int16_t whole = produce_request_error(b, row);
     bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
     bool by_id = row->header.api_version >= PRODUCE_BY_ID;
     if (by_id)

@@ -37,6 +37,7 @@ struct config {
     bool auto_create_topics;
     int64_t default_partitions;
     int64_t default_replicas;
+    int64_t transaction_max_timeout_ms;
     int64_t groups_partitions, group_initial_rebalance_delay_ms, group_min_session_timeout_ms,
         group_max_session_timeout_ms, group_max_members, offsets_retention_ms;
     int64_t group_memory_bytes, group_lag_ms;

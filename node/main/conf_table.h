@@ -169,6 +169,9 @@ KEY("group-lag-interval", group_lag_ms, DURATION, "5s", 0, SECONDS(3600), NULL, 
 KEY("offsets-retention", offsets_retention_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,      \
     "Committed offsets are kept so long after a group has lost its last member, or stopped "       \
     "reading their topic.")                                                                        \
+KEY("transaction-max-timeout", transaction_max_timeout_ms, DURATION, "15m", 1000, DAYS(7), NULL,   \
+    "Longest time that a producer may ask for its transactions. An open one holds up all who "     \
+    "read committed records of its partitions.")                                                   \
 SECTION("Limits")                                                                                  \
 KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,                               \
     "Budget of request bytes in memory. When it is used up, connections are not read from.")      \

@@ -318,6 +318,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .lease_checked = n->linked,
                    .groups = groups_config_of(c),
                    .groups_partitions = (int32_t)c->groups_partitions,
+                   .transaction_timeout_max_ms = (int32_t)c->transaction_max_timeout_ms,
                    .login_session_ms = c->login_lifetime_ms,
                    .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n->oidc},
                    .seed = seed[0]},

@@ -1,1 +1,4 @@
-writ_room(NAME txn PURE SOURCES producer.c ids.c replay.c once.c USES base)
+writ_room(NAME txn PURE
+          SOURCES producer.c ids.c replay.c once.c marker.c aborted.c outcomes.c post.c state.c ending.c
+                  requests.c coordinator.c
+          USES base timer wire)

@@ -14,6 +14,23 @@ enum {
     TXN_REPLAY_SWEEP = 8,   /* entries looked at for expiry with each insert */
 };
 
+enum {
+    TXN_PARTITIONS_MAX = 20000, /* of one transaction */
+    TXN_WAITERS_MAX = 4,        /* requests that wait for one transactional id */
+    /* A partition stays listed for so many transactions that do not use it, while they follow each
+     * other within TXN_TIDY_MS. */
+    TXN_LISTED_FOR = 8,
+    TXN_TIDY_MS = 100,
+    TXN_MARK_AGAIN_MS = 100, /* a marker that is not confirmed is asked for again: doubling up to */
+    TXN_MARK_AGAIN_MOST_MS = 800,
+    TXN_TICK_IDS = 1024, /* looked at in one step */
+    /* Whatever the clocks say, a new coordinator leaves an open transaction so long, and an id: */
+    TXN_GRACE_MS = 10000,
+    TXN_EXPIRY_LEAST_MS = 86400000,
+    TXN_WRITER_EXPIRY_MS = 86400000, /* a partition remembers a producer's last marker so long */
+    TXN_INDEX_EVERY = 256,           /* aborted transactions that one marker lists */
+};
+
 #define TXN_EXPIRY_DEFAULT_MS (INT64_C(7) * 86400000)
 
 #endif

@@ -353,6 +353,25 @@ size_t txn_producers_count(const struct txn_producers *t)
     return t->by_id.n;
 }
 
+void txn_each_producer(const struct txn_producers *t,
+                       void (*visit)(void *arg, const struct txn_producer_fact *f), void *arg)
+{
+    for (const struct producer *p = t->oldest; p; p = p->younger) {
+        struct txn_producer_fact f = {.id = p->id, .last_ms = p->last_ms};
+        expectation(p, &f.epoch, &f.last_sequence);
+        f.last_sequence = sequence_add(f.last_sequence, -1);
+        if (p->n) {
+            visit(arg, &f);
+        }
+    }
+}
+
+int16_t txn_epoch(const struct txn_producers *t, int64_t producer_id, int16_t unknown)
+{
+    const struct producer *p = find(t, producer_id);
+    return p && p->n ? p->epoch : unknown;
+}
+
 enum { NOTE_VERSION = 1, NOTE_HEADER_BYTES = 8, NOTE_PRODUCER_BYTES = 20, NOTE_BATCH_BYTES = 24 };
 
 void txn_encode(const struct txn_producers *t, struct bytes *out)

@@ -89,6 +89,18 @@ bool txn_truncate(struct txn_producers *t, int64_t end_offset);
 void txn_expire(struct txn_producers *t, int64_t now_ms);
 size_t txn_producers_count(const struct txn_producers *t);
 
+struct txn_producer_fact {
+    int64_t id;
+    int16_t epoch;
+    int32_t last_sequence;
+    int64_t last_ms; /* of its last batch, by now_ms */
+};
+/* Those of whom something is stored. */
+void txn_each_producer(const struct txn_producers *t,
+                       void (*visit)(void *arg, const struct txn_producer_fact *f), void *arg);
+/* Of its last batch; `unknown` when none is remembered. */
+int16_t txn_epoch(const struct txn_producers *t, int64_t producer_id, int16_t unknown);
+
 /* The memory as bytes: version 1, see docs/internals/txn.md. */
 void txn_encode(const struct txn_producers *t, struct bytes *out);
 /* Into an empty table; takes all that is there, also beyond producers_max. Silence counts from now:

@@ -88,7 +88,8 @@ static int check_producer(const struct wire_batch *b, struct err *err)
 {
     if (b->producer_id < -1)
         return err_set(err, ERR_INVALID, "producer id %lld", (long long)b->producer_id);
-    if (b->producer_id >= 0 && (b->producer_epoch < 0 || b->base_sequence < 0))
+    if (b->producer_id >= 0 &&
+        (b->producer_epoch < 0 || (b->base_sequence < 0 && !(b->attributes & WIRE_BATCH_CONTROL))))
         return err_set(err, ERR_INVALID, "producer id %lld with epoch %d and sequence %d",
                        (long long)b->producer_id, b->producer_epoch, (int)b->base_sequence);
     if (b->producer_id < 0 && (b->attributes & WIRE_BATCH_TRANSACTIONAL))

@@ -32,7 +32,7 @@ ROOMS = {
     "cli": ("controlplane", False, ["base", "schema", "sign", "policy", "audit", "asyncapi", "generate", "web"]),
     "wire": ("node", True, ["base"]),
     "log": ("node", True, ["base", "wire"]),
-    "txn": ("node", True, ["base", "wire"]),
+    "txn": ("node", True, ["base", "timer", "wire"]),
     "admit": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire"]),
     "replica": ("node", True, ["base"]),
     "timer": ("node", True, ["base"]),

@@ -21,6 +21,7 @@ writ_test(NAME broker_placement SOURCES test_placement.c USES world)
 writ_test(NAME broker_views SOURCES test_views.c USES world)
 writ_test(NAME broker_lease SOURCES test_lease.c USES world)
 writ_test(NAME broker_groups SOURCES test_groups.c USES world)
+writ_test(NAME broker_transactions SOURCES test_transactions.c USES world)
 # The same over many more histories.
 add_test(NAME broker_crash_long COMMAND test_broker_crash 1500)
 set_tests_properties(broker_crash_long PROPERTIES TIMEOUT 900 LABELS "unit;slow")

@@ -200,7 +200,7 @@ static void test_find(void **state)
     assert_int_equal(r->coordinators[2].node_id, -1);
     req.key_type = 1;
     r = world_call(w, c, WIRE_FIND_COORDINATOR, 4, &req);
-    assert_int_equal(r->coordinators[0].error_code, WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    assert_int_equal(r->coordinators[0].error_code, 0);
     /* A catalogue that does not answer: the client asks again. */
     world_free(w);
     w = open_world(3);

@@ -58,10 +58,6 @@ static void test_ids_are_never_given_twice(void **state)
         given++;
     }
     assert_int_equal(given, 1500);
-    struct wire_init_producer_id_request req = wire_init_producer_id_request_default;
-    req.transactional_id = SLICE_LIT("tx");
-    struct wire_init_producer_id_response *r = world_call(w, c, WIRE_INIT_PRODUCER_ID, 4, &req);
-    assert_int_equal(r->error_code, WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     world_free(w);
 }
 

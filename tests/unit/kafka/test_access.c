@@ -74,6 +74,16 @@ static void commit(struct world *w, uint64_t c, const char *group, const char *t
     assert_int_equal(r->topics[0].partitions[0].error_code, 0);
 }
 
+static void open_transaction(struct world *w, uint64_t c)
+{
+    struct wire_init_producer_id_request init = {SLICE_LIT("t"), 60000, -1, -1};
+    const struct wire_init_producer_id_response *r =
+        world_call(w, c, WIRE_INIT_PRODUCER_ID, 0, &init);
+    struct wire_add_partitions_to_txn_request_topic t = {SLICE_LIT("t"), &(int32_t){0}, 1};
+    struct wire_add_partitions_to_txn_request add = {SLICE_LIT("t"), r->producer_id, 0, &t, 1};
+    world_call(w, c, WIRE_ADD_PARTITIONS_TO_TXN, 0, &add);
+}
+
 static struct world *open_world(uint64_t seed)
 {
     allow_all();
@@ -86,6 +96,7 @@ static struct world *open_world(uint64_t seed)
     client_create_topic(w, c, "t", 1);
     assert_int_equal(client_produce_text(w, c, "t", 0, "x").error, 0);
     commit(w, c, "g", "t");
+    open_transaction(w, c);
     return w;
 }
 
@@ -227,11 +238,17 @@ static bool tells_refusal(const struct bytes *answer)
     return false;
 }
 
+/* Instead of refusing them. */
+static bool leaves_out(int16_t key)
+{
+    return key == WIRE_LIST_GROUPS || key == WIRE_LIST_TRANSACTIONS;
+}
+
 /* Would this request change what `look` sees? */
 static bool is_to_change(int16_t key, struct access_need need)
 {
     return (need.resource == ACCESS_TOPIC || need.resource == ACCESS_GROUP) &&
-           key != WIRE_INIT_PRODUCER_ID &&
+           key != WIRE_INIT_PRODUCER_ID && key != WIRE_ADD_PARTITIONS_TO_TXN &&
            (need.operation == ACCESS_WRITE || need.operation == ACCESS_CREATE ||
             need.operation == ACCESS_DELETE || need.operation == ACCESS_ALTER ||
             need.operation == ACCESS_ALTER_CONFIGS);
@@ -297,7 +314,7 @@ static void try_need(int16_t key, struct access_need need)
     judge.refuses = false;
     if (is_audited(w, api) != is_a_change(key))
         wrong += complain(api, "is in the audit log, or is not, against its kind", NULL);
-    if (!tells_refusal(&answer) && key != WIRE_LIST_GROUPS) /* which leaves them out */
+    if (!tells_refusal(&answer) && !leaves_out(key))
         wrong += complain(api, "does not refuse who may not", &answer);
     look(w, &after);
     if (!slice_eq(bytes_slice(&before), bytes_slice(&after)))
@@ -309,7 +326,7 @@ static void try_need(int16_t key, struct access_need need)
     judge.cluster = judge.create = false;
     bytes_clear(&answer);
     call(w, key, x.version, request, &answer);
-    if (tells_refusal(&answer) && need.resource != ACCESS_TRANSACTIONAL_ID) /* not offered */
+    if (tells_refusal(&answer))
         wrong += complain(api, "refuses who may", &answer);
     if (!judge.asked)
         wrong += complain(api, "does not ask for what it declares", &answer);
@@ -391,7 +408,7 @@ static void try_rules(const struct declaration *d)
     judge.rules = nothing;
     call(w, d->key, x.version, request, &answer);
     judge.rules = NULL;
-    if (!tells_refusal(&answer) && d->key != WIRE_LIST_GROUPS)
+    if (!tells_refusal(&answer) && !leaves_out(d->key))
         wrong += complain(api, "does not refuse by real rules", &answer);
     look(w, &after);
     if (!slice_eq(bytes_slice(&before), bytes_slice(&after)))
@@ -400,7 +417,7 @@ static void try_rules(const struct declaration *d)
     bytes_clear(&answer);
     call(w, d->key, x.version, request, &answer);
     judge.rules = NULL;
-    if (tells_refusal(&answer) && x.need.resource != ACCESS_TRANSACTIONAL_ID)
+    if (tells_refusal(&answer))
         wrong += complain(api, "refuses who has a grant", &answer);
     access_unref(nothing);
     access_unref(all);

@@ -1,0 +1,242 @@
+#include "broker/transactions.h"
+#include "broker/txn_gate.h"
+#include "broker/txn_markers.h"
+#include "broker/txn_shard.h"
+
+enum { POST_VERSION = 1 /* of WriteTxnMarkers */ };
+
+int16_t transactions_find(struct broker *b, struct slice id, struct coordinator **out)
+{
+    int16_t error = groups_find(b, id, false, out);
+    if (error == WIRE_E_INVALID_GROUP_ID)
+        return WIRE_E_INVALID_REQUEST;
+    if (error || !groups_may_be_old(b, *out))
+        return error;
+    *out = NULL; /* it might fence a producer that has a newer epoch from its successor */
+    return WIRE_E_NOT_COORDINATOR;
+}
+
+/* ---- messages that come ---- */
+
+static void refuse_question(struct broker *b, const struct wire_txn_post *post, int16_t error)
+{
+    struct wire_txn_post answer = *post;
+    if (post->kind < TXN_ASK || post->kind > TXN_DOOM)
+        return;
+    answer.kind = TXN_PERMIT;
+    answer.error_code = error;
+    txn_out_post(&b->txn->out, &answer);
+}
+
+static void coordinator_hear(struct broker *b, struct coordinator *c,
+                             const struct wire_txn_post *post)
+{
+    txn_hear(c->transactions, post, txn_now(b));
+    coordinator_mark(b, c);
+}
+
+void transactions_hear(struct broker *b, const struct wire_txn_post *post)
+{
+    struct coordinator *c;
+    if (post->kind == TXN_PERMIT) {
+        gate_hear(b, post);
+    } else if (post->kind == TXN_COMMIT || post->kind == TXN_ABORT) {
+        markers_hear(b, post);
+    } else if (post->kind == TXN_CANCEL) {
+        for (c = b->coordinators; c; c = c->next)
+            if (c->transactions)
+                coordinator_hear(b, c, post);
+    } else {
+        int16_t error = transactions_find(b, post->transactional_id, &c);
+        if (error)
+            refuse_question(b, post, error);
+        else
+            coordinator_hear(b, c, post);
+    }
+}
+
+/* ---- messages that go ---- */
+
+/* By this node's view; -1: nobody. */
+static int32_t post_node(const struct broker *b, const struct wire_txn_post *post)
+{
+    bool to_partition = post->kind < TXN_ASK;
+    const struct topic_row *t = to_partition ? topic_by_id(b, post->topic_id)
+                                             : topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    if (!t)
+        return -1;
+    int32_t n = t->view->partitions_n;
+    int32_t index = to_partition ? post->partition : group_shard_of(post->transactional_id, n);
+    return index >= 0 && index < n ? t->view->partition[index].leader : -1;
+}
+
+static void posts_send(struct broker *b, int32_t node, struct wire_txn_post *post, size_t n)
+{
+    const struct view_node *to = view_node_by_id(b->view, node);
+    struct wire_write_txn_markers_request req = wire_write_txn_markers_request_default;
+    struct wire_request_header h = {
+        .api_key = WIRE_WRITE_TXN_MARKERS, .api_version = POST_VERSION, .client_id = SLICE_LIT("")};
+    if (!to || to->replica_port <= 0)
+        return;
+    req.posts = post;
+    req.posts_n = (int32_t)n;
+    bytes_clear(&b->out);
+    size_t start = wire_begin_request(&b->out, &h);
+    int code = wire_encode_request(WIRE_WRITE_TXN_MARKERS, POST_VERSION, &req, &b->out);
+    ASSERT(code == 0);
+    wire_end_frame(&b->out, start, 0);
+    broker_peer_send(b, to, buf_from(b->out.p, b->out.n));
+}
+
+/* One frame for each node, in the order of the messages. node[] is used up. */
+static void posts_send_all(struct broker *b, struct txn_out *out, int32_t *node)
+{
+    struct wire_txn_post *same = arena_alloc(&out->arena, out->posts_n * sizeof *same);
+    for (size_t i = 0; i < out->posts_n; i++) {
+        int32_t to = node[i];
+        size_t n = 0;
+        for (size_t k = i; to >= 0 && k < out->posts_n && n < BROKER_TXN_POSTS_MAX; k++) {
+            if (node[k] != to)
+                continue;
+            same[n++] = out->post[k];
+            node[k] = -1;
+        }
+        if (n)
+            posts_send(b, to, same, n);
+    }
+}
+
+static void post_to_all(struct broker *b, struct wire_txn_post *post)
+{
+    for (size_t i = 0; i < b->view->nodes_n; i++)
+        if (b->view->node[i].id != b->config.node_id && !b->view->node[i].fenced)
+            posts_send(b, b->view->node[i].id, post, 1);
+    transactions_hear(b, post);
+}
+
+static void posts_carry(struct broker *b, struct txn_out *out)
+{
+    int32_t *node = arena_alloc(&out->arena, out->posts_n * sizeof *node);
+    for (size_t i = 0; i < out->posts_n; i++) {
+        struct wire_txn_post *post = &out->post[i];
+        node[i] = post->kind == TXN_CANCEL ? -1 : post_node(b, post);
+        if (post->kind == TXN_CANCEL) {
+            post_to_all(b, post);
+        } else if (node[i] == b->config.node_id) {
+            node[i] = -1;
+            transactions_hear(b, post);
+        } else if (node[i] < 0) { /* others wait behind the batch that asks */
+            refuse_question(b, post, WIRE_E_COORDINATOR_NOT_AVAILABLE);
+        }
+    }
+    posts_send_all(b, out, node);
+}
+
+bool transactions_step(struct broker *b)
+{
+    struct transactions *t = b->txn;
+    markers_step(b);
+    if (t->out.posts_n == 0 && t->out.woken_n == 0)
+        return false;
+    struct txn_out empty = t->taken;
+    t->taken = t->out;
+    t->out = empty;
+    if (t->taken.posts_n)
+        posts_carry(b, &t->taken);
+    for (size_t i = 0; i < t->taken.woken_n; i++) {
+        struct request_row *row = row_by_id(b, t->taken.woken[i]);
+        if (row && row->state == ROW_ACTIVE)
+            row->handler->resume(b, row);
+    }
+    txn_out_clear(&t->taken);
+    return true;
+}
+
+/* ---- time, life, metrics ---- */
+
+void transactions_tick(struct broker *b)
+{
+    gate_tick(b);
+    for (struct coordinator *c = b->coordinators; c; c = c->next) {
+        if (!c->transactions || txn_coordinator_deadline_ms(c->transactions) > b->now_ms)
+            continue;
+        txn_coordinator_tick(c->transactions, txn_now(b));
+        coordinator_mark(b, c);
+    }
+}
+
+int64_t transactions_deadline_ms(const struct broker *b)
+{
+    int64_t least = deadlines_next_ms(&b->txn->questions_due);
+    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
+        int64_t at = c->transactions ? txn_coordinator_deadline_ms(c->transactions) : INT64_MAX;
+        least = at < least ? at : least;
+    }
+    return least;
+}
+
+void transactions_free(struct broker *b)
+{
+    struct transactions *t = b->txn;
+    gate_free_all(b);
+    markers_free_all(b);
+    txn_out_free(&t->out);
+    txn_out_free(&t->taken);
+    mem_free(t);
+}
+
+static uint64_t oldest_open_ms(const struct broker *b)
+{
+    int64_t oldest_ms = b->now_ms;
+    struct map_iter it = {0};
+    while (map_next(&b->topics_by_id, &it)) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++) {
+            const struct partition *p = t->partition[i];
+            int64_t since_ms = b->now_ms;
+            if (p && p->lead && p->outcomes)
+                txn_outcomes_first_open(p->outcomes, &since_ms);
+            oldest_ms = since_ms < oldest_ms ? since_ms : oldest_ms;
+        }
+    }
+    return (uint64_t)(b->now_ms - oldest_ms);
+}
+
+void transactions_metrics(const struct broker *b, struct bytes *out)
+{
+    struct txn_stats all = b->txn->gone, one;
+    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
+        if (!c->transactions)
+            continue;
+        txn_coordinator_stats(c->transactions, &one);
+        txn_stats_add(&all, &one);
+        all.ids += one.ids;
+        all.open += one.open;
+        all.ending += one.ending;
+    }
+    const struct {
+        const char *name, *type, *help;
+        uint64_t value;
+    } line[] = {
+        {"writ_transactional_ids", "gauge", "Transactional ids coordinated here.", all.ids},
+        {"writ_transactions_open", "gauge", "Those with an open transaction.", all.open},
+        {"writ_transactions_ending", "gauge", "Those whose markers are not all stored yet.",
+         all.ending},
+        {"writ_transactions_committed_total", "counter", "Transactions committed.", all.commits},
+        {"writ_transactions_aborted_total", "counter", "Transactions aborted, by whomever.",
+         all.aborts},
+        {"writ_transactions_timed_out_total", "counter",
+         "Those that were aborted because their time was over, or by an operator.", all.timeouts},
+        {"writ_transactions_doomed_total", "counter",
+         "Transactions that could not commit because a record was refused.", all.dooms},
+        {"writ_transaction_questions_total", "counter",
+         "Times a partition had to ask a coordinator about a batch.", b->txn->asked},
+        {"writ_transaction_oldest_open_seconds", "gauge",
+         "For so long the oldest transaction has held up readers of a partition led here.",
+         oldest_open_ms(b) / 1000},
+    };
+    for (size_t i = 0; i < sizeof line / sizeof line[0]; i++) {
+        metric_head(out, line[i].name, line[i].type, line[i].help);
+        metric_line(out, line[i].name, NULL, line[i].value);
+    }
+}

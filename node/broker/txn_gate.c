@@ -1,0 +1,168 @@
+#include "broker/txn_gate.h"
+#include "broker/produce.h"
+#include "broker/stable.h"
+
+/* It is said again until it is answered, or its time is over. */
+struct question {
+    struct deadline due;
+    struct wire_txn_post post;
+    uint64_t row_id;           /* what follows lies in that row, and goes with it */
+    struct txn_gate *gate;     /* borrowed */
+    struct produce_part *part; /* borrowed; of TXN_DOOM */
+    int64_t until_ms;
+};
+
+static void question_again(struct broker *b, struct question *q, int64_t wait_ms)
+{
+    deadlines_remove(&b->txn->questions_due, &q->due);
+    deadlines_add(&b->txn->questions_due, &q->due, b->now_ms + wait_ms);
+}
+
+static void question_say(struct broker *b, struct question *q)
+{
+    txn_out_post(&b->txn->out, &q->post);
+    question_again(b, q, BROKER_TXN_ASK_AGAIN_MS);
+}
+
+static struct question *question_new(struct broker *b, const struct partition *p,
+                                     const struct request_row *row, struct txn_gate *g,
+                                     enum txn_post_kind kind)
+{
+    struct question *q = MEM_NEW(struct question);
+    q->post = wire_txn_post_default;
+    q->post.kind = (int8_t)kind;
+    q->post.transactional_id = g->id;
+    memcpy(q->post.topic_id, p->topic->id.bytes, sizeof q->post.topic_id);
+    q->post.partition = p->index;
+    q->post.producer_id = g->producer_id;
+    q->post.producer_epoch = g->epoch;
+    q->post.number = g->number;
+    q->post.question = (int64_t)++b->txn->next_question;
+    q->row_id = row->id;
+    q->gate = g;
+    q->until_ms = b->now_ms + BROKER_TXN_ASK_MS;
+    idmap_put(&b->txn->questions, b->txn->next_question, q);
+    b->txn->asked++;
+    question_say(b, q);
+    return q;
+}
+
+static void doom_end(struct produce_part *part, int16_t error)
+{
+    if (error != WIRE_E_COORDINATOR_NOT_AVAILABLE)
+        return; /* whatever else it is, that transaction will not commit */
+    part->error = WIRE_E_NOT_ENOUGH_REPLICAS;
+    part->error_message = "the coordinator of the transaction does not answer; try again";
+    part->record_errors_n = 0;
+}
+
+static void question_end(struct broker *b, struct question *q, int16_t error)
+{
+    struct request_row *row = row_by_id(b, q->row_id);
+    struct partition *p = txn_led(b, &q->post);
+    struct question was = *q;
+    idmap_remove(&b->txn->questions, (uint64_t)q->post.question);
+    deadlines_remove(&b->txn->questions_due, &q->due);
+    mem_free(q);
+    if (!row || row->state != ROW_ACTIVE)
+        return;
+    if (was.part) {
+        doom_end(was.part, error);
+        if (--row->left == 0)
+            row->handler->resume(b, row);
+        return;
+    }
+    was.gate->asking = false;
+    was.gate->error = error;
+    if (row->header.api_key != WIRE_PRODUCE)
+        row->handler->resume(b, row);
+    else if (p)
+        partition_note(b, p, CHANGED_PERMIT);
+}
+
+/* TXN_WAIT: what the partition knows does not tell. */
+static int16_t gate_look(const struct partition *p, struct txn_gate *g)
+{
+    int64_t permitted =
+        txn_outcomes_permitted(p->outcomes, g->producer_id, g->epoch, p->leader_epoch);
+    if (permitted >= 0 && (g->number < 0 || g->number == permitted)) {
+        g->number = permitted;
+        return 0;
+    }
+    struct txn_last last = txn_outcomes_writer(p->outcomes, g->producer_id).last;
+    if (last.epoch > g->epoch)
+        return WIRE_E_PRODUCER_FENCED;
+    return g->number >= 0 && last.number >= g->number ? WIRE_E_INVALID_TXN_STATE : TXN_WAIT;
+}
+
+int16_t gate_check(struct broker *b, struct partition *p, struct request_row *row,
+                   struct txn_gate *g)
+{
+    int16_t found = gate_look(p, g);
+    if (found != TXN_WAIT || g->error)
+        return found != TXN_WAIT ? found : g->error;
+    if (!g->asking)
+        question_new(b, p, row, g, g->joins ? TXN_JOIN : TXN_ASK);
+    g->asking = true;
+    return TXN_WAIT;
+}
+
+void gate_doom(struct broker *b, struct partition *p, struct produce_part *part)
+{
+    part->row->left++;
+    question_new(b, p, part->row, &part->gate, TXN_DOOM)->part = part;
+}
+
+static bool passes_soon(int16_t error)
+{
+    return error == WIRE_E_CONCURRENT_TRANSACTIONS || error == WIRE_E_NOT_COORDINATOR ||
+           error == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
+void gate_hear(struct broker *b, const struct wire_txn_post *post)
+{
+    struct partition *p = txn_led(b, post);
+    struct question *q =
+        post->question ? idmap_get(&b->txn->questions, (uint64_t)post->question) : NULL;
+    int16_t error = post->error_code;
+    if (p && !error && post->leader_epoch == p->leader_epoch) {
+        struct txn_permit permit = {post->number, post->after, post->leader_epoch,
+                                    post->producer_epoch};
+        txn_outcomes_permit(partition_outcomes(b, p), post->producer_id, &permit, b->now_ms);
+        if (p->admission.first)
+            partition_note(b, p, CHANGED_PERMIT);
+    }
+    if (!q)
+        return;
+    if (!row_by_id(b, q->row_id)) {
+        question_end(b, q, 0);
+        return;
+    }
+    /* A permit is of no use yet when its coordinator's view is behind, or a marker is. */
+    if (passes_soon(error) || (!error && !q->part && p && gate_look(p, q->gate) == TXN_WAIT))
+        question_again(b, q, BROKER_TXN_ASK_SOON_MS);
+    else
+        question_end(b, q, error);
+}
+
+void gate_tick(struct broker *b)
+{
+    struct deadline *d;
+    while ((d = deadlines_pop(&b->txn->questions_due, b->now_ms))) {
+        struct question *q = (struct question *)d;
+        if (b->now_ms >= q->until_ms || !row_by_id(b, q->row_id))
+            question_end(b, q, WIRE_E_COORDINATOR_NOT_AVAILABLE);
+        else
+            question_say(b, q);
+    }
+}
+
+void gate_free_all(struct broker *b)
+{
+    size_t at = 0;
+    struct question *q;
+    while ((q = idmap_next(&b->txn->questions, &at)))
+        mem_free(q);
+    idmap_free(&b->txn->questions);
+    deadlines_free(&b->txn->questions_due);
+}

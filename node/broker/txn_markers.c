@@ -1,0 +1,131 @@
+#include "broker/txn_markers.h"
+#include "broker/groups.h"
+#include "broker/rebuild.h"
+#include "broker/stable.h"
+
+/* What its coordinator is told when the marker is replicated. */
+struct marker_wait {
+    struct wire_txn_post post; /* owns its id */
+    int64_t offset;            /* that the high watermark must reach */
+    uint64_t record;           /* of groups: the last record of the offsets that it has committed */
+    int64_t until_ms;          /* then the coordinator has asked again */
+};
+
+bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
+{
+    struct txn_outcomes *o = partition_outcomes(b, p);
+    struct bytes index = {0}, batch = {0};
+    txn_aborted_due(txn_outcomes_aborted(o), &index);
+    m->index = bytes_slice(&index);
+    txn_marker_build(m, b->time_ms, &batch);
+    bool fits = !store_is_full(b->store) && store_room(b->store) >= batch.n;
+    if (fits) {
+        struct buf *buf = buf_from(batch.p, batch.n);
+        struct store_batch in = {.buf = buf,
+                                 .bytes = buf_bytes(buf),
+                                 .records_n = 1,
+                                 .max_timestamp_ms = b->time_ms,
+                                 .producer_id = m->producer_id,
+                                 .producer_epoch = m->epoch,
+                                 .base_sequence = -1};
+        int64_t offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+        txn_outcomes_marker(o, m, offset, b->now_ms);
+        rebuild_appended(b, p, batch.n);
+        buf_unref(buf);
+        if (p->coordinator)
+            p->coordinator->since_rewrite_bytes += batch.n;
+        if (p->admission.first)
+            partition_note(b, p, CHANGED_PERMIT);
+    }
+    m->index = SLICE_NULL;
+    bytes_free(&index);
+    bytes_free(&batch);
+    return fits;
+}
+
+static void marker_await(struct broker *b, const struct partition *p,
+                         const struct wire_txn_post *post, bool had)
+{
+    struct transactions *t = b->txn;
+    struct slice id = post->transactional_id;
+    struct marker_wait w = {.post = *post,
+                            .offset = plog_end_offset(p->log),
+                            .record =
+                                p->coordinator ? group_shard_written(p->coordinator->shard) : 0,
+                            .until_ms = b->now_ms + 2 * TXN_MARK_AGAIN_MOST_MS};
+    w.post.leader_epoch = p->leader_epoch;
+    w.post.kind = TXN_APPENDED;
+    txn_out_post(&t->out, &w.post);
+    w.post.kind = had ? TXN_STORED : TXN_STORED_EMPTY;
+    w.post.transactional_id = slice_of(mem_strndup((const char *)id.p, id.n), id.n);
+    MEM_ROOM(t->marker, t->markers_n, t->markers_cap, 16);
+    t->marker[t->markers_n++] = w;
+    /* A marker that comes again may be replicated already; and those that wait in vain must go. */
+    t->markers_moved |= w.offset <= p->high_watermark || t->marker[0].until_ms <= b->now_ms;
+}
+
+/* What cannot be done now is not answered: the coordinator says it again. */
+void markers_hear(struct broker *b, const struct wire_txn_post *post)
+{
+    struct partition *p = txn_led(b, post);
+    struct coordinator *c = p ? p->coordinator : NULL;
+    if (!p || (c && c->state != COORDINATOR_SERVES) || post->number < 0 || post->producer_id < 0 ||
+        post->producer_epoch < 0)
+        return;
+    struct txn_writer w = txn_outcomes_writer(p->outcomes, post->producer_id);
+    struct txn_marker m = {.producer_id = post->producer_id,
+                           .epoch = post->producer_epoch,
+                           .commit = post->kind == TXN_COMMIT,
+                           .coordinator_epoch = post->leader_epoch,
+                           .number = post->number};
+    if (m.number <= w.last.number) { /* it would end the next transaction */
+        m.had = m.number < w.last.number || w.last.had;
+    } else {
+        m.had =
+            w.open_offset >= 0 || (c && group_transaction_has(c->shard, m.producer_id, m.number));
+        if (!markers_append(b, p, &m))
+            return;
+    }
+    if (c) {
+        coordinator_mark(b, c);
+        if (!group_transaction_end(c->shard, m.producer_id, m.number, m.commit, b->now_ms))
+            return;
+    }
+    marker_await(b, p, post, m.had);
+}
+
+/* True: it waits no more. */
+static bool marker_look(struct broker *b, const struct marker_wait *w)
+{
+    const struct partition *p = txn_led(b, &w->post);
+    const struct coordinator *c = p ? p->coordinator : NULL;
+    if (!p || p->leader_epoch != w->post.leader_epoch || (c && c->state != COORDINATOR_SERVES))
+        return true;
+    if (p->high_watermark < w->offset || (c && group_shard_stored(c->shard) < w->record))
+        return b->now_ms >= w->until_ms;
+    txn_out_post(&b->txn->out, &w->post);
+    return true;
+}
+
+void markers_step(struct broker *b)
+{
+    struct transactions *t = b->txn;
+    size_t kept = 0;
+    if (!t->markers_moved)
+        return;
+    t->markers_moved = false;
+    for (size_t i = 0; i < t->markers_n; i++) {
+        if (marker_look(b, &t->marker[i]))
+            mem_free((void *)t->marker[i].post.transactional_id.p);
+        else
+            t->marker[kept++] = t->marker[i];
+    }
+    t->markers_n = kept;
+}
+
+void markers_free_all(struct broker *b)
+{
+    for (size_t i = 0; i < b->txn->markers_n; i++)
+        mem_free((void *)b->txn->marker[i].post.transactional_id.p);
+    mem_free(b->txn->marker);
+}

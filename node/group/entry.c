@@ -1,0 +1,131 @@
+/* Entries: values by key that share the shard's log, its write cycle and its rewrites, and that
+ * groups know nothing of. The last value of each is kept, for a rewrite to repeat. */
+#include "group/internal.h"
+
+#include "base/codec.h"
+
+/* Its owner has a row of it too. */
+enum { ENTRY_ROW_BYTES = 512, ENTRY_COPIES = 3 };
+
+struct entry {
+    struct slice key, value; /* owned; the key with its kind */
+    uint64_t seq;            /* of its last record; 0: it was read from the log */
+    struct entry *prev, *next;
+};
+
+static uint64_t entry_memory(size_t bytes)
+{
+    return ENTRY_ROW_BYTES + ENTRY_COPIES * (uint64_t)bytes;
+}
+
+static void entry_count(struct entries *all, const struct entry *e, bool comes)
+{
+    uint64_t memory = entry_memory(e->key.n + e->value.n),
+             live = record_bytes(e->key.n, e->value.n);
+    all->memory_bytes += comes ? memory : -memory;
+    all->live_bytes += comes ? live : -live;
+}
+
+static void entry_free(struct entries *all, struct entry *e)
+{
+    if (all->rewrite == e)
+        all->rewrite = e->next;
+    *(e->prev ? &e->prev->next : &all->first) = e->next;
+    *(e->next ? &e->next->prev : &all->last) = e->prev;
+    map_remove(&all->by_key, e->key);
+    entry_count(all, e, false);
+    slice_disown(&e->key);
+    slice_disown(&e->value);
+    mem_free(e);
+}
+
+static void entry_set(struct entries *all, struct slice key, struct slice value, uint64_t seq)
+{
+    struct entry *e = map_get(&all->by_key, key);
+    if (!value.p) {
+        if (e)
+            entry_free(all, e);
+        return;
+    }
+    if (e) {
+        entry_count(all, e, false);
+        slice_disown(&e->value);
+    } else {
+        e = MEM_NEW(struct entry);
+        e->key = slice_own(key);
+        e->prev = all->last;
+        *(e->prev ? &e->prev->next : &all->first) = e;
+        all->last = e;
+        map_put(&all->by_key, e->key, e);
+    }
+    e->value = slice_own(value);
+    e->seq = seq;
+    entry_count(all, e, true);
+}
+
+uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,
+                         struct slice value)
+{
+    struct store *st = s->store;
+    bytes_clear(&st->key);
+    bytes_add_be16(&st->key, (uint16_t)kind);
+    bytes_add_slice(&st->key, name);
+    write_entry(s, value);
+    entry_set(&st->entries, bytes_slice(&st->key), value, st->next_seq - 1);
+    return st->next_seq - 1;
+}
+
+bool group_entry_has_room(const struct group_shard *s, size_t more_bytes)
+{
+    return write_has_room(s->store, more_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) &&
+           (!more_bytes || s->store->entries.memory_bytes + entry_memory(more_bytes) <=
+                               s->config.memory_max_bytes);
+}
+
+void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
+                      void (*visit)(void *arg, struct slice name, struct slice value), void *arg)
+{
+    for (const struct entry *e = s->store->entries.first; e; e = e->next)
+        if (be16_get(e->key.p) == kind)
+            visit(arg, slice_of(e->key.p + 2, e->key.n - 2), e->value);
+}
+
+uint64_t group_shard_stored(const struct group_shard *s)
+{
+    return s->store->committed_seq;
+}
+
+uint64_t group_shard_written(const struct group_shard *s)
+{
+    return s->store->next_seq - 1;
+}
+
+int entry_load(struct group_shard *s, struct slice key, struct slice value, struct err *err)
+{
+    struct entries *all = &s->store->entries;
+    uint64_t most = s->config.memory_max_bytes;
+    entry_set(all, key, value, 0);
+    if (all->memory_bytes <= most + most / 4)
+        return 0;
+    return err_set(err, ERR_LIMIT, "the transactions of this partition take more than %llu bytes",
+                   (unsigned long long)most);
+}
+
+void entry_rewrite_next(struct group_shard *s)
+{
+    struct store *st = s->store;
+    const struct entry *e = st->entries.rewrite;
+    st->entries.rewrite = e->next;
+    if (e->seq > st->rewrite_after_seq)
+        return;
+    bytes_clear(&st->key);
+    bytes_add_slice(&st->key, e->key);
+    write_entry(s, e->value);
+}
+
+void entry_free_all(struct entries *all)
+{
+    while (all->first)
+        entry_free(all, all->first);
+    map_free(&all->by_key);
+}

@@ -1,0 +1,39 @@
+#include "kafka/transaction.h"
+#include "kafka/access.h"
+
+int16_t transaction_refused(const struct broker *b, const struct request_row *row, struct slice id)
+{
+    if (b->view->level < VIEW_LEVEL_ONCE) /* as the older node answers */
+        return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
+    return refused ? refused : groups_id_valid(id, false) ? 0 : WIRE_E_INVALID_REQUEST;
+}
+
+int16_t transaction_call(struct broker *b, struct request_row *row, struct slice id,
+                         int64_t producer_id, int16_t epoch, struct coordinator **c,
+                         struct txn_call *call)
+{
+    int16_t error = transaction_refused(b, row, id);
+    *c = NULL;
+    *call = (struct txn_call){.request = row->id,
+                              .connection = row->conn ? row->conn->order : 0,
+                              .id = id,
+                              .producer_id = producer_id,
+                              .epoch = epoch,
+                              .now = txn_now(b)};
+    return error ? error : transactions_find(b, id, c);
+}
+
+bool transaction_settled(struct broker *b, struct request_row *row, struct coordinator *c,
+                         int16_t fenced_from, int16_t *error)
+{
+    if (c)
+        coordinator_mark(b, c);
+    if (*error == WIRE_E_PRODUCER_FENCED && row->header.api_version < fenced_from)
+        *error = WIRE_E_INVALID_PRODUCER_EPOCH;
+    if (*error == TXN_LATE && row->conn)
+        conn_close(b, row->conn, "its producer has ended a transaction by a newer connection");
+    if (*error == TXN_WAIT && !row->deadline.place)
+        row_set_deadline(b, row, BROKER_TXN_WAIT_MS);
+    return *error != TXN_WAIT && *error != TXN_LATE;
+}

@@ -1,0 +1,133 @@
+#include "txn/aborted.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "txn/limits.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { ITEM_BYTES = 32 };
+
+void txn_aborted_free(struct txn_aborted *a)
+{
+    mem_free(a->item);
+    mem_free(a->index);
+    *a = (struct txn_aborted){0};
+}
+
+/* The first whose marker is at or behind the offset. */
+static size_t first_from(const struct txn_aborted *a, int64_t offset)
+{
+    size_t low = 0, high = a->n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (a->item[middle].marker_offset < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+void txn_aborted_add(struct txn_aborted *a, const struct txn_abort *abort)
+{
+    if (a->n && a->item[a->n - 1].marker_offset >= abort->marker_offset)
+        return;
+    MEM_ROOM(a->item, a->n, a->cap, 8);
+    a->item[a->n++] = *abort;
+}
+
+void txn_aborted_add_list(struct txn_aborted *a, struct slice list)
+{
+    for (size_t at = 0; at + ITEM_BYTES <= list.n; at += ITEM_BYTES)
+        txn_aborted_add(a, &(struct txn_abort){(int64_t)be64_get(list.p + at),
+                                               (int64_t)be64_get(list.p + at + 8),
+                                               (int64_t)be64_get(list.p + at + 16),
+                                               (int64_t)be64_get(list.p + at + 24)});
+}
+
+/* A marker does not list its own transaction. */
+static size_t first_unlisted(const struct txn_aborted *a)
+{
+    return a->index_n ? first_from(a, a->index[a->index_n - 1]) : 0;
+}
+
+void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list)
+{
+    for (size_t i = first_unlisted(a); i < a->n; i++) {
+        bytes_add_be64(list, (uint64_t)a->item[i].producer_id);
+        bytes_add_be64(list, (uint64_t)a->item[i].first_offset);
+        bytes_add_be64(list, (uint64_t)a->item[i].marker_offset);
+        bytes_add_be64(list, (uint64_t)a->item[i].stable_offset);
+    }
+}
+
+void txn_aborted_due(const struct txn_aborted *a, struct bytes *list)
+{
+    if (a->n - first_unlisted(a) >= TXN_INDEX_EVERY)
+        txn_aborted_unlisted(a, list);
+}
+
+void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset)
+{
+    MEM_ROOM(a->index, a->index_n, a->index_cap, 4);
+    a->index[a->index_n++] = marker_offset;
+}
+
+void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset)
+{
+    a->n = first_from(a, end_offset);
+    while (a->index_n && a->index[a->index_n - 1] >= end_offset)
+        a->index_n--;
+}
+
+void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset)
+{
+    if (a->n && a->item[0].marker_offset < start_offset) {
+        size_t gone = first_from(a, start_offset);
+        a->n -= gone;
+        memmove(a->item, a->item + gone, a->n * sizeof *a->item);
+    }
+    size_t gone = 0;
+    while (gone < a->index_n && a->index[gone] < start_offset)
+        gone++;
+    a->index_n -= gone;
+    if (gone)
+        memmove(a->index, a->index + gone, a->index_n * sizeof *a->index);
+}
+
+static int by_first_offset(const void *x, const void *y)
+{
+    int64_t a = ((const struct txn_abort *)x)->first_offset;
+    int64_t b = ((const struct txn_abort *)y)->first_offset;
+    return (a > b) - (a < b);
+}
+
+void txn_aborted_each(const struct txn_aborted *a, int64_t from, int64_t to,
+                      void (*visit)(void *arg, int64_t producer_id, int64_t first_offset,
+                                    int64_t marker_offset),
+                      void *arg)
+{
+    struct txn_abort *found = NULL;
+    size_t n = 0, cap = 0;
+    for (size_t i = first_from(a, from); i < a->n && a->item[i].stable_offset < to; i++) {
+        if (a->item[i].first_offset >= to)
+            continue;
+        MEM_ROOM(found, n, cap, 16);
+        found[n++] = a->item[i];
+    }
+    if (n > 1)
+        qsort(found, n, sizeof *found, by_first_offset);
+    for (size_t i = 0; i < n; i++)
+        visit(arg, found[i].producer_id, found[i].first_offset, found[i].marker_offset);
+    mem_free(found);
+}
+
+bool txn_aborted_has(const struct txn_aborted *a, int64_t producer_id, int64_t offset)
+{
+    for (size_t i = first_from(a, offset); i < a->n && a->item[i].stable_offset <= offset; i++)
+        if (a->item[i].producer_id == producer_id)
+            return a->item[i].first_offset <= offset;
+    return false;
+}

@@ -1,0 +1,169 @@
+/* The coordinator as a whole: its life, its time, what is told of it. */
+#include "txn/internal.h"
+
+#define ID_OF(node, field) ((struct txn_id *)((char *)(node)-offsetof(struct txn_id, field)))
+
+struct txn_coordinator *txn_coordinator_new(const struct txn_coordinator_config *config)
+{
+    struct txn_coordinator *c = MEM_NEW(struct txn_coordinator);
+    c->config = *config;
+    map_init(&c->ids, config->seed);
+    return c;
+}
+
+void txn_coordinator_free(struct txn_coordinator *c)
+{
+    struct map_iter it = {0};
+    if (!c)
+        return;
+    while (map_next(&c->ids, &it))
+        id_free(c, it.value);
+    map_free(&c->ids);
+    deadlines_free(&c->timers);
+    deadlines_free(&c->storing);
+    bytes_free(&c->value);
+    arena_free(&c->arena);
+    mem_free(c);
+}
+
+void txn_coordinator_stored(struct txn_coordinator *c, uint64_t number, struct txn_time now)
+{
+    struct deadline *d;
+    c->now = now;
+    c->stored = number;
+    while ((d = deadlines_pop(&c->storing, (int64_t)number))) {
+        struct txn_id *t = ID_OF(d, storing);
+        if (!id_is_stored(c, t))
+            deadlines_add(&c->storing, d, (int64_t)t->needed);
+        else if (t->ending && t->mark_at_ms == INT64_MAX)
+            ending_mark(c, t);
+        else
+            id_wake(c, t);
+    }
+}
+
+static void time_out(struct txn_coordinator *c, struct txn_id *t)
+{
+    if (t->unsure) { /* a producer that merely has nothing to send is not fenced */
+        ending_begin(c, t, ENDING_PROBE_FENCE, t->result);
+        return;
+    }
+    c->stats.timeouts++;
+    ending_force(c, t);
+}
+
+/* A probe's record keeps all its partitions until it is through: who takes it over must hear
+ * each of them. */
+static void tidy(struct txn_coordinator *c, struct txn_id *t)
+{
+    t->tidy_at_ms = INT64_MAX;
+    if (t->ending > ENDING_DECIDED)
+        return;
+    for (size_t i = 0; i < t->places_n; i++)
+        t->place[i].listed = t->place[i].added;
+    id_write(c, t, false);
+}
+
+static void id_tick(struct txn_coordinator *c, struct txn_id *t)
+{
+    int64_t now_ms = c->now.now_ms;
+    if (t->ending && t->mark_at_ms <= now_ms)
+        ending_mark(c, t);
+    if (!t->ending && t->open && t->timeout_at_ms <= now_ms)
+        time_out(c, t);
+    if (t->tidy_at_ms <= now_ms)
+        tidy(c, t);
+    if (t->ending || t->open || t->expire_at_ms > now_ms) {
+        id_schedule(c, t);
+        return;
+    }
+    c->config.put(c->config.arg, t->name, SLICE_NULL);
+    map_remove(&c->ids, t->name);
+    id_free(c, t);
+}
+
+void txn_coordinator_tick(struct txn_coordinator *c, struct txn_time now)
+{
+    struct deadline *d;
+    c->now = now;
+    for (size_t n = 0; n < TXN_TICK_IDS && (d = deadlines_pop(&c->timers, now.now_ms)); n++)
+        id_tick(c, ID_OF(d, timer));
+}
+
+int64_t txn_coordinator_deadline_ms(const struct txn_coordinator *c)
+{
+    return deadlines_next_ms(&c->timers);
+}
+
+/* ---- what is told ---- */
+
+static struct txn_fact fact_of(const struct txn_id *t)
+{
+    static const char *const ended[] = {"Empty", "CompleteCommit", "CompleteAbort"};
+    bool commits = t->ending == ENDING_DECIDED && t->result == RESULT_COMMIT;
+    return (struct txn_fact){.id = t->name,
+                             .state = t->open     ? "Ongoing"
+                                      : commits   ? "PrepareCommit"
+                                      : t->ending ? "PrepareAbort"
+                                                  : ended[t->result],
+                             .producer_id = t->producer_id,
+                             .epoch = t->epoch,
+                             .timeout_ms = t->timeout_ms,
+                             .started_ms = t->open || t->ending ? t->started_ms : -1};
+}
+
+void txn_each(const struct txn_coordinator *c, void (*visit)(void *arg, const struct txn_fact *f),
+              void *arg)
+{
+    struct map_iter it = {0};
+    while (map_next(&c->ids, &it)) {
+        struct txn_fact fact = fact_of(it.value);
+        visit(arg, &fact);
+    }
+}
+
+bool txn_describe(const struct txn_coordinator *c, struct slice id, struct arena *a,
+                  struct txn_fact *fact, struct txn_partition **partition, size_t *n)
+{
+    const struct txn_id *t = map_get(&c->ids, id);
+    if (!t)
+        return false;
+    *fact = fact_of(t);
+    *partition = arena_zalloc(a, t->places_n, sizeof **partition);
+    *n = 0;
+    for (size_t i = 0; i < t->places_n; i++)
+        if (t->open ? t->place[i].added : t->place[i].unmarked)
+            (*partition)[(*n)++] = t->place[i].at;
+    return true;
+}
+
+void txn_coordinator_stats(const struct txn_coordinator *c, struct txn_stats *out)
+{
+    struct map_iter it = {0};
+    *out = c->stats;
+    out->ids = c->ids.n;
+    while (map_next(&c->ids, &it)) {
+        const struct txn_id *t = it.value;
+        out->open += t->open;
+        out->ending += t->ending != ENDING_NONE;
+    }
+}
+
+void txn_coordinator_check_invariants(const struct txn_coordinator *c)
+{
+    struct map_iter it = {0};
+    while (map_next(&c->ids, &it)) {
+        const struct txn_id *t = it.value;
+        size_t unmarked = 0;
+        for (size_t i = 0; i < t->places_n; i++) {
+            const struct place *p = &t->place[i];
+            ASSERT(place_find(t, &p->at) == p && (!p->added || (p->listed && t->open)));
+            unmarked += p->unmarked;
+        }
+        ASSERT(unmarked == t->unmarked_n && (t->ending || unmarked == 0));
+        ASSERT(t->timer.place && (id_is_stored(c, t) || t->storing.place));
+        /* No transaction hangs: something is due, or a record is on its way. */
+        ASSERT(!t->open || t->timeout_at_ms != INT64_MAX);
+        ASSERT(!t->ending || t->mark_at_ms != INT64_MAX || !id_is_stored(c, t));
+    }
+}

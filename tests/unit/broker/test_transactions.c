@@ -1,0 +1,518 @@
+/* Transactions on one broker, request by request: what is seen when, who is fenced, what a crash
+ * and a time-out leave behind. */
+#include "governed.h"
+
+#include "wire/error.h"
+
+#define T "t"
+
+struct app {
+    struct world *w;
+    uint64_t conn;
+    const char *id;
+    int64_t producer_id;
+    int16_t epoch;
+    int32_t sequence[4];
+};
+
+static int16_t find(struct world *w, uint64_t conn, const char *id, struct slice *message)
+{
+    struct wire_find_coordinator_request req = wire_find_coordinator_request_default;
+    req.key = slice_str(id);
+    req.key_type = 1;
+    const struct wire_find_coordinator_response *r =
+        world_call(w, conn, WIRE_FIND_COORDINATOR, 3, &req);
+    *message = r->error_message;
+    return r->error_code;
+}
+
+/* again: with the id and epoch that it has (KIP-360). */
+static int16_t init(struct app *p, int32_t timeout_ms, bool again)
+{
+    struct wire_init_producer_id_request req = {slice_str(p->id), timeout_ms,
+                                                again ? p->producer_id : -1, again ? p->epoch : -1};
+    const struct wire_init_producer_id_response *r =
+        world_call(p->w, p->conn, WIRE_INIT_PRODUCER_ID, 4, &req);
+    if (r->error_code == 0) {
+        p->producer_id = r->producer_id;
+        p->epoch = r->producer_epoch;
+        memset(p->sequence, 0, sizeof p->sequence);
+    }
+    return r->error_code;
+}
+
+static struct app producer(struct world *w, const char *id)
+{
+    struct app p = {.w = w, .conn = world_connect(w), .id = id};
+    struct slice message;
+    assert_int_equal(find(w, p.conn, id, &message), 0);
+    world_run_ms(w, 20);
+    assert_int_equal(init(&p, 60000, false), 0);
+    return p;
+}
+
+static int16_t add(struct app *p, const char *topic, int32_t partition)
+{
+    struct wire_add_partitions_to_txn_request_topic t = {
+        .name = slice_str(topic), .partitions = &partition, .partitions_n = 1};
+    struct wire_add_partitions_to_txn_request req = {.transactional_id = slice_str(p->id),
+                                                     .producer_id = p->producer_id,
+                                                     .producer_epoch = p->epoch,
+                                                     .topics = &t,
+                                                     .topics_n = 1};
+    const struct wire_add_partitions_to_txn_response *r =
+        world_call(p->w, p->conn, WIRE_ADD_PARTITIONS_TO_TXN, 3, &req);
+    return r->results[0].results[0].error_code;
+}
+
+static int16_t put(struct app *p, const char *topic, int32_t partition, const char *value)
+{
+    struct wire_batch_builder bb;
+    struct bytes batch = {0};
+    wire_batch_builder_init(&bb, WIRE_CODEC_NONE);
+    bb.attributes = WIRE_BATCH_TRANSACTIONAL;
+    bb.producer_id = p->producer_id;
+    bb.producer_epoch = p->epoch;
+    bb.base_sequence = p->sequence[partition];
+    wire_batch_builder_add(&bb, world_now_ms(p->w), SLICE_NULL, slice_str(value), NULL, 0);
+    assert_int_equal(wire_batch_builder_finish(&bb, &batch, NULL), 0);
+    struct wire_produce_request_partition part = {.index = partition,
+                                                  .records = bytes_slice(&batch)};
+    struct wire_produce_request_topic t = {
+        .name = slice_str(topic), .partition_data = &part, .partition_data_n = 1};
+    struct wire_produce_request req = wire_produce_request_default;
+    req.transactional_id = slice_str(p->id);
+    req.acks = -1;
+    req.timeout_ms = 5000;
+    req.topic_data = &t;
+    req.topic_data_n = 1;
+    int16_t error = client_outcome(world_call(p->w, p->conn, WIRE_PRODUCE, 9, &req)).error;
+    p->sequence[partition] += !error;
+    wire_batch_builder_free(&bb);
+    bytes_free(&batch);
+    return error;
+}
+
+static void write_to(struct app *p, int32_t partition, const char *value)
+{
+    assert_int_equal(add(p, T, partition), 0);
+    assert_int_equal(put(p, T, partition, value), 0);
+}
+
+static int16_t end(struct app *p, bool commit)
+{
+    struct wire_end_txn_request req = {slice_str(p->id), p->producer_id, p->epoch, commit};
+    const struct wire_end_txn_response *r = world_call(p->w, p->conn, WIRE_END_TXN, 3, &req);
+    return r ? r->error_code : WIRE_E_NETWORK_EXCEPTION;
+}
+
+static int16_t commit_offset(struct app *p, int64_t offset, int32_t generation, bool added)
+{
+    struct wire_add_offsets_to_txn_request adds = {slice_str(p->id), p->producer_id, p->epoch,
+                                                   SLICE_LIT("g")};
+    if (added) {
+        const struct wire_add_offsets_to_txn_response *r =
+            world_call(p->w, p->conn, WIRE_ADD_OFFSETS_TO_TXN, 3, &adds);
+        assert_int_equal(r->error_code, 0);
+    }
+    struct wire_txn_offset_commit_request_partition part = {.committed_offset = offset};
+    struct wire_txn_offset_commit_request_topic t = {
+        .name = SLICE_LIT(T), .partitions = &part, .partitions_n = 1};
+    struct wire_txn_offset_commit_request req = wire_txn_offset_commit_request_default;
+    req.transactional_id = adds.transactional_id;
+    req.group_id = adds.group_id;
+    req.producer_id = p->producer_id;
+    req.producer_epoch = p->epoch;
+    req.generation_id = generation;
+    req.topics = &t;
+    req.topics_n = 1;
+    const struct wire_txn_offset_commit_response *r =
+        world_call(p->w, p->conn, WIRE_TXN_OFFSET_COMMIT, 3, &req);
+    return r->topics[0].partitions[0].error_code;
+}
+
+/* The offset, or its error negated. */
+static int64_t offset(struct world *w, bool stable)
+{
+    struct wire_offset_fetch_request_topic t = {
+        .name = SLICE_LIT(T), .partition_indexes = &(int32_t){0}, .partition_indexes_n = 1};
+    struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
+    req.group_id = SLICE_LIT("g");
+    req.topics = &t;
+    req.topics_n = 1;
+    req.require_stable = stable;
+    const struct wire_offset_fetch_response *r =
+        world_call(w, world_connect(w), WIRE_OFFSET_FETCH, 7, &req);
+    const struct wire_offset_fetch_response_partition *p = &r->topics[0].partitions[0];
+    return p->error_code ? -p->error_code : p->committed_offset;
+}
+
+/* As Kafka's consumers decide it: a producer's batches are left out from the first offset of an
+ * aborted transaction to its marker. */
+static int64_t take_committed(const struct wire_fetch_response_partition *p, struct bytes *text)
+{
+    int64_t aborting[8], next = -1;
+    size_t n = 0;
+    int32_t told = 0;
+    struct wire_batch b;
+    for (struct slice rest = p->records; wire_batch_parse(rest, &b, NULL) == 0;
+         rest = slice_of(rest.p + b.bytes.n, rest.n - b.bytes.n)) {
+        struct wire_record_iter it;
+        struct wire_record r;
+        size_t at = 0;
+        next = wire_batch_last_offset(&b) + 1;
+        for (;
+             told < p->aborted_transactions_n && p->aborted_transactions[told].first_offset < next;
+             told++)
+            aborting[n++] = p->aborted_transactions[told].producer_id;
+        while (at < n && aborting[at] != b.producer_id)
+            at++;
+        bool control = b.attributes & WIRE_BATCH_CONTROL, aborted = at < n;
+        if (control && aborted)
+            aborting[at] = aborting[--n];
+        if (control || (aborted && b.attributes & WIRE_BATCH_TRANSACTIONAL))
+            continue;
+        wire_record_iter_init(&it, b.records, &b, false);
+        while (wire_record_next(&it, &r, NULL) == 1)
+            bytes_add_slice(text, r.value);
+    }
+    return next;
+}
+
+/* The values that a reader of committed records sees, one after the other. */
+static const char *seen(struct world *w, const char *topic, int32_t partition)
+{
+    struct wire_fetch_request_partition part = wire_fetch_request_partition_default;
+    struct wire_fetch_request_topic t = {
+        .topic = slice_str(topic), .partitions = &part, .partitions_n = 1};
+    struct wire_fetch_request req = wire_fetch_request_default;
+    struct bytes text = {0};
+    uint64_t conn = world_connect(w);
+    part.partition = partition;
+    part.partition_max_bytes = 1000;
+    req.isolation_level = 1;
+    req.topics = &t;
+    req.topics_n = 1;
+    world_run_ms(w, 20); /* markers follow the answer */
+    for (int i = 0; i < 10000 && part.fetch_offset >= 0; i++) {
+        const struct wire_fetch_response *r = world_call(w, conn, WIRE_FETCH, 11, &req);
+        assert_int_equal(r->responses[0].partitions[0].error_code, 0);
+        part.fetch_offset = take_committed(&r->responses[0].partitions[0], &text);
+    }
+    const char *all = arena_strdup(world_arena(w), slice_str(bytes_cstr(&text)));
+    bytes_free(&text);
+    return all;
+}
+
+static struct world *open_world(uint64_t seed)
+{
+    struct world *w = world_new(
+        &(struct world_options){.seed = seed, .governance_off = true, .groups_partitions = 2});
+    client_create_topic(w, world_connect(w), T, 3);
+    return w;
+}
+
+static void restart(struct app *p)
+{
+    world_crash(p->w);
+    world_start(p->w, NULL);
+    world_run_ms(p->w, 50);
+    p->conn = world_connect(p->w);
+}
+
+static void test_all_or_nothing(void **state)
+{
+    (void)state;
+    struct world *w = open_world(1);
+    struct app a = producer(w, "a"), b = producer(w, "b");
+    write_to(&a, 0, "1");
+    write_to(&a, 1, "2");
+    write_to(&b, 0, "3");
+    assert_int_equal(client_produce_text(w, a.conn, T, 0, "4").error, 0);
+    assert_int_equal(end(&b, true), 0);
+    assert_string_equal(seen(w, T, 0), ""); /* all wait for the oldest */
+    assert_int_equal(end(&a, false), 0);
+    assert_int_equal(end(&a, false), 0);
+    assert_int_equal(end(&a, true), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(end(&b, false), WIRE_E_INVALID_TXN_STATE);
+    write_to(&a, 0, "5");
+    write_to(&a, 1, "6");
+    assert_int_equal(end(&a, true), 0);
+    for (int life = 0; life < 2; life++, restart(&a)) {
+        assert_string_equal(seen(w, T, 0), "345");
+        assert_string_equal(seen(w, T, 1), "6");
+    }
+    world_free(w);
+}
+
+static void test_only_what_was_added(void **state)
+{
+    (void)state;
+    struct world *w = open_world(2);
+    struct app a = producer(w, "a");
+    assert_int_equal(put(&a, T, 0, "x"), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(add(&a, T, 3), WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+    assert_int_equal(add(&a, VIEW_GROUPS_TOPIC, 0), WIRE_E_TOPIC_AUTHORIZATION_FAILED);
+    write_to(&a, 0, "1");
+    assert_int_equal(put(&a, T, 1, "x"), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(commit_offset(&a, 5, -1, false), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(end(&a, true), 0);
+    assert_int_equal(put(&a, T, 0, "late"), WIRE_E_INVALID_TXN_STATE); /* KAFKA-14402 */
+    write_to(&a, 1, "2");
+    assert_int_equal(put(&a, T, 0, "late"), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(end(&a, true), 0);
+    assert_int_equal(client_produce_text(w, a.conn, T, 0, "3").error, 0);
+    assert_string_equal(seen(w, T, 0), "13");
+    world_free(w);
+}
+
+static void test_fencing(void **state)
+{
+    (void)state;
+    struct world *w = open_world(3);
+    struct app old = producer(w, "a");
+    write_to(&old, 0, "x");
+    struct app now = producer(w, "a");
+    assert_true(now.producer_id == old.producer_id && now.epoch > old.epoch);
+    assert_int_equal(put(&old, T, 0, "x"), WIRE_E_INVALID_PRODUCER_EPOCH);
+    assert_int_equal(put(&old, T, 1, "x"), WIRE_E_INVALID_PRODUCER_EPOCH);
+    assert_int_equal(add(&old, T, 0), WIRE_E_PRODUCER_FENCED);
+    assert_int_equal(end(&old, true), WIRE_E_PRODUCER_FENCED);
+    assert_int_equal(init(&old, 60000, true), WIRE_E_PRODUCER_FENCED);
+    struct app retry = now;
+    assert_int_equal(init(&now, 60000, true), 0);
+    assert_int_equal(init(&retry, 60000, true), 0); /* the answer was lost */
+    assert_int_equal(retry.epoch, now.epoch);
+    assert_int_equal(init(&retry, 900001, false), WIRE_E_INVALID_TRANSACTION_TIMEOUT);
+    write_to(&now, 0, "1");
+    assert_int_equal(end(&now, true), 0);
+    assert_string_equal(seen(w, T, 0), "1");
+    world_free(w);
+}
+
+static void test_late_end_by_an_older_connection(void **state)
+{
+    (void)state;
+    struct world *w = open_world(4);
+    struct app a = producer(w, "a"), late = a;
+    a.conn = world_connect(w);
+    write_to(&a, 0, "1");
+    assert_int_equal(end(&a, true), 0);
+    write_to(&a, 0, "x");
+    assert_int_equal(end(&late, true), WIRE_E_NETWORK_EXCEPTION);
+    assert_int_equal(end(&a, false), 0);
+    assert_string_equal(seen(w, T, 0), "1");
+    world_free(w);
+}
+
+static void test_time_out(void **state)
+{
+    (void)state;
+    for (int crashes = 0; crashes < 2; crashes++) {
+        struct world *w = open_world(5);
+        struct app a = producer(w, "a");
+        write_to(&a, 0, "1");
+        assert_int_equal(end(&a, true), 0);
+        write_to(&a, 0, "x"); /* no record says that this one has begun */
+        if (crashes)
+            restart(&a);
+        assert_int_equal(client_produce_text(w, a.conn, T, 0, "2").error, 0);
+        world_sleep_ms(w, 59000);
+        assert_string_equal(seen(w, T, 0), "1");
+        world_sleep_ms(w, 2000);
+        assert_string_equal(seen(w, T, 0), "12");
+        assert_int_equal(end(&a, true), WIRE_E_PRODUCER_FENCED);
+        assert_int_equal(init(&a, 60000, true), 0);
+        world_free(w);
+    }
+}
+
+/* The next coordinator cannot know whether another transaction has begun. */
+static void test_crash_between_transactions(void **state)
+{
+    (void)state;
+    struct world *w = open_world(6);
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "1");
+    assert_int_equal(end(&a, true), 0);
+    restart(&a);
+    assert_int_equal(end(&a, false), WIRE_E_INVALID_TXN_STATE);
+    write_to(&a, 0, "2");
+    assert_int_equal(end(&a, true), 0);
+    restart(&a);
+    world_sleep_ms(w, 120000);
+    write_to(&a, 0, "3"); /* who had nothing open is not fenced */
+    assert_int_equal(end(&a, true), 0);
+    write_to(&a, 0, "x");
+    restart(&a);
+    assert_int_equal(end(&a, false), 0);
+    write_to(&a, 0, "4");
+    restart(&a);
+    assert_int_equal(put(&a, T, 0, "5"), 0);
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, T, 0), "12345");
+    world_free(w);
+}
+
+static void test_offsets(void **state)
+{
+    (void)state;
+    struct world *w = open_world(7);
+    struct app a = producer(w, "a");
+    assert_int_equal(commit_offset(&a, 5, 3, true), WIRE_E_ILLEGAL_GENERATION);
+    assert_int_equal(commit_offset(&a, 5, -1, true), 0);
+    for (int life = 0; life < 2; life++, restart(&a)) {
+        assert_int_equal(offset(w, false), -1);
+        assert_int_equal(offset(w, true), -WIRE_E_UNSTABLE_OFFSET_COMMIT);
+    }
+    assert_int_equal(end(&a, true), 0);
+    assert_int_not_equal(offset(w, true), -1);
+    assert_int_equal(commit_offset(&a, 9, -1, true), 0);
+    assert_int_equal(end(&a, false), 0);
+    restart(&a);
+    assert_int_equal(offset(w, true), 5);
+    world_free(w);
+}
+
+/* Enough that the log of the coordinator is rewritten, and that markers carry the index. */
+static void test_many(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 1200 };
+    struct world *w = open_world(8);
+    char id[1000] = {0}, wanted[ROUNDS] = {0};
+    memset(id, 'a', sizeof id - 1);
+    struct app a = producer(w, id), open = producer(w, "c");
+    assert_int_equal(init(&open, 900000, false), 0);
+    write_to(&open, 1, "1");
+    assert_int_equal(commit_offset(&open, 7, -1, true), 0);
+    for (size_t i = 0, n = 0; i < ROUNDS; i++) {
+        bool commit = i % 3 == 0;
+        write_to(&a, 0, commit ? "c" : "x");
+        assert_int_equal(end(&a, commit), 0);
+        if (commit)
+            wanted[n++] = 'c';
+        world_forget(w);
+    }
+    world_sleep_ms(w, 4000);
+    assert_true(
+        client_list_offset(w, a.conn, VIEW_GROUPS_TOPIC, group_shard_of(slice_str(id), 2), -2) > 0);
+    assert_int_equal(group_shard_of(slice_str(id), 2), group_shard_of(SLICE_LIT("c"), 2));
+    assert_int_equal(group_shard_of(slice_str(id), 2), group_shard_of(SLICE_LIT("g"), 2));
+    restart(&open);
+    assert_string_equal(seen(w, T, 0), wanted);
+    assert_int_equal(end(&open, true), 0);
+    assert_string_equal(seen(w, T, 1), "1");
+    assert_int_equal(offset(w, true), 7);
+    world_free(w);
+}
+
+static struct world *governed_world(const char *mode)
+{
+    struct world *w = world_new(&(struct world_options){.seed = 9, .groups_partitions = 2});
+    world_apply(w, arena_printf(world_arena(w),
+                                "[{\"kind\":\"Team\",\"name\":\"a\"},{\"kind\":\"Producer\","
+                                "\"name\":\"p\",\"team\":\"a\","
+                                "\"topics\":[\"t\"],\"principals\":[\"anonymous\"]},{\"kind\":"
+                                "\"Topic\",\"name\":\"t\",\"team\":\"a\","
+                                "\"mode\":\"%s\",\"value\":{\"format\":\"json\",\"schema\":{"
+                                "\"type\":\"number\"}},\"partitions\":1}]",
+                                mode));
+    return w;
+}
+
+static void test_a_refused_record_dooms(void **state)
+{
+    (void)state;
+    struct world *w = governed_world("enforce");
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "1");
+    assert_int_equal(put(&a, T, 0, "true"), WIRE_E_INVALID_RECORD);
+    restart(&a);
+    assert_int_equal(end(&a, true), WIRE_E_INVALID_TXN_STATE);
+    assert_int_equal(end(&a, false), 0);
+    write_to(&a, 0, "2");
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, T, 0), "2");
+    world_free(w);
+}
+
+static void test_quarantined_records_share_its_fate(void **state)
+{
+    (void)state;
+    struct world *w = governed_world("quarantine");
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "true");
+    assert_string_equal(seen(w, "t.quarantine", 0), "");
+    assert_int_equal(end(&a, false), 0);
+    write_to(&a, 0, "null");
+    write_to(&a, 0, "1");
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, "t.quarantine", 0), "null");
+    assert_string_equal(seen(w, T, 0), "1");
+    world_free(w);
+}
+
+static void test_an_operator_aborts(void **state)
+{
+    (void)state;
+    struct world *w = open_world(10);
+    struct app a = producer(w, "a");
+    int32_t zero = 0;
+    write_to(&a, 0, "x");
+    write_to(&a, 1, "x");
+    struct wire_describe_producers_request_topic asked = {
+        .name = SLICE_LIT(T), .partition_indexes = &zero, .partition_indexes_n = 1};
+    const struct wire_describe_producers_response *found =
+        world_call(w, a.conn, WIRE_DESCRIBE_PRODUCERS, 0,
+                   &(struct wire_describe_producers_request){.topics = &asked, .topics_n = 1});
+    const struct wire_describe_producers_response_producer *p =
+        found->topics[0].partitions[0].active_producers;
+    assert_int_equal(p->current_txn_start_offset, 0);
+    struct wire_write_txn_markers_request_topic t = {
+        .name = SLICE_LIT(T), .partition_indexes = &zero, .partition_indexes_n = 1};
+    struct wire_write_txn_markers_request_marker m = {.producer_id = p->producer_id,
+                                                      .producer_epoch = (int16_t)p->producer_epoch,
+                                                      .topics = &t,
+                                                      .topics_n = 1};
+    const struct wire_write_txn_markers_response *r =
+        world_call(w, a.conn, WIRE_WRITE_TXN_MARKERS, 1,
+                   &(struct wire_write_txn_markers_request){.markers = &m, .markers_n = 1});
+    assert_int_equal(r->markers[0].topics[0].partitions[0].error_code, 0);
+    assert_int_equal(end(&a, true), WIRE_E_PRODUCER_FENCED);
+    assert_int_equal(client_produce_text(w, a.conn, T, 1, "1").error, 0);
+    assert_string_equal(seen(w, T, 1), "1"); /* the whole of it */
+    world_free(w);
+}
+
+static void test_not_beside_an_older_node(void **state)
+{
+    (void)state;
+    struct world *w =
+        world_new(&(struct world_options){.seed = 11, .governance_off = true, .older_node = true});
+    struct app p = {.w = w, .conn = world_connect(w), .id = "a"};
+    struct slice message;
+    assert_int_equal(find(w, p.conn, "a", &message), WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    assert_non_null(strstr(arena_strdup(world_arena(w), message), "node 2"));
+    assert_int_equal(init(&p, 60000, false), WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    world_free(w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_all_or_nothing),
+        cmocka_unit_test(test_only_what_was_added),
+        cmocka_unit_test(test_fencing),
+        cmocka_unit_test(test_late_end_by_an_older_connection),
+        cmocka_unit_test(test_time_out),
+        cmocka_unit_test(test_crash_between_transactions),
+        cmocka_unit_test(test_offsets),
+        cmocka_unit_test(test_many),
+        cmocka_unit_test(test_a_refused_record_dooms),
+        cmocka_unit_test(test_quarantined_records_share_its_fate),
+        cmocka_unit_test(test_an_operator_aborts),
+        cmocka_unit_test(test_not_beside_an_older_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
