@@ -127,6 +127,8 @@ struct plog {
     uint64_t run_from, run_to;
     uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
     bool large;              /* in the store's list */
+    bool was_read;           /* since its last run began */
+    int64_t reader_until_ms; /* its runs stay in memory for a reader */
 };
 
 /* ---- work under way ---- */
@@ -159,7 +161,8 @@ struct log_row {
     uint32_t parts_n, parts_cap;
     struct log_row *next, *prev; /* the store's list of file rows; next: free list */
     struct log_row *plog_next;
-    bool run; /* WRITE: what a run waits for */
+    bool run;    /* WRITE: what a run waits for */
+    bool unread; /* of a run: disk_op.unread */
     uint32_t slot;
 };
 
@@ -311,6 +314,8 @@ struct store {
     size_t large_n, large_cap;
     uint64_t sync_ns;       /* what a sync takes on this disk; 0: not known yet */
     size_t runs_n;          /* under way */
+    uint64_t flood_bytes;   /* of runs, beyond config.bypass_from_bytes a second, */
+    int64_t flood_ms;       /* at this time */
     bool runs_pause;        /* a snapshot waits for their end */
     bool names_wanted;      /* a run could not be: no checkpoint covers its segment's name */
     uint64_t snapshot;      /* number of the next one, from 1 */

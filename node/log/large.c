@@ -82,7 +82,30 @@ static struct run find_run(struct store *s, const struct plog *p)
     return r;
 }
 
-static void begin(struct store *s, struct plog *p, struct disk_ops *ops)
+/* Counts a run. Do they come faster than the page cache should take them? A bucket that leaks. */
+static bool floods(struct store *s, uint64_t bytes, int64_t now_ms)
+{
+    uint64_t burst = s->config.bypass_from_bytes * LOG_FLOOD_MS / 1000;
+    uint64_t past_ms = (uint64_t)(now_ms - s->flood_ms);
+    uint64_t gone = s->config.bypass_from_bytes * (past_ms < 1000 ? past_ms : 1000) / 1000;
+    uint64_t level = (s->flood_bytes > gone ? s->flood_bytes - gone : 0) + bytes;
+    s->flood_bytes = level < 2 * burst ? level : 2 * burst;
+    s->flood_ms = now_ms;
+    return s->flood_bytes > burst;
+}
+
+/* The time counts from the first run after a read: who waits at the end of a quiet partition has
+ * no reason to read again before. */
+static bool has_reader(struct plog *p, int64_t now_ms)
+{
+    if (p->was_read) {
+        p->was_read = false;
+        p->reader_until_ms = now_ms + LOG_READER_MS;
+    }
+    return now_ms < p->reader_until_ms;
+}
+
+static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops)
 {
     if (log_active(p)->began > s->snapshot_kept) { /* else those before it are covered too */
         s->names_wanted = true;
@@ -111,6 +134,10 @@ static void begin(struct store *s, struct plog *p, struct disk_ops *ops)
     }
     ASSERT(p->row_pack == p->row_last && p->row_last->bytes == run.bytes);
     p->row_last->run = true;
+    bool flood = floods(s, run.bytes, now_ms), read = has_reader(p, now_ms);
+    /* Alone: a kernel may hold the pages of two writes as one, and cannot drop it while it is
+     * written to. What comes later waits for the run anyway. */
+    p->row_last->unread = flood && !read && p->row_first == p->row_last;
     log_pack_issue(s, before, ops);
 }
 
@@ -129,7 +156,7 @@ void log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops)
         struct plog *p = s->large[i];
         if (may && s->runs_n < LOG_RUNS_MAX && !p->deleted && !p->run_from &&
             p->waiting_weight >= least) {
-            begin(s, p, ops);
+            begin(s, p, now_ms, ops);
         }
         if (!p->deleted && p->waiting_weight >= least) {
             s->large[n++] = p;

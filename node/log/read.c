@@ -108,6 +108,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
                        (long long)offset, (long long)p->start, (long long)to->offset);
     }
     *out = (struct plog_range){.first_offset = offset, .verified = true};
+    p->was_read = true;
     int64_t most = below_offset < to->offset ? below_offset : to->offset;
     if (offset >= most || offset < p->segment[0].base) { /* the latter: a reset is under way */
         return 0;

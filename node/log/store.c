@@ -15,6 +15,7 @@ struct store_config store_config_default(void)
         .index_interval_bytes = 4096,
         .group_max_bytes = 4u << 20,
         .stored_from_bytes = 60 << 10,
+        .bypass_from_bytes = 128u << 20,
         .seed = 1,
     };
 }

@@ -25,6 +25,9 @@ struct store_config {
     /* So much waiting of one partition is written to its segment alone, and the journal refers to
      * it; more where a sync is dear (store_set_sync_ns). Default 60 KiB; 0: never. */
     uint64_t stored_from_bytes;
+    /* While more than this a second is written so, what nobody reads goes past the page cache
+     * (disk_op.unread). Default 128 MiB; 0: never. */
+    uint64_t bypass_from_bytes;
     uint64_t seed; /* of salts */
 };
 struct store_config store_config_default(void);

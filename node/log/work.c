@@ -144,6 +144,7 @@ void log_row_issue(const struct log_row *r, struct disk_ops *ops)
         disk_ops_add(ops, r->run ? log_run_queue(r->plog) : DISK_FILES, kinds[r->kind], path);
     op->id = r->id;
     op->offset = r->position;
+    op->unread = r->run && r->unread;
     for (uint32_t i = 0; i < r->parts_n; i++) {
         disk_op_add_part(op, r->part[i].buf, r->part[i].bytes);
     }

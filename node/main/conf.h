@@ -49,6 +49,7 @@ struct config {
     int64_t judge_threads;
     int64_t free_space_min_bytes;
     int64_t journal_file_bytes, journal_bytes, journal_group_bytes, written_once_from_bytes;
+    int64_t cache_bypass_from_bytes;
     bool journal_direct;
     bool reading_yields;
     int64_t segment_bytes, segment_ms;

@@ -216,6 +216,10 @@ KEY("journal-direct", journal_direct, BOOL, "on", 0, 0, NULL,                   
 KEY("written-once-from", written_once_from_bytes, SIZE, "60KiB", 0, MIB(256), NULL,                \
     "So much waiting of one partition is written to its segment alone, not to the journal too. "   \
     "Where a sync takes more than 0.5 ms the node asks for as many times more. 0: never.")         \
+KEY("cache-bypass-from", cache_bypass_from_bytes, SIZE, "128MiB", 0, GIB(64), NULL,                \
+    "While a node takes more than this a second in large batches, those of partitions that "       \
+    "nobody has read for a minute go past the page cache (O_DIRECT): producers are faster, and "   \
+    "a consumer that comes later reads them from the disk. Durable either way. 0: never.")         \
 KEY("reading-yields", reading_yields, BOOL, "on", 0, 0, NULL,                                      \
     "Consumers that read old records from the disk leave it to producers, as far as these need "   \
     "it, and what they have read leaves memory again. off: everybody reads as fast as the disk "   \

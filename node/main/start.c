@@ -245,6 +245,7 @@ static struct store_config store_config_of(const struct config *c, uint64_t seed
     s.journal_total_bytes = (uint64_t)c->journal_bytes;
     s.group_max_bytes = (uint64_t)c->journal_group_bytes;
     s.stored_from_bytes = (uint64_t)c->written_once_from_bytes;
+    s.bypass_from_bytes = (uint64_t)c->cache_bypass_from_bytes;
     s.segment_bytes = (uint64_t)c->segment_bytes;
     s.segment_ms = c->segment_ms;
     s.seed = seed;

@@ -267,6 +267,7 @@ void files_init(struct files *f, struct files_root *root, unsigned cache_max)
 void files_free(struct files *f)
 {
     fdcache_free(&f->cache);
+    bypass_free(&f->bypass);
 }
 
 static int execute_write(struct files *f, const struct disk_op *op, bool sync)
@@ -274,7 +275,9 @@ static int execute_write(struct files *f, const struct disk_op *op, bool sync)
     struct fdcache_file *file = get(f, op->path, true);
     if (!file)
         return -errno;
-    int rc = write_parts(file->fd, op);
+    int rc = op->unread ? bypass_write(&f->bypass, file->fd, op) : -ENOTSUP;
+    if (rc == -ENOTSUP)
+        rc = write_parts(file->fd, op);
     if (!rc && sync && fdatasync(file->fd) < 0)
         rc = -errno;
     fdcache_put(file);

@@ -6,6 +6,7 @@
 #define RUNTIME_FILES_H
 
 #include "log/disk.h"
+#include "runtime/bypass.h"
 #include "runtime/fdcache.h"
 #include "runtime/watch.h"
 
@@ -21,6 +22,7 @@ struct files {
     struct files_root *root;
     uint64_t removals_seen;
     struct fdcache cache;
+    struct bypass bypass;
 };
 
 void files_init(struct files *f, struct files_root *root, unsigned cache_max);

@@ -75,6 +75,7 @@ enum {
     REMOVER_LOOK_MS = 20,
     DIRECT_ALIGN_BYTES = 4096,
     DIRECT_STAGE_BYTES = 8 << 20, /* journal groups up to this go past the page cache */
+    BYPASS_STAGE_BYTES = 2 << 20, /* of a run that does, in one write: a huge page */
 
     /* Reading old records (reader.h); the pace is pace.h's */
     READER_STREAMS = 64,          /* places from which somebody reads on */

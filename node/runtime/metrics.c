@@ -84,11 +84,12 @@ static uint64_t load(const _Atomic uint64_t *p)
 static void write_disk(const struct runtime *rt, struct bytes *out)
 {
     const struct writer_stats *s[DISK_QUEUES_N];
-    uint64_t queued = 0, failures = 0, segment_bytes = 0;
+    uint64_t queued = 0, failures = 0, segment_bytes = 0, bypassed_bytes = 0;
     for (int q = 0; q < DISK_QUEUES_N; q++) {
         s[q] = writer_stats(rt->writer[q]);
         queued += load(&s[q]->queued);
         failures += load(&s[q]->failures);
+        bypassed_bytes += load(&s[q]->bypassed_bytes);
         if (q == DISK_FILES || q >= DISK_DATA)
             segment_bytes += load(&s[q]->written_bytes);
     }
@@ -98,6 +99,8 @@ static void write_disk(const struct runtime *rt, struct bytes *out)
             load(&s[DISK_JOURNAL]->written_bytes));
     counter(out, "writ_segment_written_bytes_total", "Bytes written to segments and indexes.",
             segment_bytes);
+    counter(out, "writ_segment_bypassed_bytes_total",
+            "Of those, bytes that went past the page cache (cache-bypass-from).", bypassed_bytes);
     histogram_write(&s[DISK_BACKGROUND]->sync, "writ_checkpoint_sync_seconds",
                     "Time to sync a file for a checkpoint.", "", out);
     gauge(out, "writ_disk_queue", "Disk operations that wait or run.", queued);

@@ -73,6 +73,7 @@ static int execute(struct writer *w, const struct disk_op *op)
             watch_synced(watch, small ? number : 0, start_ns, end_ns);
     }
     atomic_fetch_add_explicit(&w->stats.written_bytes, bytes, memory_order_relaxed);
+    atomic_store_explicit(&w->stats.bypassed_bytes, w->files.bypass.bytes, memory_order_relaxed);
     atomic_fetch_add_explicit(&w->stats.ops, 1, memory_order_relaxed);
     if (rc) {
         atomic_fetch_add_explicit(&w->stats.failures, 1, memory_order_relaxed);

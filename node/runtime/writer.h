@@ -27,7 +27,7 @@ struct writer_config {
 
 struct writer_stats {
     struct histogram sync; /* DISK_WRITE_SYNC and DISK_SYNC, write included */
-    _Atomic uint64_t written_bytes, ops, failures;
+    _Atomic uint64_t written_bytes, bypassed_bytes, ops, failures;
     _Atomic uint64_t queued;   /* operations that wait or run */
     _Atomic uint64_t since_ns; /* when the one that runs was begun (thread_clock_ns); 0: none */
 };
