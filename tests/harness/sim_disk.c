@@ -38,6 +38,7 @@ struct sim_disk {
     struct name *first;
     struct queued *head[DISK_QUEUES_N], *tail[DISK_QUEUES_N];
     size_t queued_n;
+    uint64_t clashes;
     unsigned fail_calls;
     char fail_path[DISK_PATH_MAX];
     uint64_t fail_nth, fail_times;
@@ -435,8 +436,19 @@ static int sim_list(struct disk *d, const char *path, void (*entry)(void *arg, c
 
 /* ---- service ---- */
 
+uint64_t sim_disk_clashes(const struct sim_disk *sd)
+{
+    return sd->clashes;
+}
+
 void sim_disk_submit_one(struct sim_disk *sd, const struct disk_op *op)
 {
+    for (int i = op->unread ? 0 : DISK_DATA; op->kind == DISK_WRITE && i < DISK_QUEUES_N; i++) {
+        for (const struct queued *o = sd->head[i]; o; o = o->next) {
+            sd->clashes += o->op.kind == DISK_WRITE && (o->op.unread || op->unread) &&
+                           strcmp(o->op.path, op->path) == 0;
+        }
+    }
     struct queued *q = MEM_NEW(struct queued);
     q->op = *op;
     *(sd->tail[op->queue] ? &sd->tail[op->queue]->next : &sd->head[op->queue]) = q;

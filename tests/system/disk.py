@@ -115,7 +115,7 @@ def test_what_a_crash_left_goes():
 
 def test_history_leaves_memory():
     """What was in memory before, at the end of the file, stays."""
-    with node.Node("--governance", "off") as n:
+    with node.Node("--governance", "off", "--set", "cache-bypass-from=0") as n:
         fill(n, "t", 200)
         [path] = segments(n)
         forget(path, 150 * MB)
@@ -126,6 +126,31 @@ def test_history_leaves_memory():
         node.wait(lambda: in_memory(path, 0, 140 * MB) < 30 * MB, 30, lambda: in_memory(path, 0, 140 * MB))
         time.sleep(1)
         assert in_memory(path, 152 * MB, 196 * MB) > 40 * MB
+
+
+def test_what_nobody_reads_goes_past_the_cache():
+    """Until somebody does. All of it is there after a kill."""
+    with node.Node("--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=16MiB",
+                   "--set", "journal-file=4MiB") as n:
+        lines = []
+
+        def bypassed():
+            more = [f"{len(lines) + i:9}" * 55_555 for i in range(16)]
+            n.produce("t", more)
+            lines.extend(more)
+            return metric(n, "writ_segment_bypassed_bytes_total")
+        try:
+            os.close(os.open(os.path.join(n.base, "probe"), os.O_CREAT | os.O_RDWR | os.O_DIRECT))
+        except OSError:
+            print("skipped: this file system has no O_DIRECT")
+            return
+        node.wait(lambda: bypassed() > 8 * MB, 60)
+        before = metric(n, "writ_segment_bypassed_bytes_total")
+        assert n.consume("t") == lines
+        assert bypassed() == before
+        n.kill()
+        n.start()
+        assert n.consume("t") == lines
 
 
 def test_border_follows_the_disk():

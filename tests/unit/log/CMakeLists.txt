@@ -18,7 +18,7 @@ writ_link(log_crash_planted USES log harness LIBS cmocka)
 foreach(name log_runs_begin log_run_written log_run_synced log_run_failed log_checkpoint_due log_checkpoint_begin)
   target_link_options(log_crash_planted PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-foreach(plant name unsynced early failed_sync failed_write snapshot)
+foreach(plant name unsynced early failed_sync failed_write snapshot company)
   add_test(NAME log_plant_${plant} COMMAND log_crash_planted 10000 1 faults)
   set_tests_properties(log_plant_${plant} PROPERTIES TIMEOUT 600 LABELS "unit;slow"
                        ENVIRONMENT LOG_PLANT=${plant} PASS_REGULAR_EXPRESSION "seed [0-9]+ life")

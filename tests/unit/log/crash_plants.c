@@ -19,14 +19,19 @@ WRAPPED(log_run_failed);
 WRAPPED(log_checkpoint_due);
 WRAPPED(log_checkpoint_begin);
 
-/* A run goes to a file whose name no checkpoint covers. */
+/* A run goes to a file whose name no checkpoint covers; or past the page cache while another
+ * write to it is under way. */
 void __wrap_log_runs_begin(struct store *s, int64_t now_ms, struct disk_ops *ops)
 {
     uint64_t kept = s->snapshot_kept;
     if (planted("name")) {
         s->snapshot_kept = UINT64_MAX;
     }
+    size_t first = ops->n;
     __real_log_runs_begin(s, now_ms, ops);
+    for (size_t i = first; planted("company") && i < ops->n; i++) {
+        ops->op[i].unread = ops->op[i].queue >= DISK_DATA;
+    }
     s->snapshot_kept = kept;
 }
 

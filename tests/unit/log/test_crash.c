@@ -682,6 +682,7 @@ static struct world *world_new(uint64_t seed)
     w->fx.config.segment_bytes = rnd(w, 3) ? 16 << 10 : 100 << 10;
     static const uint64_t once_from[] = {0, 400, 1000, 4000};
     w->fx.config.stored_from_bytes = once_from[rnd(w, 4)];
+    w->fx.config.bypass_from_bytes = 1000;
     w->fx.moved = moved;
     w->fx.arg = w;
     for (int i = 0; i < PLOGS; i++) {
@@ -709,6 +710,7 @@ static void world_free(struct world *w)
 
 static void next_life(struct world *w)
 {
+    CHECK(w, !sim_disk_clashes(w->fx.sd), "a write past the page cache had company");
     sim_disk_fail(w->fx.sd, 0, NULL, 0, 0, 0);
     sim_disk_set_space(w->fx.sd, UINT64_MAX);
     crash(w);

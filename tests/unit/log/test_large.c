@@ -194,6 +194,73 @@ static void test_failed_sync(void **state)
     fx_free(&fx);
 }
 
+/* Whether the next large batch is to go past the page cache. */
+static bool goes_past(struct fixture *fx, struct plog *p)
+{
+    bool unread = false;
+    fx_append(fx, p, 1, LARGE, 1, 0);
+    store_flush(fx->s, fx->now_ms, &fx->ops);
+    for (size_t i = 0; i < fx->ops.n; i++) {
+        unread |= fx->ops.op[i].unread;
+    }
+    fx_drain(fx);
+    return unread;
+}
+
+/* Of 40 such, one every step_ms. */
+static int gone_past(struct fixture *fx, struct plog *p, int64_t step_ms)
+{
+    int n = 0;
+    for (int i = 0; i < 40; i++) {
+        fx->now_ms += step_ms;
+        n += goes_past(fx, p);
+    }
+    return n;
+}
+
+static void test_only_a_flood_goes_past_the_cache(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_ready(&fx, 9);
+    fx.s->config.bypass_from_bytes = (uint64_t)100 * LARGE; /* a burst: twelve */
+    assert_int_equal(gone_past(&fx, p, 11), 0);
+    assert_in_range(gone_past(&fx, p, 0), 25, 30);
+    assert_in_range(gone_past(&fx, p, 9), 38, 40);
+    fx.now_ms += 300;
+    assert_false(goes_past(&fx, p));
+    fx.s->config.bypass_from_bytes = 0;
+    assert_int_equal(gone_past(&fx, p, 0), 0);
+    fx_free(&fx);
+}
+
+static void test_readers_keep_runs_in_memory(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog_range r;
+    struct plog *p = open_ready(&fx, 10);
+    fx.s->config.bypass_from_bytes = LARGE;
+    assert_true(goes_past(&fx, p));
+    for (int follower = 0; follower < 2; follower++) {
+        int64_t end = plog_end_offset(p); /* where it finds nothing, and waits for long */
+        assert_int_equal(follower ? plog_read_written(fx.s, p, end, 1, &r, &fx.err)
+                                  : plog_read(fx.s, p, end, 1, INT64_MAX, &r, &fx.err),
+                         0);
+        fx.now_ms += (int64_t)10 * LOG_READER_MS;
+        assert_false(goes_past(&fx, p));
+        fx.now_ms += LOG_READER_MS - 1;
+        assert_false(goes_past(&fx, p));
+        fx.now_ms += 1;
+        assert_true(goes_past(&fx, p));
+    }
+    fx_append(&fx, p, 1, 10, 1, 0);
+    fx_flush(&fx); /* its write is under way */
+    assert_false(goes_past(&fx, p));
+    assert_true(goes_past(&fx, p));
+    fx_free(&fx);
+}
+
 static uint32_t newest_file(struct fixture *fx)
 {
     uint32_t version = 0;
@@ -243,6 +310,8 @@ int main(void)
         cmocka_unit_test(test_version),
         cmocka_unit_test(test_small_batches_need_more),
         cmocka_unit_test(test_border_follows_the_syncs),
+        cmocka_unit_test(test_only_a_flood_goes_past_the_cache),
+        cmocka_unit_test(test_readers_keep_runs_in_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

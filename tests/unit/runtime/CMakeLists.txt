@@ -2,6 +2,8 @@ writ_test(NAME runtime_net SOURCES test_net.c USES runtime base LIBS libuv LABEL
 writ_test(NAME runtime_fair SOURCES test_fair.c USES runtime base LIBS libuv LABELS slow)
 writ_test(NAME runtime_folder SOURCES test_folder.c USES runtime base)
 writ_test(NAME runtime_files SOURCES test_files.c USES runtime base)
+writ_test(NAME runtime_bypass SOURCES test_bypass.c USES runtime base)
+target_link_options(test_runtime_bypass PRIVATE "LINKER:--wrap=pwritev")
 writ_test(NAME runtime_threads SOURCES test_threads.c USES runtime base LIBS libuv LABELS threads)
 writ_test(NAME runtime_peers SOURCES test_peers.c pair.c certificates.c
           USES runtime base LIBS libuv libcrypto LABELS threads)
