@@ -130,8 +130,8 @@ def test_history_leaves_memory():
 
 def test_what_nobody_reads_goes_past_the_cache():
     """Until somebody does. All of it is there after a kill."""
-    with node.Node("--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=16MiB",
-                   "--set", "journal-file=4MiB") as n:
+    with node.Node("--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=32MiB",
+                   "--set", "journal-file=8MiB") as n:
         lines = []
 
         def bypassed():
