@@ -1,5 +1,6 @@
 #include "runtime/bypass.h"
 
+#include "base/mem.h"
 #include "runtime/limits.h"
 
 #include <errno.h>
@@ -8,29 +9,31 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
-/* The bytes of an operation that are still to be written. */
+/* What is still to be written: what the first page had, the operation's parts, then zeros. */
 struct source {
+    struct slice now;
     const struct buf_slice *part;
-    size_t taken; /* of that part */
+    size_t parts_n;
     uint64_t offset;
 };
 
 static void take(struct source *s, uint8_t *to, size_t n)
 {
-    while (n) {
-        size_t left = s->part->bytes.n - s->taken, k = n < left ? n : left;
-        if (k) {
-            memcpy(to, s->part->bytes.p + s->taken, k);
+    while (n && (s->now.n || s->parts_n)) {
+        if (!s->now.n) {
+            s->now = s->part++->bytes;
+            s->parts_n--;
+            continue;
         }
+        size_t k = n < s->now.n ? n : s->now.n;
+        memcpy(to, s->now.p, k);
+        s->now = slice_of(s->now.p + k, s->now.n - k);
         to += k;
         n -= k;
-        s->taken += k;
-        if (k == left) {
-            s->part++;
-            s->taken = 0;
-        }
     }
+    memset(to, 0, n);
 }
 
 /* Writes what lies before `end` in the file, a stage at a time. */
@@ -77,25 +80,52 @@ static bool make_stage(struct bypass *b)
     return b->stage != NULL;
 }
 
-int bypass_write(struct bypass *b, int fd, const struct disk_op *op)
+/* What the page at `offset` holds before it: as the last write left it if that ended there, which
+ * spares a read from the disk. */
+static bool know_page(struct fdcache_file *file, uint64_t offset)
+{
+    size_t n = offset % DIRECT_ALIGN_BYTES;
+    bool known = !n || file->page_end == offset;
+    if (!file->page) {
+        file->page = mem_alloc(DIRECT_ALIGN_BYTES);
+    }
+    file->page_end = 0;
+    return known || pread(file->fd, file->page, n, (off_t)(offset - n)) == (ssize_t)n;
+}
+
+int bypass_write(struct bypass *b, struct fdcache_file *file, const struct disk_op *op)
 {
     uint64_t end = op->offset, page = DIRECT_ALIGN_BYTES;
     for (size_t i = 0; i < op->parts_n; i++) {
         end += op->part[i].bytes.n;
     }
-    uint64_t from = (op->offset + page - 1) / page * page, to = end / page * page;
-    if (b->unusable || from >= to || (!b->stage && !make_stage(b))) {
+    uint64_t from = op->offset / page * page, to = (end + page - 1) / page * page;
+    if (lseek(file->fd, 0, SEEK_END) < (off_t)to) {
+        to = end / page * page; /* zeros would make the file longer: the cache takes the rest */
+    }
+    if (b->unusable || from >= to || (!b->stage && !make_stage(b)) ||
+        !know_page(file, op->offset)) {
         return -ENOTSUP;
     }
-    struct source s = {.part = op->part, .offset = op->offset};
-    int rc = write_to(b, fd, &s, from);
-    rc = rc ? rc : write_direct(b, fd, &s, to);
+    struct source s = {.now = slice_of(file->page, op->offset - from),
+                       .part = op->part,
+                       .parts_n = op->parts_n,
+                       .offset = from};
+    int rc = write_direct(b, file->fd, &s, to);
     if (rc == -EINVAL) { /* no O_DIRECT here, or it wants larger blocks */
         b->unusable = true;
         return -ENOTSUP;
     }
-    b->bytes += rc ? 0 : to - from;
-    return rc ? rc : write_to(b, fd, &s, end);
+    if (rc) {
+        return rc;
+    }
+    b->bytes += (to < end ? to : end) - op->offset;
+    if (to < end) {
+        return write_to(b, file->fd, &s, end);
+    }
+    memcpy(file->page, b->stage + (to - page - from) % BYPASS_STAGE_BYTES, page);
+    file->page_end = end;
+    return 0;
 }
 
 void bypass_free(struct bypass *b)

@@ -57,6 +57,7 @@ void fdcache_put(struct fdcache_file *f)
     if (--f->refs)
         return;
     close(f->fd);
+    mem_free(f->page);
     mem_free(f);
 }
 

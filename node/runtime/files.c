@@ -275,7 +275,7 @@ static int execute_write(struct files *f, const struct disk_op *op, bool sync)
     struct fdcache_file *file = get(f, op->path, true);
     if (!file)
         return -errno;
-    int rc = op->unread ? bypass_write(&f->bypass, file->fd, op) : -ENOTSUP;
+    int rc = op->unread ? bypass_write(&f->bypass, file, op) : -ENOTSUP;
     if (rc == -ENOTSUP)
         rc = write_parts(file->fd, op);
     if (!rc && sync && fdatasync(file->fd) < 0)

@@ -493,6 +493,14 @@ static int write_parts(struct sim_disk *sd, const struct disk_op *op, uint64_t m
     return e;
 }
 
+static bool has_bytes_from(const struct inode *f, uint64_t at)
+{
+    while (f && at < f->size && !f->now[at]) {
+        at++;
+    }
+    return f && at < f->size;
+}
+
 static int execute(struct sim_disk *sd, const struct disk_op *op)
 {
     struct disk *d = &sd->disk;
@@ -501,6 +509,7 @@ static int execute(struct sim_disk *sd, const struct disk_op *op)
     case DISK_WRITE:
     case DISK_WRITE_SYNC:
         e = gate(sd, SIM_DISK_WRITE, op->path);
+        sd->clashes += op->unread && has_bytes_from(file_get(sd, op->path), op->offset);
         e = e ? e : write_parts(sd, op, UINT64_MAX);
         return e || op->kind == DISK_WRITE ? e : d->sync(d, op->path);
     case DISK_SYNC:

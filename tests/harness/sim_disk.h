@@ -30,7 +30,7 @@ void sim_disk_submit(struct sim_disk *sd, struct disk_ops *ops);
 /* The same for one, as broker effects carry them; the parts are taken. */
 void sim_disk_submit_one(struct sim_disk *sd, const struct disk_op *op);
 size_t sim_disk_queued(const struct sim_disk *sd);
-/* How often two writes to one file were under way, one of them past the cache (disk_op.unread). */
+/* How often a write past the cache (disk_op.unread) met another one, under way or behind it. */
 uint64_t sim_disk_clashes(const struct sim_disk *sd);
 /* Executes the oldest operation of one queue, chosen by the seed. False: nothing is queued. The
  * caller hands id and status to store_done (or as an event to the broker). */

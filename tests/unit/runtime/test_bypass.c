@@ -117,15 +117,37 @@ static void test_any_ends(void **state)
     for (size_t i = 0; i < 25; i++) {
         size_t from = edge[i / 5], to = (size_t)2 * PAGE + edge[i % 5];
         uint64_t before = files.bypass.bytes;
-        assert_int_equal(files.disk.truncate(&files.disk, "f", 0), 0);
+        assert_int_equal(files.disk.remove(&files.disk, "f"), 0);
         assert_int_equal(put(0, from, false), 0);
         assert_int_equal(put(from, to, true), 0);
-        assert_int_equal(files.bypass.bytes - before,
-                         (to / PAGE - (from + PAGE - 1) / PAGE) * PAGE);
+        assert_int_equal(files.bypass.bytes - before, to / PAGE * PAGE - from);
         assert_int_equal(put(to, to + 10, false), 0); /* the descriptor is an ordinary one again */
         assert_file(to + 10);
     }
     assert_true(direct_n > 0);
+}
+
+/* In reserved space, where the last page is filled up and remembered; ordinary writes between. A
+ * new file of the same name has other bytes. */
+static void test_one_after_the_other(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {5000, 100, 3092, PAGE, BYPASS_STAGE_BYTES + 77, 1, 9000};
+    need_direct();
+    for (unsigned cached = 0; cached < 128; cached = cached < 8 ? cached + 1 : cached * 2) {
+        size_t at = 0;
+        assert_int_equal(files.disk.remove(&files.disk, "f"), 0);
+        assert_int_equal(files.disk.allocate(&files.disk, "f", ALL), 0);
+        for (size_t i = 0; i < sizeof sizes / sizeof *sizes; at += sizes[i++]) {
+            uint64_t before = files.bypass.bytes;
+            bool unread = !(cached >> i & 1);
+            memset(bytes + at, (int)(cached + i + 1), 1);
+            assert_int_equal(put(at, at + sizes[i], unread), 0);
+            assert_int_equal(files.bypass.bytes - before, unread ? sizes[i] : 0);
+        }
+        memset(bytes + at, 0, ALL - at);
+        assert_file(ALL);
+    }
 }
 
 /* A reader near the end brings the zeros of reserved space into memory. */
@@ -183,6 +205,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_any_ends, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_one_after_the_other, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_stale_pages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_short_writes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_refused_goes_through_the_cache, set_up, tear_down),
