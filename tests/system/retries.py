@@ -128,6 +128,32 @@ def test_a_backup_has_what_waits() -> None:
         assert "Nothing to change" in writ(new, "plan", "-f", exported)
 
 
+def test_transactions() -> None:
+    """What an aborted transaction has handed back does not come again, is not shown and not redriven."""
+    words = ("-H", "writ-retry-reason=no", "-X", "transactional.id=billing-1")
+    with node.Node() as n:
+        apply(n, ["100ms"])
+        for topic in (RUNG[0], DEAD):
+            n.produce(topic, ['{"total": 1}'], *words)
+            with subprocess.Popen(["kcat", "-P", "-b", n.kafka, "-t", topic, *words], stdin=subprocess.PIPE,
+                                  stderr=subprocess.DEVNULL) as left_open:
+                try:
+                    assert left_open.stdin
+                    left_open.stdin.write(b'{"total": 2}\n' * 1000)  # kcat reads in pieces
+                    left_open.stdin.flush()
+                    node.wait(lambda t=topic: "transaction that is open" in writ(n, "read", t, "--from", "start"))
+                    if topic == DEAD:
+                        told = writ(n, "redrive", TOPIC, "--group", "billing")
+                        assert "1 record went" in told and "more wait for a transaction" in told, told
+                finally:
+                    left_open.kill()
+            n.produce(topic, ['{"total": 3}'], *words)  # its successor aborts that one
+        node.wait(lambda: [r["value"]["total"] for r in read(n, DEAD)] == [3])
+        assert "1 record went" in writ(n, "redrive", TOPIC, "--group", "billing")
+        node.wait(lambda: [json.loads(x)["total"] for x in n.consume(RUNG[0])] == [1, 3, 1, 3],
+                  seen=lambda: n.consume(RUNG[0]))
+
+
 def test_delays_outlive_nodes() -> None:
     """The leader of the first rung is killed while records wait there; all nodes while they wait on the second."""
     keys = [f"k{i}" for i in range(10)]
