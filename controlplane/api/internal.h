@@ -388,6 +388,7 @@ void api_get_change(struct api_ctx *x);
 void api_accept_change(struct api_ctx *x);
 void api_refuse_change(struct api_ctx *x);
 void api_undelete_topic(struct api_ctx *x);
+void api_compact_topic(struct api_ctx *x);
 void api_list_deleted_topics(struct api_ctx *x);
 void api_get_status(struct api_ctx *x);
 void api_get_metrics(struct api_ctx *x);

@@ -60,6 +60,8 @@ void api_write_topic(struct json_writer *w, const struct view_topic *t)
     api_put_topic_id(w, &t->id);
     json_name(w, "governed");
     json_put_bool(w, t->governed);
+    if (t->compaction.on || t->compaction.held)
+        json_member_cstr(w, "compaction", t->compaction.on ? "on" : "held");
     json_name(w, "mode");
     json_put_cstr(w, api_topic_mode(t));
     json_name(w, "schema_id");

@@ -31,6 +31,7 @@ static const struct api_route routes[] = {
     {"POST", "/v1/topics/{name}/redrive", api_begin_redrive, API_TOKEN, {ACCESS_ALTER, ACCESS_TOPIC}, "beginRedrive", "topics", "Say in the audit log that refused records are put back: the command writ redrive does it. With group: its dead letters", "group", NULL, NULL, 204, true, API_CONTROLLER},
 
     {"GET", "/v1/topics/{name}/rights", api_get_topic_rights, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_TOPIC}, "listTopicRights", "topics", "Who may write and read it, and by which document", NULL, NULL, "TopicRights", 200, false, API_HERE},
+    {"POST", "/v1/topics/{name}/compact", api_compact_topic, API_TOKEN, {ACCESS_ALTER_CONFIGS, ACCESS_TOPIC}, "compactTopic", "topics", "Compact from now on a topic that has cleanup.policy=compact from before there was compaction", NULL, NULL, "Topic", 200, true, API_CONTROLLER},
     {"POST", "/v1/topics/{name}/undelete", api_undelete_topic, API_TOKEN, {ACCESS_DELETE, ACCESS_TOPIC}, "undeleteTopic", "topics", "Bring a deleted topic back with all that it had, as long as it is kept", NULL, NULL, "Topic", 200, true, API_CONTROLLER},
     {"GET", "/v1/deleted-topics", api_list_deleted_topics, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_TOPIC}, "listDeletedTopics", "topics", "Deleted topics that can be brought back, and until when", "prefix", NULL, "DeletedTopicList", 200, false, API_HERE},
 

@@ -92,6 +92,7 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
         const struct view_topic *t =
             d->kind == DOCUMENT_TOPIC ? view_topic_live(cat_view(c), d->name) : NULL;
         if (t && (!t->contract || t->retention_ms != d->topic.retention.time_ms ||
+                  t->cleanup != d->topic.retention.cleanup ||
                   t->retention_bytes != d->topic.retention.size_bytes))
             return true;
     }

@@ -23,11 +23,10 @@ struct known {
 #define PASSING(name, type, fallback, about)                                                       \
     .is = {name, SETTING_##type, fallback, NULL, about, true}
 
-#define FOREVER    "9223372036854775807"
-#define NO_CLEANER "Compacted topics keep every value, so this changes nothing."
-#define NO_REMOTE  "There is no remote storage: all stays on the nodes' disks."
-#define NO_LEVEL   "Batches are stored as the producer compressed them."
-#define SYNCED     "Everything is synced before it is acknowledged, whatever this says."
+#define FOREVER   "9223372036854775807"
+#define NO_REMOTE "There is no remote storage: all stays on the nodes' disks."
+#define NO_LEVEL  "Batches are stored as the producer compressed them."
+#define SYNCED    "Everything is synced before it is acknowledged, whatever this says."
 #define NO_THROTTLE                                                                                \
     "Taken and not kept: replicas are moved at the pace of move-rate, a setting of each node."
 #define NO_PAST "records are not refused for being old"
@@ -38,16 +37,16 @@ struct known {
 static const struct known settings[] = {
     {SETTING(
         "cleanup.policy", LIST, "delete", "log.cleanup.policy",
-        "delete: what is older or more than retention says goes. compact: every value of a key "
-        "is kept, not only the newest.")},
+        "delete: what is older or more than retention says goes. compact: of the records of one "
+        "key the newest stays.")},
     {SETTING("compression.gzip.level", INT, "-1", "compression.gzip.level", NO_LEVEL), -1, 9},
     {SETTING("compression.lz4.level", INT, "9", "compression.lz4.level", NO_LEVEL), 1, 17},
     {SETTING("compression.type", STRING, "producer", "compression.type", NO_LEVEL),
      .word = {"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"}},
     {SETTING("compression.zstd.level", INT, "3", "compression.zstd.level", NO_LEVEL), -131072, 22},
     {SETTING("delete.retention.ms", LONG, "86400000", "log.cleaner.delete.retention.ms",
-             NO_CLEANER),
-     0, INT64_MAX},
+             "How long a tombstone or a transaction's marker stays after compaction has met it."),
+     0, INT64_MAX, .offset = AT(compaction.delete_retention_ms)},
     {SETTING("file.delete.delay.ms", LONG, "60000", "log.segment.delete.delay.ms",
              "Files go as soon as nobody reads them."),
      0, INT64_MAX},
@@ -62,8 +61,8 @@ static const struct known settings[] = {
      INT64_MAX},
     {SETTING("local.retention.ms", LONG, "-2", "log.local.retention.ms", NO_REMOTE), -2, INT64_MAX},
     {SETTING("max.compaction.lag.ms", LONG, FOREVER, "log.cleaner.max.compaction.lag.ms",
-             "Compacted topics keep every value: what was replaced or deleted does not go."),
-     1, INT64_MAX},
+             "What was replaced or deleted goes within this time, also on a quiet topic."),
+     1, INT64_MAX, .offset = AT(compaction.max_lag_ms)},
     {SETTING("max.message.bytes", INT, "1048588", "message.max.bytes",
              "Largest record batch that is accepted."),
      0, INT32_MAX, .offset = AT(max_message_bytes)},
@@ -84,10 +83,11 @@ static const struct known settings[] = {
              "CreateTime: the producer's time; LogAppendTime: the leader's."),
      .word = {"CreateTime", "LogAppendTime"}},
     {SETTING("min.cleanable.dirty.ratio", DOUBLE, "0.5", "log.cleaner.min.cleanable.ratio",
-             NO_CLEANER),
+             "A partition is compacted when more than this part of its closed segments is not."),
      0, 1},
-    {SETTING("min.compaction.lag.ms", LONG, "0", "log.cleaner.min.compaction.lag.ms", NO_CLEANER),
-     0, INT64_MAX},
+    {SETTING("min.compaction.lag.ms", LONG, "0", "log.cleaner.min.compaction.lag.ms",
+             "Younger records are not compacted."),
+     0, INT64_MAX, .offset = AT(compaction.min_lag_ms)},
     {SETTING("min.insync.replicas", INT, "1", "min.insync.replicas",
              "Replicas that must be in sync for acks=all."),
      1, 32},
@@ -123,6 +123,10 @@ static const struct known settings[] = {
              "--election-type UNCLEAN)"},
 };
 
+/* Taken and kept like the others, but never shown: tools copy what is shown to Kafka. */
+static const struct known mark = {SETTING(CONFIG_COMPACTION, STRING, "held", NULL, ""),
+                                  .word = {"on", "held"}};
+
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
 size_t config_settings(void)
@@ -141,7 +145,7 @@ static const struct known *find(struct slice name)
     for (size_t i = 0; i < COUNT(settings); i++)
         if (slice_eq_str(name, settings[i].is.name))
             return &settings[i];
-    return NULL;
+    return slice_eq_str(name, mark.is.name) ? &mark : NULL;
 }
 
 /* What Java's String.trim takes away. */
@@ -322,6 +326,15 @@ void config_defaults(struct view_topic *t)
     t->min_insync_replicas = 1;
     t->cleanup = CLEANUP_DELETE;
     t->log_append_time = false;
+    t->compaction.on = t->compaction.held = false;
+    t->compaction.dirty_ratio = 0.5;
+}
+
+static double fraction_of(struct slice value)
+{
+    char text[CONFIG_VALUE_MAX_BYTES + 1] = "";
+    memcpy(text, value.p, value.n < CONFIG_VALUE_MAX_BYTES ? value.n : CONFIG_VALUE_MAX_BYTES);
+    return strtod(text, NULL);
 }
 
 void config_apply(const struct view_config *config, struct view_topic *t)
@@ -334,6 +347,10 @@ void config_apply(const struct view_config *config, struct view_topic *t)
         policy_parse(config->value, &t->cleanup);
     if (slice_eq_str(config->name, "message.timestamp.type"))
         t->log_append_time = slice_eq_str(config->value, "LogAppendTime");
+    if (k == &mark)
+        t->compaction.on = slice_eq_str(config->value, "on");
+    if (slice_eq_str(config->name, "min.cleanable.dirty.ratio"))
+        t->compaction.dirty_ratio = fraction_of(config->value);
     if (!parse_int(config->value, &v))
         return;
     if (k->offset)

@@ -12,6 +12,8 @@ enum {
     CONFIG_BATCH_OVERHEAD_BYTES = 4096, /* a batch around its largest record */
 };
 
+#define CONFIG_COMPACTION "writ.compaction" /* "on", "held": plan_compaction.h */
+
 /* As DescribeConfigs numbers them. */
 enum setting_type {
     SETTING_BOOLEAN = 1,

@@ -5,6 +5,7 @@
 #include "catalogue/assign.h"
 #include "catalogue/config.h"
 #include "catalogue/placing.h"
+#include "catalogue/plan_compaction.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/plan_ladder.h"
@@ -206,8 +207,12 @@ void decide_topic_create(struct plan *p)
     if (decide_ladder(p))
         return;
     const struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
-    if (config && check_min_insync(p, config, 1, p->r->replicas))
-        put_new_topic(p, p->r->name, p->r->replicas, config, p->r->config_n);
+    if (!config || !check_min_insync(p, config, 1, p->r->replicas))
+        return;
+    put_new_topic(p, p->r->name, p->r->replicas, config, p->r->config_n);
+    struct view_config mark = compaction_mark(p, NULL, config);
+    if (mark.name.p)
+        put_config(p, arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16)), &mark);
 }
 
 void decide_topic_delete(struct plan *p)
@@ -385,13 +390,16 @@ void decide_config_set(struct plan *p)
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
     if (!config ||
         !check_min_insync(p, config, t->min_insync_replicas, placing_replicas(&t->partition[0])) ||
-        cuts_alone(p, t, config))
+        cuts_alone(p, t, config) || !compaction_may_begin(p, t, config))
         return;
     struct bytes fields = {0};
+    struct view_config mark = compaction_mark(p, t, config);
+    if (mark.name.p)
+        change_config(p, t, &mark, &fields);
     for (size_t i = 0; i < r->config_n; i++)
         change_config(p, t, &config[i], &fields);
     for (size_t i = 0; r->replace_configs && i < t->config_n; i++) {
-        bool named = false;
+        bool named = slice_eq_str(t->config[i].name, CONFIG_COMPACTION); /* nobody sees it */
         for (size_t k = 0; k < r->config_n; k++)
             named |= slice_eq(config[k].name, t->config[i].name);
         struct view_config gone = {.name = t->config[i].name};

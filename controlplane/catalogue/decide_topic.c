@@ -4,6 +4,7 @@
 #include "catalogue/assign.h"
 #include "catalogue/decide_once.h"
 #include "catalogue/placing.h"
+#include "catalogue/plan_compaction.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
 
@@ -340,6 +341,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     const struct schema *schema = check_schema(p, index, rd);
     if (old)
         check_retention(p, index, &d->topic, old);
+    compaction_check_contract(p, index, &d->topic, old);
     if (old && old->contract)
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))

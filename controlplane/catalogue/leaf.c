@@ -407,6 +407,15 @@ static void settings_of(struct view_topic *t)
     t->retention_ms = k->retention.time_ms;
     t->retention_bytes = k->retention.size_bytes;
     t->cleanup = k->retention.cleanup;
+    t->compaction.on = true;
+    if (k->compaction.min_lag_ms >= 0)
+        t->compaction.min_lag_ms = k->compaction.min_lag_ms;
+    if (k->compaction.max_lag_ms >= 0)
+        t->compaction.max_lag_ms = k->compaction.max_lag_ms;
+    if (k->compaction.delete_retention_ms >= 0)
+        t->compaction.delete_retention_ms = k->compaction.delete_retention_ms;
+    if (k->compaction.dirty_percent >= 0)
+        t->compaction.dirty_ratio = k->compaction.dirty_percent / 100.0;
     t->log_append_time = k->timestamp.source == TIMESTAMP_APPEND;
     t->min_insync_replicas = k->min_insync_replicas;
     /* The contract bounds a record; a batch of one such record has to fit. */
@@ -418,6 +427,9 @@ void leaf_settings(struct view_topic *t)
 {
     settings_of(t);
     settle_kept(t);
+    bool asks = t->cleanup != CLEANUP_DELETE && !view_name_internal(t->name) && !t->kept_until_ms;
+    t->compaction.held = asks && !t->compaction.on;
+    t->compaction.on &= asks;
 }
 
 struct leaf_topic *leaf_deleted_make(const struct row *row)

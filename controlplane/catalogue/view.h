@@ -63,6 +63,12 @@ struct view_topic {
     int64_t timestamp_after_max_ms; /* how far a record's time may be ahead of the leader's */
     int32_t min_insync_replicas;
     enum contract_cleanup cleanup;
+    struct {
+        bool on;   /* records go whose key has a newer one */
+        bool held; /* cleanup says so, but did before there was compaction: plan_compaction.h */
+        int64_t min_lag_ms, max_lag_ms, delete_retention_ms;
+        double dirty_ratio;
+    } compaction;
     bool log_append_time;             /* message.timestamp.type; false: CreateTime */
     const struct view_config *config; /* set explicitly through Kafka */
     size_t config_n;

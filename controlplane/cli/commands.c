@@ -99,6 +99,10 @@ static const struct cli_option can_options[] = {
     {"host", 0, "ADDRESS", "from this address"},
     END_OF_OPTIONS,
 };
+static const struct cli_option compact_options[] = {
+    {"all", 0, NULL, "all that writ status names"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option elect_options[] = {
     {"unclean", 0, NULL, "take a replica that may lack acknowledged records"},
     {"accept", 0, "GUARD", "override a guard by its name: loses-records"},
@@ -383,6 +387,11 @@ static const struct cli_command commands[] = {
      "group/NAME, transactional_id/NAME, subject/NAME or cluster. Exit code 1: no.\n\n"
      "  writ can alice read shop.orders\n"
      "  writ can alice read group/billing --host 10.0.0.7\n"},
+    {"topic compact", "[NAME]", 0, 1, compact_options, true, true, cli_topic_compact,
+     "compacts from now on a topic that was made before there was compaction",
+     "Such a topic has kept every value, whatever its cleanup.policy says. This cannot be "
+     "undone.\n\n"
+     "  writ topic compact connect-offsets\n"},
     {"topic elect", "TOPIC PARTITION", 2, 2, elect_options, true, true, cli_topic_elect,
      "elects a partition's leader: the preferred replica or, with --unclean, any",
      "Without options: leadership goes to the first replica of the partition, if it is in sync.\n"

@@ -213,6 +213,7 @@ int cli_change_show(struct cli *c);
 int cli_change_accept(struct cli *c);
 int cli_change_refuse(struct cli *c);
 int cli_topic_undelete(struct cli *c);
+int cli_topic_compact(struct cli *c);
 /* Of a topic that was just deleted: whether it can be brought back. */
 void cli_tell_kept(const struct cli *c, const char *topic);
 

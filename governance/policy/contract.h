@@ -110,6 +110,10 @@ struct contract {
         enum contract_cleanup cleanup;
     } retention;
     struct {
+        int64_t min_lag_ms, max_lag_ms, delete_retention_ms; /* -1: unset */
+        int32_t dirty_percent;                               /* likewise */
+    } compaction;
+    struct {
         enum contract_timestamp source;
         int64_t past_ms; /* how far a record's time may lie back; -1: unset, any */
     } timestamp;

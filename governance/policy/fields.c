@@ -88,8 +88,9 @@ static const struct field_choice replays[] = {
 
 static const struct field_choice cleanups[] = {
     {"delete", CLEANUP_DELETE, true, "what is past retention goes away"},
-    {"compact", CLEANUP_COMPACT, false, NULL},
-    {"compact,delete", CLEANUP_COMPACT_DELETE, false, NULL},
+    {"compact", CLEANUP_COMPACT, true,
+     "of the records of one key the newest stays, whatever time and bytes say; each needs a key"},
+    {"compact,delete", CLEANUP_COMPACT_DELETE, true, "both"},
     END_OF_CHOICES,
 };
 
@@ -226,7 +227,19 @@ static const struct field topic_fields[] = {
     {"retention.bytes", FIELD_SIZE, AT(contract, retention.size_bytes), .least = 1,
      .most = INT64_MAX, .standard = "unlimited", .about = "How much of a partition is kept."},
     {"retention.cleanup", FIELD_CHOICE, AT(contract, retention.cleanup), .choices = cleanups,
-     .standard = "delete", .about = "What happens past retention."},
+     .standard = "delete", .about = "Which records go."},
+    {"compaction.min_lag", FIELD_DURATION, AT(contract, compaction.min_lag_ms), .most = INT64_MAX,
+     .standard = "null", .later = true, .about = "Younger records are not compacted. Unset: 0s."},
+    {"compaction.max_lag", FIELD_DURATION, AT(contract, compaction.max_lag_ms), .least = 1000,
+     .most = INT64_MAX, .standard = "null", .later = true,
+     .about = "What was replaced or deleted goes within this time. Unset: when it is worth it."},
+    {"compaction.delete_retention", FIELD_DURATION, AT(contract, compaction.delete_retention_ms),
+     .most = INT64_MAX, .standard = "null", .later = true,
+     .about = "How long a tombstone stays after compaction has met it. Unset: 1d."},
+    {"compaction.dirty_percent", FIELD_INT, AT(contract, compaction.dirty_percent), .most = 100,
+     .standard = "null", .later = true,
+     .about = "A partition is compacted when more than this part of its closed segments is not. "
+              "Unset: 50."},
     {"timestamp.source", FIELD_CHOICE, AT(contract, timestamp.source), .choices = timestamps,
      .standard = "null", .later = true,
      .about = "Whose time a record has: by it records are found, and deleted. Unset: as `create`."},

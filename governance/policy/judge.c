@@ -249,6 +249,9 @@ static enum outcome rule_key(struct judge *j)
         if (c->key.required)
             return fail(j, VERDICT_KEY_REQUIRED, "key.required", SLICE_NULL,
                         "the contract requires a key");
+        if (c->retention.cleanup != CLEANUP_DELETE)
+            return fail(j, VERDICT_KEY_REQUIRED, "retention.cleanup", SLICE_NULL,
+                        "a compacted topic takes no record without a key");
         return PASS;
     }
     if (c->key.format == KEY_STRING && !utf8_valid(j->rec->key))

@@ -160,6 +160,17 @@ static void check_key(struct parse *p, const struct contract *c)
         parse_invalid(p, "/key/examples", "are judged by key.schema, and there is none");
 }
 
+static void check_compaction(struct parse *p, const struct contract *c)
+{
+    int64_t min_ms = c->compaction.min_lag_ms, max_ms = c->compaction.max_lag_ms;
+    if (c->retention.cleanup == CLEANUP_DELETE &&
+        (min_ms >= 0 || max_ms >= 0 || c->compaction.delete_retention_ms >= 0 ||
+         c->compaction.dirty_percent >= 0))
+        parse_invalid(p, "/compaction", "has no meaning unless retention.cleanup has compact");
+    else if (max_ms >= 0 && min_ms > max_ms)
+        parse_invalid(p, "/compaction", "min_lag is longer than max_lag");
+}
+
 static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
@@ -169,6 +180,7 @@ static void check_topic(struct parse *p, struct contract *c)
     check_key(p, c);
     once_read(p->errors, c);
     ladder_check(p->errors, c);
+    check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)
         document_errors_add(p->errors, "field.missing", "/value/schema", "format %s needs a schema",

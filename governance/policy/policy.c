@@ -162,7 +162,7 @@ static void check_amounts(const struct policy *r, const struct contract *c,
                           struct document_errors *out)
 {
     char have[TIME_TEXT_SIZE], limit[TIME_TEXT_SIZE];
-    int64_t time = c->retention.time_ms;
+    int64_t time = c->retention.cleanup == CLEANUP_COMPACT ? -1 : c->retention.time_ms;
     duration_text(time, have);
     if (r->retention_min_ms >= 0 && time >= 0 && time < r->retention_min_ms) {
         duration_text(r->retention_min_ms, limit);
@@ -171,8 +171,9 @@ static void check_amounts(const struct policy *r, const struct contract *c,
     }
     if (r->retention_max_ms >= 0 && (time < 0 || time > r->retention_max_ms)) {
         duration_text(r->retention_max_ms, limit);
-        document_errors_add(out, "policy.retention-max", "/retention/time", "is %s; at most %s",
-                            have, limit);
+        document_errors_add(out, "policy.retention-max", "/retention/time", "is %s%s; at most %s",
+                            have, time == c->retention.time_ms ? "" : " with cleanup compact",
+                            limit);
     }
     if (r->record_limit_max_bytes >= 0 && c->record_limit_bytes > r->record_limit_max_bytes) {
         size_text(c->record_limit_bytes, have);

@@ -161,6 +161,8 @@ static bool is_unwritten(const struct field *f, const void *base)
     switch (f->type) {
     case FIELD_CHOICE:
         return GET(int, base, f->offset) == 0;
+    case FIELD_INT:
+        return GET(int32_t, base, f->offset) == -1;
     case FIELD_TEXT:
     case FIELD_SOURCE:
     case FIELD_CHOICE_TEXT:

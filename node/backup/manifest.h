@@ -35,6 +35,8 @@ struct manifest_partition {
     size_t chunks_n, chunks_cap;
 };
 
+#define MANIFEST_COMPACTION "writ.compaction" /* without it `compact` keeps every value */
+
 struct manifest_setting {
     const char *name, *value;
 };
@@ -50,6 +52,7 @@ struct manifest_topic {
     size_t partitions_n;
     /* Not written: */
     bool seen;          /* the cluster has one of this name, and it is wanted */
+    bool compacted;     /* as the cluster says now */
     const char *now_id; /* what is called so in the cluster */
 };
 

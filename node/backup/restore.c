@@ -254,18 +254,28 @@ static int create_topic(struct kafka *k, const struct manifest_topic *t, struct 
     struct wire_create_topics_request_topic one = wire_create_topics_request_topic_default;
     struct wire_create_topics_request req = wire_create_topics_request_default;
     void *response = NULL;
-    if (t->settings_n > sizeof config / sizeof *config)
+    size_t n = t->settings_n;
+    bool compact = false, marked = false;
+    if (n >= sizeof config / sizeof *config)
         return err_set(err, ERR_LIMIT, "%s has too many settings", t->name);
     for (size_t i = 0; i < t->settings_n; i++) {
         config[i] = wire_create_topics_request_config_default;
         config[i].name = slice_str(t->setting[i].name);
         config[i].value = slice_str(t->setting[i].value);
+        compact |= strcmp(t->setting[i].name, "cleanup.policy") == 0 &&
+                   strstr(t->setting[i].value, "compact") != NULL;
+        marked |= strcmp(t->setting[i].name, MANIFEST_COMPACTION) == 0;
+    }
+    if (compact && !marked) { /* it has kept every value, and goes on doing so */
+        config[n] = wire_create_topics_request_config_default;
+        config[n].name = SLICE_LIT(MANIFEST_COMPACTION);
+        config[n++].value = SLICE_LIT("held");
     }
     one.name = slice_str(t->name);
     one.num_partitions = (int32_t)t->partitions_n;
     one.replication_factor = (int16_t)t->replicas;
     one.configs = config;
-    one.configs_n = (int32_t)t->settings_n;
+    one.configs_n = (int32_t)n;
     req.topics = &one;
     req.topics_n = 1;
     req.timeout_ms = 30000;

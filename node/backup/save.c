@@ -12,6 +12,11 @@
 #include <sodium.h>
 #include <string.h>
 
+enum {
+    RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
+    AGAIN_MAX = 5,
+};
+
 struct save {
     struct cli *c;
     struct place *place;
@@ -24,6 +29,10 @@ struct save {
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t saved_ms;
+    /* Of the partition being saved: tombstones below this offset were missing when its first
+     * records were read (-1: not in this run); how often it has begun anew. */
+    int64_t purged;
+    int again;
     size_t others; /* topics that are not the ones that the backup has */
 };
 
@@ -42,8 +51,11 @@ static int write_chunk(struct save *s, const struct manifest_topic *t, size_t nu
                        int64_t end, struct err *err)
 {
     struct manifest_chunk c = {.first = first, .end = end};
-    int n = snprintf(c.file.name, sizeof c.file.name, "topics/%s/%s/%zu/%020lld-%lld.batches",
-                     t->name, t->id, number, (long long)first, (long long)end);
+    char again[48] = ""; /* the same offsets with other records: no file is written over */
+    if (s->again)
+        (void)snprintf(again, sizeof again, "-%lld-%d", (long long)s->m.began_ms, s->again);
+    int n = snprintf(c.file.name, sizeof c.file.name, "topics/%s/%s/%zu/%020lld-%lld%s.batches",
+                     t->name, t->id, number, (long long)first, (long long)end, again);
     if (n < 0 || (size_t)n >= sizeof c.file.name)
         return err_set(err, ERR_LIMIT, "%s: its name is too long", t->name);
     int rc = manifest_put(s->place, &c.file, bytes_slice(&s->records), err);
@@ -57,22 +69,27 @@ static int write_chunk(struct save *s, const struct manifest_topic *t, size_t nu
 }
 
 /* Whole batches from `records`, each checked; *next is the offset behind them. */
-static int take_batches(struct save *s, struct slice records, int64_t *first, int64_t *next,
-                        struct err *err)
+static int take_batches(struct save *s, const struct manifest_partition *p, struct slice records,
+                        int64_t *first, int64_t *next, struct err *err)
 {
     while (records.n > 0) {
         struct wire_batch b;
+        uint8_t rest[WIRE_BATCH_HEADER_BYTES];
         int rc = wire_batch_parse(records, &b, err);
         if (rc == 0)
             rc = wire_batch_check(&b, err);
         if (rc != 0)
             return err_wrap(err, "offset %lld", (long long)*next);
+        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
+        /* Compaction has let it grow over the end of what is saved. */
+        if ((s->records.n > 0 || p->chunks_n > 0) &&
+            wire_batch_rest(&b, *next, RECORDS_MAX_BYTES, rest))
+            wire_batch_parse(slice_of(rest, sizeof rest), &b, NULL);
         if (s->records.n == 0)
             *first = b.base_offset;
         bytes_add_slice(&s->records, b.bytes);
         *next = wire_batch_last_offset(&b) + 1;
         s->saved += (uint64_t)b.records_count;
-        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
     }
     return 0;
 }
@@ -118,6 +135,22 @@ static int skip_deleted(struct save *s, const struct manifest_topic *t, size_t n
     return 0;
 }
 
+/* Compaction has dropped tombstones or markers that were not read yet: what is saved of the
+ * partition would bring deleted keys back, so it is saved anew (as a follower: broker/cleaner.c).
+ */
+static int begin_anew(struct save *s, struct manifest_partition *p, int64_t *first, int64_t *next,
+                      struct err *err)
+{
+    if (++s->again > AGAIN_MAX)
+        return err_set(err, ERR_CONFLICT,
+                       "its tombstones go sooner than it can be saved: raise delete.retention.ms");
+    bytes_clear(&s->records);
+    drop_before(s, p, INT64_MAX);
+    s->total += (uint64_t)(*next - p->start);
+    *first = *next = p->end = p->start;
+    return 0;
+}
+
 static int read_on(struct save *s, const struct manifest_topic *t, size_t number, int64_t *first,
                    int64_t *next, struct err *err)
 {
@@ -126,8 +159,15 @@ static int read_on(struct save *s, const struct manifest_topic *t, size_t number
     int rc = records_fetch(&s->k, slice_str(t->name), (int32_t)number, *next, &records, err);
     if (rc == ERR_LIMIT)
         return skip_deleted(s, t, number, first, next, err);
+    struct manifest_partition *p = &t->partition[number];
+    if (rc == 0 && s->k.purged_offset != s->purged &&
+        (s->k.purged_offset > *next || s->purged > *next)) {
+        if (s->records.n > 0 || p->chunks_n > 0)
+            return begin_anew(s, p, first, next, err);
+        s->purged = s->k.purged_offset;
+    }
     if (rc == 0)
-        rc = take_batches(s, records, first, next, err);
+        rc = take_batches(s, p, records, first, next, err);
     s->done += (uint64_t)(*next - before);
     return rc == 0 && *next == before
                ? err_set(err, ERR_UNAVAILABLE, "no records come behind offset %lld",
@@ -140,6 +180,8 @@ static int copy_records(struct save *s, const struct manifest_topic *t, size_t n
 {
     int64_t first = from, next = from, since_ms = 0;
     bytes_clear(&s->records);
+    s->purged = -1;
+    s->again = 0;
     int rc = take_small(s, &t->partition[number], &first, err);
     while (rc == 0 && next < end) {
         rc = read_on(s, t, number, &first, &next, err);
@@ -200,6 +242,8 @@ static int take_settings(struct save *s, struct manifest_topic *t, struct err *e
             list[t->settings_n++] =
                 (struct manifest_setting){arena_strdup(&s->m.arena, got->configs[i].name),
                                           arena_strdup(&s->m.arena, got->configs[i].value)};
+    if (t->compacted)
+        list[t->settings_n++] = (struct manifest_setting){MANIFEST_COMPACTION, "on"};
     t->setting = list;
     return kafka_error(got->error_code, "topic", one.resource_name, -1, err);
 }
@@ -212,6 +256,20 @@ static bool has_contract(const struct json_doc *catalogue, struct slice name)
         if (json_string_is(catalogue, json_get(catalogue, i, "kind"), SLICE_LIT("Topic")) &&
             json_string_is(catalogue, json_get(catalogue, i, "name"), name))
             return true;
+    return false;
+}
+
+/* Its mark, which Kafka's requests do not show (catalogue/plan_compaction.h). */
+static bool is_compacted(const struct json_doc *catalogue, struct slice name)
+{
+    uint32_t list = json_get(catalogue, 0, "ungoverned_topics");
+    for (uint32_t i = json_first(catalogue, list); i != JSON_NONE;
+         i = json_sibling(catalogue, list, i))
+        if (json_string_is(catalogue, json_get(catalogue, i, "name"), name))
+            return json_string_is(
+                catalogue,
+                json_get(catalogue, json_get(catalogue, i, "configs"), MANIFEST_COMPACTION),
+                SLICE_LIT("on"));
     return false;
 }
 
@@ -239,6 +297,7 @@ static void take_topic(struct save *s, const struct wire_metadata_response_topic
     size_t n = (size_t)now->partitions_n;
     t->seen = true;
     t->governed = has_contract(catalogue, now->name);
+    t->compacted = !t->governed && is_compacted(catalogue, now->name);
     t->replicas = n > 0 ? now->partitions[0].replica_nodes_n : 1;
     if (t->partitions_n <= n)
         t->partition = mem_realloc(t->partition, (n + 1) * sizeof *t->partition);

@@ -1,5 +1,5 @@
 writ_room(NAME broker PURE
-          SOURCES broker.c catalogue_wait.c conn.c coordinator.c deletes.c effects.c fetch_session.c fetch_wait.c fetched.c
+          SOURCES broker.c catalogue_wait.c cleaner.c conn.c coordinator.c deletes.c effects.c fetch_session.c fetch_wait.c fetched.c
           fetcher.c fetcher_copy.c fetcher_request.c follow.c group_topics.c groups.c idmap.c isr.c ladder.c lag.c lead.c lease.c login.c login_guard.c metrics.c
           fate.c once.c once_ask.c once_memory.c
           nodes.c offsets.c partition.c produce.c produce_ack.c produce_answer.c produce_judge.c quarantine.c quotas.c rebuild.c

@@ -1,4 +1,5 @@
 /* The broker's door: routes events, carries the store's operations out as effects. */
+#include "broker/cleaner.h"
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
@@ -47,6 +48,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->seen = access_seen_new(broker_random(b));
     rights_begin(b);
     map_init(&b->topics_by_id, broker_random(b));
+    b->cleaner = cleaner_new();
     txn_ids_init(&b->ids);
     b->quotas = quota_book_new(broker_random(b));
     arena_init(&b->replica_arena, 0);
@@ -91,6 +93,7 @@ void broker_free(struct broker *b)
     catalogue_free_all(b);
     topics_free_all(b);
     logins_free(b->logins);
+    cleaner_free(b->cleaner);
     fetchers_free(b);
     mem_free(b->isr_wish);
     arena_free(&b->replica_arena);
@@ -162,6 +165,7 @@ static void broker_tick(struct broker *b)
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
         start_retain(b);
+        cleaner_tick(b);
     }
     groups_tick(b);
     transactions_tick(b);
@@ -233,7 +237,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_judged(b, ev->job);
         break;
     case EVENT_WORKED:
-        login_worked(b, ev->work);
+        (ev->work->disk ? cleaner_worked : login_worked)(b, ev->work);
         break;
     case EVENT_VIEW:
         topics_switch_view(b, ev->view);

@@ -45,6 +45,8 @@ struct broker_config {
                                    * 0: 10 s */
     int64_t replica_wait_ms;      /* of a follower's long poll; 0: 500 ms */
     int64_t replica_fetch_max_bytes; /* of one answer to a follower; 0: 16 MiB */
+    /* Of a round of compaction (log/clean.h); 0: 128 MiB, 4 MiB. */
+    uint64_t compaction_memory_bytes, compaction_step_bytes;
     int64_t copy_bytes; /* a second, fetched for replicas that a move adds here; 0: no limit */
     /* Writes to governed topics need a lease (EVENT_LEASE). Off for a node that decides alone. */
     bool lease_checked;

@@ -4,6 +4,7 @@
 #include "broker/start.h"
 
 #include "base/log.h"
+#include "log/clean.h"
 
 static void fetch_unlink(struct fetch_part *part)
 {
@@ -153,7 +154,8 @@ void fetch_read_done(struct broker *b, uint64_t id, int status)
     struct request_row *row = part->row;
     struct fetch_work *work = row->work;
     part->read_id = 0;
-    if (status < 0 && part->partition) {
+    if (status < 0 && part->partition &&
+        !plog_range_is_replaced(part->partition->log, &part->range)) {
         log_event(LOG_ERROR, "broker", "reading a segment failed",
                   LOG_S("topic", part->partition->topic->name),
                   LOG_I("partition", part->partition->index), LOG_I("status", status));

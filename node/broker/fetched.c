@@ -1,11 +1,14 @@
 /* Answers of leaders. Batches go into the log exactly as they came: their bytes stay in the frame,
  * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
+#include "broker/cleaner.h"
 #include "broker/fetcher.h"
 #include "broker/offsets.h"
 #include "broker/rebuild.h"
 #include "broker/start.h"
 
 #include "base/log.h"
+#include "log/clean.h"
+#include "log/limits.h"
 
 #include <inttypes.h>
 
@@ -34,6 +37,16 @@ static enum replica_error fetched_error(int16_t code)
 
 /* ---- batches ---- */
 
+/* The leader's batch has grown by compaction over this log's end: an empty one takes what is left
+ * of its offsets. An empty log takes the batch as it is. */
+static bool fetched_rest(const struct partition *p, const struct wire_batch *batch,
+                         uint8_t out[WIRE_BATCH_HEADER_BYTES])
+{
+    int64_t end = plog_end_offset(p->log);
+    return batch->base_offset < end && plog_size_bytes(p->log) > 0 &&
+           wire_batch_rest(batch, end, LOG_DECOMPRESS_MAX_BYTES, out);
+}
+
 /* One batch at the front of `rest`. ERR_UNAVAILABLE: no room now. */
 static int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
                               struct slice *rest, struct err *err)
@@ -48,10 +61,15 @@ static int fetched_append_one(struct broker *b, struct partition *p, struct buf 
                                 plog_last_epoch(p->log)))
         return err_set(err, ERR_INVALID, "a batch of epoch %d behind epoch %d from a leader of %d",
                        batch.partition_leader_epoch, plog_last_epoch(p->log), p->leader_epoch);
-    code = store_append_replica(b->store, p->log, frame, batch.bytes, b->now_ms, err);
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    struct buf *own = fetched_rest(p, &batch, empty) ? buf_from(empty, sizeof empty) : NULL;
+    code = store_append_replica(b->store, p->log, own ? own : frame,
+                                own ? buf_bytes(own) : batch.bytes, b->now_ms, err);
+    buf_unref(own);
     if (code)
         return code;
-    rebuild_replicated(b, p, &batch);
+    if (!own)
+        rebuild_replicated(b, p, &batch);
     b->metrics.replica_bytes_in += batch.bytes.n;
     rest->p += batch.bytes.n;
     rest->n -= batch.bytes.n;
@@ -87,17 +105,22 @@ static void fetched_append(struct broker *b, struct partition *p, struct slice r
 
 /* ---- truncation ---- */
 
+static void fetched_tell_loss(struct broker *b, const struct partition *p,
+                              const struct replica_decision *d)
+{
+    b->metrics.truncated_committed++;
+    log_event(LOG_ERROR, "broker", "acknowledged records are taken back",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("offset", d->offset), LOG_I("high_watermark", p->high_watermark));
+}
+
 static void fetched_truncate(struct broker *b, struct partition *p,
                              const struct replica_decision *d)
 {
     struct err err = {0};
     int64_t end = plog_end_offset(p->log);
-    if (d->loses_acknowledged) {
-        b->metrics.truncated_committed++;
-        log_event(LOG_ERROR, "broker", "acknowledged records are taken back",
-                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_I("offset", d->offset), LOG_I("high_watermark", p->high_watermark));
-    }
+    if (d->loses_acknowledged)
+        fetched_tell_loss(b, p, d);
     bool gone = rebuild_before_truncation(b, p, d->offset);
     if (plog_truncate(b->store, p->log, d->offset, &err)) {
         log_event(LOG_ERROR, "broker", "the log could not be truncated",
@@ -154,6 +177,23 @@ static void fetched_waits(struct broker *b, struct partition *p, int16_t code)
                   LOG_I("epoch", p->leader_epoch), LOG_T("error", wire_error_name(code)));
 }
 
+/* Compaction has left this log without something that the leader's needs: it has missed tombstones,
+ * or records go (an unclean election) for which older ones of their keys went before. */
+static bool fetched_is_spoilt(struct broker *b, struct partition *p,
+                              const struct replica_decision *d,
+                              const struct wire_fetch_response_partition *in)
+{
+    if (in->log_start_offset < 0)
+        return false;
+    if (d->step != REPLICA_TRUNCATE)
+        return d->step == REPLICA_APPEND && cleaner_has_missed(b, p, in->purged_offset);
+    bool spoilt = d->loses_acknowledged &&
+                  (p->topic->view->compaction.on || d->offset < plog_cleaned_offset(p->log));
+    if (spoilt && plog_stable_offset(p->log) == plog_end_offset(p->log))
+        fetched_tell_loss(b, p, d);
+    return spoilt;
+}
+
 static void fetched_one(struct broker *b, struct partition *p,
                         const struct wire_fetch_response_partition *in, struct buf *frame)
 {
@@ -172,6 +212,12 @@ static void fetched_one(struct broker *b, struct partition *p,
     };
     plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
     struct replica_decision d = replica_follower_decide(&a, &log);
+    if (fetched_is_spoilt(b, p, &d, in)) {
+        int64_t start = plog_start_wanted(p->log);
+        bool may_keep = start > a.leader_start && d.step == REPLICA_APPEND;
+        d = (struct replica_decision){.step = REPLICA_RESET,
+                                      .offset = may_keep ? start : a.leader_start};
+    }
     if ((d.step == REPLICA_TRUNCATE || d.step == REPLICA_RESET) &&
         plog_stable_offset(p->log) < log.end) {
         fetcher_bar(b,

@@ -1,5 +1,6 @@
 /* This node leads a partition: what it knows of the followers, from the epoch's first offset on. */
 #include "broker/lead.h"
+#include "broker/cleaner.h"
 #include "broker/sequence.h"
 #include "broker/start.h"
 
@@ -34,6 +35,7 @@ void lead_begin(struct broker *b, struct partition *p)
     if (plog_held_start(p->log) > p->start_held) /* as known before a restart */
         p->start_held = plog_held_start(p->log);
     start_lead(p);
+    cleaner_lead(b, p);
     log_event(LOG_DEBUG, "broker", "leads", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("epoch", a.leader_epoch), LOG_I("end", end),
               LOG_I("high_watermark", p->high_watermark));

@@ -126,6 +126,10 @@ enum {
     BROKER_TXN_POSTS_MAX = 2000,        /* in one frame */
     BROKER_TXN_ABORTS_MAX = 100,        /* partitions in an operator's WriteTxnMarkers */
     BROKER_TXN_LISTED_BYTES = 64 << 20, /* of an answer that describes producers or transactions */
+    BROKER_CLEAN_MEMORY_BYTES = 128 << 20, /* for the keys of a round of compaction */
+    BROKER_CLEAN_STEP_BYTES = 4 << 20,     /* read by it between two looks of the broker */
+    BROKER_CLEAN_TELL_BYTES = 16 << 20,    /* a round that has read so much is worth a line */
+    BROKER_CLEAN_AGAIN_MS = 30000,         /* after one that failed */
     /* Bytes of a topic name (Kafka's limit: file names). */
     BROKER_TOPIC_NAME_MAX = 249,
 };

@@ -85,10 +85,12 @@ struct partition {
     int64_t replay_window_ms;      /* 0: not governed */
     int64_t replay_blind_until_ms; /* the memory could not be rebuilt in full: refuse until then */
     struct once_memory *once;      /* owned; when its contract has `once` */
+    int64_t signed_until_ms;       /* the last of its signatures is remembered until then */
     int64_t noted_offset;          /* producer state is noted up to here */
     uint64_t since_note_bytes, note_after_bytes;
-    int64_t appended_ms; /* last append */
-    bool unnoted;        /* on the broker's list of partitions with bytes since the note */
+    int64_t clean_again_ms; /* its last round of compaction has failed; 0: it has not */
+    int64_t appended_ms;    /* last append */
+    bool unnoted;           /* on the broker's list of partitions with bytes since the note */
     struct partition *unnoted_next;
     struct produce_queue admission; /* first in, first out */
     struct produce_queue ack;       /* acks=all: appended, or duplicates of what is */
@@ -111,6 +113,11 @@ static inline void partition_note(struct broker *b, struct partition *p,
         b->changed = p;
     }
     p->changed |= change;
+}
+
+static inline void partition_signed(struct partition *p, int64_t until_ms)
+{
+    p->signed_until_ms = until_ms > p->signed_until_ms ? until_ms : p->signed_until_ms;
 }
 
 struct topic_row *topic_by_name(const struct broker *b, struct slice name);

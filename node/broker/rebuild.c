@@ -201,6 +201,7 @@ static void rebuild_signature(void *arg, int32_t offset_delta, const struct judg
         return;
     txn_replay_remove(r->b->replay, &key); /* the window may have grown */
     r->records++;
+    partition_signed(r->p, expires);
     if (txn_replay_insert(r->b->replay, &key, offset, expires, end, r->b->early_ms, &seen) ==
             TXN_REPLAY_FULL &&
         expires > r->blind_until_ms)

@@ -141,6 +141,7 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
         /* One that comes back is late, and may lie in the quarantine twice. */
         int64_t from_ms = part->redrives ? b->early_ms : s->iat_ms;
         int64_t expires_ms = from_ms + p->replay_window_ms;
+        partition_signed(part->partition, expires_ms);
         enum txn_replay_answer answer = txn_replay_insert(b->replay, &key, base + (int64_t)i,
                                                           expires_ms, end, b->early_ms, &seen);
         if (answer == TXN_REPLAY_SEEN && replay_is_void(b, p, seen, &asker, &f)) {

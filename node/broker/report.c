@@ -1,4 +1,5 @@
 /* What the broker tells about itself: the report for the catalogue's guards, and metrics. */
+#include "broker/cleaner.h"
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
@@ -373,6 +374,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     groups_metrics(b, out);
     transactions_metrics(b, out);
     metrics_store(b, out);
+    cleaner_metrics(b, out);
 }
 
 /* ---- invariants ---- */

@@ -37,6 +37,7 @@
 
 struct broker;
 struct catalogue_wait;
+struct cleaner;
 struct coordinator;
 struct fetcher;
 struct isr_wish;
@@ -120,6 +121,7 @@ struct broker {
     struct map topics_by_name; /* -> struct topic_row */
     struct map topics_by_id;
     uint64_t orphan_replicas; /* on the disk, and the view does not know their topic */
+    struct cleaner *cleaner;  /* owned */
 
     /* Batches on their way, and what is remembered of those that were stored. */
     struct partition *room_first, *room_last;    /* whose next batch waits for room in the store */

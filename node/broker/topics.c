@@ -1,6 +1,7 @@
 /* The view as the broker works with it: a row for each topic, a row for each partition that this
  * node holds. Switching to another view touches only what differs. */
 #include "broker/topics.h"
+#include "broker/cleaner.h"
 #include "broker/ladder.h"
 #include "broker/nodes.h"
 #include "broker/once_memory.h"
@@ -27,7 +28,7 @@ static void partition_apply(struct broker *b, struct partition *p)
                                   .retention_ms = forever ? -1 : once_memory_retention_ms(t),
                                   .retention_bytes = forever ? -1 : t->retention_bytes,
                                   .segment_bytes = (uint64_t)t->segment_bytes,
-                                  .segment_ms = config_own_number(t, "segment.ms"),
+                                  .segment_ms = cleaner_segment_ms(b, t),
                                   .batch_bytes = (uint64_t)t->max_message_bytes,
                               });
     rebuild_replay(b, p);

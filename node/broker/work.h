@@ -4,9 +4,14 @@
 
 #include <stdint.h>
 
+struct disk;
+
 /* First in a struct of whoever wants it done. Pure: `run` touches nothing but that struct. */
 struct work {
     uint64_t id; /* comes back with it */
+    /* Not NULL: it reads and writes files through this, for as long as it takes. A shell with
+     * threads gives it one apart from the pool, and that thread's disk. One at a time. */
+    struct disk *disk;
     void (*run)(struct work *w);
     void (*free)(struct work *w); /* when nobody waits for it any more */
 };

@@ -41,6 +41,14 @@ static const char *config_in_force(const struct view_topic *t, const char *name,
         return config_number(a, t->timestamp_after_max_ms);
     if (slice_eq_str(n, "min.insync.replicas"))
         return config_number(a, t->min_insync_replicas);
+    if (slice_eq_str(n, "min.compaction.lag.ms"))
+        return config_number(a, t->compaction.min_lag_ms);
+    if (slice_eq_str(n, "max.compaction.lag.ms"))
+        return config_number(a, t->compaction.max_lag_ms);
+    if (slice_eq_str(n, "delete.retention.ms"))
+        return config_number(a, t->compaction.delete_retention_ms);
+    if (t->contract && slice_eq_str(n, "min.cleanable.dirty.ratio"))
+        return arena_printf(a, "%g", t->compaction.dirty_ratio);
     if (t->contract && slice_eq_str(n, "cleanup.policy"))
         return t->cleanup == CLEANUP_DELETE    ? "delete"
                : t->cleanup == CLEANUP_COMPACT ? "compact"

@@ -6,6 +6,7 @@
 #include "broker/start.h"
 #include "broker/visible.h"
 #include "kafka/fetch.h"
+#include "log/clean.h"
 
 /* Called twice for each: to count them, then with room for them. */
 static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
@@ -97,6 +98,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
         o->held_start_offset = o->log_start_offset;
         o->log_start_offset = p->start_wish;
     }
+    if (work->follower >= 0 || (part->row->conn && part->row->conn->node == PEER_OPERATOR))
+        o->purged_offset = plog_purged_offset(p->log);
     if (part->range.size_bytes == 0)
         return;
     o->records = slice_of(part, (size_t)part->range.size_bytes); /* found again at its cut */

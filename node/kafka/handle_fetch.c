@@ -16,6 +16,7 @@
 #include "kafka/handlers.h"
 
 #include "base/log.h"
+#include "log/clean.h"
 
 /* ---- looking ---- */
 
@@ -71,6 +72,8 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
 {
     struct partition *p = part->partition;
     struct err err = {0};
+    if (p && plog_range_is_replaced(p->log, &part->range))
+        part->range.size_bytes = 0; /* compacted meanwhile: the reader asks again */
     if (!p || part->error || part->range.size_bytes == 0 || part->range.verified)
         return;
     if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {

@@ -41,7 +41,8 @@ bool log_batch_intact(struct slice bytes)
 
 bool log_batch_is_mistimed(const struct log_batch *b)
 {
-    return b->max_timestamp < b->base_timestamp && !(b->attributes & WIRE_BATCH_LOG_APPEND_TIME);
+    return b->max_timestamp < b->base_timestamp &&
+           !(b->attributes & (WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_DELETE_HORIZON));
 }
 
 int64_t log_batch_newest(struct slice batch)

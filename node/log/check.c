@@ -16,13 +16,15 @@ static void check_plog(const struct store *s, const struct plog *p)
            (p->start_wanted <= p->watermark && p->watermark <= p->end.offset));
     ASSERT(p->generation_durable <= p->generation_packed);
     ASSERT(p->generation_packed <= p->generation);
+    ASSERT(p->cleaned <= p->end.offset && p->replaced_packed <= p->replaced_n);
     for (uint32_t i = 0; i < p->segments_n; i++) {
         const struct log_segment *g = &p->segment[i];
         bool active = i + 1 == p->segments_n;
         ASSERT(active || (g->size > 0 && g->base < g[1].base));
         ASSERT(g->base <= p->end.offset && (active || g[1].base <= p->end.offset));
         ASSERT((g->size == 0) == (g->max_offset < 0) && g->max_offset < p->end.offset);
-        ASSERT(g->generation <= p->generation);
+        ASSERT(g->generation <= p->generation ||
+               (!active && g->generation > LOG_GENERATION_CLEANED));
         for (uint8_t k = 0; k < g->verified_n; k++) {
             ASSERT(g->verified[k].lo < g->verified[k].hi && g->verified[k].hi <= g->size);
             ASSERT(!k || g->verified[k - 1].hi < g->verified[k].lo);
@@ -37,7 +39,9 @@ static void check_plog(const struct store *s, const struct plog *p)
         ASSERT(!x || x->covered <= g->size);
     }
     for (uint32_t i = 0; i < p->gone_n; i++) {
-        ASSERT(p->gone[i].generation < p->gone[i].cut && p->gone[i].cut <= p->generation);
+        ASSERT(p->gone[i].generation < p->gone[i].cut ||
+               p->gone[i].generation > LOG_GENERATION_CLEANED);
+        ASSERT(p->gone[i].cut <= p->generation);
         ASSERT(p->gone[i].cut > p->generation_durable);
         ASSERT(!i || p->gone[i - 1].cut <= p->gone[i].cut);
         ASSERT(!log_segment_find(p, p->gone[i].base, p->gone[i].generation));

@@ -85,8 +85,8 @@ struct buf *log_checkpoint_encode(const struct store *s, uint64_t seq, uint64_t 
 static bool segment_sane(const struct plog *p, const struct log_segment *g)
 {
     bool last = g == log_active(p);
-    if (g->base < 0 || g->size > LOG_SEGMENT_MAX_BYTES || g->generation > p->generation ||
-        g->max_timestamp < -1) {
+    if (g->base < 0 || g->size > LOG_SEGMENT_MAX_BYTES || g->max_timestamp < -1 ||
+        (g->generation > p->generation && (last || g->generation <= LOG_GENERATION_CLEANED))) {
         return false;
     }
     if (!g->size) {

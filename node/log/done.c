@@ -63,6 +63,7 @@ static void touched_done(struct store *s, const struct log_touched *t, struct di
     struct plog *p = t->plog;
     p->touched = false;
     p->holds--;
+    log_replaced_remove(p, p->replaced_packed, ops);
     if (p->deleted) {
         /* Its last write is before the removal in the files' queue. */
         if (p->delete_packed && !p->files_removed) {

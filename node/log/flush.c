@@ -311,6 +311,9 @@ static void pack_small(struct store *s, struct log_entry *e)
         e->held = p->held_saved = p->held;
         p->watermark_waits = false;
         break;
+    case LOG_CLEANED:
+        p->replaced_packed += (uint32_t)e->value;
+        break;
     default:
         break;
     }
@@ -365,6 +368,7 @@ static void pack_file_header(struct store *s, struct disk_op *op)
                                 .salt = j->salt,
                                 .capacity = t->capacity,
                                 .version = t->stored ? LOG_FORMAT_STORED : 0};
+    h.version = t->cleaned ? LOG_FORMAT_CLEANED : h.version;
     struct buf *b = buf_new(LOG_FILE_HEADER_BYTES);
     log_file_header_put(b->data, &h);
     b->n = LOG_FILE_HEADER_BYTES;

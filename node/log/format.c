@@ -25,7 +25,7 @@ static void seal(uint8_t *p, size_t n, uint32_t magic)
 static bool known_version(const uint8_t *p)
 {
     uint32_t version = be32_get(p + 8);
-    uint32_t newest = be32_get(p) == file_magic ? LOG_FORMAT_STORED : LOG_FORMAT_VERSION;
+    uint32_t newest = be32_get(p) == file_magic ? LOG_FORMAT_CLEANED : LOG_FORMAT_VERSION;
     return version >= LOG_FORMAT_OLDEST && version <= newest;
 }
 
@@ -47,7 +47,7 @@ void log_file_header_put(uint8_t p[LOG_FILE_HEADER_BYTES], const struct log_file
 
 bool log_file_header_is_newer(const uint8_t p[LOG_FILE_HEADER_BYTES])
 {
-    return be32_get(p) == file_magic && be32_get(p + 8) > LOG_FORMAT_STORED &&
+    return be32_get(p) == file_magic && be32_get(p + 8) > LOG_FORMAT_CLEANED &&
            be32_get(p + 4) == crc32c(0, p + 8, LOG_FILE_HEADER_BYTES - 8);
 }
 
@@ -155,7 +155,7 @@ size_t log_record_put(uint8_t *p, const struct log_record *r)
 size_t log_record_get(struct slice s, struct log_record *r)
 {
     *r = (struct log_record){0};
-    if (s.n < LOG_RECORD_SMALL_BYTES || s.p[0] < LOG_CREATE || s.p[0] > LOG_STORED) {
+    if (s.n < LOG_RECORD_SMALL_BYTES || s.p[0] < LOG_CREATE || s.p[0] > LOG_CLEANED) {
         return 0;
     }
     r->kind = (enum log_record_kind)s.p[0];

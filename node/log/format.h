@@ -10,6 +10,7 @@ enum {
     LOG_FORMAT_VERSION = 2,
     /* Of a journal file that may hold STORED records: an older program must not open it. */
     LOG_FORMAT_STORED = 3,
+    LOG_FORMAT_CLEANED = 4, /* ... and CLEANED ones, whose segments it would take for strangers */
     /* The oldest that is read: it lacks generations, truncations, epochs and watermarks. */
     LOG_FORMAT_OLDEST = 1,
     LOG_FILE_HEADER_BYTES = 64, /* written as one page of LOG_ALIGN */
@@ -65,6 +66,7 @@ enum log_record_kind {
     LOG_EPOCH = 8,     /* value: its start offset */
     LOG_WATERMARK = 9, /* value: the high watermark */
     LOG_STORED = 10,   /* a BATCH without its body: that was synced in its segment before */
+    LOG_CLEANED = 11,  /* value: how many segments compaction has replaced; inline: swap.c */
 };
 
 struct log_record {

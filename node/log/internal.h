@@ -49,6 +49,7 @@ struct log_segment {
     int64_t appended_ms;           /* of its last one's */
     int64_t max_timestamp;         /* -1: empty */
     int64_t max_offset;            /* base offset of the batch that has it */
+    int64_t horizon_ms;            /* a tombstone or marker of it may go from then on; 0: none */
     struct log_index *index;       /* owned; NULL: in its file, or to be rebuilt */
     struct log_interval *verified; /* owned; sorted, apart from each other */
     uint8_t verified_n;
@@ -99,6 +100,11 @@ struct plog {
     uint32_t generation_packed, generation_durable;
     struct log_gone *gone; /* owned; in order of cut */
     uint32_t gone_n, gone_cap;
+    /* Owned: segments that compaction took, until the journal has it; so many are in its group. */
+    struct log_gone *replaced;
+    uint32_t replaced_n, replaced_cap, replaced_packed;
+    int64_t cleaned, purged;     /* clean.h */
+    int64_t clean_goal;          /* rounds follow each other until it is cleaned up to here */
     int64_t watermark;           /* -1: never set */
     int64_t watermark_saved;     /* what journal or checkpoint have */
     int64_t held, held_saved;    /* plog_held_start; 0: none is known */
@@ -211,7 +217,8 @@ struct log_slot {
     enum log_slot_state state;
     uint64_t seq, start_lsn, end_lsn; /* of a used one; end_lsn moves while it is the current one */
     uint64_t capacity;
-    bool stored; /* may hold STORED records */
+    bool stored;  /* may hold STORED records */
+    bool cleaned; /* ... and CLEANED ones */
 };
 
 struct log_journal {
@@ -227,6 +234,8 @@ struct log_journal {
     uint64_t replay_lsn; /* of the newest durable checkpoint */
     bool file_wanted;    /* a group waits for a file */
     bool stored;         /* files that begin may hold STORED records */
+    bool cleaned;        /* ... and CLEANED ones */
+    bool cleaned_waits;  /* there is one: no other file takes groups any more */
     uint64_t random;     /* state of the generator of salts */
     /* preparation of a slot */
     int prepare_slot; /* -1: none */
@@ -326,11 +335,12 @@ struct store {
     struct log_checkpoint checkpoint;
     struct log_loaded loaded[LOG_INDEXES_LOADED_MAX];
     uint32_t loaded_next;
-    bool topics_dirty; /* a plog's folder was made since the last checkpoint */
-    bool clean;        /* a journal was found at open */
-    bool own;          /* this release has written to the folder last: log_times_own */
-    bool inherited;    /* ... as no checkpoint says yet: the next one is due */
-    bool untimed;      /* there may be segments that are not timed */
+    uint32_t cleaned_generation; /* the last that was given to a round; 0: none since the start */
+    bool topics_dirty;           /* a plog's folder was made since the last checkpoint */
+    bool clean;                  /* a journal was found at open */
+    bool own;                    /* this release has written to the folder last: log_times_own */
+    bool inherited;              /* ... as no checkpoint says yet: the next one is due */
+    bool untimed;                /* there may be segments that are not timed */
     struct log_timing timing;
     uint32_t timed_no; /* the replica that had its turn last */
     int64_t times_again_ms;
@@ -358,7 +368,7 @@ void log_path_segment(const struct plog_id *id, int64_t base, uint32_t generatio
                       const char *suffix, char out[DISK_PATH_MAX]);
 void log_path_journal(int slot, char out[DISK_PATH_MAX]);
 void log_path_checkpoint(uint64_t seq, char out[DISK_PATH_MAX]);
-/* "<20 digits>[-<generation>].log" or ".index" */
+/* "<20 digits>[-[c]<generation>].log" or ".index" */
 bool log_path_parse_segment(const char *name, int64_t *base, uint32_t *generation);
 /* "<32 hex>-<partition>" */
 bool log_path_parse_dir(const char *name, struct plog_id *out);
@@ -402,7 +412,7 @@ bool log_segment_may_add(const struct plog *p);
 /* Index of the segment that holds offset (the last with base <= offset). */
 uint32_t log_segment_at(const struct plog *p, int64_t offset);
 void log_segment_untimed(struct store *s, struct log_segment *g); /* times.c will look at it */
-/* One that a truncation took. */
+/* One that a truncation or compaction took. */
 const struct log_gone *log_gone_find(const struct plog *p, int64_t base, uint32_t generation);
 /* Bytes of a segment below a mark. */
 uint32_t log_readable(const struct plog *p, const struct log_segment *g, const struct log_mark *m);
@@ -479,6 +489,7 @@ uint64_t log_segment_full_bytes(const struct plog *p); /* as configured */
 /* Closed at this size and this age, so that retention finds what it may delete. */
 uint64_t log_segment_most_bytes(const struct plog *p);
 int64_t log_segment_most_ms(const struct plog *p);
+int64_t log_segment_retention_ms(const struct plog *p); /* what retention_ms alone allows */
 
 /* ---- scan.c: what is in a segment's file ---- */
 /* Walks over the batch headers in [from, to) of a segment; stops when visit says false. `offset` is
@@ -537,6 +548,16 @@ void log_plog_cut(struct store *s, struct plog *p, const struct log_cut *cut, bo
 /* The same for the empty log that begins at offset. */
 void log_plog_empty(struct store *s, struct plog *p, int64_t offset, uint32_t generation,
                     bool keep_gone);
+
+/* ---- swap.c ---- */
+struct log_swap {
+    int64_t cleaned, purged;    /* of the plog from now on */
+    struct log_segment segment; /* in place of those from its base to `end`; size 0: none */
+    int64_t end;
+};
+void log_swap(struct plog *p, const struct log_swap *w);
+bool log_swap_replay(struct plog *p, struct slice record); /* false: it does not fit the books */
+void log_replaced_remove(struct plog *p, uint32_t n, struct disk_ops *ops); /* the first n */
 
 /* ---- journal.c: the ring ---- */
 void log_journal_init(struct store *s, uint64_t seed);

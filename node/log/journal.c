@@ -29,7 +29,10 @@ void log_journal_init(struct store *s, uint64_t seed)
 uint64_t log_journal_left(const struct store *s)
 {
     const struct log_journal *j = &s->journal;
-    return j->current < 0 ? 0 : j->slot[j->current].capacity - j->position;
+    if (j->current < 0 || (j->cleaned_waits && !j->slot[j->current].cleaned)) {
+        return 0;
+    }
+    return j->slot[j->current].capacity - j->position;
 }
 
 /* Bytes that a recovery from here would have to replay. */
@@ -71,6 +74,7 @@ void log_journal_begin_file(struct store *s, int slot)
     t->state = SLOT_USED;
     t->seq = j->next_seq++;
     t->stored = j->stored;
+    t->cleaned = j->cleaned;
     t->start_lsn = t->end_lsn = j->lsn;
     j->salt = log_journal_salt(s);
     j->current = slot;
@@ -143,7 +147,8 @@ static int prepare_choose(const struct store *s)
 void log_journal_prepare(struct store *s, int64_t now_ms, struct disk_ops *ops)
 {
     struct log_journal *j = &s->journal;
-    bool soon = j->current >= 0 && j->position > j->slot[j->current].capacity / 2;
+    bool soon = j->current >= 0 && (j->position > j->slot[j->current].capacity / 2 ||
+                                    j->cleaned != j->slot[j->current].cleaned);
     /* On a nearly full disk only what waits counts: it may be retention's way to make space. */
     soon = soon && !s->space_low;
     if (s->failed || j->prepare_slot >= 0 || now_ms < j->prepare_again_ms ||

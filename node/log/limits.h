@@ -52,8 +52,22 @@ enum {
     LOG_PREPARE_CHUNK_BYTES = 1 << 20,   /* zeros written at once into a new journal file */
     LOG_REPLAY_BUFFER_BYTES = 256 << 10, /* replayed bytes gathered per plog */
     LOG_REPLAY_TOTAL_BYTES = 8 << 20,
-    LOG_REPLAY_SYNCS = 4096, /* files and folders synced together after a replay */
+    LOG_REPLAY_SYNCS = 4096,           /* files and folders synced together after a replay */
+    LOG_CLEAN_WRITE_BYTES = 256 << 10, /* compaction writes so much at a time */
+    LOG_CLEAN_FILE_BYTES = 1 << 30,    /* and joins segments up to this size at most */
+    /* A segment that needs no change is copied to join the next one only if it is this small, or no
+     * more than this many times as large: so the number of files grows with the logarithm. */
+    LOG_CLEAN_JOIN_BYTES = 1 << 20,
+    LOG_CLEAN_JOIN_TIMES = 4,
+    LOG_CLEAN_TRIFLE_BYTES = 256, /* so few join the next segment, also a full one */
+    LOG_CLEAN_LAG_PARTS = 64,     /* segments within the least lag, however near the greatest is */
+    LOG_CLEAN_SEGMENT_LEAST_MS = 500, /* no lag closes a segment sooner */
 };
+
+/* Clients add a record's time to it, some in nanoseconds: a hundred years. */
+#define LOG_CLEAN_HORIZON_MOST_MS (100 * INT64_C(365) * 86400000)
+/* Generations from here on name files that compaction has made. */
+#define LOG_GENERATION_CLEANED 0x80000000u
 
 #define LOG_SEGMENT_MAX_BYTES 2147483647u /* positions are 32 bits wide */
 

@@ -46,8 +46,8 @@ void log_path_segment(const struct plog_id *id, int64_t base, uint32_t generatio
     *p++ = '/';
     p = put_number(p, (uint64_t)base, 20);
     if (generation) {
-        *p++ = '-';
-        p = put_number(p, generation, 1);
+        p = stpcpy(p, generation & LOG_GENERATION_CLEANED ? "-c" : "-");
+        p = put_number(p, generation & ~LOG_GENERATION_CLEANED, 1);
     }
     stpcpy(p, suffix);
 }
@@ -62,16 +62,17 @@ bool log_path_parse_segment(const char *name, int64_t *base, uint32_t *generatio
     if (i < 20 || v > INT64_MAX) {
         return false;
     }
-    if (name[i] == '-' && name[i + 1] != '0') {
-        for (i++; name[i] >= '0' && name[i] <= '9' && g <= UINT32_MAX; i++) {
+    bool cleaned = name[i] == '-' && name[i + 1] == 'c';
+    if (name[i] == '-' && name[i + 1 + cleaned] != '0') {
+        for (i += 1 + (size_t)cleaned; name[i] >= '0' && name[i] <= '9' && g <= UINT32_MAX; i++) {
             g = g * 10 + (uint64_t)(name[i] - '0');
         }
-        if (!g || g > UINT32_MAX) {
+        if (!g || g >= LOG_GENERATION_CLEANED) {
             return false;
         }
     }
     *base = (int64_t)v;
-    *generation = (uint32_t)g;
+    *generation = (uint32_t)g | (cleaned ? LOG_GENERATION_CLEANED : 0);
     return strcmp(name + i, ".log") == 0 || strcmp(name + i, ".index") == 0;
 }
 

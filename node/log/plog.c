@@ -70,6 +70,7 @@ void log_plog_free(struct plog *p)
     mem_free(p->epoch);
     mem_free(p->cursor);
     mem_free(p->gone);
+    mem_free(p->replaced);
     buf_unref(p->note);
     mem_free(p);
 }

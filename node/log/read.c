@@ -326,8 +326,8 @@ int plog_time_at(struct store *s, struct plog *p, int64_t offset, int64_t *times
     if (e) {
         return e;
     }
-    bool one_for_all = k.batch.attributes & WIRE_BATCH_LOG_APPEND_TIME;
-    *timestamp_ms = one_for_all ? k.batch.max_timestamp : k.batch.base_timestamp;
+    bool no_first = k.batch.attributes & (WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_DELETE_HORIZON);
+    *timestamp_ms = no_first ? k.batch.max_timestamp : k.batch.base_timestamp;
     return 0;
 }
 

@@ -76,6 +76,7 @@ static int read_file_header(struct recovery *r, int slot)
     }
     r->order[i] = slot;
     r->s->journal.stored |= f->h.version >= LOG_FORMAT_STORED;
+    r->s->journal.cleaned |= f->h.version >= LOG_FORMAT_CLEANED;
     return 0;
 }
 

@@ -348,6 +348,10 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
         }
         log_epoch_add(p, rec->epoch, rec->value);
         return 0;
+    case LOG_CLEANED:
+        return log_swap_replay(p, rec->inline_bytes)
+                   ? 0
+                   : disagree(err, rec->plog_no, "other segments were compacted");
     case LOG_WATERMARK:
         p->watermark = rec->value > p->watermark ? rec->value : p->watermark;
         p->held = p->held_saved = rec->held > p->held ? rec->held : p->held;

@@ -19,13 +19,18 @@ uint64_t log_segment_most_bytes(const struct plog *p)
     return most;
 }
 
+int64_t log_segment_retention_ms(const struct plog *p)
+{
+    int64_t part = p->settings.retention_ms / LOG_RETENTION_PARTS;
+    return part > LOG_RETENTION_SPAN_MS ? part : LOG_RETENTION_SPAN_MS;
+}
+
 int64_t log_segment_most_ms(const struct plog *p)
 {
     int64_t most =
         p->settings.segment_ms > 0 ? p->settings.segment_ms : p->store->config.segment_ms;
     if (p->settings.retention_ms >= 0) {
-        int64_t part = p->settings.retention_ms / LOG_RETENTION_PARTS;
-        part = part > LOG_RETENTION_SPAN_MS ? part : LOG_RETENTION_SPAN_MS;
+        int64_t part = log_segment_retention_ms(p);
         most = part < most ? part : most;
     }
     return most;

@@ -155,6 +155,11 @@ const struct log_gone *log_gone_find(const struct plog *p, int64_t base, uint32_
             return &p->gone[i];
         }
     }
+    for (uint32_t i = 0; i < p->replaced_n; i++) {
+        if (p->replaced[i].base == base && p->replaced[i].generation == generation) {
+            return &p->replaced[i];
+        }
+    }
     return NULL;
 }
 

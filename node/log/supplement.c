@@ -3,13 +3,15 @@
  * folder without it was last written to by one of them.
  *
  * WRCS (4), bytes of a replica (4), bytes of a segment (4), 0 (4), store_spared.until_ms (8); then
- * for each replica held start (8), and for each of its segments time of its last append (8) and
- * flags (4). A later release may say more of each: the sizes tell how much to skip. */
+ * for each replica held start (8), cleaned and purged offset (8 each), and for each of its segments
+ * time of its last append (8), flags (4) and horizon (8). A later release may say more of each: the
+ * sizes tell how much to skip. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 
-enum { HEAD_BYTES = 24, PLOG_BYTES = 8, SEGMENT_BYTES = 12 };
+enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 20 };
+enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* before there was compaction */
 enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4 };
 static const uint32_t magic = 0x57524353; /* WRCS */
 
@@ -44,12 +46,15 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
     at += HEAD_BYTES;
     for (const struct plog *p = s->first; p; p = p->next) {
         be64_put(at, (uint64_t)p->held);
+        be64_put(at + 8, (uint64_t)p->cleaned);
+        be64_put(at + 16, (uint64_t)p->purged);
         at += PLOG_BYTES;
         for (uint32_t i = 0; i < p->segments_n; i++, at += SEGMENT_BYTES) {
             const struct log_segment *g = &p->segment[i];
             be64_put(at, (uint64_t)g->appended_ms);
             be32_put(at + 8, (g->timed ? FLAG_TIMED : 0) | (g->belied ? FLAG_BELIED : 0) |
                                  (g->spared ? FLAG_SPARED : 0));
+            be64_put(at + 12, (uint64_t)g->horizon_ms);
         }
     }
     return at;
@@ -74,7 +79,7 @@ void log_supplement_get(struct store *s, struct slice rest)
     for (const struct plog *p = s->first; p; p = p->next) {
         n += plog_n + p->segments_n * segment_n;
     }
-    if (plog_n < PLOG_BYTES || segment_n < SEGMENT_BYTES || n > rest.n) {
+    if (plog_n < PLOG_LEAST_BYTES || segment_n < SEGMENT_LEAST_BYTES || n > rest.n) {
         return;
     }
     s->own = true;
@@ -82,9 +87,15 @@ void log_supplement_get(struct store *s, struct slice rest)
     at += HEAD_BYTES;
     for (struct plog *p = s->first; p; p = p->next) {
         p->held = p->held_saved = (int64_t)be64_get(at);
+        if (plog_n >= PLOG_BYTES) {
+            int64_t cleaned = (int64_t)be64_get(at + 8);
+            p->cleaned = cleaned < p->end.offset ? cleaned : p->end.offset;
+            p->purged = (int64_t)be64_get(at + 16);
+        }
         at += plog_n;
         for (uint32_t i = 0; i < p->segments_n; i++, at += segment_n) {
             segment_get(s, &p->segment[i], at);
+            p->segment[i].horizon_ms = segment_n >= SEGMENT_BYTES ? (int64_t)be64_get(at + 12) : 0;
         }
     }
 }

@@ -54,6 +54,9 @@ static void cut_segment(struct plog *p, struct log_segment *g, const struct log_
 static void begin_again(struct plog *p, int64_t offset, uint32_t generation)
 {
     p->generation = generation;
+    p->cleaned = p->cleaned < offset ? p->cleaned : offset;
+    p->purged = p->purged < offset ? p->purged : offset;
+    p->clean_goal = 0;
     struct log_segment *g = log_segment_add(p, offset);
     p->end = (struct log_mark){offset, g->base, 0};
     if (p->note_offset > offset) {
@@ -87,6 +90,7 @@ void log_plog_empty(struct store *s, struct plog *p, int64_t offset, uint32_t ge
 {
     drop_segments(s, p, 0, generation, keep_gone);
     p->epochs_n = 0;
+    p->cleaned = p->purged = 0;
     begin_again(p, offset, generation);
     if (p->note_offset >= 0) {
         p->note_offset = -1; /* it spoke of records that are gone, also where it is below */
@@ -126,7 +130,8 @@ static void take_back(struct store *s, struct plog *p, int64_t offset, bool all)
 {
     for (size_t i = 0; i < s->entries_n; i++) {
         struct log_entry *e = log_entry_at(s, i);
-        if (e->plog != p || e->kind == LOG_CREATE || !(all || is_above(e, offset))) {
+        if (e->plog != p || e->kind == LOG_CREATE || e->kind == LOG_CLEANED ||
+            !(all || is_above(e, offset))) {
             continue;
         }
         if (e->kind == LOG_BATCH && !e->in_run) {

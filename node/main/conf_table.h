@@ -181,6 +181,9 @@ KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL
 KEY("once-memory", once_memory_bytes, SIZE, "256MiB", KIB(64), INT64_MAX, NULL,                    \
     "Memory for the ids of records that are stored once, 36 to 54 bytes each; taken as it is "     \
     "needed. When it is full, new ids get a retriable error.")                                     \
+KEY("compaction-memory", compaction_memory_bytes, SIZE, "128MiB", KIB(16), GIB(32), NULL,          \
+    "Memory for the keys of a round of compaction, 20 bytes each, taken only while it lasts. With "\
+    "more keys than fit it takes several rounds.")                                                 \
 KEY("request-max", request_max_bytes, SIZE, "32MiB", KIB(64), GIB(1), NULL,                        \
     "Largest request. A larger one closes the connection.")                                        \
 KEY("fetch-max", fetch_max_bytes, SIZE, "55MiB", KIB(64), GIB(1), NULL,                            \

@@ -314,6 +314,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .fetch_max_bytes = c->fetch_max_bytes,
                    .replay_memory_bytes = (uint64_t)c->replay_memory_bytes,
                    .once_memory_bytes = (uint64_t)c->once_memory_bytes,
+                   .compaction_memory_bytes = (uint64_t)c->compaction_memory_bytes,
                    .replica_lag_ms = c->replica_lag_ms,
                    .copy_bytes = c->move_rate_bytes,
                    .lease_checked = n->linked,

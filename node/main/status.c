@@ -338,6 +338,28 @@ static void alarm_contracts(struct json_writer *w, const struct view *view)
     json_put_cstr(w, text);
 }
 
+static void alarm_compaction(struct json_writer *w, const struct view *view)
+{
+    enum { NAMED_MAX = 20 };
+    struct bytes text = {0};
+    size_t held = 0;
+    for (size_t i = 0; view && i < view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(view, i);
+        if (t->compaction.held && held++ < NAMED_MAX)
+            bytes_printf(&text, "%s%.*s",
+                         held > 1 ? ", "
+                                  : "topics with cleanup.policy=compact that keep every value, "
+                                    "as before there was compaction: ",
+                         SLICE_FMT(t->name));
+    }
+    if (held > NAMED_MAX)
+        bytes_printf(&text, " and %zu more", held - NAMED_MAX);
+    bytes_add_str(&text, "; to compact them: writ topic compact NAME, or --all");
+    if (held)
+        json_put_string(w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
 /* An upgrade has put another file in the place of the one that runs. */
 static void alarm_program(struct json_writer *w)
 {
@@ -369,6 +391,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     doors_alarm(n, w);
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
+    alarm_compaction(w, view);
     if (f->audit_damaged)
         json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
                          "audit verify");

@@ -33,6 +33,7 @@ struct kafka {
     struct arena arena;  /* of the last answer */
     struct arena places; /* of `metadata` */
     const struct wire_metadata_response *metadata;
+    int64_t purged_offset; /* by the last records_fetch: tombstones below it may be missing */
 };
 
 /* Which nodes there are; c->target is the one that answers first. 0, or an exit code after a

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 
 enum {
-    FETCH_VERSION = 11,
+    FETCH_VERSION = 12,
     PRODUCE_VERSION = 8,
     PRODUCER_VERSION = 4,
     FETCH_WAIT_MS = 500,
@@ -41,6 +41,7 @@ static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t
         return err_set(err, ERR_UNAVAILABLE, "node %d gives no records: %s", node,
                        wire_error_name(r->error_code));
     *got = &r->responses[0].partitions[0];
+    k->purged_offset = (*got)->purged_offset;
     if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
         return err_set(err, ERR_LIMIT, "offset %lld is not there", (long long)offset);
     return kafka_error_of("read", r->responses[0].partitions[0].error_code, "topic", topic,

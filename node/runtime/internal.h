@@ -7,6 +7,7 @@
 #include "runtime/pool.h"
 #include "runtime/reader.h"
 #include "runtime/runtime.h"
+#include "runtime/slow.h"
 #include "runtime/writer.h"
 
 enum message_kind {
@@ -70,6 +71,7 @@ struct runtime {
     struct files files; /* the data thread's own door to the disk */
     struct writer *writer[DISK_QUEUES_N];
     struct pool *pool;
+    struct slow *slow;
     struct reader *reader;
     struct remover *remover;
     struct watch watch;

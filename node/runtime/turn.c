@@ -250,7 +250,10 @@ static void execute(struct runtime *rt, struct effect *fx)
         fx->job = NULL;
         break;
     case EFFECT_WORK:
-        pool_push_work(rt->pool, fx->work);
+        if (fx->work->disk)
+            slow_push(rt->slow, fx->work);
+        else
+            pool_push_work(rt->pool, fx->work);
         fx->work = NULL;
         break;
     case EFFECT_ADMIT:

@@ -348,6 +348,16 @@ bool txn_truncate(struct txn_producers *t, int64_t end_offset)
 
 /* ---- counting, and the note ---- */
 
+void txn_each_oldest(const struct txn_producers *t,
+                     void (*visit)(void *arg, int64_t producer_id, int64_t offset), void *arg)
+{
+    for (const struct producer *p = t->oldest; p; p = p->younger) {
+        if (p->n) {
+            visit(arg, p->id, p->stored[p->first].base_offset);
+        }
+    }
+}
+
 size_t txn_producers_count(const struct txn_producers *t)
 {
     return t->by_id.n;

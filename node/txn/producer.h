@@ -88,6 +88,9 @@ bool txn_truncate(struct txn_producers *t, int64_t end_offset);
 /* Forgets what has expired; cheap enough for once a minute. */
 void txn_expire(struct txn_producers *t, int64_t now_ms);
 size_t txn_producers_count(const struct txn_producers *t);
+/* Each producer of whom a batch is remembered, with the base offset of the oldest that is. */
+void txn_each_oldest(const struct txn_producers *t,
+                     void (*visit)(void *arg, int64_t producer_id, int64_t offset), void *arg);
 
 struct txn_producer_fact {
     int64_t id;

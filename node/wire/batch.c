@@ -179,6 +179,53 @@ void wire_batch_forget_producer(uint8_t *p, size_t n)
     wire_batch_set_producer(p, n, -1, -1, -1);
 }
 
+void wire_batch_set_attributes(uint8_t *p, size_t n, int16_t attributes)
+{
+    be16_put(p + AT_ATTRIBUTES, (uint16_t)attributes);
+    wire_batch_set_crc(p, n);
+}
+
+void wire_batch_set_last_offset(uint8_t *p, int64_t last_offset)
+{
+    be32_put(p + AT_LAST_OFFSET_DELTA, (uint32_t)(last_offset - (int64_t)be64_get(p)));
+}
+
+void wire_batch_put_empty(uint8_t p[WIRE_BATCH_HEADER_BYTES], int64_t base_offset,
+                          int64_t last_offset, int32_t leader_epoch)
+{
+    memset(p, 0, WIRE_BATCH_HEADER_BYTES);
+    wire_batch_set_base_offset(p, base_offset);
+    be32_put(p + AT_LENGTH, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES);
+    wire_batch_set_leader_epoch(p, leader_epoch);
+    p[AT_MAGIC] = 2;
+    wire_batch_set_last_offset(p, last_offset);
+    be64_put(p + AT_BASE_TIMESTAMP, UINT64_MAX);
+    be64_put(p + AT_MAX_TIMESTAMP, UINT64_MAX);
+    wire_batch_forget_producer(p, WIRE_BATCH_HEADER_BYTES);
+}
+
+bool wire_batch_rest(const struct wire_batch *b, int64_t offset, size_t max_bytes,
+                     uint8_t out[WIRE_BATCH_HEADER_BYTES])
+{
+    struct bytes scratch = {0};
+    struct slice records;
+    struct wire_record_iter it;
+    struct wire_record r;
+    if (b->base_offset < 0 || b->base_offset >= offset || wire_batch_last_offset(b) < offset)
+        return false;
+    int more = wire_batch_records(b, max_bytes, NULL, &scratch, &records, NULL);
+    if (more == 0) {
+        wire_record_iter_init(&it, records, b, false);
+        do
+            more = wire_record_next(&it, &r, NULL);
+        while (more == 1 && wire_record_offset(b, &r) < offset);
+    }
+    bytes_free(&scratch);
+    if (more == 0)
+        wire_batch_put_empty(out, offset, wire_batch_last_offset(b), b->partition_leader_epoch);
+    return more == 0;
+}
+
 int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
                        struct wire_codec_scratch *codec, struct bytes *scratch, struct slice *out,
                        struct err *err)

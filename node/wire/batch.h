@@ -113,6 +113,19 @@ void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, in
  * CRC anew. */
 void wire_batch_forget_producer(uint8_t *p, size_t n);
 
+/* Writes the CRC anew. */
+void wire_batch_set_attributes(uint8_t *p, size_t n, int16_t attributes);
+/* It takes the offsets up to this one, which have no record. The CRC is the caller's to write. */
+void wire_batch_set_last_offset(uint8_t *p, int64_t last_offset);
+/* A batch without a record, a producer or a time, which takes these offsets. */
+void wire_batch_put_empty(uint8_t p[WIRE_BATCH_HEADER_BYTES], int64_t base_offset,
+                          int64_t last_offset, int32_t leader_epoch);
+/* For who has all below `offset`, and gets a batch that compaction has let grow over it: what is
+ * left of the batch from there on, an empty one. False: it begins at the offset or ends before it,
+ * or it has a record there or behind it. */
+bool wire_batch_rest(const struct wire_batch *b, int64_t offset, size_t max_bytes,
+                     uint8_t out[WIRE_BATCH_HEADER_BYTES]);
+
 /* The uncompressed records of a batch: `b->records` itself without a codec, otherwise decompressed
  * into *scratch (cleared first, kept by the caller while `out` is in use). Errors as in
  * wire_decompress. */

@@ -46,7 +46,7 @@ add_library(fault_io MODULE fault_io.c)
 target_link_libraries(fault_io PRIVATE ${CMAKE_DL_LIBS})
 foreach(name asyncapi disk durability folders stopping limits observing faults framing governing modes commands cluster groups group_lag large
              openapi operating pages checking reading registry rights upgrading dev_cluster https public_keys quotas racks
-             once opening)
+             once opening compaction)
   add_test(NAME system_${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 600 ENVIRONMENT
     "WRIT_BINARY=$<TARGET_FILE:writ>;FAULT_IO=$<TARGET_FILE:fault_io>")

@@ -23,3 +23,14 @@ foreach(plant name unsynced early failed_sync failed_write snapshot company)
   set_tests_properties(log_plant_${plant} PROPERTIES TIMEOUT 600 LABELS "unit;slow"
                        ENVIRONMENT LOG_PLANT=${plant} PASS_REGULAR_EXPRESSION "seed [0-9]+ life")
 endforeach()
+
+writ_test(NAME log_clean SOURCES test_clean.c clean_model.c ${fixture} USES log harness)
+writ_test(NAME log_clean_crash SOURCES test_clean_crash.c clean_model.c ${fixture} USES log harness ARGS 120)
+foreach(name clean_round_step store_clean_stepped log_swap_replay clean_round_aborted clean_round_producer plog_clean_need)
+  target_link_options(test_log_clean_crash PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+foreach(plant unsynced name folder early replay aborted producer unstable)
+  add_test(NAME log_clean_plant_${plant} COMMAND test_log_clean_crash 500)
+  set_tests_properties(log_clean_plant_${plant} PROPERTIES TIMEOUT 600 LABELS "unit;slow"
+                       ENVIRONMENT LOG_PLANT=${plant} PASS_REGULAR_EXPRESSION "seed [0-9]+ fails")
+endforeach()

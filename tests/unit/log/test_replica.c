@@ -853,7 +853,7 @@ static void test_newer_version_is_refused(void **state)
     struct disk *d = sim_disk_disk(fx.sd);
     uint8_t head[LOG_FILE_HEADER_BYTES];
     assert_int_equal(d->read(d, "journal/0000.jnl", 0, head, sizeof head), sizeof head);
-    seal_version(head, sizeof head, LOG_FORMAT_STORED + 1);
+    seal_version(head, sizeof head, LOG_FORMAT_CLEANED + 1);
     assert_int_equal(d->write(d, "journal/0000.jnl", 0, head, sizeof head), 0);
     assert_int_equal(fx_open(&fx), ERR_UNSUPPORTED);
     assert_non_null(strstr(fx.err.msg, "newer version"));

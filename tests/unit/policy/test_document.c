@@ -210,9 +210,6 @@ static void test_not_built_is_refused_by_name(void **state)
     } cases[] = {
         {TOPIC(",\"flush\":\"replicated\""), "/flush", "\"replicated\""},
         {TOPIC(",\"stale\":\"allow\""), "/stale", "\"stale\""},
-        {TOPIC(",\"retention\":{\"cleanup\":\"compact\"}"), "/retention/cleanup", "\"compact\""},
-        {TOPIC(",\"retention\":{\"cleanup\":\"compact,delete\"}"), "/retention/cleanup",
-         "\"compact,delete\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
     };
     (void)state;

@@ -1,0 +1,40 @@
+/* Somebody says that a topic which was made before there was compaction may be compacted. */
+#include "api/internal.h"
+
+#include "catalogue/config.h"
+
+static void on_said(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        api_answer_resource(x, DOCUMENT_TOPIC, p->name, 200);
+}
+
+void api_compact_topic(struct api_ctx *x)
+{
+    const struct view_topic *t = api_topic_or_404(x);
+    if (!t)
+        return;
+    if (t->cleanup == CLEANUP_DELETE || t->internal) {
+        api_problem(x, 409, "topic.not-compact",
+                    "%.*s is no compacted topic: that is said by cleanup.policy, or by "
+                    "retention.cleanup of its contract",
+                    SLICE_FMT(t->name));
+        return;
+    }
+    if (t->compaction.on) {
+        api_answer_resource(x, DOCUMENT_TOPIC, t->name, 200);
+        return;
+    }
+    struct request *r = api_request_new(x, REQUEST_CONFIG_SET);
+    struct view_config *mark = arena_alloc(&r->arena, sizeof *mark);
+    *mark = (struct view_config){SLICE_LIT(CONFIG_COMPACTION), SLICE_LIT("on")};
+    r->name = arena_copy(&r->arena, t->name);
+    r->config = mark;
+    r->config_n = 1;
+    struct api_pending *p = api_pending_new(x);
+    p->name = arena_copy(&p->arena, t->name);
+    p->on_result = on_said;
+    api_ask_catalogue(x, r, p);
+}

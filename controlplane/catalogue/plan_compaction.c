@@ -1,0 +1,69 @@
+#include "catalogue/plan_compaction.h"
+
+#include "catalogue/config.h"
+#include "catalogue/decide_level.h"
+#include "catalogue/plan_consent.h"
+
+#include <inttypes.h>
+
+static const struct view_config *given(const struct plan *p, const struct view_config *config,
+                                       const char *name)
+{
+    for (size_t i = 0; i < p->r->config_n; i++)
+        if (slice_eq_str(config[i].name, name))
+            return &config[i];
+    return NULL;
+}
+
+struct view_config compaction_mark(struct plan *p, const struct view_topic *old,
+                                   const struct view_config *config)
+{
+    const struct view_config *policy = given(p, config, "cleanup.policy");
+    struct view_topic now = {.cleanup = CLEANUP_DELETE};
+    if (policy && policy->value.p)
+        config_apply(policy, &now);
+    if (now.cleanup == CLEANUP_DELETE || (old && old->cleanup != CLEANUP_DELETE) ||
+        given(p, config, CONFIG_COMPACTION))
+        return (struct view_config){0};
+    /* Where a policy asks for a second person the setting is taken as it always was, and waits. */
+    bool held = old && consent_for_loss(p, old->name);
+    return (struct view_config){SLICE_LIT(CONFIG_COMPACTION),
+                                held ? SLICE_LIT("held") : SLICE_LIT("on")};
+}
+
+bool compaction_may_begin(struct plan *p, const struct view_topic *t,
+                          const struct view_config *config)
+{
+    const struct view_config *mark = given(p, config, CONFIG_COMPACTION);
+    if (!mark || !slice_eq_str(mark->value, "on") || t->compaction.on)
+        return true;
+    if (!consent_for_loss(p, t->name))
+        return plan_needs_level(p, VIEW_LEVEL_ONCE, "compaction");
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "a policy asks for a second person before %.*s keeps less: give it a contract with "
+                "retention.cleanup (writ apply), and the change waits for one",
+                SLICE_FMT(t->name));
+    return false;
+}
+
+void compaction_check_contract(struct plan *p, int index, const struct contract *k,
+                               const struct view_topic *old)
+{
+    enum contract_cleanup cleanup = k->retention.cleanup;
+    if (cleanup != CLEANUP_DELETE && !plan_needs_level(p, VIEW_LEVEL_ONCE, "compaction"))
+        return;
+    bool compacts = old && cleanup != CLEANUP_DELETE && !old->compaction.on;
+    bool expires = old && old->contract && old->cleanup == CLEANUP_COMPACT &&
+                   cleanup != CLEANUP_COMPACT &&
+                   (k->retention.time_ms >= 0 || k->retention.size_bytes >= 0);
+    if (!compacts && !expires)
+        return;
+    struct record_facts f = plan_records(p, old);
+    if (f.known && f.records == 0)
+        return;
+    const char *what = compacts ? "compaction deletes the records whose key has a newer one"
+                                : "retention deletes records, also the newest of their key";
+    plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s", what);
+    plan_guard(p, index, "loses-records", "/retention/cleanup", "from now on %s", what);
+    consent_ask_second(p, old, "change the cleanup of");
+}

@@ -1,0 +1,23 @@
+/* Compaction of this node's replicas (log/clean.h): which is next, what the round must know of the
+ * partition, and what replicas tell each other. Each replica compacts by itself. */
+#ifndef BROKER_CLEANER_H
+#define BROKER_CLEANER_H
+
+#include "broker/partition.h"
+
+struct cleaner *cleaner_new(void);
+void cleaner_free(struct cleaner *c); /* a step that is under way frees itself */
+
+/* The age at which the topic's segments are closed; 0: the store's. */
+int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t);
+void cleaner_tick(struct broker *b); /* with each tick of the store */
+void cleaner_worked(struct broker *b, struct work *work);
+
+/* A follower hears its leader's purged offset, before it appends what came with it. True: it may
+ * hold records whose tombstone or marker it will never get, and must begin anew. */
+bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
+void cleaner_lead(struct broker *b, struct partition *p);
+
+void cleaner_metrics(const struct broker *b, struct bytes *out);
+
+#endif

@@ -1,0 +1,278 @@
+/* Compaction as the store's owner sees it: when a round is due, its beginning, and what it has made
+ * after each step. */
+#include "log/clean_round.h"
+
+#include "base/mem.h"
+
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t most(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* ---- the books ---- */
+
+int64_t plog_cleaned_offset(const struct plog *p)
+{
+    return p->cleaned;
+}
+
+int64_t plog_purged_offset(const struct plog *p)
+{
+    return p->purged;
+}
+
+void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset)
+{
+    if (offset != p->purged) {
+        log_times_own(s);
+        log_swap(p, &(struct log_swap){.cleaned = p->cleaned, .purged = offset});
+    }
+}
+
+bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r)
+{
+    const struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
+    return r->size_bytes && (g->generation & LOG_GENERATION_CLEANED) &&
+           log_segment_handle(p, g) != r->segment;
+}
+
+bool store_clean_prepare(struct store *s)
+{
+    struct log_journal *j = &s->journal;
+    bool ready = j->current < 0 || j->slot[j->current].cleaned;
+    j->cleaned = true;
+    for (size_t i = 0; i < LOG_SLOTS_MAX; i++) {
+        ready |= j->slot[i].state == SLOT_FREE;
+    }
+    return ready;
+}
+
+/* ---- when ---- */
+
+/* Half of the time between both lags is for the segment, half for the round. */
+int64_t clean_segment_ms(const struct clean_rules *rules)
+{
+    int64_t least_ms = most(rules->min_lag_ms / LOG_CLEAN_LAG_PARTS, LOG_CLEAN_SEGMENT_LEAST_MS);
+    return most((rules->max_lag_ms - rules->min_lag_ms) / 2, least_ms);
+}
+
+static bool is_young(const struct plog *p, const struct log_segment *g,
+                     const struct clean_rules *rules, int64_t time_ms)
+{
+    int64_t newest = g->max_timestamp < 0 ? g->appended_ms : g->max_timestamp;
+    return (g->spared && time_ms < p->store->spared.until_ms) ||
+           (rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms));
+}
+
+/* No truncation is on its way to the journal, which may take back what came before it. */
+static bool is_settled(const struct plog *p)
+{
+    return !p->deleted && !p->reset_wanted && p->generation == p->generation_durable;
+}
+
+struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules *rules,
+                                  int64_t now_ms)
+{
+    int64_t time_ms = log_time_ms(p->store, now_ms), below = least(rules->below, p->stable.offset);
+    int64_t from = most(p->cleaned, p->start_wanted);
+    struct clean_need need = {.from = from, .end = from};
+    const struct log_segment *dirty = &p->segment[log_segment_at(p, from)];
+    uint64_t clean_bytes = 0;
+    if (p->store->time_doubted || !is_settled(p)) {
+        return need;
+    }
+    for (const struct log_segment *g = &p->segment[log_segment_at(p, p->start_wanted)];
+         g != log_active(p) && g[1].base <= below; g++) {
+        if (g < dirty) {
+            clean_bytes += g->size;
+            need.purges |=
+                g->horizon_ms && g->horizon_ms <= time_ms && g[1].base <= rules->purge_below;
+        } else if (is_young(p, g, rules, time_ms)) {
+            break;
+        } else {
+            need.dirty_bytes += g->size;
+            need.end = g[1].base;
+        }
+    }
+    int64_t age_ms = from < p->end.offset ? time_ms - dirty->created_ms : 0;
+    need.late_ms = most(age_ms - most(rules->max_lag_ms, rules->min_lag_ms), 0);
+    if (need.dirty_bytes) {
+        bool goes_on = p->cleaned < p->clean_goal || p->cleaned > dirty->base;
+        need.dirty_ratio = (double)need.dirty_bytes / (double)(need.dirty_bytes + clean_bytes);
+        need.supersedes = goes_on || need.dirty_ratio > rules->dirty_ratio ||
+                          age_ms >= rules->min_lag_ms / 2 + rules->max_lag_ms / 2;
+    }
+    return need;
+}
+
+/* ---- a round ---- */
+
+/* The first of n names that no file has, nor had since the start. */
+static uint32_t take_generations(struct store *s, uint32_t n)
+{
+    uint32_t last = s->cleaned_generation;
+    for (const struct plog *p = last ? NULL : s->first; p; p = p->next) {
+        for (uint32_t i = 0; i < p->segments_n; i++) {
+            last = p->segment[i].generation > last ? p->segment[i].generation : last;
+        }
+    }
+    if (last < LOG_GENERATION_CLEANED || last > UINT32_MAX - n) {
+        last = LOG_GENERATION_CLEANED;
+    }
+    s->cleaned_generation = last + n;
+    return last + 1;
+}
+
+static void take_inputs(struct clean_round *r, const struct plog *p, int64_t end)
+{
+    uint32_t first = log_segment_at(p, p->start_wanted);
+    r->inputs_n = log_segment_at(p, end) - first;
+    ASSERT(r->inputs_n > 0);
+    r->input = mem_alloc(r->inputs_n * sizeof *r->input);
+    for (size_t i = 0; i < r->inputs_n; i++) {
+        const struct log_segment *g = &p->segment[first + i];
+        r->input[i] = (struct clean_input){.base = g->base,
+                                           .end = g[1].base,
+                                           .generation = g->generation,
+                                           .size = g->size,
+                                           .created_ms = g->created_ms,
+                                           .appended_ms = g->appended_ms,
+                                           .horizon_ms = g->horizon_ms};
+    }
+}
+
+struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *rules,
+                                     const struct clean_need *need, const struct clean_means *means,
+                                     int64_t now_ms)
+{
+    struct store *s = p->store;
+    struct clean_round *r = MEM_NEW(struct clean_round);
+    ASSERT(need->supersedes || need->purges);
+    log_times_own(s);
+    r->outcome = CLEAN_DONE;
+    r->id = p->id;
+    r->plog_no = p->no;
+    r->plog_generation = p->generation;
+    r->means = *means;
+    r->time_ms = log_time_ms(s, now_ms);
+    r->horizon_ms =
+        most(r->time_ms + least(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);
+    r->start = p->start_wanted;
+    r->from = need->from;
+    r->keys_end = need->supersedes ? need->end : need->from;
+    /* A tombstone may have got its time on another replica: here it must have done its work. */
+    r->purge_below = least(rules->purge_below, p->cleaned);
+    r->segment_bytes = (uint64_t)least((int64_t)log_segment_most_bytes(p), LOG_CLEAN_FILE_BYTES);
+    r->batch_bytes = store_room_max(s);
+    r->span_ms = p->settings.retention_ms >= 0 ? log_segment_retention_ms(p) : INT64_MAX;
+    r->index_interval = (uint32_t)s->config.index_interval_bytes;
+    take_inputs(r, p, r->keys_end);
+    r->next_generation = take_generations(s, (uint32_t)r->inputs_n);
+    if (need->supersedes && p->cleaned >= p->clean_goal) {
+        p->clean_goal = need->end;
+    }
+    return r;
+}
+
+static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops *ops)
+{
+    struct clean_output *o = &r->out;
+    const struct clean_input *first = &r->input[o->first], *last = &r->input[r->at];
+    char path[DISK_PATH_MAX];
+    uint64_t before = 0;
+    for (const struct clean_input *in = first; in <= last; in++) {
+        ASSERT(log_segment_find(p, in->base, in->generation));
+        before += in->size;
+    }
+    struct log_swap w = {.cleaned = p->cleaned,
+                         .purged = most(p->purged, o->purged),
+                         .end = last->end,
+                         .segment = {.base = first->base,
+                                     .generation = o->generation,
+                                     .size = (uint32_t)o->written,
+                                     .created_ms = first->created_ms,
+                                     .appended_ms = last->appended_ms,
+                                     .max_timestamp = o->max_timestamp,
+                                     .max_offset = o->max_offset,
+                                     .horizon_ms = o->horizon_ms}};
+    /* Inputs are done in their order, so what is done stays done when the round ends early. */
+    if (r->keys_end > r->from) {
+        w.cleaned = most(w.cleaned, least(w.end, r->keys_end));
+    }
+    log_swap(p, &w);
+    struct log_segment *g = log_segment_find(p, first->base, o->generation);
+    log_index_put(p->store, p, g, o->index);
+    struct buf *index = log_index_encode(p, g, g->size);
+    log_path_segment(&p->id, g->base, g->generation, ".index", path);
+    disk_op_add_part(disk_ops_add(ops, DISK_FILES, DISK_WRITE, path), index, buf_bytes(index));
+    buf_unref(index);
+    r->counts.freed_bytes += before > o->written ? before - o->written : 0;
+    r->counts.removed_records += o->removed_records;
+    r->counts.purged_records += o->purged_records;
+    o->index = NULL;
+    o->exists = false;
+    clean_output_end(r, r->at + 1);
+}
+
+static void counts_move(struct clean_counts *to, struct clean_counts *from)
+{
+    to->read_bytes += from->read_bytes;
+    to->written_bytes += from->written_bytes;
+    to->freed_bytes += from->freed_bytes;
+    to->removed_records += from->removed_records;
+    to->purged_records += from->purged_records;
+    *from = (struct clean_counts){0};
+}
+
+static void end_early(struct clean_round *r, enum clean_state outcome)
+{
+    r->outcome = r->outcome == CLEAN_DONE ? outcome : r->outcome;
+    r->phase = r->phase == PHASE_OVER ? PHASE_OVER : PHASE_END;
+}
+
+static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
+{
+    r->start = p->start_wanted;
+    if (r->phase >= PHASE_END) {
+        return;
+    }
+    if (r->input[r->phase == PHASE_KEYS ? r->at : r->out.first].end <= r->start) {
+        return; /* retention has taken it, which also explains an error: the next step goes on */
+    }
+    if (r->code) {
+        end_early(r, CLEAN_FAILED);
+    } else if (r->phase == PHASE_MADE) {
+        put_in_place(p, r, ops);
+    }
+}
+
+enum clean_state store_clean_stepped(struct store *s, struct clean_round *r, bool wanted,
+                                     struct disk_ops *ops, struct clean_counts *counts,
+                                     struct err *err)
+{
+    struct plog *p = log_plog_by_no(s, r->plog_no);
+    char dir[DISK_PATH_MAX];
+    if (!wanted || s->failed || !p || !is_settled(p) || p->generation != r->plog_generation) {
+        end_early(r, CLEAN_GIVEN_UP);
+    } else {
+        look(p, r, ops);
+    }
+    counts_move(counts, &r->counts);
+    if (r->phase != PHASE_OVER) {
+        return CLEAN_GOES_ON;
+    }
+    if (r->outcome == CLEAN_FAILED) {
+        err_set(err, r->err.code, "%s", r->err.msg);
+    } else if (r->outcome == CLEAN_DONE && r->keys_end > r->from && r->keys_end > p->cleaned) {
+        log_swap(p, &(struct log_swap){.cleaned = r->keys_end, .purged = p->purged});
+    } else if (!p && !store_find(s, &r->id)) { /* its file may have kept the folder from going */
+        log_path_dir(&r->id, dir);
+        disk_ops_add(ops, DISK_FILES, DISK_REMOVE, dir);
+    }
+    return r->outcome;
+}

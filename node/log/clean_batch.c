@@ -1,0 +1,233 @@
+/* What a round makes of one batch. All that it meets is decided, so the records of aborted
+ * transactions go and those of committed ones become plain: then no record needs a marker any more.
+ * Tombstones and markers get the time at which they may go into their batch's header (KIP-534). */
+#include "log/clean_round.h"
+
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+/* ---- producers and their transactions ---- */
+
+void clean_round_aborted(struct clean_round *r, int64_t producer_id, int64_t first, int64_t last)
+{
+    MEM_ROOM(r->aborted, r->aborted_n, r->aborted_cap, 16);
+    r->aborted[r->aborted_n++] = (struct clean_aborted){producer_id, first, last};
+}
+
+void clean_round_producer(struct clean_round *r, int64_t producer_id, int64_t oldest_offset)
+{
+    bool seeks = oldest_offset >= r->input[r->inputs_n - 1].end;
+    MEM_ROOM(r->producer, r->producers_n, r->producers_cap, 16);
+    r->producer[r->producers_n++] =
+        (struct clean_producer){producer_id, seeks ? 0 : oldest_offset, seeks};
+}
+
+/* Those of one producer do not overlap, so an offset is equal to the one that it lies in. */
+static int by_transaction(const void *a, const void *b)
+{
+    const struct clean_aborted *x = a, *y = b;
+    if (x->producer_id != y->producer_id) {
+        return x->producer_id < y->producer_id ? -1 : 1;
+    }
+    return (x->first > y->last) - (x->last < y->first);
+}
+
+static int by_producer(const void *a, const void *b)
+{
+    const struct clean_producer *x = a, *y = b;
+    return (x->id > y->id) - (x->id < y->id);
+}
+
+void clean_lists_sort(struct clean_round *r)
+{
+    if (r->aborted_n) {
+        qsort(r->aborted, r->aborted_n, sizeof *r->aborted, by_transaction);
+    }
+    if (r->producers_n) {
+        qsort(r->producer, r->producers_n, sizeof *r->producer, by_producer);
+    }
+}
+
+static bool is_aborted(const struct clean_round *r, const struct wire_batch *b)
+{
+    struct clean_aborted at = {b->producer_id, b->base_offset, b->base_offset};
+    return (b->attributes & WIRE_BATCH_TRANSACTIONAL) && r->aborted_n &&
+           bsearch(&at, r->aborted, r->aborted_n, sizeof at, by_transaction);
+}
+
+static struct clean_producer *producer_of(const struct clean_round *r, const struct wire_batch *b)
+{
+    struct clean_producer key = {.id = b->producer_id};
+    return b->producer_id >= 0 && r->producers_n
+               ? bsearch(&key, r->producer, r->producers_n, sizeof key, by_producer)
+               : NULL;
+}
+
+/* ---- records ---- */
+
+static int records_of(struct clean_round *r, const struct wire_batch *b,
+                      struct wire_record_iter *it)
+{
+    struct slice records = slice_of("", 0);
+    int e = b->records_count ? wire_batch_records(b, LOG_DECOMPRESS_MAX_BYTES, r->codec,
+                                                  &r->records, &records, &r->err)
+                             : 0;
+    wire_record_iter_init(it, records, b, false);
+    return e;
+}
+
+int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
+{
+    struct wire_record_iter it;
+    struct wire_record record;
+    if (b->attributes & WIRE_BATCH_CONTROL) {
+        return 0;
+    }
+    struct clean_producer *producer = producer_of(r, b);
+    if (producer && producer->seeks) {
+        producer->from = b->base_offset;
+    }
+    if (wire_batch_last_offset(b) < r->from || is_aborted(r, b)) {
+        return 0;
+    }
+    int e = records_of(r, b, &it);
+    while (e >= 0 && (e = wire_record_next(&it, &record, &r->err)) == 1) {
+        int64_t offset = wire_record_offset(b, &record);
+        if (record.key.p && offset >= r->from && !clean_keys_put(&r->keys, record.key, offset)) {
+            r->keys_end = offset;
+            return 0;
+        }
+    }
+    return e;
+}
+
+/* What is found among the records of a batch; which of them stay is in r->stays. */
+struct sifted {
+    struct wire_record_iter records; /* at the first */
+    int32_t n;
+    int64_t newest;
+    bool deletes; /* a tombstone or marker stays */
+};
+
+static bool is_over(const struct clean_round *r, const struct wire_batch *b, int64_t offset)
+{
+    return (b->attributes & WIRE_BATCH_DELETE_HORIZON) && b->base_timestamp <= r->time_ms &&
+           offset < r->purge_below;
+}
+
+static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, struct sifted *out)
+{
+    struct wire_record record;
+    bool marker = b->attributes & WIRE_BATCH_CONTROL;
+    int e = records_of(r, b, &out->records);
+    struct wire_record_iter it = out->records;
+    bytes_clear(&r->stays);
+    while (e >= 0 && (e = wire_record_next(&it, &record, &r->err)) == 1) {
+        int64_t offset = wire_record_offset(b, &record), time = wire_record_timestamp(b, &record);
+        bool keyed = !marker && record.key.p, deletes = marker || (keyed && !record.value.p);
+        bool stays = !keyed || clean_keys_get(&r->keys, record.key) <= offset;
+        if (stays && deletes && !(marker && pinned) && is_over(r, b, offset)) {
+            stays = false;
+            r->out.purged = offset + 1;
+            r->out.purged_records++;
+        }
+        bytes_add_u8(&r->stays, stays);
+        out->n += stays;
+        out->deletes |= stays && deletes;
+        out->newest = stays && time > out->newest ? time : out->newest;
+    }
+    if (out->n && (b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
+        out->newest = b->max_timestamp;
+    }
+    return e;
+}
+
+/* The batch with the records that stay, at their offsets, under the header `h`. */
+static int rebuild(struct clean_round *r, const struct wire_batch *b, const struct wire_batch *h,
+                   struct sifted *f)
+{
+    struct wire_batch_builder bb;
+    struct wire_record record;
+    wire_batch_builder_init(&bb, wire_batch_codec(b));
+    bb.attributes = (int16_t)(h->attributes & ~WIRE_BATCH_CODEC_MASK);
+    bb.producer_id = b->producer_id;
+    bb.producer_epoch = b->producer_epoch;
+    bb.base_sequence = b->base_sequence;
+    bb.times_given = true;
+    bb.base_timestamp = h->base_timestamp;
+    bb.max_timestamp = f->newest;
+    while (f->n && wire_record_next(&f->records, &record, NULL) == 1) {
+        if (r->stays.p[record.index]) {
+            bb.offsets = record.offset_delta;
+            wire_batch_builder_copy(&bb, b, &record, NULL, 0);
+        }
+    }
+    bb.offsets = wire_batch_offsets(b);
+    int e = wire_batch_builder_finish(&bb, &r->made, &r->err);
+    wire_batch_builder_free(&bb);
+    if (e) {
+        return e;
+    }
+    log_batch_patch(r->made.p, b->base_offset, b->partition_leader_epoch);
+    if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* no follower would take it */
+        return err_set(&r->err, ERR_LIMIT, "compressed anew it would have %zu bytes", r->made.n);
+    }
+    return 0;
+}
+
+/* The header of what stays: its attributes and base time. */
+static struct wire_batch header_of(const struct clean_round *r, const struct wire_batch *b,
+                                   const struct sifted *f)
+{
+    struct wire_batch h = *b;
+    if (!(b->attributes & WIRE_BATCH_CONTROL)) {
+        h.attributes &= ~WIRE_BATCH_TRANSACTIONAL;
+    }
+    if (!f->n) {
+        h.attributes = 0;
+        h.base_timestamp = -1;
+    } else if (f->deletes && !(b->attributes & WIRE_BATCH_DELETE_HORIZON) &&
+               wire_batch_last_offset(b) < r->keys_end) {
+        h.attributes |= WIRE_BATCH_DELETE_HORIZON;
+        h.base_timestamp = r->horizon_ms;
+    }
+    return h;
+}
+
+int clean_batch_left(struct clean_round *r, const struct wire_batch *b, struct clean_left *out)
+{
+    const struct clean_producer *producer = producer_of(r, b);
+    bool marker = b->attributes & WIRE_BATCH_CONTROL;
+    bool pinned = producer && b->base_offset >= producer->from;
+    struct sifted f = {.newest = -1};
+    int e = !marker && is_aborted(r, b) ? 0 : sift(r, b, pinned, &f);
+    if (e) {
+        return e;
+    }
+    r->out.removed_records += (uint64_t)(b->records_count - f.n);
+    *out = (struct clean_left){.may_grow = !pinned && !marker};
+    if (!f.n && (!pinned || marker)) {
+        return 0;
+    }
+    struct wire_batch h = header_of(r, b, &f);
+    if (f.deletes && (h.attributes & WIRE_BATCH_DELETE_HORIZON) && !(marker && pinned) &&
+        (!r->out.horizon_ms || h.base_timestamp < r->out.horizon_ms)) {
+        r->out.horizon_ms = h.base_timestamp;
+    }
+    bool whole = f.n == b->records_count && h.base_timestamp == b->base_timestamp &&
+                 f.newest == b->max_timestamp;
+    if (whole && h.attributes == b->attributes) {
+        out->bytes = b->bytes;
+        return 0;
+    }
+    bytes_clear(&r->made);
+    if (whole && f.n) {
+        bytes_add_slice(&r->made, b->bytes);
+        wire_batch_set_attributes(r->made.p, r->made.n, h.attributes);
+    } else {
+        e = rebuild(r, b, &h, &f);
+    }
+    out->bytes = bytes_slice(&r->made);
+    return e;
+}

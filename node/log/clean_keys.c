@@ -1,0 +1,52 @@
+/* The newest offset of each key, in 16 bytes a key. Keys are known by 96 bits of a keyed hash: that
+ * two of ten million look alike has a chance of 1 in 10^15, and nobody can choose such a pair. */
+#include "log/clean_round.h"
+
+#include "base/mem.h"
+
+enum { SLOTS_LEAST = 8, FULL_PERCENT = 80 };
+
+void clean_keys_init(struct clean_keys *k, int64_t from, int64_t end, const struct clean_means *m)
+{
+    uint64_t slots = m->memory_bytes / sizeof *k->slot, enough = 2 * (uint64_t)(end - from);
+    slots = slots < enough ? slots : enough;
+    slots = slots < UINT32_MAX ? slots : UINT32_MAX;
+    slots = slots > SLOTS_LEAST ? slots : SLOTS_LEAST;
+    *k = (struct clean_keys){.slot = mem_zalloc(slots, sizeof *k->slot),
+                             .slots = slots,
+                             .most = slots * FULL_PERCENT / 100,
+                             .from = from,
+                             .seed = {m->seed[0], m->seed[1]}};
+}
+
+/* Its slot, or the free one that it would take. */
+static struct clean_key *find(const struct clean_keys *k, struct slice key, struct clean_key *want)
+{
+    uint64_t second = hash_bytes(key, k->seed[1]);
+    uint64_t at = (second >> 32) * k->slots >> 32;
+    *want = (struct clean_key){.hash = hash_bytes(key, k->seed[0]), .more = (uint32_t)second};
+    while (k->slot[at].offset &&
+           (k->slot[at].hash != want->hash || k->slot[at].more != want->more)) {
+        at = at + 1 < k->slots ? at + 1 : 0;
+    }
+    return &k->slot[at];
+}
+
+bool clean_keys_put(struct clean_keys *k, struct slice key, int64_t offset)
+{
+    struct clean_key want, *slot = find(k, key, &want);
+    if (offset - k->from >= UINT32_MAX || (!slot->offset && k->n == k->most)) {
+        return false;
+    }
+    k->n += !slot->offset;
+    want.offset = (uint32_t)(offset - k->from) + 1;
+    *slot = want;
+    return true;
+}
+
+int64_t clean_keys_get(const struct clean_keys *k, struct slice key)
+{
+    struct clean_key want;
+    const struct clean_key *slot = k->n ? find(k, key, &want) : NULL;
+    return slot && slot->offset ? k->from + slot->offset - 1 : -1;
+}

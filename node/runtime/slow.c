@@ -1,0 +1,150 @@
+#include "runtime/slow.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "runtime/limits.h"
+#include "runtime/thread.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <time.h>
+#include <unistd.h>
+
+struct slow {
+    struct files files; /* first member: its disk is the one that work gets */
+    struct disk plain;  /* what that did before it learnt manners */
+    struct slow_config config;
+    uint64_t piece_ns; /* when the piece under way began */
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+    struct work *work; /* under the lock, as is: */
+    bool stopping;
+};
+
+/* A piece is what lies between two rests, computing too: producers need processors as well. Unlike
+ * a checkpoint this work is of no help to producers when the store is pressed. */
+static void rest(struct slow *s)
+{
+    struct watch *w = s->config.watch;
+    uint64_t now_ns = thread_clock_ns();
+    uint64_t synced_ns = atomic_load_explicit(&w->synced_ns, memory_order_relaxed);
+    uint64_t rest_ns = pace_background_rest_ns(now_ns - s->piece_ns, synced_ns, now_ns);
+    if (rest_ns) {
+        rest_ns *= SLOW_REST_TIMES;
+        usleep((useconds_t)(rest_ns / 1000));
+        atomic_fetch_add_explicit(&w->background_rested_ns, rest_ns, memory_order_relaxed);
+    }
+    s->piece_ns = thread_clock_ns();
+}
+
+static int64_t slow_read(struct disk *d, const char *path, uint64_t offset, void *p, size_t n)
+{
+    struct slow *s = (struct slow *)d;
+    rest(s);
+    return s->plain.read(d, path, offset, p, n);
+}
+
+/* Goes to the disk at once, so that the sync at the end finds little. An error of that is the
+ * sync's: the kernel tells it only once. */
+static int slow_write(struct disk *d, const char *path, uint64_t offset, const void *p, size_t n)
+{
+    struct slow *s = (struct slow *)d;
+    int rc = s->plain.write(d, path, offset, p, n);
+    struct fdcache_file *file = rc ? NULL : fdcache_get(&s->files.cache, path, 0);
+    if (!file)
+        return rc;
+    /* Whole pages: the last one is written to again. */
+    off_t from = (off_t)offset & ~(off_t)4095, to = (off_t)(offset + n) & ~(off_t)4095;
+    unsigned flags = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    if (to > from && sync_file_range(file->fd, from, to - from, flags) < 0 && errno != ENOSYS &&
+        errno != EOPNOTSUPP && errno != EPERM)
+        rc = -errno;
+    fdcache_put(file);
+    rest(s);
+    return rc;
+}
+
+/* NULL: it is to stop. Files are not kept open while it waits long: they would keep their space. */
+static struct work *next_work(struct slow *s)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec++;
+    pthread_mutex_lock(&s->lock);
+    if (!s->work && !s->stopping)
+        pthread_cond_timedwait(&s->wake, &s->lock, &until);
+    if (!s->work) {
+        pthread_mutex_unlock(&s->lock);
+        fdcache_clear(&s->files.cache);
+        pthread_mutex_lock(&s->lock);
+    }
+    while (!s->work && !s->stopping)
+        pthread_cond_wait(&s->wake, &s->lock);
+    struct work *work = s->stopping ? NULL : s->work;
+    s->work = work ? NULL : s->work;
+    pthread_mutex_unlock(&s->lock);
+    return work;
+}
+
+static void *slow_main(void *arg)
+{
+    struct slow *s = arg;
+    thread_yield_to_others();
+    for (struct work *work; (work = next_work(s));) {
+        s->piece_ns = thread_clock_ns();
+        work->disk = &s->files.disk;
+        work->run(work);
+        rest(s);
+        inbox_send(s->config.inbox, s->config.worked_kind, 0, work);
+    }
+    return NULL;
+}
+
+static void slow_free(struct slow *s)
+{
+    if (s->work)
+        s->work->free(s->work);
+    files_free(&s->files);
+    pthread_cond_destroy(&s->wake);
+    pthread_mutex_destroy(&s->lock);
+    mem_free(s);
+}
+
+int slow_start(struct slow **out, const struct slow_config *config, struct err *err)
+{
+    struct slow *s = MEM_NEW(struct slow);
+    s->config = *config;
+    files_init(&s->files, config->root, SLOW_FILES);
+    s->plain = s->files.disk;
+    s->files.disk.read = slow_read;
+    s->files.disk.write = slow_write;
+    pthread_mutex_init(&s->lock, NULL);
+    pthread_cond_init(&s->wake, NULL);
+    int rc = thread_start(&s->thread, "writ-cleaner", slow_main, s, err);
+    if (rc) {
+        slow_free(s);
+        return rc;
+    }
+    *out = s;
+    return 0;
+}
+
+void slow_push(struct slow *s, struct work *work)
+{
+    pthread_mutex_lock(&s->lock);
+    ASSERT(!s->work);
+    s->work = work;
+    pthread_mutex_unlock(&s->lock);
+    pthread_cond_signal(&s->wake);
+}
+
+void slow_stop(struct slow *s)
+{
+    pthread_mutex_lock(&s->lock);
+    s->stopping = true;
+    pthread_mutex_unlock(&s->lock);
+    pthread_cond_signal(&s->wake);
+    pthread_join(s->thread, NULL);
+    slow_free(s);
+}
