@@ -41,7 +41,7 @@ struct admit_spared {
     uint32_t count;
 };
 
-/* By what a record is stored once: the first half of a SHA-256. */
+/* By what a record is stored once: a BLAKE2b of 128 bits. */
 struct admit_id {
     bool present;
     uint8_t bytes[16];

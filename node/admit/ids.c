@@ -2,13 +2,11 @@
  * one that lies in the log. */
 #include "admit/scratch.h"
 
-#include <openssl/sha.h>
+#include <sodium.h>
 
 static void id_of_bytes(struct slice bytes, struct admit_id *out)
 {
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    SHA256(bytes.p, bytes.n, digest);
-    memcpy(out->bytes, digest, sizeof out->bytes);
+    crypto_generichash(out->bytes, sizeof out->bytes, bytes.p, bytes.n, NULL, 0);
     out->present = true;
 }
 

@@ -103,7 +103,7 @@ ROOM_CALLS = {
     "api": r"SHA256\w* CRYPTO_memcmp",
     "wire": r"(in|de)flate\w* crc32 snappy_\w+ LZ4\w+ ZSTD_\w+ XXH\w+",
     "log": r"strerror",  # the words for an errno that a disk operation returned
-    "admit": r"SHA256\w* EVP_\w+",
+    "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 
