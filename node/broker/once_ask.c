@@ -1,15 +1,16 @@
 /* A question, big-endian: topic id (16), state of the topic (8), the partition that asks (4), its
- * transaction's producer id (8) and epoch (2), then the ids in order. An answer: enum answer (1),
- * then for each id that is stored its number (4) and offset (8). */
+ * transaction's producer id (8), epoch (2) and number (8), then the ids in order. An answer: enum
+ * answer (1), then for each id that is stored its number (4) and offset (8). */
 #include "broker/once_ask.h"
 #include "broker/fate.h"
 #include "broker/once_memory.h"
 
 #include "base/codec.h"
+#include "txn/outcomes.h"
 
 #include <stdlib.h>
 
-enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 38, FOUND_BYTES = 12, PRODUCE_VERSION = 10 };
+enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 46, FOUND_BYTES = 12, PRODUCE_VERSION = 10 };
 
 /* Of several, the last one counts. */
 enum answer { ANSWER_TOLD, ANSWER_NOT_NOW, ANSWER_OPEN };
@@ -79,17 +80,26 @@ static bool partition_goes_first(struct partition *p, int32_t asker, struct slic
     return false;
 }
 
+/* What is open here of the asker's producer may be its transaction before, which has aborted: it is
+ * the asker's own only when that very transaction may write here. */
+static struct fate_asker question_asker(const struct partition *p, struct slice question)
+{
+    int64_t id = (int64_t)be64_get(question.p + 28), number = (int64_t)be64_get(question.p + 38);
+    int16_t epoch = (int16_t)be16_get(question.p + 36);
+    bool same = id >= 0 && number >= 0 &&
+                txn_outcomes_permitted(p->outcomes, id, epoch, p->leader_epoch) == number;
+    return (struct fate_asker){.producer_id = same ? id : -1, .producer_epoch = epoch};
+}
+
 static enum answer partition_answer(struct broker *b, struct partition *p, struct slice question,
                                     struct bytes *out)
 {
     struct slice ids = slice_of(question.p + QUESTION_HEAD, question.n - QUESTION_HEAD);
-    /* What is open here of the asker's producer may be its transaction before, which has aborted.
-     */
-    struct fate_asker asker = {.producer_id = -1};
     if (!p || !p->lead || !p->once || !partition_is_settled(p) ||
         once_memory_knows(b, p) != ONCE_KNOWS_ALL ||
         partition_goes_first(p, (int32_t)be32_get(question.p + 24), ids))
         return ANSWER_NOT_NOW;
+    struct fate_asker asker = question_asker(p, question);
     for (size_t at = 0; at < ids.n; at += ID) {
         uint8_t found[FOUND_BYTES];
         int64_t offset = once_memory_find(b, p, ids.p + at);
@@ -160,6 +170,7 @@ static struct once_question *question_new(struct broker *b, struct produce_part 
     be32_put(q->text + 24, (uint32_t)p->index);
     be64_put(q->text + 28, (uint64_t)asker.producer_id);
     be16_put(q->text + 36, (uint16_t)asker.producer_epoch);
+    be64_put(q->text + 38, (uint64_t)part->gate.number);
     uint8_t *ids = q->text + QUESTION_HEAD;
     size_t n = 0;
     for (size_t i = 0; i < job->signatures_n; i++)

@@ -269,6 +269,113 @@ static void test_signed_ids(void **state)
     world_free(s.w);
 }
 
+/* ---- transactions ---- */
+
+struct app {
+    struct slice name;
+    int64_t id;
+    int16_t epoch;
+    int32_t sequence[3];
+};
+
+static struct app app_new(struct shop *s, const char *name)
+{
+    struct wire_find_coordinator_request find = wire_find_coordinator_request_default;
+    struct wire_init_producer_id_request init = {slice_str(name), 60000, -1, -1};
+    find.key = slice_str(name);
+    find.key_type = 1;
+    world_call(s->w, s->conn, WIRE_FIND_COORDINATOR, 3, &find);
+    world_run_ms(s->w, 50);
+    const struct wire_init_producer_id_response *r =
+        world_call(s->w, s->conn, WIRE_INIT_PRODUCER_ID, 4, &init);
+    assert_int_equal(r->error_code, 0);
+    return (struct app){.name = slice_str(name), .id = r->producer_id, .epoch = r->producer_epoch};
+}
+
+static int64_t app_send(struct shop *s, struct app *a, const char *topic, int32_t partition,
+                        const struct client_record *r)
+{
+    struct wire_add_partitions_to_txn_request_topic added = {
+        .name = slice_str(topic), .partitions = &partition, .partitions_n = 1};
+    struct wire_add_partitions_to_txn_request add = {.transactional_id = a->name,
+                                                     .producer_id = a->id,
+                                                     .producer_epoch = a->epoch,
+                                                     .topics = &added,
+                                                     .topics_n = 1};
+    struct client_producer p = {a->id, a->epoch, a->sequence[partition], 0};
+    struct bytes batch = {0};
+    world_call(s->w, s->conn, WIRE_ADD_PARTITIONS_TO_TXN, 3, &add);
+    client_batch(s->w, &p, r, 1, &batch);
+    batch.p[22] |= WIRE_BATCH_TRANSACTIONAL; /* the attributes' low byte */
+    wire_batch_set_crc(batch.p, batch.n);
+    struct wire_produce_request_partition part = {.index = partition,
+                                                  .records = bytes_slice(&batch)};
+    struct wire_produce_request_topic t = {
+        .name = slice_str(topic), .partition_data = &part, .partition_data_n = 1};
+    struct wire_produce_request req = wire_produce_request_default;
+    req.transactional_id = a->name;
+    req.acks = -1;
+    req.topic_data = &t;
+    req.topic_data_n = 1;
+    struct client_outcome o = client_outcome(world_call(s->w, s->conn, WIRE_PRODUCE, 9, &req));
+    a->sequence[partition] += !o.error;
+    bytes_free(&batch);
+    return o.error ? -o.error : o.base_offset;
+}
+
+static void app_end(struct shop *s, const struct app *a, bool commit)
+{
+    struct wire_end_txn_request req = {a->name, a->id, a->epoch, commit};
+    const struct wire_end_txn_response *r = world_call(s->w, s->conn, WIRE_END_TXN, 3, &req);
+    assert_int_equal(r->error_code, 0);
+    world_run_ms(s->w, 50);
+}
+
+static void test_ids_of_transactions(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(16, WIDE);
+    struct app one = app_new(&s, "one"), other = app_new(&s, "other");
+    struct wire_record_header h = {SLICE_LIT("key"), SLICE_LIT("a")};
+    struct client_record a = {.value = h.value, .header = &h, .headers_n = 1};
+    assert_int_equal(app_send(&s, &one, PAID, 0, &a), 0);
+    assert_int_equal(app_send(&s, &one, PAID, 0, &a), 0); /* its own */
+    assert_int_equal(app_send(&s, &one, PAID, 1, &a), 0);
+    assert_int_equal(send_to(&s, 0, "a"), -WIRE_E_NOT_ENOUGH_REPLICAS);
+    assert_int_equal(app_send(&s, &other, PAID, 2, &a), -WIRE_E_NOT_ENOUGH_REPLICAS);
+    app_end(&s, &one, false);
+    assert_int_equal(app_send(&s, &other, PAID, 0, &a), 3); /* behind the marker */
+    app_end(&s, &other, false);
+    restart(&s);
+    assert_int_equal(send_to(&s, 1, "a"), 2);
+    assert_int_equal(send_to(&s, 0, "a"), 2);
+    world_free(s.w);
+}
+
+/* Without once. */
+static void test_signatures_of_transactions(void **state)
+{
+    (void)state;
+    struct shop s = shop_open_seed(17);
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct wire_record_header h[1];
+    struct client_record r = shop_record(&s, "{\"id\":\"a\",\"total\":1}", h);
+    int64_t stored = -1;
+    for (int round = 0; round < 3; round++) {
+        struct app one = app_new(&s, "one");
+        int64_t before = stored;
+        stored = app_send(&s, &one, ORDERS, 0, &r);
+        assert_true(stored > before);
+        assert_int_equal(client_produce(s.w, s.conn, ORDERS, 0, &none, &r, 1).error,
+                         WIRE_E_NOT_ENOUGH_REPLICAS);
+        app_end(&s, &one, round == 2);
+        if (round > 0)
+            restart(&s);
+    }
+    assert_int_equal(client_produce(s.w, s.conn, ORDERS, 0, &none, &r, 1).base_offset, stored);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +386,8 @@ int main(void)
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_whole_topic),
         cmocka_unit_test(test_signed_ids),
+        cmocka_unit_test(test_ids_of_transactions),
+        cmocka_unit_test(test_signatures_of_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
