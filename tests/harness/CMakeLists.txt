@@ -39,8 +39,11 @@ set_tests_properties(cluster_sim_long cluster_sim_plants
                      PROPERTIES TIMEOUT 1200 LABELS "unit;slow")
 
 # Ids that are stored once, and transactions: clients of their own in the same cluster.
-target_sources(cluster_sim PRIVATE exact.c exact_ledger.c exact_once.c exact_plant_once.c)
-foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_ask_answer)
+target_sources(cluster_sim PRIVATE exact.c exact_ghost.c exact_ledger.c exact_once.c exact_plant_once.c
+               exact_plant_txn.c exact_read.c exact_txn.c)
+foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_ask_answer
+        gate_check gate_doom txn_check markers_hear partition_stable_offset txn_aborted_add_list fate_of
+        txn_init txn_end group_transaction_end group_offset_is_unstable)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_exact COMMAND cluster_sim --exact --count 4 --quiet)

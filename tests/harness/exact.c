@@ -1,4 +1,4 @@
-#include "harness/exact.h"
+#include "harness/exact_txn.h"
 
 #include <stdio.h>
 
@@ -103,7 +103,8 @@ static struct slice batch_of(struct cluster *c, const struct exact_batch *b)
     for (int i = 0; i < b->n; i++) {
         const struct exact_value *v = &b->value[i];
         struct wire_record_header h = {SLICE_LIT("id"), slice_of(&v->id, sizeof v->id)};
-        wire_batch_builder_add(&bb, time_ms, SLICE_NULL, slice_of(v, sizeof *v), &h, 1);
+        wire_batch_builder_add(&bb, time_ms, SLICE_NULL, slice_of(v, sizeof *v), &h,
+                               v->id != EXACT_NO_ID);
     }
     int code = wire_batch_builder_finish(&bb, &batch, NULL);
     ASSERT(code == 0);
@@ -164,12 +165,21 @@ void exact_open(struct cluster *c)
     c->options.clock_ms = 0; /* a window has passed when the clocks say so */
     c->exact = MEM_NEW(struct exact);
     senders_open(c);
+    c->exact->txn = MEM_NEW(struct transactions);
+    workers_open(c);
+    readers_open(c);
 }
 
 void exact_free(struct cluster *c)
 {
-    for (int i = 0; c->exact && i < EXACT_PLACES; i++)
+    if (!c->exact)
+        return;
+    for (int i = 0; i < EXACT_PLACES; i++)
         mem_free(c->exact->ledger[i].fact);
+    for (int i = 0; i < TXN_NAMES; i++)
+        mem_free(c->exact->txn->name[i].offsets.known_us);
+    ghosts_free(c);
+    mem_free(c->exact->txn);
     mem_free(c->exact);
 }
 
@@ -180,6 +190,9 @@ void exact_tick(struct cluster *c)
         return;
     }
     senders_tick(c);
+    workers_tick(c);
+    ghosts_tick(c);
+    readers_tick(c);
 }
 
 bool exact_is_in_sync(const struct cluster *c)
@@ -211,10 +224,14 @@ static bool logs_are_known(const struct cluster *c)
 
 bool exact_is_whole(struct cluster *c, char *why, size_t size)
 {
-    const char *lack = !senders_are_done(c)   ? "batches with ids are not acknowledged"
-                       : !exact_is_in_sync(c) ? "replicas are not in sync"
-                       : !logs_are_known(c)   ? "replicas differ"
-                                              : NULL;
+    const char *lack = !c->exact->made                               ? "the topics are not made"
+                       : !workers_are_done(c) || !ghosts_are_gone(c) ? "transactions do not commit"
+                       : !ledger_is_decided(c) ? "a transaction hangs" /* 25 */
+                       : !senders_are_done(c)  ? "batches with ids are not acknowledged"
+                       : !exact_is_in_sync(c)  ? "replicas are not in sync"
+                       : !logs_are_known(c)    ? "replicas differ"
+                       : !readers_are_done(c)  ? "consumers do not see all that is committed"
+                                               : NULL;
     snprintf(why, size, "%s", lack ? lack : "");
     return !lack;
 }

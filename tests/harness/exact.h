@@ -15,12 +15,14 @@ enum {
     EXACT_BATCH_MAX = 4,
     EXACT_IDS_MAX = 1 << 15,
     EXACT_GIVE_UP_US = 3500000,
+    EXACT_NO_ID = -1, /* a record without the header, which contracts refuse */
 };
 
 /* A record's value. */
 struct exact_value {
-    int32_t id;  /* also its header */
-    int32_t txn; /* -1: of none */
+    int32_t id;     /* also its header */
+    int32_t txn;    /* -1: of none */
+    int32_t fenced; /* first sent when a later epoch had been told: it must not be stored */
 };
 
 /* A client's connection, with one request at a time. */
@@ -52,7 +54,7 @@ struct fact {
 struct ledger { /* of one partition */
     struct fact *fact;
     int64_t n, cap;
-    int64_t open_from; /* no fact below is FACT_OPEN */
+    int64_t open_from; /* the first FACT_OPEN, or n */
 };
 
 struct id_fate {               /* in one partition, or in the whole of EXACT_WIDE */
@@ -67,7 +69,7 @@ struct exact {
     struct id_fate id[EXACT_WIDE + 1][EXACT_IDS_MAX];
     int32_t next_id;
     struct sender sender[EXACT_SENDERS];
-    uint64_t repeats;
+    struct transactions *txn; /* exact_txn.h */
 };
 
 /* ---- exact.c: the play, and its connections ---- */
@@ -106,6 +108,7 @@ enum { EXACT_PRODUCE_VERSION = 9 };
 
 void ledger_follow(struct cluster *c, struct sim_node *n); /* after each step of a node */
 struct id_fate *ledger_id(struct cluster *c, int place, int32_t id);
+bool exact_marker_commits(const struct wire_batch *marker);
 void ledger_check_end(struct cluster *c);
 
 /* ---- exact_once.c ---- */

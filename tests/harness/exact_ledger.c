@@ -1,7 +1,9 @@
 /* What is committed, read from the replicas' logs after each of their steps by code that shares
  * nothing with the broker's memories. Rule 54: no id counts twice, and none that was acknowledged
- * is missing. */
-#include "harness/exact.h"
+ * is missing. Rules 19 to 24: a transaction ends alike everywhere, and as its producer asked. */
+#include "harness/exact_txn.h"
+
+#include "broker/stable.h"
 
 struct following {
     struct cluster *c;
@@ -19,13 +21,84 @@ static void fact_counts(struct cluster *c, int place, int64_t offset)
 {
     struct fact *f = &c->exact->ledger[place].fact[offset];
     struct id_fate *id = ledger_id(c, place, f->value.id);
-    if (id->counts) /* 54; 19 where the topic has no rules: there each record has an id of its own
-                     */
+    if (id->counts) /* 54 */
         cluster_violation(c, "place %d: id %d is stored at %lld, and was at %lld", place,
                           f->value.id, (long long)offset, (long long)id->offset);
     f->state = FACT_COUNTS;
     id->counts = true;
     id->offset = offset;
+}
+
+void ledger_outcome(struct cluster *c, int32_t txn, enum outcome outcome, const char *by)
+{
+    struct played *t = &c->exact->txn->played[txn];
+    bool committed = outcome == OUTCOME_COMMITTED;
+    if (committed && !t->may_commit) /* 21, 24 */
+        cluster_violation(c, "%s sees transaction %d committed, which must not be", by, txn);
+    if (t->outcome != OUTCOME_UNKNOWN && t->outcome != outcome) /* 23, 26 */
+        cluster_violation(c, "%s sees transaction %d %s, and another saw the opposite", by, txn,
+                          committed ? "committed" : "aborted");
+    t->outcome = outcome;
+    for (int i = 0; committed && i < t->acked_n && !c->result->violated; i++)
+        ledger_id(c, t->acked[i].place, t->acked[i].id)->owed = true;
+    if (committed && t->offsets)
+        progress_known(c, &c->exact->txn->name[t->name].offsets, txn);
+}
+
+bool exact_marker_commits(const struct wire_batch *marker)
+{
+    struct wire_record_iter it;
+    struct wire_record r;
+    wire_record_iter_init(&it, marker->records, marker, false);
+    int more = wire_record_next(&it, &r, NULL);
+    ASSERT(more == 1 && r.key.n == 4);
+    return be16_get(r.key.p + 2) == 1;
+}
+
+static void follow_marker(struct cluster *c, int place, const struct wire_batch *b)
+{
+    struct ledger *l = &c->exact->ledger[place];
+    bool commits = exact_marker_commits(b);
+    cluster_trace(c, "place %d: producer %lld, epoch %d %s at %lld", place,
+                  (long long)b->producer_id, b->producer_epoch, commits ? "commits" : "aborts",
+                  (long long)b->base_offset);
+    for (int64_t offset = l->open_from; offset < b->base_offset; offset++) {
+        struct fact *f = &l->fact[offset];
+        if (f->state != FACT_OPEN || f->producer_id != b->producer_id)
+            continue;
+        ledger_outcome(c, f->value.txn, commits ? OUTCOME_COMMITTED : OUTCOME_ABORTED,
+                       "a partition");
+        if (commits)
+            fact_counts(c, place, offset);
+        else
+            f->state = FACT_ABORTED;
+    }
+}
+
+static void follow_record(struct cluster *c, int place, int64_t offset, const struct wire_batch *b)
+{
+    struct ledger *l = &c->exact->ledger[place];
+    struct fact *f = &l->fact[offset];
+    if (f->value.fenced || f->value.id == EXACT_NO_ID) { /* 21, 37 */
+        cluster_violation(c, "place %d: offset %lld of transaction %d must have been refused",
+                          place, (long long)offset, f->value.txn);
+        return;
+    }
+    f->producer_id = b->producer_id;
+    /* 19, 20: without rules each record has a new id, which is higher. */
+    for (int64_t at = offset - 1; place < EXACT_NARROW && at >= 0; at--) {
+        if (l->fact[at].state == FACT_EMPTY || l->fact[at].producer_id != f->producer_id)
+            continue;
+        if (l->fact[at].value.id >= f->value.id)
+            cluster_violation(c, "place %d: record %d stands at %lld, behind %d of its producer",
+                              place, f->value.id, (long long)offset, l->fact[at].value.id);
+        break;
+    }
+    ledger_id(c, place, f->value.id)->logged = true;
+    if (b->attributes & WIRE_BATCH_TRANSACTIONAL)
+        f->state = FACT_OPEN;
+    else
+        fact_counts(c, place, offset);
 }
 
 static void follow_records(struct cluster *c, int place, const struct wire_batch *b)
@@ -44,9 +117,7 @@ static void follow_records(struct cluster *c, int place, const struct wire_batch
         struct fact *f = &c->exact->ledger[place].fact[offset];
         ASSERT(r.value.n == sizeof f->value);
         memcpy(&f->value, r.value.p, sizeof f->value);
-        f->producer_id = b->producer_id;
-        ledger_id(c, place, f->value.id)->logged = true;
-        fact_counts(c, place, offset);
+        follow_record(c, place, offset, b);
     }
     bytes_free(&scratch);
     if (codec)
@@ -67,7 +138,9 @@ static bool follow_batch(void *arg, int64_t base_offset, struct slice bytes)
         l->fact = mem_realloc(l->fact, (size_t)l->cap * sizeof *l->fact);
     }
     memset(l->fact + base_offset, 0, (size_t)(l->n - base_offset) * sizeof *l->fact);
-    follow_records(f->c, f->place, &b);
+    (b.attributes & WIRE_BATCH_CONTROL ? follow_marker : follow_records)(f->c, f->place, &b);
+    while (l->open_from < l->n && l->fact[l->open_from].state != FACT_OPEN)
+        l->open_from++;
     return !f->c->result->violated;
 }
 
@@ -80,6 +153,19 @@ void ledger_follow(struct cluster *c, struct sim_node *n)
         if (f.below > from && plog_scan(n->broker->store, p->log, from, follow_batch, &f, NULL))
             cluster_violation(c, "node %d cannot read its log", n->at + 1);
     }
+}
+
+bool ledger_is_decided(const struct cluster *c)
+{
+    for (int place = 0; place < EXACT_PLACES; place++) {
+        const struct ledger *l = &c->exact->ledger[place];
+        for (int i = 0; i < c->nodes; i++) {
+            const struct partition *p = exact_partition(&c->node[i], place);
+            if (l->open_from < l->n || (p && partition_stable_offset(p) < p->high_watermark))
+                return false;
+        }
+    }
+    return true;
 }
 
 void ledger_check_end(struct cluster *c)

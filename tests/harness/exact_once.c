@@ -68,7 +68,7 @@ static void sender_tick(struct cluster *c, struct sender *s)
         s->n = cluster_random(c, 2) ? 1 : 1 + (int)cluster_random(c, EXACT_BATCH_MAX);
         s->again = false;
         for (int i = 0; i < s->n; i++)
-            s->value[i] = (struct exact_value){once_pick_id(c), -1};
+            s->value[i] = (struct exact_value){.id = once_pick_id(c), .txn = -1};
     }
     struct exact_batch b = {.place = s->place,
                             .producer_id = s->producer_id,

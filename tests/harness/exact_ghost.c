@@ -1,0 +1,87 @@
+/* Requests that come late: a client has given a connection up, and what it had sent is still on its
+ * way. */
+#include "harness/exact_txn.h"
+
+enum { LATE_MOST_US = 1500000, LINGER_US = 500000 };
+
+/* Rises when a coordinator moves. */
+static uint64_t leaderships(const struct cluster *c)
+{
+    const struct view *v = catalogue_view(c->truth);
+    uint64_t sum = 1;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        for (int32_t k = 0; t->internal && k < t->partitions_n; k++)
+            sum += (uint64_t)t->partition[k].leader_epoch;
+    }
+    view_unref(v);
+    return sum;
+}
+
+bool ghost_ask(struct cluster *c, struct line *l, int node, int16_t api, int16_t version,
+               const void *request)
+{
+    struct ghost *g = c->exact->txn->ghost, *end = g + TXN_GHOSTS_MAX;
+    while (g < end && g->conn)
+        g++;
+    if (g == end || node < 0 || !c->node[node].up)
+        return false;
+    struct sim_conn *k = l->at.conn ? net_find(c, l->at.conn) : NULL;
+    if (k && k->server == node && k->greeted)
+        l->at.conn = 0;
+    else if (api == WIRE_PRODUCE || api == WIRE_TXN_OFFSET_COMMIT)
+        k = net_open(c, node, -1);
+    else /* clients send these only when the node has answered on the connection */
+        return false;
+    k->caller = NULL;
+    caller_again(c, &l->at, 0); /* the retry comes by a later connection */
+    *g = (struct ghost){
+        .conn = k->id,
+        .frame = client_frame(api, version, 1, request),
+        .at_us = c->now_us + cluster_between(c, 1000, cluster_random(c, 2) ? 150000 : LATE_MOST_US),
+        .leaderships = api == WIRE_PRODUCE || api == WIRE_TXN_OFFSET_COMMIT ? 0 : leaderships(c),
+    };
+    l->api = api;
+    l->heard(c, l, NULL);
+    return true;
+}
+
+/* Kafka's classic requests do not say which transaction they mean. A coordinator knows late ones by
+ * their connections, but not once it has lost that memory: those stay away here. */
+static void ghost_tick(struct cluster *c, struct ghost *g)
+{
+    struct sim_conn *k = net_find(c, g->conn);
+    if (g->frame && k && k->client_open && (!g->leaderships || g->leaderships == leaderships(c))) {
+        cluster_trace(c, "a late request of API %d reaches node %d", be16_get(g->frame->data),
+                      k->server + 1);
+        net_to_server(c, k, g->frame);
+        g->frame = NULL;
+        g->at_us = c->now_us + LINGER_US;
+        return;
+    }
+    if (k)
+        net_close_by_client(c, k);
+    buf_unref(g->frame);
+    *g = (struct ghost){0};
+}
+
+void ghosts_tick(struct cluster *c)
+{
+    for (struct ghost *g = c->exact->txn->ghost; g < c->exact->txn->ghost + TXN_GHOSTS_MAX; g++)
+        if (g->conn && c->now_us >= g->at_us)
+            ghost_tick(c, g);
+}
+
+bool ghosts_are_gone(const struct cluster *c)
+{
+    for (int i = 0; i < TXN_GHOSTS_MAX; i++)
+        if (c->exact->txn->ghost[i].conn)
+            return false;
+    return true;
+}
+
+void ghosts_free(struct cluster *c)
+{
+    for (int i = 0; i < TXN_GHOSTS_MAX; i++)
+        buf_unref(c->exact->txn->ghost[i].frame);
+}
