@@ -2,6 +2,7 @@
  * coordinated here, and how far the partitions are that are led here. */
 #include "broker/groups.h"
 #include "broker/quarantine.h"
+#include "broker/stable.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -66,6 +67,7 @@ enum { EMPTY_MAX = 10000 };
 
 struct lag_search {
     struct broker *b;
+    const struct partition *p;
     int64_t from;
     uint32_t passed;
     bool found;
@@ -76,11 +78,14 @@ static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
     struct lag_search *s = arg;
     struct wire_batch batch;
     struct admit_cursor c;
-    (void)base_offset;
     if (!s->b->scratch)
         s->b->scratch = admit_scratch_new();
-    s->found = wire_batch_parse(bytes, &batch, NULL) != 0 || ++s->passed > EMPTY_MAX ||
-               wire_batch_offsets(&batch) == batch.records_count;
+    s->found = wire_batch_parse(bytes, &batch, NULL) != 0 || ++s->passed > EMPTY_MAX;
+    if (!s->found && batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
+        (batch.attributes & WIRE_BATCH_CONTROL ||
+         partition_is_aborted(s->p, batch.producer_id, base_offset)))
+        return true;
+    s->found = s->found || wire_batch_offsets(&batch) == batch.records_count;
     if (s->found || batch.records_count == 0)
         return !s->found;
     s->found = !admit_cursor_open(&c, s->b->scratch, 0, bytes);
@@ -89,12 +94,13 @@ static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
     return !s->found;
 }
 
-/* Where refused records went to the quarantine, nothing may be left to read below the end; many
- * clients commit the place behind the last record that they got. */
+/* Where refused records went to the quarantine, or transactions have left markers and aborted
+ * records, nothing may be left to read below the end; many clients commit the place behind the last
+ * record that they got. */
 static bool lag_is_none(struct broker *b, struct partition *p, int64_t from)
 {
-    struct lag_search s = {.b = b, .from = from};
-    return quarantine_exists(b, p->topic) &&
+    struct lag_search s = {.b = b, .p = p, .from = from};
+    return (p->outcomes || quarantine_exists(b, p->topic)) &&
            plog_scan(b->store, p->log, from, lag_visit, &s, NULL) == 0 && !s.found;
 }
 

@@ -124,6 +124,7 @@ enum {
     BROKER_TXN_ASK_AGAIN_MS = 100,
     BROKER_TXN_ASK_SOON_MS = 2,
     BROKER_TXN_POSTS_MAX = 2000,        /* in one frame */
+    BROKER_TXN_PATTERN_WORK = 1 << 19,  /* of a pattern in ListTransactions: group/pattern.h */
     BROKER_TXN_ABORTS_MAX = 100,        /* partitions in an operator's WriteTxnMarkers */
     BROKER_TXN_LISTED_BYTES = 64 << 20, /* of an answer that describes producers or transactions */
     BROKER_CLEAN_MEMORY_BYTES = 128 << 20, /* for the keys of a round of compaction */

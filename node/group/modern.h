@@ -8,6 +8,7 @@
 #define GROUP_MODERN_H
 
 #include "group/internal.h"
+#include "group/pattern.h"
 
 /* Stands as the protocol in the group's own record, which then has no members: each has its own. */
 #define MODERN_PROTOCOL "kip-848"
@@ -128,14 +129,6 @@ static inline bool modern_knows_epoch(const struct modern_member *mm, int32_t ep
 {
     return !mm->away && (epoch == mm->epoch || (epoch >= mm->known_epoch && epoch < mm->epoch));
 }
-
-/* ---- pattern.c: regular expressions as RE2 reads them, matched with whole names ---- */
-/* NULL: it is none; *why is a text in `a`. */
-struct pattern *pattern_new(struct slice source, struct arena *a, const char **why);
-void pattern_free(struct pattern *p);
-uint64_t pattern_bytes(const struct pattern *p);
-/* Adds to *work what it has cost: 1 for an ordinary match. */
-bool pattern_matches(struct pattern *p, struct slice name, size_t *work);
 
 /* ---- subscription.c: what members want, and the topics that this comes to ---- */
 /* The group's row of a topic, with slots for so many partitions; NULL: no memory. What somebody

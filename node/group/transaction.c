@@ -172,7 +172,8 @@ void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slic
 
 static bool waiting_commit(struct group_shard *s, const struct waiting *w)
 {
-    for (const item *i = w->item; i != w->item + w->n; i++) {
+    for (size_t k = 0; k < w->n; k++) {
+        const item *i = &w->item[k];
         struct group *g = group_find(s, i->group);
         struct offset_row *row = g ? row_find(g, i->topic, i->partition) : NULL;
         if (!row && !group_has_room(s, row_cost_bytes(i->topic) + group_cost_bytes(i->group)))

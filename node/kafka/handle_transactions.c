@@ -2,6 +2,8 @@
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
+#include "group/pattern.h"
+
 #include <stdlib.h>
 
 /* ---- describe ---- */
@@ -83,7 +85,9 @@ enum { STATES = sizeof states / sizeof states[0] };
 struct listing {
     const struct broker *b;
     struct request_row *row;
-    unsigned states; /* a bit for each that is asked for */
+    unsigned states;         /* a bit for each that is asked for */
+    struct pattern *pattern; /* owned; NULL: all ids */
+    size_t work;
     struct wire_list_transactions_response resp;
     size_t cap;
 };
@@ -114,6 +118,9 @@ static void list_one(void *arg, const struct txn_fact *f)
          (f->started_ms < 0 || l->b->time_ms - f->started_ms <= req->duration_filter)) ||
         access_refused(l->b, l->row, ACCESS_DESCRIBE, ACCESS_TRANSACTIONAL_ID, f->id))
         return;
+    if (l->pattern &&
+        (l->work > BROKER_TXN_PATTERN_WORK || !pattern_matches(l->pattern, f->id, &l->work)))
+        return;
     size_t n = (size_t)l->resp.transaction_states_n++;
     MEM_ROOM(l->resp.transaction_states, n, l->cap, 64);
     l->resp.transaction_states[n] =
@@ -132,6 +139,10 @@ static void list_filters(struct listing *l)
         if (!bit)
             unknown[l->resp.unknown_state_filters_n++] = req->state_filters[i];
     }
+    const char *why;
+    if (req->transactional_id_pattern.n &&
+        !(l->pattern = pattern_new(req->transactional_id_pattern, &l->row->arena, &why)))
+        l->resp.error_code = WIRE_E_INVALID_REGULAR_EXPRESSION;
     if (req->producer_id_filters_n)
         qsort(req->producer_id_filters, (size_t)req->producer_id_filters_n, sizeof(int64_t),
               by_value);
@@ -146,7 +157,12 @@ static void list_transactions_begin(struct broker *b, struct request_row *row)
             l.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     for (const struct coordinator *c = b->coordinators; c && !l.resp.error_code; c = c->next)
         txn_each(c->transactions, list_one, &l);
+    if (l.work > BROKER_TXN_PATTERN_WORK) {
+        l.resp.error_code = WIRE_E_INVALID_REGULAR_EXPRESSION;
+        l.resp.transaction_states_n = 0;
+    }
     row_answer(b, row, &l.resp);
+    pattern_free(l.pattern);
     mem_free(l.resp.transaction_states);
 }
 

@@ -37,8 +37,8 @@ static void commit_items(const struct broker *b, struct request_row *row, int16_
     for (int32_t i = 0; i < req->topics_n; i++)
         c->items_n += (size_t)req->topics[i].partitions_n;
     struct group_commit_item *item = c->item = arena_zalloc(&row->arena, c->items_n, sizeof *item);
-    for (const struct wire_txn_offset_commit_request_topic *t = req->topics;
-         t != req->topics + req->topics_n; t++) {
+    for (int32_t i = 0; i < req->topics_n; i++) {
+        const struct wire_txn_offset_commit_request_topic *t = &req->topics[i];
         int16_t error =
             refused ? refused : access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, t->name);
         for (int32_t k = 0; k < t->partitions_n; k++, item++) {

@@ -11,6 +11,13 @@ struct txn_coordinator *txn_coordinator_new(const struct txn_coordinator_config 
     return c;
 }
 
+static void doubters_wake(struct txn_coordinator *c)
+{
+    for (size_t i = 0; i < c->doubters_n; i++)
+        txn_out_wake(c->config.out, c->doubter[i]);
+    c->doubters_n = 0;
+}
+
 void txn_coordinator_free(struct txn_coordinator *c)
 {
     struct map_iter it = {0};
@@ -18,6 +25,7 @@ void txn_coordinator_free(struct txn_coordinator *c)
         return;
     while (map_next(&c->ids, &it))
         id_free(c, it.value);
+    doubters_wake(c);
     map_free(&c->ids);
     deadlines_free(&c->timers);
     deadlines_free(&c->storing);
@@ -31,6 +39,11 @@ void txn_coordinator_stored(struct txn_coordinator *c, uint64_t number, struct t
     struct deadline *d;
     c->now = now;
     c->stored = number;
+    if (c->confirming && c->confirming <= number) {
+        c->confirming = 0;
+        c->confirmed_until_ms = now.now_ms + TXN_CONFIRMED_MS;
+        doubters_wake(c);
+    }
     while ((d = deadlines_pop(&c->storing, (int64_t)number))) {
         struct txn_id *t = ID_OF(d, storing);
         if (!id_is_stored(c, t))

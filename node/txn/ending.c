@@ -39,7 +39,8 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
     /* A producer that goes on will mostly write where it wrote: that stays listed, and adding it
      * again needs no record. */
     bool goes_on = ending == ENDING_DECIDED && t->timeout_at_ms != INT64_MAX;
-    for (struct place *p = t->place; p != t->place + t->places_n; p++) {
+    for (size_t i = 0; i < t->places_n; i++) {
+        struct place *p = &t->place[i];
         p->unmarked = p->added;
         p->added = p->sealed = false;
         p->listed = p->listed && goes_on && t->number - p->used < TXN_LISTED_FOR;
@@ -88,7 +89,8 @@ static void place_marked(struct txn_id *t, struct place *p)
 
 void ending_mark(struct txn_coordinator *c, struct txn_id *t)
 {
-    for (struct place *p = t->place; p != t->place + t->places_n; p++) {
+    for (size_t i = 0; i < t->places_n; i++) {
+        struct place *p = &t->place[i];
         if (!p->unmarked)
             continue;
         if (c->config.leader_epoch(c->config.arg, p->at.topic, p->at.partition) < 0) {

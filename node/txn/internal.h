@@ -60,6 +60,11 @@ struct txn_coordinator {
     struct map ids;
     struct deadlines timers, storing;
     uint64_t stored;
+    /* Does it still lead? A record that is stored says so; 0: none is on its way for that. */
+    uint64_t confirming;
+    int64_t confirmed_until_ms;
+    uint64_t doubter[TXN_DOUBTERS_MAX]; /* requests that wait for it */
+    size_t doubters_n;
     struct txn_time now;
     struct txn_stats stats;
     struct bytes value; /* scratch */

@@ -296,7 +296,8 @@ void txn_outcomes_encode(const struct txn_outcomes *o, struct bytes *out)
     }
     part_end(out, begin);
     begin = part_begin(out);
-    for (const struct unsettled *u = o->marker; u != o->marker + o->markers_n; u++) {
+    for (size_t i = 0; i < o->markers_n; i++) {
+        const struct unsettled *u = &o->marker[i];
         bytes_add_be64(out, (uint64_t)u->writer->id);
         bytes_add_be64(out, (uint64_t)u->offset);
         bytes_add_be64(out, (uint64_t)(u->span ? u->span->first_offset : -1));

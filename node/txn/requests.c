@@ -9,6 +9,29 @@ static bool has_room(const struct txn_coordinator *c, size_t more_bytes)
     return c->config.has_room(c->config.arg, more_bytes);
 }
 
+/* These refusals end a producer, and a coordinator that was replaced and does not know it yet would
+ * give them to those who are right. True: it has first to get a record stored. */
+static bool is_in_doubt(struct txn_coordinator *c, int16_t error)
+{
+    if ((error != WIRE_E_PRODUCER_FENCED && error != WIRE_E_INVALID_PRODUCER_ID_MAPPING &&
+         error != WIRE_E_INVALID_TXN_STATE) ||
+        c->now.now_ms < c->confirmed_until_ms)
+        return false;
+    if (!c->confirming) /* the end of an id that cannot exist */
+        c->confirming = c->config.put(c->config.arg, SLICE_LIT(""), SLICE_NULL);
+    return true;
+}
+
+static int16_t surely(struct txn_coordinator *c, const struct txn_call *call, int16_t error)
+{
+    if (!is_in_doubt(c, error))
+        return error;
+    if (c->doubters_n == TXN_DOUBTERS_MAX)
+        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    c->doubter[c->doubters_n++] = call->request;
+    return TXN_WAIT;
+}
+
 /* ---- InitProducerId ---- */
 
 static int16_t init_granted(struct txn_coordinator *c, struct txn_id *t,
@@ -65,7 +88,8 @@ static int16_t init_raise(struct txn_coordinator *c, struct txn_id *t, const str
     return init_granted(c, t, call, init);
 }
 
-int16_t txn_init(struct txn_coordinator *c, const struct txn_call *call, struct txn_init *init)
+static int16_t init_decide(struct txn_coordinator *c, const struct txn_call *call,
+                           struct txn_init *init)
 {
     struct txn_id *t = map_get(&c->ids, call->id);
     c->now = call->now;
@@ -92,6 +116,11 @@ int16_t txn_init(struct txn_coordinator *c, const struct txn_call *call, struct 
     if (!again)
         return WIRE_E_PRODUCER_FENCED;
     return t->epoch > EPOCH_LAST ? init_raise(c, t, call, init) : init_granted(c, t, call, init);
+}
+
+int16_t txn_init(struct txn_coordinator *c, const struct txn_call *call, struct txn_init *init)
+{
+    return surely(c, call, init_decide(c, call, init));
 }
 
 /* ---- within a transaction ---- */
@@ -168,8 +197,8 @@ static int16_t add_places(struct txn_coordinator *c, struct txn_id *t,
     return 0;
 }
 
-int16_t txn_add(struct txn_coordinator *c, const struct txn_call *call,
-                const struct txn_partition *partition, size_t n)
+static int16_t add_decide(struct txn_coordinator *c, const struct txn_call *call,
+                          const struct txn_partition *partition, size_t n)
 {
     struct txn_id *t = map_get(&c->ids, call->id);
     int16_t error = request_turn(c, t, call);
@@ -188,7 +217,13 @@ int16_t txn_add(struct txn_coordinator *c, const struct txn_call *call,
     return 0;
 }
 
-int16_t txn_end(struct txn_coordinator *c, const struct txn_call *call, bool commit)
+int16_t txn_add(struct txn_coordinator *c, const struct txn_call *call,
+                const struct txn_partition *partition, size_t n)
+{
+    return surely(c, call, add_decide(c, call, partition, n));
+}
+
+static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call, bool commit)
 {
     struct txn_id *t = map_get(&c->ids, call->id);
     enum result wanted = commit ? RESULT_COMMIT : RESULT_ABORT;
@@ -209,6 +244,11 @@ int16_t txn_end(struct txn_coordinator *c, const struct txn_call *call, bool com
     else
         ending_begin(c, t, ENDING_DECIDED, wanted);
     return id_wait(t, call->request);
+}
+
+int16_t txn_end(struct txn_coordinator *c, const struct txn_call *call, bool commit)
+{
+    return surely(c, call, end_decide(c, call, commit));
 }
 
 /* ---- questions of partitions ---- */
@@ -244,6 +284,8 @@ static void question_answer(struct txn_coordinator *c, struct txn_id *t,
     struct wire_txn_post refusal = *post;
     refusal.kind = TXN_PERMIT;
     refusal.error_code = question_refusal(c, t, post);
+    if (is_in_doubt(c, refusal.error_code))
+        refusal.error_code = WIRE_E_CONCURRENT_TRANSACTIONS;
     if (refusal.error_code)
         txn_out_post(c->config.out, &refusal);
     else

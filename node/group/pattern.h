@@ -1,0 +1,17 @@
+/* Regular expressions as RE2 reads them, matched with whole names. */
+#ifndef GROUP_PATTERN_H
+#define GROUP_PATTERN_H
+
+#include "base/arena.h"
+#include "base/slice.h"
+
+struct pattern;
+
+/* NULL: it is none; *why is a text in `a`. */
+struct pattern *pattern_new(struct slice source, struct arena *a, const char **why);
+void pattern_free(struct pattern *p);
+uint64_t pattern_bytes(const struct pattern *p);
+/* Adds to *work what it has cost: 1 for an ordinary match. */
+bool pattern_matches(struct pattern *p, struct slice name, size_t *work);
+
+#endif
