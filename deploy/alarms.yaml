@@ -14,6 +14,10 @@ groups:
         for: 10s
         labels: {severity: page}
         annotations: {summary: "{{ $value }} partitions have no leader"}
+      - alert: WritTransactionHoldsReaders
+        expr: max by (job) (writ_transaction_oldest_open_seconds) > 1200
+        labels: {severity: page}
+        annotations: {summary: "a transaction has been open for {{ $value }} s, and readers of committed records wait"}
       - alert: WritNoController
         expr: writ_controller == -1
         for: 15s
