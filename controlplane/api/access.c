@@ -13,9 +13,7 @@ static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
            (need.resource == ACCESS_CLUSTER || !x->view->access);
 }
 
-/* Of the named token that calls; NULL: none does. A call that goes on after it has waited knows
- * only the token's name, and the token may have gone meanwhile. */
-static const struct access_bounds *bounds_of(const struct api_ctx *x)
+const struct access_bounds *api_bounds(const struct api_ctx *x)
 {
     static const struct access_bounds nothing = {.role = ACCESS_ROLE_NONE};
     if (x->caller.via != CALLER_NAMED_TOKEN)
@@ -34,7 +32,7 @@ static bool is_allowed(const struct api_ctx *x, struct access_need need, struct 
                                 .root = caller_is_root(&x->caller),
                                 .view = x->view};
     if (!is_for_anybody(x, need)) {
-        q.bounds = bounds_of(x);
+        q.bounds = api_bounds(x);
         q.rules = x->view->access;
     }
     return x->api->config.allows(&q);
@@ -82,7 +80,7 @@ static bool has_rights(struct api_ctx *x)
 static const char *beyond_token(struct api_ctx *x, struct access_need need, struct slice name,
                                 const struct document *d)
 {
-    const struct access_bounds *b = bounds_of(x);
+    const struct access_bounds *b = api_bounds(x);
     if (!b || need.operation == ACCESS_DESCRIBE)
         return NULL;
     if (need.resource == ACCESS_GRANT && !x->view->access && !api_is_administrator(x))
@@ -206,7 +204,7 @@ bool api_is_trusted(const struct api_ctx *x, struct slice subject)
                                 .need = {ACCESS_ALTER, ACCESS_SUBJECT},
                                 .name = subject,
                                 .host = access_host(slice_str(x->caller.address)),
-                                .bounds = bounds_of(x),
+                                .bounds = api_bounds(x),
                                 .rules = x->view->access,
                                 .view = x->view};
     return caller_is_root(&x->caller) ||
@@ -216,7 +214,7 @@ bool api_is_trusted(const struct api_ctx *x, struct slice subject)
 
 bool api_sees_all_topics(const struct api_ctx *x)
 {
-    const struct access_bounds *b = bounds_of(x);
+    const struct access_bounds *b = api_bounds(x);
     return caller_is_root(&x->caller) || (!x->view->access && !(b && b->topics_n));
 }
 

@@ -12,10 +12,10 @@ bool api_is_administrator(const struct api_ctx *x)
                                       .need = {ACCESS_ALTER, ACCESS_POLICY},
                                       .host = access_host(slice_str(x->caller.address)),
                                       .root = caller_is_root(&x->caller),
-                                      .bounds = x->token ? &x->token->bounds : NULL,
+                                      .bounds = api_bounds(x),
                                       .rules = x->view->access,
                                       .view = x->view};
-    return !(x->token && x->token->bounds.topics_n) && x->api->config.allows(&q);
+    return !(q.bounds && q.bounds->topics_n) && x->api->config.allows(&q);
 }
 
 /* What the catalogue must know of who asks, and the call itself, in case that it has to wait. */

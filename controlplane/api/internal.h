@@ -165,6 +165,9 @@ bool api_condition(struct api_ctx *x, struct request *r);
 void api_authenticate(struct api_ctx *x);
 
 /* ---- access.c ---- */
+/* Of the named token that calls; NULL: none does. A call that goes on after it has waited knows
+ * only the token's name, and the token may have gone meanwhile. */
+const struct access_bounds *api_bounds(const struct api_ctx *x);
 /* May the caller do what the route declares, to the resource that the path names? false: answered
  * 403. subject: that of the schema registry which it is about. */
 bool api_may_call(struct api_ctx *x, struct slice subject);

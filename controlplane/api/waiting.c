@@ -48,7 +48,8 @@ static void put_change(struct json_writer *w, const struct view_change *c, bool 
 
 static bool is_for_some(const struct api_ctx *x)
 {
-    return x->token && x->token->bounds.topics_n;
+    const struct access_bounds *b = api_bounds(x);
+    return b && b->topics_n;
 }
 
 static bool has_asked_by_token(const struct api_ctx *x, const struct view_change *c)
@@ -123,7 +124,7 @@ static void drop_key(struct api_call *call, struct api_field *field)
 /* Whom a token stands for may be asked, and the token good for looking only. */
 static const struct view_change *to_decide(struct api_ctx *x)
 {
-    const struct access_bounds *b = x->token ? &x->token->bounds : NULL;
+    const struct access_bounds *b = api_bounds(x);
     if (!b || access_role_operations(b->role, ACCESS_TOPIC) & 1u << ACCESS_ALTER)
         return asked_for(x);
     api_problem(x, 403, "access.denied", "a token of the role %s cannot decide on changes",
