@@ -15,6 +15,7 @@
 enum {
     RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
     AGAIN_MAX = 5,
+    OPEN_WAIT_MS = 20 * 60000, /* for a transaction: longer than they may take by default */
 };
 
 struct save {
@@ -33,7 +34,9 @@ struct save {
      * records were read (-1: not in this run); how often it has begun anew. */
     int64_t purged;
     int again;
-    size_t others; /* topics that are not the ones that the backup has */
+    struct records_aborted aborted;
+    int64_t open_since_ms; /* it waits for a transaction; 0: not */
+    size_t others;         /* topics that are not the ones that the backup has */
 };
 
 /* ---- records ---- */
@@ -68,10 +71,14 @@ static int write_chunk(struct save *s, const struct manifest_topic *t, size_t nu
     return save_work(s, false, err);
 }
 
-/* Whole batches from `records`, each checked; *next is the offset behind them. */
-static int take_batches(struct save *s, const struct manifest_partition *p, struct slice records,
-                        int64_t *first, int64_t *next, struct err *err)
+/* Whole batches of the answer, each checked; *next is the offset behind them. Markers and aborted
+ * records leave their offsets empty. */
+static int take_batches(struct save *s, const struct manifest_partition *p,
+                        const struct wire_fetch_response_partition *got, int64_t *first,
+                        int64_t *next, struct err *err)
 {
+    struct slice records = got->records;
+    records_aborted_take(&s->aborted, got);
     while (records.n > 0) {
         struct wire_batch b;
         uint8_t rest[WIRE_BATCH_HEADER_BYTES];
@@ -81,9 +88,13 @@ static int take_batches(struct save *s, const struct manifest_partition *p, stru
         if (rc != 0)
             return err_wrap(err, "offset %lld", (long long)*next);
         records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
-        /* Compaction has let it grow over the end of what is saved. */
-        if ((s->records.n > 0 || p->chunks_n > 0) &&
-            wire_batch_rest(&b, *next, RECORDS_MAX_BYTES, rest))
+        bool follows = s->records.n > 0 || p->chunks_n > 0;
+        bool is_void = records_are_void(&s->aborted, &b);
+        if (is_void)
+            wire_batch_put_empty(rest, follows ? *next : b.base_offset, wire_batch_last_offset(&b),
+                                 b.partition_leader_epoch);
+        /* Or compaction has let it grow over the end of what is saved. */
+        if (is_void || (follows && wire_batch_rest(&b, *next, RECORDS_MAX_BYTES, rest)))
             wire_batch_parse(slice_of(rest, sizeof rest), &b, NULL);
         if (s->records.n == 0)
             *first = b.base_offset;
@@ -151,14 +162,33 @@ static int begin_anew(struct save *s, struct manifest_partition *p, int64_t *fir
     return 0;
 }
 
+/* Behind an open transaction may lie committed ones, whose groups' offsets are saved already. */
+static int wait_for_open(struct save *s, const struct manifest_topic *t, size_t number,
+                         int64_t offset, struct err *err)
+{
+    if (s->open_since_ms == 0) {
+        s->open_since_ms = clock_monotonic_ms();
+        (void)fprintf(stderr, "%s/%zu: waiting for the transaction that is open at offset %lld.\n",
+                      t->name, number, (long long)offset);
+    }
+    if (clock_monotonic_ms() - s->open_since_ms < OPEN_WAIT_MS)
+        return 0;
+    return err_set(err, ERR_CONFLICT,
+                   "the transaction at offset %lld does not end: abort it (kafka-transactions)",
+                   (long long)offset);
+}
+
 static int read_on(struct save *s, const struct manifest_topic *t, size_t number, int64_t *first,
                    int64_t *next, struct err *err)
 {
-    struct slice records = SLICE_NULL;
+    const struct wire_fetch_response_partition *got = NULL;
     int64_t before = *next;
-    int rc = records_fetch(&s->k, slice_str(t->name), (int32_t)number, *next, &records, err);
+    int rc = records_fetch_committed(&s->k, slice_str(t->name), (int32_t)number, *next, &got, err);
     if (rc == ERR_LIMIT)
         return skip_deleted(s, t, number, first, next, err);
+    if (rc == 0 && records_are_undecided(got, *next))
+        return wait_for_open(s, t, number, *next, err);
+    s->open_since_ms = 0;
     struct manifest_partition *p = &t->partition[number];
     if (rc == 0 && s->k.purged_offset != s->purged &&
         (s->k.purged_offset > *next || s->purged > *next)) {
@@ -167,7 +197,7 @@ static int read_on(struct save *s, const struct manifest_topic *t, size_t number
         s->purged = s->k.purged_offset;
     }
     if (rc == 0)
-        rc = take_batches(s, p, records, first, next, err);
+        rc = take_batches(s, p, got, first, next, err);
     s->done += (uint64_t)(*next - before);
     return rc == 0 && *next == before
                ? err_set(err, ERR_UNAVAILABLE, "no records come behind offset %lld",
@@ -668,5 +698,6 @@ int backup_run(struct cli *c)
     s.place->close(s.place);
     bytes_free(&s.text);
     bytes_free(&s.records);
+    records_aborted_free(&s.aborted);
     return exit;
 }

@@ -9,6 +9,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "log/clean.h"
 #include "policy/quarantine.h"
 
 /* ---- producers ---- */
@@ -168,7 +169,8 @@ void rebuild_forget(struct broker *b, struct partition *p)
 void rebuild_start_moved(struct broker *b, struct partition *p)
 {
     if (p->outcomes)
-        txn_aborted_trim(txn_outcomes_aborted(p->outcomes), plog_start_offset(p->log));
+        txn_aborted_trim(txn_outcomes_aborted(p->outcomes), plog_start_offset(p->log),
+                         plog_cleaned_offset(p->log));
     if (plog_start_offset(p->log) > p->noted_offset &&
         (p->outcomes || txn_producers_count(p->producers) > 0))
         rebuild_note(b, p);

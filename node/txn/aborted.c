@@ -82,8 +82,12 @@ void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset)
         a->index_n--;
 }
 
-void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset)
+void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset, int64_t cleaned_offset)
 {
+    /* Other replicas may be compacted less far, and need the next list whole. */
+    int64_t listed = a->index_n ? a->index[a->index_n - 1] : 0;
+    int64_t needless = cleaned_offset < listed ? cleaned_offset : listed;
+    start_offset = needless > start_offset ? needless : start_offset;
     if (a->n && a->item[0].marker_offset < start_offset) {
         size_t gone = first_from(a, start_offset);
         a->n -= gone;

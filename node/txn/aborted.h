@@ -34,8 +34,9 @@ void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list);
 void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset);
 
 void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset);
-/* Those whose markers lie below may be forgotten. */
-void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset);
+/* Forgets those whose records are gone: below the log's start, or where this replica is compacted.
+ */
+void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset, int64_t cleaned_offset);
 
 /* Those that overlap [from, to), by rising first offset. */
 void txn_aborted_each(const struct txn_aborted *a, int64_t from, int64_t to,

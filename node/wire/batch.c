@@ -176,6 +176,8 @@ void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, in
 
 void wire_batch_forget_producer(uint8_t *p, size_t n)
 {
+    be16_put(p + AT_ATTRIBUTES,
+             (uint16_t)(be16_get(p + AT_ATTRIBUTES) & ~WIRE_BATCH_TRANSACTIONAL));
     wire_batch_set_producer(p, n, -1, -1, -1);
 }
 

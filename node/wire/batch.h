@@ -109,8 +109,8 @@ void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms);
 void wire_batch_clear_attributes(uint8_t *p, int attributes);
 /* As if this idempotent producer had sent it. Writes the CRC anew. */
 void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence);
-/* As if no idempotent producer had sent it: the number of one belongs to its cluster. Writes the
- * CRC anew. */
+/* As if no idempotent producer had sent it, and in no transaction: the number of one belongs to its
+ * cluster. Writes the CRC anew. */
 void wire_batch_forget_producer(uint8_t *p, size_t n);
 
 /* Writes the CRC anew. */

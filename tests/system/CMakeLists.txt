@@ -82,7 +82,8 @@ foreach(quick retries:test_up_the_ladder_and_back deleting:test_goes_in_its_time
     "WRIT_BINARY=$<TARGET_FILE:writ>;FAULT_IO=$<TARGET_FILE:fault_io>")
 endforeach()
 add_test(NAME backup_idle COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/backup_idle.py)
-set_tests_properties(backup_idle PROPERTIES LABELS system TIMEOUT 600
+add_test(NAME backup_transactions COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/backup_transactions.py)
+set_tests_properties(backup_idle backup_transactions PROPERTIES LABELS system TIMEOUT 600
                      ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
 add_test(NAME backup_s3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/backup_s3.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(backup_drill backup_s3 PROPERTIES LABELS ci TIMEOUT 900
