@@ -56,7 +56,7 @@ add_executable(bench_rdkafka EXCLUDE_FROM_ALL bench_rdkafka.c)
 writ_link(bench_rdkafka LIBS rdkafka)
 
 # Groups, and the time from a producer to a consumer; tests/bench/run_groups starts them.
-add_executable(bench_groups EXCLUDE_FROM_ALL bench_groups.c bench_groups_find.c
+add_executable(bench_groups EXCLUDE_FROM_ALL bench_groups.c bench_groups_find.c bench_groups_consumers.c
                bench_groups_members.c bench_groups_failover.c bench_groups_commits.c bench_load.c)
 writ_link(bench_groups USES testlib wire base)
 add_executable(bench_latency EXCLUDE_FROM_ALL bench_latency.c bench_redis.c)

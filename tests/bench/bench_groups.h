@@ -14,6 +14,7 @@ enum { GROUPS_TIMEOUT_MS = 20000, GROUPS_NAME_BYTES = 48, GROUPS_SERVER_BYTES = 
 enum { GROUPS_COMMIT_VERSION = 7 }; /* the last one of fixed lengths */
 
 int bench_members(char **words, struct err *err);
+int bench_consumers(char **words, struct err *err);
 int bench_failover(char **words, struct err *err);
 int bench_commits(char **words, struct err *err); /* words end with NULL */
 

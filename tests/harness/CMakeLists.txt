@@ -12,6 +12,7 @@ writ_link(writ_world USES harness kafka broker catalogue policy sign LIBS libsod
 add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_client.c cluster_clock.c
                cluster_control.c cluster_group.c cluster_group_check.c cluster_ladder.c cluster_link.c cluster_member.c
                cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_ladder.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
+target_sources(cluster_sim PRIVATE cluster_consumer.c)
 writ_link(cluster_sim USES harness kafka broker member placement replica catalogue policy sign LIBS libsodium)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
         replica_leader_propose replica_leader_raise_start catalogue_decide_begin catalogue_decide_entry controller_enforced
@@ -20,6 +21,7 @@ foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica
         quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset plog_truncate
         ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
+        reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade holding_give
         groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

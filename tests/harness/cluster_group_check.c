@@ -57,8 +57,53 @@ static uint32_t owner_of(const struct cluster *c, const struct group_member *m)
     return 1 + (uint32_t)(m - c->member) + MEMBERS * life;
 }
 
-static void check_owner(struct cluster *c, struct group_member *m, int32_t partition)
+/* Does its true coordinator know it, in a group of the new protocol? A static classic member is
+ * known also when it has missed a generation. */
+static bool is_counted_on(struct cluster *c, const struct group_member *m)
 {
+    struct wire_consumer_group_describe_response_group g;
+    const struct group_shard *s;
+    int node = true_coordinator(c, m->at.group);
+    if (node < 0 || !c->node[node].up || c->now_us < m->doubtful_until_us ||
+        (!m->modern && m->instance[0]) ||
+        broker_group(c->node[node].broker, slice_str(m->at.group), &s) != 0)
+        return false;
+    group_consumer_describe(s, slice_str(m->at.group), &c->arena, &g);
+    for (int32_t i = 0; i < g.members_n; i++)
+        if (slice_eq_str(g.members[i].member_id, m->id))
+            return true;
+    return false;
+}
+
+/* Of the new protocol members are in different epochs: who had it must have given it back, or be
+ * out.
+ */
+static void check_given_back(struct cluster *c, const struct group_member *m, int32_t partition)
+{
+    for (const struct group_member *other = c->member; other < c->member + MEMBERS; other++)
+        if (other != m && other->group == m->group && other->owns[partition] &&
+            is_counted_on(c, other) && is_counted_on(c, m))
+            cluster_violation(c, "%s: member %d is given partition %d, which member %d still has",
+                              m->at.group, (int)(m - c->member), partition,
+                              (int)(other - c->member));
+}
+
+bool check_is_superseded(const struct cluster *c, const struct group_member *m, int32_t generation,
+                         int partition)
+{
+    const struct consumer_group *g = &c->group[m->group];
+    for (int32_t later = generation + 1; later <= g->told; later++)
+        if (g->owner[later][partition] && g->owner[later][partition] != owner_of(c, m))
+            return true;
+    return false;
+}
+
+void check_owner(struct cluster *c, struct group_member *m, int32_t partition)
+{
+    if (m->generation > c->group[m->group].told)
+        c->group[m->group].told = m->generation;
+    if (m->group == MIXED_GROUP && !m->owns[partition])
+        check_given_back(c, m, partition);
     uint32_t *owner = &c->group[m->group].owner[m->generation][partition];
     if (*owner && *owner != owner_of(c, m))
         cluster_violation(c, "%s: partition %d has two owners in generation %d, members %d and %d",
@@ -96,7 +141,7 @@ void check_told(struct cluster *c, struct group_member *m, struct slice assignme
 void check_commit_taken(struct cluster *c, struct group_member *m)
 {
     struct consumer_group *g = &c->group[m->group];
-    if (m->commit.generation < m->commit.told)
+    if (m->group == MIXED_GROUP ? m->commit.superseded : m->commit.generation < m->commit.told)
         cluster_violation(c, "%s: member %d commits in generation %d, after %d was told",
                           m->at.group, (int)(m - c->member), m->commit.generation, m->commit.told);
     progress_known(c, &g->progress[m->commit.partition], m->commit.offset);
@@ -179,7 +224,8 @@ static bool group_is_settled(const struct cluster *c, int group, char *why, size
         const struct group_member *m = &c->member[i];
         if (m->group != group)
             continue;
-        if (m->state != MEMBER_OWNS || m->generation != s.generation ||
+        bool stays_behind = group == MIXED_GROUP && !m->modern; /* while nothing is asked of it */
+        if (m->state != MEMBER_OWNS || (m->generation != s.generation && !stays_behind) ||
             c->now_us - m->since_us < SETTLED_US)
             return false;
         members++;

@@ -24,10 +24,12 @@ enum {
     DELETED = 2,     /* its records are deleted from the beginning now and then */
     WRITERS = 6,     /* of t.data: two on partition 0; one of g.notes; one of q.data */
     READERS = 6,
-    COMMITTERS = 3, /* groups that commit offsets */
-    GROUPS = 2,     /* that have members */
-    MEMBERS = 7,    /* of both */
-    ASSIGNED = 3,   /* partitions that they share: those of t.data */
+    COMMITTERS = 3,      /* groups that commit offsets */
+    GROUPS = 3,          /* that have members */
+    MIXED_GROUP = 2,     /* of both protocols; the others are classic */
+    MEMBERS = 10,        /* of all */
+    CLASSIC_MEMBERS = 7, /* of the classic ones */
+    ASSIGNED = 3,        /* partitions that they share: those of t.data */
     GENERATIONS_MAX = 1024,
     MEMBER_SESSION_MS = 1500,
     MEMBER_REBALANCE_MS = 2000,
@@ -318,6 +320,8 @@ struct member_commit {
     int32_t generation, told; /* told: by its group, when it was sent */
     int partition;
     int64_t offset;
+    bool
+        superseded; /* when it was sent, another one had been told the partition in a later epoch */
 };
 
 struct group_member {
@@ -340,6 +344,12 @@ struct group_member {
     int64_t heartbeat_us;    /* the next */
     int64_t commits_from_us;
     struct member_commit commit; /* the last one */
+    /* In the mixed group. */
+    bool modern;          /* this life speaks the new protocol */
+    bool keeps[ASSIGNED]; /* what it was told; it gives the rest back at gives_back_us */
+    int64_t gives_back_us;
+    int64_t
+        doubtful_until_us; /* what it said on a connection that broke may be believed too late */
 };
 
 enum { REGISTRARS = 3 };
@@ -554,6 +564,14 @@ void committers_tick(struct cluster *c);
 bool committers_are_done(const struct cluster *c);
 
 /* cluster_member.c */
+/* cluster_consumer.c: members of the new protocol. */
+bool consumers_go_classic(const struct cluster *c); /* for some seconds now, most that begin */
+void consumer_begins(struct cluster *c, struct group_member *m); /* a life, of either protocol */
+bool consumer_beats(struct cluster *c, struct group_member *m);  /* false: it is not time */
+void consumer_leaves(struct cluster *c, struct group_member *m);
+/* The error as the classic protocol would say it. */
+int16_t consumer_hears(struct cluster *c, struct group_member *m, const struct buf *frame);
+
 struct group_config members_config(void);
 void members_open(struct cluster *c);
 void members_free_all(struct cluster *c);
@@ -568,6 +586,9 @@ void check_groups(struct cluster *c, struct sim_node *n); /* after each step of 
 void check_told(struct cluster *c, struct group_member *m, struct slice assignment);
 void check_commit_taken(struct cluster *c, struct group_member *m);
 bool check_waits(struct cluster *c, struct group_member *m); /* true: it should not go on waiting */
+void check_owner(struct cluster *c, struct group_member *m, int32_t partition); /* it is told so */
+bool check_is_superseded(const struct cluster *c, const struct group_member *m, int32_t generation,
+                         int partition);
 bool members_are_settled(const struct cluster *c, char *why, size_t size);
 
 /* cluster_check.c */

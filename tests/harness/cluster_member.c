@@ -24,6 +24,7 @@ enum {
     AWAY_US = 3000000,      /* at most, after a crash or a stall */
     UNDER_WAY_US = 4000000, /* a commit on a connection that broke: nothing newer is sent before */
     FATES_ONE_IN = 1500,
+    RESTARTS_ONE_IN = 150,
 };
 
 static struct consumer_group *group_of(struct cluster *c, const struct group_member *m)
@@ -43,6 +44,7 @@ static void member_joins_again(struct group_member *m)
     m->state = MEMBER_OUT;
     m->called = false;
     memset(m->owns, 0, sizeof m->owns);
+    memset(m->keeps, 0, sizeof m->keeps);
 }
 
 static void member_is_nobody(struct group_member *m)
@@ -57,6 +59,7 @@ static void member_dies(struct cluster *c, struct group_member *m)
     cluster_trace(c, "%s: member %d dies", m->at.group, (int)(m - c->member));
     member_joins_again(m);
     member_is_nobody(m);
+    consumer_begins(c, m);
     m->held = m->before = -1;
     m->commits_from_us = 0;
     caller_seek(c, &m->at, c->ending ? AGAIN_US : cluster_between(c, AGAIN_US, AWAY_US));
@@ -68,6 +71,8 @@ static void member_lost(struct cluster *c, struct sim_caller *at)
     struct group_member *m = (struct group_member *)at; /* its first member */
     if (at->asked == ASKED_COMMIT)
         m->commits_from_us = c->now_us + UNDER_WAY_US;
+    if (at->asked == ASKED_JOIN || (m->modern && at->asked == ASKED_HEARTBEAT))
+        m->doubtful_until_us = c->now_us + UNDER_WAY_US + MEMBER_REBALANCE_MS * 1000;
     if (m->state == MEMBER_JOINED || at->asked == ASKED_JOIN)
         member_joins_again(m);
     caller_seek(c, at, AGAIN_US);
@@ -77,6 +82,10 @@ static void ask_leave(struct cluster *c, struct group_member *m)
 {
     struct wire_leave_group_request req = wire_leave_group_request_default;
     struct wire_leave_group_request_member who = wire_leave_group_request_member_default;
+    if (m->modern) {
+        consumer_leaves(c, m);
+        return;
+    }
     req.group_id = slice_str(m->at.group);
     req.members = &who;
     req.members_n = 1;
@@ -89,7 +98,10 @@ static void member_fate(struct cluster *c, struct group_member *m)
 {
     if (c->ending)
         return;
-    switch (cluster_random(c, FATES_ONE_IN)) {
+    /* The mixed group is restarted member by member, to the protocol of the day. */
+    bool restarts = m->group == MIXED_GROUP && m->modern == consumers_go_classic(c) &&
+                    cluster_random(c, RESTARTS_ONE_IN) == 0;
+    switch (restarts ? 1 : cluster_random(c, FATES_ONE_IN)) {
     case 0:
         member_dies(c, m);
         break;
@@ -219,7 +231,8 @@ static void ask_commit(struct cluster *c, struct group_member *m, int32_t genera
     struct wire_offset_commit_request req = wire_offset_commit_request_default;
     struct wire_offset_commit_request_topic t = wire_offset_commit_request_topic_default;
     struct wire_offset_commit_request_partition p = wire_offset_commit_request_partition_default;
-    m->commit = (struct member_commit){generation, group_of(c, m)->told, partition, offset};
+    m->commit = (struct member_commit){generation, group_of(c, m)->told, partition, offset,
+                                       check_is_superseded(c, m, generation, partition)};
     req.group_id = slice_str(m->at.group);
     req.generation_id_or_member_epoch = generation;
     req.member_id = slice_str(m->id);
@@ -238,7 +251,9 @@ static void ask_commit(struct cluster *c, struct group_member *m, int32_t genera
 static bool member_commits(struct cluster *c, struct group_member *m)
 {
     int partition = (int)cluster_random(c, ASSIGNED);
-    if (m->before >= 0 && m->before < m->held && cluster_random(c, 10) == 0) {
+    /* In the mixed group an older epoch is good for a partition that has not moved since. */
+    if (m->before >= 0 && m->before < m->held && cluster_random(c, 10) == 0 &&
+        (m->group != MIXED_GROUP || check_is_superseded(c, m, m->before, partition))) {
         ask_commit(c, m, m->before, partition, 0);
         return true;
     }
@@ -251,6 +266,8 @@ static bool member_commits(struct cluster *c, struct group_member *m)
 static void member_works(struct cluster *c, struct group_member *m)
 {
     if (cluster_random(c, 4) == 0 && member_commits(c, m))
+        return;
+    if (m->modern)
         return;
     if (m->called) {
         member_joins_again(m);
@@ -266,6 +283,8 @@ static void member_tick(struct cluster *c, struct group_member *m)
     if (check_waits(c, m))
         member_lost(c, &m->at);
     if (m->at.asked || c->now_us < m->at.wait_until_us || !caller_ready(c, &m->at))
+        return;
+    if (m->modern && consumer_beats(c, m))
         return;
     if (m->state == MEMBER_OUT)
         ask_join(c, m);
@@ -355,8 +374,9 @@ static void hear_commit(struct cluster *c, struct group_member *m, const struct 
         return;
     int16_t error = r->topics[0].partitions[0].error_code;
     bool late = m->commit.generation != m->generation;
-    if (late && error == WIRE_E_ILLEGAL_GENERATION)
-        c->result->late_commits++;
+    bool stale = error == WIRE_E_STALE_MEMBER_EPOCH; /* its next heartbeat tells it more */
+    if (stale || (late && error == WIRE_E_ILLEGAL_GENERATION))
+        c->result->late_commits += late;
     else if (member_refused(c, m, error))
         return;
     m->at.asked = ASKED_NOTHING;
@@ -392,7 +412,10 @@ static void member_hear(struct cluster *c, struct sim_caller *at, const struct b
         hear_commit(c, m, frame);
         break;
     case ASKED_HEARTBEAT:
-        hear_heartbeat(c, m, frame);
+        if (m->modern)
+            member_refused(c, m, consumer_hears(c, m, frame));
+        else
+            hear_heartbeat(c, m, frame);
         break;
     case ASKED_LEAVE:
         member_dies(c, m);
@@ -410,6 +433,8 @@ struct group_config members_config(void)
     struct group_config config = group_config_default();
     config.session_timeout_min_ms = MEMBER_SESSION_MS;
     config.initial_rebalance_delay_ms = 200;
+    config.consumer_session_timeout_ms = MEMBER_SESSION_MS;
+    config.consumer_heartbeat_interval_ms = HEARTBEAT_US / 1000;
     config.write_timeout_ms = MEMBER_WRITE_MS;
     return config;
 }
@@ -425,7 +450,7 @@ void members_open(struct cluster *c)
     for (int i = 0; i < MEMBERS; i++) {
         struct group_member *m = &c->member[i];
         m->at = (struct sim_caller){.coordinator = -1, .hear = member_hear, .lost = member_lost};
-        m->group = i % GROUPS;
+        m->group = i < CLASSIC_MEMBERS ? i % MIXED_GROUP : MIXED_GROUP;
         m->held = m->before = -1;
         snprintf(m->at.group, sizeof m->at.group, "%s", c->group[m->group].id);
         if (i % 3 == 0)

@@ -67,6 +67,12 @@ const struct cluster_plant cluster_plants[] = {
     {PLANT_HANDED_BACK_TO_TOPIC, "retry", "the last rung directs records to the topic itself"},
     {PLANT_SUBJECT_MOVED, "registry",
      "a schema is registered though its subject has moved since it was compared"},
+    {PLANT_REVOCATION_NOT_AWAITED, "KIP-848", "a partition is given on before it is given back"},
+    {PLANT_EPOCH_TOLD_EARLY, "safety 28", "a member hears its epoch before that is committed"},
+    {PLANT_HOLDINGS_NOT_LOADED, "KIP-848", "the next coordinator forgets what members hold"},
+    {PLANT_HOLDINGS_NOT_TAKEN_OVER, "KIP-848", "a change of protocol forgets what members hold"},
+    {PLANT_STALE_EPOCH_COMMITS, "KIP-1251", "any older epoch of a member commits"},
+    {PLANT_CLASSIC_NOT_CALLED, "safety 29", "classic members of a new group are never called"},
     EXACT_PLANTS,
     {0},
 };

@@ -1,7 +1,7 @@
 /* Bugs of the group room for the simulated cluster to find; cluster_plant.c lists them. */
 #include "harness/cluster_plant.h"
 
-#include "group/internal.h"
+#include "group/modern.h"
 
 WRAPPED(int, group_shard_load, struct group_shard *s, struct slice batch, struct err *err)
 {
@@ -46,4 +46,61 @@ WRAPPED(void, members_tick, struct group_shard *s, struct group_out *out)
 {
     if (!cluster_planted(PLANT_DEAD_MEMBERS_AWAITED))
         __real_members_tick(s, out);
+}
+
+/* ---- the new protocol ---- */
+
+WRAPPED(bool, reconcile, struct member *m, enum claims claims)
+{
+    if (!cluster_planted(PLANT_REVOCATION_NOT_AWAITED))
+        return __real_reconcile(m, claims);
+    holding_claim_begin(m);
+    holding_claim_end(m);
+    return __real_reconcile(m, CLAIMS_FINAL);
+}
+
+WRAPPED(bool, reconcile_would_move, const struct member *m)
+{
+    return !cluster_planted(PLANT_CLASSIC_NOT_CALLED) && __real_reconcile_would_move(m);
+}
+
+WRAPPED(void, group_consumer_heartbeat, struct group_shard *s, const struct group_call *call,
+        const struct wire_consumer_group_heartbeat_request *req, int64_t now_ms, struct arena *a,
+        struct wire_consumer_group_heartbeat_response *resp, struct group_out *out)
+{
+    uint64_t committed_seq = s->store->committed_seq;
+    if (cluster_planted(PLANT_EPOCH_TOLD_EARLY))
+        s->store->committed_seq = UINT64_MAX;
+    __real_group_consumer_heartbeat(s, call, req, now_ms, a, resp, out);
+    s->store->committed_seq = committed_seq;
+}
+
+WRAPPED(int16_t, modern_may_commit, struct member *m, const struct group_commit *c)
+{
+    if (cluster_planted(PLANT_STALE_EPOCH_COMMITS) && c->generation <= m->modern->epoch)
+        return 0;
+    return __real_modern_may_commit(m, c);
+}
+
+static bool forgets; /* during the call that has the bug */
+
+WRAPPED(void, holding_give, struct member *m, struct part p, int32_t since, bool revoking)
+{
+    if (!forgets)
+        __real_holding_give(m, p, since, revoking);
+}
+
+WRAPPED(void, modern_loaded, struct group_shard *s)
+{
+    forgets = cluster_planted(PLANT_HOLDINGS_NOT_LOADED);
+    __real_modern_loaded(s);
+    forgets = false;
+}
+
+WRAPPED(int16_t, mixed_upgrade, struct group *g, struct group_out *out, const char **why)
+{
+    forgets = cluster_planted(PLANT_HOLDINGS_NOT_TAKEN_OVER);
+    int16_t error = __real_mixed_upgrade(g, out, why);
+    forgets = false;
+    return error;
 }

@@ -1,0 +1,118 @@
+/* Members of the new protocol (KIP-848) in the simulated cluster. They are in the last group, whose
+ * members speak now this protocol and then the classic one, so that it changes while it runs. What
+ * befalls them, their offsets and their commits are as in cluster_member.c. */
+#include "harness/cluster_impl.h"
+
+#include <stdio.h>
+
+enum { BEAT_VERSION = 1, EPOCH_LEAVE = -1, EPOCH_AWAY = -2 };
+enum { GIVE_BACK_US = 500000, PHASE_US = 7000000 };
+
+bool consumers_go_classic(const struct cluster *c)
+{
+    return (c->now_us - c->began_us) / PHASE_US % 2 == 0;
+}
+
+void consumer_begins(struct cluster *c, struct group_member *m)
+{
+    m->modern =
+        m->group == MIXED_GROUP && cluster_random(c, 8) < (consumers_go_classic(c) ? 1u : 6u);
+    m->doubtful_until_us = 0;
+}
+
+static void beat(struct cluster *c, struct group_member *m, enum asked what, int32_t epoch)
+{
+    struct wire_consumer_group_heartbeat_request req =
+        wire_consumer_group_heartbeat_request_default;
+    struct wire_consumer_group_heartbeat_request_topic owned = {0};
+    struct slice topic = slice_str(client_topic(0));
+    int32_t partition[ASSIGNED];
+    if (!m->id[0])
+        (void)snprintf(m->id, sizeof m->id, "new-%d-%u", (int)(m - c->member), m->life);
+    req.group_id = slice_str(m->at.group);
+    req.member_id = slice_str(m->id);
+    req.member_epoch = epoch;
+    req.instance_id = m->instance[0] ? slice_str(m->instance) : SLICE_NULL;
+    req.subscribed_topic_names_n = -1;
+    if (epoch == 0 || m->called) {
+        req.rebalance_timeout_ms = MEMBER_REBALANCE_MS;
+        req.server_assignor = m->wish % 2 ? SLICE_LIT("range") : SLICE_LIT("uniform");
+        req.subscribed_topic_names = &topic;
+        req.subscribed_topic_names_n = m->life % 2;
+        req.subscribed_topic_regex = m->life % 2 ? SLICE_LIT("") : SLICE_LIT("t\\..*");
+    }
+    memcpy(owned.topic_id, c->topic[0].bytes, sizeof owned.topic_id);
+    owned.partitions = partition;
+    for (int32_t p = 0; p < ASSIGNED; p++)
+        if (m->owns[p])
+            partition[owned.partitions_n++] = p;
+    req.topic_partitions = &owned;
+    req.topic_partitions_n = owned.partitions_n > 0;
+    m->called = true; /* until it is answered */
+    caller_ask(c, &m->at, what, WIRE_CONSUMER_GROUP_HEARTBEAT, BEAT_VERSION, &req);
+}
+
+void consumer_leaves(struct cluster *c, struct group_member *m)
+{
+    memset(m->owns, 0, sizeof m->owns);
+    beat(c, m, ASKED_LEAVE, m->instance[0] ? EPOCH_AWAY : EPOCH_LEAVE);
+}
+
+bool consumer_beats(struct cluster *c, struct group_member *m)
+{
+    bool gives_back =
+        c->now_us >= m->gives_back_us && memcmp(m->owns, m->keeps, sizeof m->owns) != 0;
+    if (m->state != MEMBER_OUT && !gives_back && c->now_us < m->heartbeat_us)
+        return false;
+    for (int p = 0; p < ASSIGNED && gives_back; p++)
+        m->owns[p] = m->owns[p] && m->keeps[p];
+    beat(c, m, ASKED_HEARTBEAT, m->state == MEMBER_OUT ? 0 : m->generation);
+    return true;
+}
+
+static void hear_assignment(struct cluster *c, struct group_member *m,
+                            const struct wire_consumer_group_heartbeat_response_assignment *a)
+{
+    if (memcmp(m->owns, m->keeps, sizeof m->owns) == 0)
+        m->gives_back_us = c->now_us + cluster_between(c, 0, GIVE_BACK_US);
+    memset(m->keeps, 0, sizeof m->keeps);
+    c->result->assignments++;
+    for (int32_t i = 0; i < a->topic_partitions_n; i++)
+        for (int32_t k = 0; k < a->topic_partitions[i].partitions_n; k++) {
+            int32_t p = a->topic_partitions[i].partitions[k];
+            m->keeps[p] = true;
+            if (!m->owns[p])
+                m->state = MEMBER_ASSIGNED; /* it looks where the group has read to */
+            check_owner(c, m, p);
+        }
+}
+
+int16_t consumer_hears(struct cluster *c, struct group_member *m, const struct buf *frame)
+{
+    const struct wire_consumer_group_heartbeat_response *r =
+        client_answer(c, frame, WIRE_CONSUMER_GROUP_HEARTBEAT, BEAT_VERSION);
+    if (!r)
+        return 0;
+    if (r->error_code == WIRE_E_UNSUPPORTED_VERSION) /* the cluster's level is not raised yet */
+        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (r->error_code == WIRE_E_UNRELEASED_INSTANCE_ID)
+        return WIRE_E_FENCED_INSTANCE_ID;
+    if (r->error_code == WIRE_E_FENCED_MEMBER_EPOCH)
+        return WIRE_E_ILLEGAL_GENERATION;
+    if (r->error_code)
+        return r->error_code;
+    ASSERT(r->member_epoch > 0 && r->member_epoch < GENERATIONS_MAX);
+    m->at.asked = ASKED_NOTHING;
+    m->called = false;
+    m->heartbeat_us = c->now_us + (int64_t)r->heartbeat_interval_ms * 1000;
+    if (m->state == MEMBER_OUT)
+        m->state = MEMBER_OWNS;
+    if (m->held != r->member_epoch) {
+        m->before = m->held;
+        m->since_us = c->now_us;
+    }
+    m->held = m->generation = r->member_epoch;
+    if (r->assignment)
+        hear_assignment(c, m, r->assignment);
+    return 0;
+}
