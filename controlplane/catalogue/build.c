@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/document_row.h"
+#include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
@@ -69,6 +70,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         break;
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
+        t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         break;
     case TABLE_ACCESS_TOKEN:
         t->tokens = true;
@@ -626,6 +628,9 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     p->users = t->users || t->everything ? users_build(c) : users_ref(old->parts.users);
     p->tokens = t->tokens ? part_tokens_make(c) : part_tokens_ref(old->parts.tokens);
     v->token = part_tokens_list(p->tokens, &v->tokens_n);
+    p->groups =
+        t->groups || t->everything ? part_groups_make(c) : part_groups_ref(old->parts.groups);
+    v->group = part_groups_list(p->groups, &v->groups_n);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;

@@ -6,6 +6,7 @@
 #include "catalogue/decide_groups.h"
 #include "catalogue/decide_level.h"
 #include "catalogue/decide_restore.h"
+#include "catalogue/group_settings.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
@@ -88,6 +89,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_TOKEN_REVOKE] = decide_token_revoke,
         [REQUEST_ADMIN_TOKEN] = decide_admin_token,
         [REQUEST_AUTHORITY] = decide_authority,
+        [REQUEST_GROUP_SETTINGS] = decide_group_settings,
         [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
         [REQUEST_LEVEL] = decide_level,
     };

@@ -91,6 +91,7 @@ struct part_changes;
 struct touched;
 struct part_users;  /* users.c */
 struct part_tokens; /* part_tokens.h */
+struct part_groups; /* group_settings.h */
 
 struct view_parts {
     struct part_topics *topics, *deleted;
@@ -101,6 +102,7 @@ struct view_parts {
     struct part_changes *changes; /* view_changes.c; NULL: there are none */
     struct part_users *users;     /* likewise */
     struct part_tokens *tokens;   /* the same */
+    struct part_groups *groups;   /* the same */
 };
 
 /* All credentials, as the rows have them. NULL: there are none. */
@@ -233,7 +235,7 @@ struct touched {
     size_t partitions_n, partitions_cap;
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
-    bool nodes, meta, changes, users, tokens;
+    bool nodes, meta, changes, users, tokens, groups;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

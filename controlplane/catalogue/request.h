@@ -69,6 +69,7 @@ enum request_kind {
     REQUEST_GROUPS_DELETED, /* config: the names of consumer groups that their coordinator has
                              * deleted. Only for the audit log */
     REQUEST_LEVEL,          /* every node can what this program can: view_level */
+    REQUEST_GROUP_SETTINGS, /* name: a consumer group; config and replace_configs as for a topic */
     REQUEST_KINDS
 };
 

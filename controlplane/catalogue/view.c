@@ -144,6 +144,7 @@ void view_unref(const struct view *v)
     subjects_unref(full->parts.subjects);
     access_unref(full->parts.access);
     users_unref(full->parts.users);
+    part_groups_unref(full->parts.groups);
     part_tokens_unref(full->parts.tokens);
     mem_free(full->load);
     mem_free(full);

@@ -174,6 +174,13 @@ enum view_level {
     VIEW_LEVEL_LAST = VIEW_LEVEL_ONCE, /* of this program */
 };
 
+/* What was set for one consumer group, by Kafka's requests. */
+enum view_group_setting { GROUP_SESSION_TIMEOUT, GROUP_HEARTBEAT_INTERVAL, GROUP_SETTINGS };
+struct view_group {
+    struct slice id;
+    int32_t ms[GROUP_SETTINGS]; /* 0: as its coordinator's configuration says */
+};
+
 struct view {
     uint64_t version;           /* the catalogue's: rises by one with each applied change */
     struct slice cluster_id;    /* 22 characters, base64url of 16 bytes */
@@ -194,6 +201,8 @@ struct view {
     size_t documents_n;             /* view_document_at */
     const struct view_token *token; /* named tokens, by name (tokens.h) */
     size_t tokens_n;
+    const struct view_group *group; /* those that have settings, by id */
+    size_t groups_n;
     struct view_secrets secrets;
     const struct view_load *load; /* by node id; nodes that hold nothing may be missing */
     size_t loads_n;
@@ -227,7 +236,9 @@ const struct view_topic *view_topic_by_id(const struct view *v, const struct top
 const struct view_topic *view_topic_kept(const struct view *v, struct slice name);
 /* What people call it: without the mark of deleted ones. */
 struct slice view_topic_name(const struct view_topic *t);
-struct slice view_topic_kept_by(const struct view_topic *t); /* who deleted it */
+struct slice view_topic_kept_by(const struct view_topic *t);            /* who deleted it */
+struct view_group view_group_of(const struct view *v, struct slice id); /* of any group */
+const char *view_group_setting_name(enum view_group_setting setting);   /* Kafka's */
 const struct view_key *view_key_by_id(const struct view *v, struct slice kid);
 const struct view_document *view_document_by_name(const struct view *v, enum document_kind kind,
                                                   struct slice name); /* not DOCUMENT_TOPIC */

@@ -50,6 +50,7 @@ bool ask_is_governance(const struct request *r)
     case REQUEST_TOPIC_DELETE:
     case REQUEST_PARTITIONS_ADD:
     case REQUEST_CONFIG_SET:
+    case REQUEST_GROUP_SETTINGS:
     case REQUEST_GRANTS:
     case REQUEST_SUBJECT:
     case REQUEST_UNDELETE:

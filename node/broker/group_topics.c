@@ -1,4 +1,4 @@
-/* The topics of the view, as the coordinators of groups ask for them. */
+/* The topics of the view and its settings of groups, as the coordinators of groups ask for them. */
 #include "broker/groups.h"
 
 static const struct view *view_of(const void *arg)
@@ -37,10 +37,20 @@ static void topics_at(const void *arg, size_t i, struct group_topic *out)
     tell(view_topic_at(view_of(arg), i), out);
 }
 
+static void set_timing(const void *arg, struct slice group_id, struct group_timing *timing)
+{
+    struct view_group g = view_group_of(view_of(arg), group_id);
+    if (g.ms[GROUP_SESSION_TIMEOUT])
+        timing->session_timeout_ms = g.ms[GROUP_SESSION_TIMEOUT];
+    if (g.ms[GROUP_HEARTBEAT_INTERVAL])
+        timing->heartbeat_interval_ms = g.ms[GROUP_HEARTBEAT_INTERVAL];
+}
+
 void groups_show_topics(const struct broker *b, struct group_config *config)
 {
     static const struct group_topics topics = {topics_version, topics_find, topics_count,
                                                topics_at};
     config->topics = &topics;
+    config->set_timing = set_timing;
     config->topics_arg = b;
 }

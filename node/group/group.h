@@ -52,6 +52,10 @@ struct group_topics {
     void (*at)(const void *arg, size_t i, struct group_topic *out); /* in the order of names */
 };
 
+struct group_timing {
+    int32_t session_timeout_ms, heartbeat_interval_ms;
+};
+
 struct group_config {
     int32_t session_timeout_min_ms;     /* 6 s; outside of min..max: INVALID_SESSION_TIMEOUT */
     int32_t session_timeout_max_ms;     /* 30 min */
@@ -72,7 +76,9 @@ struct group_config {
     int32_t consumer_session_timeout_ms;    /* 45 s */
     int32_t consumer_heartbeat_interval_ms; /* 5 s; some are asked to come sooner */
     const struct group_topics *topics;      /* borrowed; NULL: there are none */
-    const void *topics_arg;
+    /* Changes what one group has otherwise than that. NULL: none has. */
+    void (*set_timing)(const void *arg, struct slice group_id, struct group_timing *timing);
+    const void *topics_arg; /* of both */
 };
 struct group_config group_config_default(void);
 

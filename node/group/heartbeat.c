@@ -3,7 +3,6 @@
 #include "group/modern.h"
 
 enum { EPOCH_JOIN = 0, EPOCH_LEAVE = -1, EPOCH_AWAY = -2 };
-enum { BEATS_IN_SESSION = 3 }; /* at least, whatever the settings are */
 
 /* One request while it is dealt with. */
 struct beat {
@@ -163,7 +162,7 @@ static int16_t join_group(struct beat *b, struct group *g)
         .instance_id = req->instance_id,
         .client_id = member_cut(b->call->client_id, GROUP_MEMBER_ID_MAX_BYTES),
         .client_host = member_cut(b->call->client_host, GROUP_MEMBER_ID_MAX_BYTES),
-        .session_timeout_ms = b->shard->config.consumer_session_timeout_ms,
+        .session_timeout_ms = modern_timing(g).session_timeout_ms,
         .rebalance_timeout_ms = req->rebalance_timeout_ms};
     struct member *by_id = map_get(&g->members, about.id);
     struct member *m = about.instance_id.p ? map_get(&g->instances, about.instance_id) : by_id;
@@ -236,13 +235,10 @@ static int16_t find(struct beat *b)
 /* Nobody can be told anything but in an answer, so who is likely to hear something comes soon: who
  * waits for partitions, the heirs, and for a while after a change all, as far as their number
  * allows: members come and go in waves. */
-static int32_t interval_ms(const struct member *m)
+static int32_t interval_ms(const struct member *m, int64_t usual)
 {
     const struct group *g = m->group;
     const struct modern_member *mm = m->modern;
-    int64_t usual = g->shard->config.consumer_heartbeat_interval_ms;
-    if (usual > m->session_timeout_ms / BEATS_IN_SESSION)
-        usual = m->session_timeout_ms / BEATS_IN_SESSION;
     int64_t ms = usual;
     if (g->shard->now_ms - g->modern->changed_ms < usual)
         ms = (int64_t)g->members_n * GROUP_QUICK_EACH_MS;
@@ -288,11 +284,14 @@ static void stay(struct beat *b, struct arena *a,
     mm->known_epoch = joins ? mm->epoch : b->req->member_epoch;
     if (moved || b->member_changed || b->group_changed)
         modern_write_member(m);
-    if (joins)
+    struct group_timing timing = modern_timing(m->group);
+    if (joins || timing.session_timeout_ms != m->session_timeout_ms) {
+        m->session_timeout_ms = timing.session_timeout_ms;
         session_restart(m);
+    }
     resp->member_id = arena_copy(a, m->id);
     resp->member_epoch = mm->epoch;
-    resp->heartbeat_interval_ms = interval_ms(m);
+    resp->heartbeat_interval_ms = interval_ms(m, timing.heartbeat_interval_ms);
     mm->due_ms += resp->heartbeat_interval_ms;
     if (behind || mm->untold || mm->revoking_n || mm->unclaimed_n || claims == CLAIMS_FINAL)
         tell_assignment(m, a, resp);

@@ -202,6 +202,7 @@ void modern_write_member(struct member *m);
 void modern_write_member_gone(const struct member *m);
 
 /* ---- reconcile.c: epochs; members on their way to their targets ---- */
+struct group_timing modern_timing(const struct group *g);
 void modern_changed(struct group *g); /* members or what they want: the next group epoch */
 /* Topics are looked at, and targets computed, if that is due. m, call: who asks; may be NULL. */
 void modern_refresh(struct group *g, const struct member *m, const struct group_call *call);

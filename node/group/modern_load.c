@@ -152,7 +152,7 @@ static bool load_member(struct group *g, const struct wire_group_member_key *key
         subscription_take(g, &wish, true, &sub, &why) != 0)
         return false;
     int32_t session_ms =
-        v->protocols_n > 0 ? v->session_timeout : g->shard->config.consumer_session_timeout_ms;
+        v->protocols_n > 0 ? v->session_timeout : modern_timing(g).session_timeout_ms;
     struct member *m =
         member_add(g, &(struct member_about){.id = v->member_id,
                                              .instance_id = key->is_static ? key->name : SLICE_NULL,

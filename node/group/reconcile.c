@@ -6,7 +6,8 @@
 #include <stddef.h>
 
 enum {
-    WORK_PER_MS = 2000, /* of the assignor: so it takes a few hundredths of a thread's time */
+    WORK_PER_MS = 2000,   /* of the assignor: so it takes a few hundredths of a thread's time */
+    BEATS_IN_SESSION = 3, /* at least, whatever the settings are */
     PART_RECORD_BYTES = 8,
     TOPIC_RECORD_BYTES = 32, /* beside its name */
 };
@@ -17,6 +18,18 @@ bool modern_has_room(const struct group_shard *s)
 }
 
 /* ---- the group ---- */
+
+struct group_timing modern_timing(const struct group *g)
+{
+    const struct group_config *config = &g->shard->config;
+    struct group_timing t = {config->consumer_session_timeout_ms,
+                             config->consumer_heartbeat_interval_ms};
+    if (config->set_timing)
+        config->set_timing(config->topics_arg, g->id, &t);
+    if (t.heartbeat_interval_ms > t.session_timeout_ms / BEATS_IN_SESSION)
+        t.heartbeat_interval_ms = t.session_timeout_ms / BEATS_IN_SESSION;
+    return t;
+}
 
 /* The epoch is in the log before any member that has it. */
 void modern_changed(struct group *g)

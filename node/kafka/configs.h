@@ -12,7 +12,12 @@ enum config_type {
     CONFIG_LONG = 5,
     CONFIG_LIST = 7
 };
-enum config_source { CONFIG_OF_TOPIC = 1, CONFIG_STATIC_BROKER = 4, CONFIG_DEFAULT = 5 };
+enum config_source {
+    CONFIG_OF_TOPIC = 1,
+    CONFIG_STATIC_BROKER = 4,
+    CONFIG_DEFAULT = 5,
+    CONFIG_OF_GROUP = 8
+};
 
 struct config_entry {
     const char *name;

@@ -1,6 +1,6 @@
 /* AlterConfigs (33) replaces the settings of a topic, IncrementalAlterConfigs (44) changes those
- * that are named. Topics without contract only; a node's own settings stand in its configuration
- * file. */
+ * that are named. Topics without contract, and groups; a node's own settings stand in its
+ * configuration file. */
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
@@ -43,11 +43,24 @@ static bool alter_drop_throttles(struct alter_change *change, size_t *n)
     return all;
 }
 
+/* An older controller would not know the request. */
+static int16_t alter_check_group(const struct broker *b, struct request_row *row, struct slice id,
+                                 const char **message)
+{
+    int16_t refused = access_refused_text(b, row, ACCESS_ALTER_CONFIGS, ACCESS_GROUP, id, message);
+    if (refused || b->view->level >= VIEW_LEVEL_ONCE)
+        return refused;
+    *message = "groups have settings when every node of the cluster has been upgraded";
+    return WIRE_E_INVALID_REQUEST;
+}
+
 /* The checks that both APIs share; 0: ask the catalogue, if there is something to change. */
 static int16_t alter_check(const struct broker *b, struct request_row *row, int8_t type,
                            struct slice name, bool only_throttles, const char **message)
 {
     bool topic = type == RESOURCE_TOPIC;
+    if (type == RESOURCE_GROUP)
+        return alter_check_group(b, row, name, message);
     int16_t refused =
         access_refused_text(b, row, ACCESS_ALTER_CONFIGS, topic ? ACCESS_TOPIC : ACCESS_CLUSTER,
                             topic ? name : SLICE_NULL, message);
@@ -56,8 +69,8 @@ static int16_t alter_check(const struct broker *b, struct request_row *row, int8
     if (type == RESOURCE_BROKER && only_throttles)
         return 0;
     if (type != RESOURCE_TOPIC) {
-        *message =
-            "only settings of topics can be changed; a node's stand in its configuration file";
+        *message = "only settings of topics and groups can be changed; a node's stand in its "
+                   "configuration file";
         return WIRE_E_INVALID_REQUEST;
     }
     const struct topic_row *t = topic_by_name(b, name);
@@ -74,16 +87,18 @@ static int16_t alter_check(const struct broker *b, struct request_row *row, int8
     return 0;
 }
 
-static struct request *alter_request(struct slice topic, const struct alter_change *change,
-                                     size_t n, bool replace, bool dry_run)
+static struct request *alter_request(int8_t type, struct slice name,
+                                     const struct alter_change *change, size_t n, bool replace,
+                                     bool dry_run)
 {
-    struct request *r = request_new(REQUEST_CONFIG_SET);
+    struct request *r =
+        request_new(type == RESOURCE_GROUP ? REQUEST_GROUP_SETTINGS : REQUEST_CONFIG_SET);
     struct view_config *config = arena_alloc(&r->arena, n * sizeof *config);
     for (size_t i = 0; i < n; i++) {
         config[i].name = arena_copy(&r->arena, change[i].name);
         config[i].value = change[i].value.p ? arena_copy(&r->arena, change[i].value) : SLICE_NULL;
     }
-    r->name = arena_copy(&r->arena, topic);
+    r->name = arena_copy(&r->arena, name);
     r->config = config;
     r->config_n = n;
     r->replace_configs = replace;
@@ -144,7 +159,8 @@ static void alter_configs_begin(struct broker *b, struct request_row *row)
             alter_check(b, row, in->resource_type, in->resource_name, only_throttles, &message);
         alter_name(&work->item[i], in->resource_type, in->resource_name);
         if (!error && !only_throttles)
-            r = alter_request(in->resource_name, change, n, true, req->validate_only);
+            r = alter_request(in->resource_type, in->resource_name, change, n, true,
+                              req->validate_only);
         alter_settle_or_ask(b, row, (uint32_t)i, error, message, r);
     }
     admin_wait(b, row, 0);
@@ -234,7 +250,7 @@ static bool list_now(const struct broker *b, struct slice topic, struct slice na
     return false;
 }
 
-/* APPEND and SUBTRACT become the list that they make. */
+/* APPEND and SUBTRACT become the list that they make. topic NULL: it is a group, which has none. */
 static int16_t incremental_change(const struct broker *b, struct slice topic,
                                   struct alter_change *change, struct arena *a,
                                   const char **message)
@@ -252,7 +268,7 @@ static int16_t incremental_change(const struct broker *b, struct slice topic,
     if (change->operation == OP_SET)
         return 0;
     struct slice now;
-    if (!list_now(b, topic, change->name, a, &now)) {
+    if (!topic.p || !list_now(b, topic, change->name, a, &now)) {
         *message = "append and subtract need a setting that is a list of values";
         return WIRE_E_INVALID_CONFIG;
     }
@@ -280,9 +296,12 @@ static void incremental_one(struct broker *b, struct request_row *row, uint32_t 
     int16_t error =
         alter_check(b, row, in->resource_type, in->resource_name, only_throttles, &message);
     for (size_t k = 0; k < n && !error; k++)
-        error = incremental_change(b, in->resource_name, &change[k], a, &message);
+        error = incremental_change(
+            b, in->resource_type == RESOURCE_TOPIC ? in->resource_name : SLICE_NULL, &change[k], a,
+            &message);
     if (!error && !only_throttles)
-        r = alter_request(in->resource_name, change, n, false, req->validate_only);
+        r = alter_request(in->resource_type, in->resource_name, change, n, false,
+                          req->validate_only);
     alter_name(&work->item[i], in->resource_type, in->resource_name);
     alter_settle_or_ask(b, row, i, error, message, r);
 }

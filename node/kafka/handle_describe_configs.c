@@ -27,13 +27,12 @@ static void describe_synonym(struct wire_describe_configs_response_config *o, co
     s->source = (int8_t)source;
 }
 
-static void describe_entry(struct request_row *row, const struct config_entry *e, bool topic,
+static void describe_entry(struct request_row *row, const struct config_entry *e,
+                           enum config_source if_set,
                            struct wire_describe_configs_response_config *o)
 {
     const struct wire_describe_configs_request *req = row->request;
-    enum config_source source = CONFIG_DEFAULT;
-    if (e->set)
-        source = topic ? CONFIG_OF_TOPIC : CONFIG_STATIC_BROKER;
+    enum config_source source = e->set ? if_set : CONFIG_DEFAULT;
     *o = wire_describe_configs_response_config_default;
     o->name = slice_str(e->name);
     o->value = slice_str(e->value);
@@ -46,7 +45,7 @@ static void describe_entry(struct request_row *row, const struct config_entry *e
     o->synonyms = arena_alloc(&row->arena, 2 * sizeof *o->synonyms);
     if (e->set)
         describe_synonym(o, e->name, e->value, source);
-    if (topic && e->broker_name)
+    if (if_set == CONFIG_OF_TOPIC && e->broker_name)
         describe_synonym(o, e->broker_name, e->fallback, CONFIG_DEFAULT);
     else if (!e->set)
         describe_synonym(o, e->name, e->value, CONFIG_DEFAULT);
@@ -83,10 +82,31 @@ static void describe_resource(struct broker *b, struct request_row *row,
         struct config_entry e =
             t ? config_topic_entry(b, t, i, &row->arena) : config_broker_entry(b, i, &row->arena);
         if (describe_wanted(in, e.name))
-            describe_entry(row, &e, t != NULL, &o->configs[o->configs_n++]);
+            describe_entry(row, &e, t ? CONFIG_OF_TOPIC : CONFIG_STATIC_BROKER,
+                           &o->configs[o->configs_n++]);
     }
     if (plain)
         *work = (struct describe_work){o->configs, o->configs_n};
+}
+
+static void describe_group(const struct broker *b, struct request_row *row,
+                           const struct wire_describe_configs_request_resource *in,
+                           struct wire_describe_configs_response_result *o)
+{
+    const struct view_group g = view_group_of(b->view, in->resource_name);
+    const int32_t usual_ms[GROUP_SETTINGS] = {b->config.groups.consumer_session_timeout_ms,
+                                              b->config.groups.consumer_heartbeat_interval_ms};
+    o->configs = arena_alloc(&row->arena, GROUP_SETTINGS * sizeof *o->configs);
+    for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++) {
+        struct config_entry e = {
+            .name = view_group_setting_name(s),
+            .value = arena_printf(&row->arena, "%d", g.ms[s] ? g.ms[s] : usual_ms[s]),
+            .set = g.ms[s] != 0,
+            .type = CONFIG_INT,
+            .about = "Of members with group.protocol=consumer."};
+        if (describe_wanted(in, e.name))
+            describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
+    }
 }
 
 static int16_t describe_refused(const struct broker *b, const struct request_row *row,
@@ -133,9 +153,11 @@ static void describe_one(struct broker *b, struct request_row *row,
         o->error_message =
             slice_str(arena_printf(&row->arena, "this is node %s: ask node %.*s itself", self,
                                    SLICE_FMT(in->resource_name)));
-    } else if (in->resource_type != RESOURCE_GROUP) { /* a classic group has no settings */
+    } else if (in->resource_type == RESOURCE_GROUP) {
+        describe_group(b, row, in, o);
+    } else {
         o->error_code = WIRE_E_INVALID_REQUEST;
-        o->error_message = SLICE_LIT("only topics (2) and brokers (4) have settings");
+        o->error_message = SLICE_LIT("only topics (2), brokers (4) and groups (32) have settings");
     }
 }
 

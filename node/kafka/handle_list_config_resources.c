@@ -53,11 +53,14 @@ static void list_config_resources_begin(struct broker *b, struct request_row *ro
         row_answer(b, row, &resp);
         return;
     }
-    resp.config_resources = arena_alloc(a, (topics + nodes) * sizeof *resp.config_resources);
+    resp.config_resources =
+        arena_alloc(a, (topics + nodes + b->view->groups_n) * sizeof *resp.config_resources);
     for (size_t i = 0; i < topics && list_wants(row, TOPIC); i++)
         list_add(&resp, TOPIC, view_topic_at(b->view, i)->name);
     for (size_t i = 0; i < nodes && list_wants(row, BROKER); i++)
         list_add(&resp, BROKER, slice_str(arena_printf(a, "%d", node[i].id)));
+    for (size_t i = 0; i < b->view->groups_n && list_wants(row, GROUP); i++)
+        list_add(&resp, GROUP, b->view->group[i].id);
     row_answer(b, row, &resp);
 }
 

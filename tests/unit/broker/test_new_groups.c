@@ -126,12 +126,51 @@ static void test_nobody_hears_of_topics_that_he_may_not_describe(void **state)
     world_free(w);
 }
 
+static int16_t configure(struct world *w, uint64_t c, const char *name, const char *value,
+                         int8_t operation)
+{
+    struct wire_incremental_alter_configs_request_config config = {
+        .name = slice_str(name), .config_operation = operation, .value = slice_str(value)};
+    struct wire_incremental_alter_configs_request_resource resource = {
+        .resource_type = 32, .resource_name = SLICE_LIT("g"), .configs = &config, .configs_n = 1};
+    struct wire_incremental_alter_configs_request req = {.resources = &resource, .resources_n = 1};
+    const struct wire_incremental_alter_configs_response *r =
+        world_call(w, c, WIRE_INCREMENTAL_ALTER_CONFIGS, 1, &req);
+    return r->responses[0].error_code;
+}
+
+static void test_a_group_has_settings_of_its_own(void **state)
+{
+    (void)state;
+    enum { SET, DELETE, APPEND };
+    const char *session = "consumer.session.timeout.ms",
+               *interval = "consumer.heartbeat.interval.ms";
+    uint64_t c;
+    struct world *w = open_world(false, &c);
+    assert_int_equal(configure(w, c, session, "0", SET), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(configure(w, c, session, "99999999999", SET), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(configure(w, c, session, "1000", APPEND), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(configure(w, c, "retention.ms", "1000", SET), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(configure(w, c, interval, "150", SET), 0);
+    assert_int_equal(configure(w, c, session, "150", SET), WIRE_E_INVALID_CONFIG);
+    assert_int_equal(beat(w, c, 0, "t", NULL)->heartbeat_interval_ms, 150);
+    assert_int_equal(configure(w, c, interval, NULL, DELETE), 0);
+    assert_int_equal(beat(w, c, 1, NULL, NULL)->heartbeat_interval_ms, 200);
+    /* For members that are there, too. */
+    assert_int_equal(configure(w, c, session, "1000", SET), 0);
+    assert_int_equal(beat(w, c, 1, NULL, NULL)->error_code, 0);
+    world_run_ms(w, 1100);
+    assert_int_equal(beat(w, c, 1, NULL, NULL)->error_code, WIRE_E_UNKNOWN_MEMBER_ID);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_refused_by_name_while_a_node_is_older),
         cmocka_unit_test(test_listed_described_and_asked_for_offsets),
         cmocka_unit_test(test_nobody_hears_of_topics_that_he_may_not_describe),
+        cmocka_unit_test(test_a_group_has_settings_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

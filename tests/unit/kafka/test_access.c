@@ -123,6 +123,8 @@ static int64_t number_for(const struct sample *x, const char *name)
                  {"timeout_ms", 1000},  {"endpoint_type", 1}};
     if (!strcmp(name, "resource_type"))
         return x->need.resource == ACCESS_TOPIC ? 2 : x->need.resource == ACCESS_GROUP ? 32 : 4;
+    if (!strcmp(name, "resource_types"))
+        return 32; /* groups that have settings */
     if (!strcmp(name, "timestamp"))
         return x->time;
     if (!strcmp(name, "key_type"))
@@ -135,6 +137,9 @@ static int64_t number_for(const struct sample *x, const char *name)
 
 static struct slice text_for(const struct sample *x, const struct wire_struct *s, const char *name)
 {
+    if (strstr(s->name, "_config") && !strstr(name, "resource") && x->need.resource == ACCESS_GROUP)
+        return !strcmp(name, "name") ? SLICE_LIT("consumer.session.timeout.ms")
+                                     : SLICE_LIT("60000");
     if (strstr(s->name, "_config") && !strstr(name, "resource"))
         return !strcmp(name, "name") ? SLICE_LIT("retention.ms") : SLICE_LIT("86400000");
     if (strstr(name, "group") || (x->need.resource == ACCESS_GROUP && !strcmp(name, "key")))
@@ -209,9 +214,9 @@ static void look(struct world *w, struct bytes *out)
     static const struct {
         int16_t key;
         int64_t time;
-    } api[] = {{WIRE_METADATA, 0},     {WIRE_DESCRIBE_CONFIGS, 0}, {WIRE_DESCRIBE_GROUPS, 0},
-               {WIRE_OFFSET_FETCH, 0}, {WIRE_LIST_GROUPS, 0},      {WIRE_LIST_OFFSETS, -1},
-               {WIRE_LIST_OFFSETS, -2}};
+    } api[] = {{WIRE_METADATA, 0},      {WIRE_DESCRIBE_CONFIGS, 0},     {WIRE_DESCRIBE_GROUPS, 0},
+               {WIRE_OFFSET_FETCH, 0},  {WIRE_LIST_GROUPS, 0},          {WIRE_LIST_OFFSETS, -1},
+               {WIRE_LIST_OFFSETS, -2}, {WIRE_LIST_CONFIG_RESOURCES, 0}};
     bytes_clear(out);
     for (size_t i = 0; i < sizeof api / sizeof api[0]; i++) {
         struct sample x = {.need = {ACCESS_DESCRIBE, ACCESS_TOPIC},
