@@ -1,6 +1,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/group_settings.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
 
