@@ -103,7 +103,8 @@ struct modern {
     int64_t changed_ms;     /* when the group epoch rose */
     int64_t assign_from_ms; /* a large group's targets are not computed anew for each who comes */
     uint64_t topics_version;
-    bool topics_known;          /* all subscriptions have their topics as of that version */
+    int64_t topics_from_ms; /* nor are many names looked up anew for each change of the cluster */
+    bool topics_known;      /* all subscriptions have their topics as of that version */
     struct modern_topic *first; /* owned */
     struct map by_id, by_name;
     struct map subscriptions; /* by key */

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 
 enum {
-    ENTRY_BYTES = 64, /* of a map, beside the key */
+    NAMES_PER_MS = 200, /* looked up: a few hundredths of a thread's time */
+    ENTRY_BYTES = 64,   /* of a map, beside the key */
     /* With its places among what a member holds and is to hold. */
     SLOT_BYTES = sizeof(struct slot) + 2 * sizeof(struct part),
 };
@@ -362,11 +363,17 @@ bool subscriptions_refresh(struct group *g, struct subscription *sub, const stru
         return false;
     uint64_t version = config->topics->version(config->topics_arg);
     bool changed = sub && sub->pattern && call && scan(g, sub, call, version);
-    if (mg->topics_known && mg->topics_version == version)
+    if (mg->topics_known &&
+        (mg->topics_version == version || g->shard->now_ms < mg->topics_from_ms))
         return changed;
     mg->topics_known = true;
     mg->topics_version = version;
-    for (struct map_iter it = {0}; map_next(&mg->subscriptions, &it);)
-        changed = resolve(g, it.value) || changed;
+    size_t names_n = 0;
+    for (struct map_iter it = {0}; map_next(&mg->subscriptions, &it);) {
+        struct subscription *each = it.value;
+        changed = resolve(g, each) || changed;
+        names_n += each->wish.names_n + each->topics_n;
+    }
+    mg->topics_from_ms = g->shard->now_ms + (int64_t)(names_n / NAMES_PER_MS);
     return changed;
 }

@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 enum { BEAT_VERSION = 1, EPOCH_LEAVE = -1, EPOCH_AWAY = -2 };
-enum { GIVE_BACK_US = 500000, PHASE_US = 7000000 };
+enum { GIVE_BACK_US = 500000, PHASE_US = 6000000 };
 
 bool consumers_go_classic(const struct cluster *c)
 {
-    return (c->now_us - c->began_us) / PHASE_US % 2 == 0;
+    return ((uint64_t)(c->now_us - c->began_us) / PHASE_US + c->options.seed) % 2 == 0;
 }
 
 void consumer_begins(struct cluster *c, struct group_member *m)
@@ -18,6 +18,7 @@ void consumer_begins(struct cluster *c, struct group_member *m)
     m->modern =
         m->group == MIXED_GROUP && cluster_random(c, 8) < (consumers_go_classic(c) ? 1u : 6u);
     m->doubtful_until_us = 0;
+    m->joins_unanswered = 0;
 }
 
 static void beat(struct cluster *c, struct group_member *m, enum asked what, int32_t epoch)
@@ -48,6 +49,7 @@ static void beat(struct cluster *c, struct group_member *m, enum asked what, int
             partition[owned.partitions_n++] = p;
     req.topic_partitions = &owned;
     req.topic_partitions_n = owned.partitions_n > 0;
+    m->joins_unanswered += epoch == 0;
     m->called = true; /* until it is answered */
     caller_ask(c, &m->at, what, WIRE_CONSUMER_GROUP_HEARTBEAT, BEAT_VERSION, &req);
 }
@@ -87,18 +89,31 @@ static void hear_assignment(struct cluster *c, struct group_member *m,
         }
 }
 
+/* An epoch that was told is known to every later coordinator. Only a join that arrives late, on a
+ * connection that broke, can make it too old. */
+static void check_fenced(struct cluster *c, const struct group_member *m)
+{
+    int node = net_find(c, m->at.conn)->server;
+    if (m->joins_unanswered == 0 && node == true_coordinator(c, m->at.group))
+        cluster_violation(c, "%s: node %d does not know epoch %d, which member %d was told",
+                          m->at.group, node + 1, m->generation, (int)(m - c->member));
+}
+
 int16_t consumer_hears(struct cluster *c, struct group_member *m, const struct buf *frame)
 {
     const struct wire_consumer_group_heartbeat_response *r =
         client_answer(c, frame, WIRE_CONSUMER_GROUP_HEARTBEAT, BEAT_VERSION);
     if (!r)
         return 0;
+    m->joins_unanswered -= m->state == MEMBER_OUT;
     if (r->error_code == WIRE_E_UNSUPPORTED_VERSION) /* the cluster's level is not raised yet */
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     if (r->error_code == WIRE_E_UNRELEASED_INSTANCE_ID)
         return WIRE_E_FENCED_INSTANCE_ID;
-    if (r->error_code == WIRE_E_FENCED_MEMBER_EPOCH)
+    if (r->error_code == WIRE_E_FENCED_MEMBER_EPOCH) {
+        check_fenced(c, m);
         return WIRE_E_ILLEGAL_GENERATION;
+    }
     if (r->error_code)
         return r->error_code;
     ASSERT(r->member_epoch > 0 && r->member_epoch < GENERATIONS_MAX);

@@ -348,6 +348,7 @@ struct group_member {
     bool modern;          /* this life speaks the new protocol */
     bool keeps[ASSIGNED]; /* what it was told; it gives the rest back at gives_back_us */
     int64_t gives_back_us;
+    int joins_unanswered;
     int64_t
         doubtful_until_us; /* what it said on a connection that broke may be believed too late */
 };

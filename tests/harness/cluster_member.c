@@ -452,6 +452,7 @@ void members_open(struct cluster *c)
         m->at = (struct sim_caller){.coordinator = -1, .hear = member_hear, .lost = member_lost};
         m->group = i < CLASSIC_MEMBERS ? i % MIXED_GROUP : MIXED_GROUP;
         m->held = m->before = -1;
+        consumer_begins(c, m);
         snprintf(m->at.group, sizeof m->at.group, "%s", c->group[m->group].id);
         if (i % 3 == 0)
             snprintf(m->instance, sizeof m->instance, "static-%d", i);

@@ -251,11 +251,70 @@ static void do_time(struct world *w)
     ASSERT(group_shard_deadline_ms(w->s) > w->now_ms);
 }
 
+/* The topics "a" and "b", with two partitions each. */
+static uint64_t topics_version(const void *arg)
+{
+    return (uint64_t)((const struct world *)arg)->now_ms;
+}
+
+static size_t topics_count(const void *arg)
+{
+    return 1 + (size_t)((const struct world *)arg)->now_ms / 1000 % 2; /* "b" comes and goes */
+}
+
+static void topics_at(const void *arg, size_t i, struct group_topic *out)
+{
+    (void)arg;
+    *out =
+        (struct group_topic){.name = slice_of(&"ab"[i], 1), .id = {(uint8_t)i}, .partitions_n = 2};
+}
+
+static bool topics_find(const void *arg, struct slice name, struct group_topic *out)
+{
+    for (size_t i = 0; i < topics_count(arg); i++) {
+        topics_at(arg, i, out);
+        if (slice_eq(out->name, name))
+            return true;
+    }
+    return false;
+}
+
+static void do_consumer_heartbeat(struct world *w)
+{
+    struct wire_consumer_group_heartbeat_request req =
+        wire_consumer_group_heartbeat_request_default;
+    struct wire_consumer_group_heartbeat_response resp;
+    struct wire_consumer_group_heartbeat_request_topic owned = {.topic_id = {next(w) % 3}};
+    struct slice names[2] = {pick_text(w), SLICE_LIT("a")};
+    int32_t partition = next(w) % 4 - 1;
+    uint8_t has = next(w);
+    struct group_call call = call_of(w);
+    owned.partitions = &partition;
+    owned.partitions_n = 1;
+    req.group_id = pick_group(w);
+    req.member_id = pick_id(w);
+    req.instance_id = pick_instance(w);
+    req.member_epoch = has & 1 ? 0 : next(w) % 12 - 3;
+    req.rebalance_timeout_ms = next(w) * 100 - 1;
+    req.subscribed_topic_names = names;
+    req.subscribed_topic_names_n = (has >> 1 & 3) - 1;
+    req.subscribed_topic_regex = has & 8 ? pick_bytes(w) : SLICE_NULL;
+    req.server_assignor = has & 16 ? pick_text(w) : SLICE_NULL;
+    req.topic_partitions = &owned;
+    req.topic_partitions_n = (has >> 5) % 3 - 1;
+    arena_reset(&w->a);
+    group_consumer_heartbeat(w->s, &call, &req, w->now_ms, &w->a, &resp, &w->out);
+    learn(w, resp.member_id);
+}
+
 static void do_describe(struct world *w)
 {
     struct wire_describe_groups_response_group g;
     arena_reset(&w->a);
-    group_describe(w->s, pick_group(w), &w->a, &g);
+    struct wire_consumer_group_describe_response_group consumers;
+    struct slice id = pick_group(w);
+    group_describe(w->s, id, &w->a, &g);
+    group_consumer_describe(w->s, id, &w->a, &consumers);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -269,12 +328,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     w->config = group_config_default();
     w->config.members_max = 4;
     w->config.memory_max_bytes = 1 << 20;
+    static const struct group_topics topics = {topics_version, topics_find, topics_count,
+                                               topics_at};
+    w->config.topics = &topics;
+    w->config.topics_arg = w;
     w->now_ms = 1000;
     load(w);
     while (w->at < w->end && w->requests_n < REQUESTS) {
         uint8_t b = next(w);
-        command[b % (sizeof command / sizeof *command)](w);
-        hear(w, command[b % (sizeof command / sizeof *command)] == do_join);
+        void (*run)(struct world * w) = (b & 0x60) == 0x60
+                                            ? do_consumer_heartbeat
+                                            : command[b % (sizeof command / sizeof *command)];
+        run(w);
+        hear(w, run == do_join);
         if (b & 0x80) {
             do_log(w);
             hear(w, false);
