@@ -178,6 +178,15 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
     return r;
 }
 
+/* Java's consumer asks for what a pattern has brought it by id, and with an empty name. */
+static void metadata_drop_empty_names(struct wire_metadata_request *req)
+{
+    static const uint8_t no_id[sizeof req->topics->topic_id];
+    for (int32_t i = 0; i < req->topics_n; i++)
+        if (req->topics[i].name.n == 0 && memcmp(req->topics[i].topic_id, no_id, sizeof no_id) != 0)
+            req->topics[i].name = SLICE_NULL;
+}
+
 static void metadata_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_metadata_request *req = row->request;
@@ -185,6 +194,7 @@ static void metadata_begin(struct broker *b, struct request_row *row)
         metadata_answer(b, row);
         return;
     }
+    metadata_drop_empty_names(row->request);
     struct metadata_work *work = arena_alloc(&row->arena, sizeof *work);
     work->error = arena_zalloc(&row->arena, (size_t)req->topics_n + 1, sizeof *work->error);
     row->work = work;

@@ -87,6 +87,9 @@ static void test_metadata(void **state)
     assert_int_equal(r->topics[0].error_code, 0);
     assert_true(slice_eq_str(r->topics[0].name, "b"));
     assert_int_equal(r->topics[0].topic_authorized_operations, INT32_MIN);
+    t.name = SLICE_LIT(""); /* as Java asks */
+    r = world_call(w, c, WIRE_METADATA, 12, &req);
+    assert_true(slice_eq_str(r->topics[0].name, "b"));
     req.include_topic_authorized_operations = req.include_cluster_authorized_operations = true;
     r = world_call(w, c, WIRE_METADATA, 10, &req);
     assert_int_equal(r->topics[0].topic_authorized_operations, 0xdf8);
