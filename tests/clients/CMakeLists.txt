@@ -34,6 +34,11 @@ set_tests_properties(governed_clients PROPERTIES TIMEOUT 900 LABELS "ci"
 add_test(NAME governed_guide COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/governed/guide)
 set_tests_properties(governed_guide PROPERTIES TIMEOUT 300 LABELS "layer")
 
+# The programs of docs/guides/exactly-once.md, killed, and their nodes too. Flink: once/run WRIT WORK flink
+add_test(NAME once_clients
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(once_clients PROPERTIES TIMEOUT 900 LABELS "ci" SKIP_RETURN_CODE 77)
+
 # The signing helpers, installed as their users do it: needs the languages' registries.
 foreach(language python javascript c java go rust)
   add_test(NAME installed_${language}

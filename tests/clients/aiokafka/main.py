@@ -79,8 +79,52 @@ class Member:
         self.task.result(30)
 
 
+async def started(kind, *topics, **settings):
+    client = kind(*topics, **SERVERS, **settings)
+    await client.start()
+    return client
+
+
+def reader(topic, group=None):
+    return run(started(AIOKafkaConsumer, topic, group_id=group, auto_offset_reset="earliest",
+                       enable_auto_commit=False, isolation_level="read_committed"))
+
+
+def next_of(consumer):
+    return run(asyncio.wait_for(consumer.getone(), 30))
+
+
+class Transactor:
+    def __init__(self, name, group=None, source=None):
+        self.producer = run(started(AIOKafkaProducer, transactional_id=name))
+        self.group, self.consumer = group, group and reader(source, group)
+
+    def begin(self):
+        run(self.producer.begin_transaction())
+
+    def send(self, topic, values):
+        for value in values:
+            run(self.producer.send_and_wait(topic, value))
+
+    def take(self):
+        r = next_of(self.consumer)
+        run(self.producer.send_offsets_to_transaction({TopicPartition(r.topic, 0): r.offset + 1}, self.group))
+
+    def commit(self):
+        run(self.producer.commit_transaction())
+
+    def abort(self):
+        run(self.producer.abort_transaction())
+
+    def close(self):
+        run(self.producer.stop())
+        if self.consumer:
+            run(self.consumer.stop())
+
+
 class Client:
-    LACKS = {"delete_group": "its admin client cannot delete groups"}
+    LACKS = {"delete_group": "its admin client cannot delete groups",
+             "new-protocol": "it has only the classic protocol of groups"}
 
     @functools.cached_property
     def admin(self):
@@ -170,6 +214,14 @@ class Client:
 
     def member(self, topic, group, on_record):
         return Member(topic, group, on_record)
+
+    transactor = Transactor
+
+    def committed(self, topic, count):
+        consumer = reader(topic)
+        got = [next_of(consumer).value for _ in range(count)]
+        run(consumer.stop())
+        return got
 
     def groups(self):
         return [g[0] for g in run(self.admin.list_consumer_groups())]

@@ -1,6 +1,6 @@
 // @confluentinc/kafka-javascript: each step as an application does it with this client (../README.md): its
 // promises for producers, groups and administration, its callbacks to read without a group.
-import {play} from '../lib/scenes.mjs';
+import {play, queue} from '../lib/scenes.mjs';
 import {BOOTSTRAP, ENTERING, check, login, rdkafka, require, sleep, told, until} from '../lib/steps.mjs';
 
 const {KafkaJS, KafkaConsumer} = require('@confluentinc/kafka-javascript');
@@ -76,9 +76,9 @@ const client = {
     return said;
   },
 
-  async member(topic, groupId, onRecord) {
-    const consumer = kafka.consumer({'auto.commit.interval.ms': 500,
-      kafkaJS: {groupId, fromBeginning: true, sessionTimeout: 6000, heartbeatInterval: 1000}});
+  async member(topic, groupId, onRecord, isNew) {
+    const consumer = kafka.consumer({'auto.commit.interval.ms': 500, ...isNew && {'group.protocol': 'consumer'},
+      kafkaJS: {groupId, fromBeginning: true, ...!isNew && {sessionTimeout: 6000, heartbeatInterval: 1000}}});
     await consumer.connect();
     await consumer.subscribe({topics: [topic]});
     await consumer.run({eachMessage: async ({partition, message}) => onRecord(partition, message.offset, message.value)});
@@ -87,6 +87,31 @@ const client = {
       close: () => consumer.disconnect(),
     };
   },
+
+  async transactor(transactionalId, groupId, source) {
+    const producer = kafka.producer({kafkaJS: {transactionalId}});
+    const consumer = groupId && kafka.consumer({kafkaJS: {groupId, fromBeginning: true, autoCommit: false}}), read = queue();
+    let txn;
+    await producer.connect();
+    if (consumer) {
+      await consumer.connect();
+      await consumer.subscribe({topics: [source]});
+      await consumer.run({eachMessage: read.put});
+    }
+    return {
+      begin: async () => { txn = await producer.transaction(); },
+      send: (topic, values) => txn.send({topic, messages: values.map((value) => ({value}))}),
+      async take() {
+        const offset = String(Number((await read.next()).message.offset) + 1);
+        await txn.sendOffsets({consumer, topics: [{topic: source, partitions: [{partition: 0, offset}]}]});
+      },
+      commit: () => txn.commit(),
+      abort: () => txn.abort(),
+      close: () => Promise.all([producer.disconnect(), consumer?.disconnect()]),
+    };
+  },
+
+  committed: async (topic, count) => (await client.read(topic, 0, count)).map((r) => r.value), // its default
 
   groups: async () => (await admin.listGroups()).groups.map((g) => g.groupId),
 

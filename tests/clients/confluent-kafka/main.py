@@ -18,11 +18,12 @@ if steps.TOKEN:
 class Member(threading.Thread):
     """A consumer of a group, in a thread of its own; stores offsets as it goes, commits in the background."""
 
-    def __init__(self, topic, group, on_record):
+    def __init__(self, topic, group, on_record, new_protocol):
         super().__init__(daemon=True)
+        protocol = {"group.protocol": "consumer"} if new_protocol else {
+            "session.timeout.ms": 6000, "heartbeat.interval.ms": 1000}
         self.consumer = Consumer({**SERVERS, "group.id": group, "auto.offset.reset": "earliest",
-                                  "session.timeout.ms": 6000, "heartbeat.interval.ms": 1000,
-                                  "auto.commit.interval.ms": 500})
+                                  "auto.commit.interval.ms": 500, **protocol})
         self.consumer.subscribe([topic])
         self.on_record, self.ended, self.mine = on_record, False, set()
         self.start()
@@ -41,6 +42,33 @@ class Member(threading.Thread):
     def close(self):
         self.ended = True
         self.join(30)
+
+
+class Transactor:
+    def __init__(self, name, group=None, source=None):
+        self.producer, self.consumer = Producer({**SERVERS, "transactional.id": name}), None
+        self.producer.init_transactions(30)
+        self.begin = self.producer.begin_transaction
+        self.commit, self.abort = self.producer.commit_transaction, self.producer.abort_transaction
+        if group:
+            self.consumer = Consumer({**SERVERS, "group.id": group, "auto.offset.reset": "earliest",
+                                      "enable.auto.commit": False})
+            self.consumer.subscribe([source])
+
+    def send(self, topic, values):
+        for value in values:
+            self.producer.produce(topic, value)
+        check(self.producer.flush(30) == 0, "the records are sent within 30 s")
+
+    def take(self):
+        m = self.consumer.poll(30)
+        check(m is not None and not m.error(), "a record is read within 30 s")
+        self.producer.send_offsets_to_transaction([TopicPartition(m.topic(), 0, m.offset() + 1)],
+                                                  self.consumer.consumer_group_metadata(), 30)
+
+    def close(self):
+        if self.consumer:
+            self.consumer.close()
 
 
 class Client:
@@ -117,8 +145,13 @@ class Client:
     def outcomes(self, topic, values):
         return self.send(topic, [(b"k", v, [], None) for v in values], 0, {"linger.ms": 500})
 
-    def member(self, topic, group, on_record):
-        return Member(topic, group, on_record)
+    def member(self, topic, group, on_record, new_protocol=False):
+        return Member(topic, group, on_record, new_protocol)
+
+    transactor = Transactor
+
+    def committed(self, topic, count):
+        return [r[3] for r in self.read(topic, 0, count)]  # read_committed is its default
 
     def groups(self):
         return [g.group_id for g in self.admin.list_consumer_groups().result().valid]

@@ -24,7 +24,10 @@ var (
 		"zstd": kgo.ZstdCompression()}
 )
 
-func open(options ...kgo.Opt) *kgo.Client {
+func open(options ...kgo.Opt) *kgo.Client { return Must(kgo.NewClient(reach(options...)...)) }
+
+// reach adds where the cluster is, and how to log in.
+func reach(options ...kgo.Opt) []kgo.Opt {
 	if config := TLS(); config != nil {
 		options = append(options, kgo.DialTLSConfig(config))
 	}
@@ -39,7 +42,7 @@ func open(options ...kgo.Opt) *kgo.Client {
 	case "OAUTHBEARER":
 		options = append(options, kgo.SASL(oauth.Auth{Token: Login.Token}.AsMechanism()))
 	}
-	return Must(kgo.NewClient(append(options, kgo.SeedBrokers(Bootstrap...))...))
+	return append(options, kgo.SeedBrokers(Bootstrap...))
 }
 
 type client struct{ admin *kadm.Client }
@@ -165,12 +168,25 @@ func (m *member) changed(topic string, came bool) func(context.Context, *kgo.Cli
 }
 
 func (c client) Member(topic, group string, onRecord func(int32, int64, []byte)) Member {
+	return join(topic, group, onRecord)
+}
+
+func (c client) NewMember(topic, group string, onRecord func(int32, int64, []byte)) Member {
+	return join(topic, group, onRecord, kgo.ServerSideBalancer())
+}
+
+func (c client) IsNew(id string) bool {
+	group := Must(c.admin.DescribeConsumerGroups(ctx, id))[id]
+	return group.Err == nil && len(group.Members) > 0
+}
+
+func join(topic, group string, onRecord func(int32, int64, []byte), more ...kgo.Opt) Member {
 	m := &member{}
-	m.consumer = open(kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+	m.consumer = open(append(more, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(time.Second),
 		kgo.OnPartitionsAssigned(m.changed(topic, true)), kgo.OnPartitionsRevoked(m.changed(topic, false)),
-		kgo.OnPartitionsLost(m.changed(topic, false)))
+		kgo.OnPartitionsLost(m.changed(topic, false)))...)
 	m.ended.Go(func() {
 		for {
 			fetches := m.consumer.PollFetches(ctx)

@@ -19,14 +19,25 @@ final class Group {
     private static final int PARTITIONS = 6;
     private static final List<Integer> ALL = IntStream.range(0, PARTITIONS).boxed().toList();
     private final Admin admin;
-    private final String topic = Steps.PREFIX + "group";
-    private final String id = Steps.PREFIX + "readers";
+    private final boolean newProtocol;
+    private final String topic;
+    private final String id;
     private final List<Member> members = new ArrayList<>();
     private final Map<String, Set<String>> seen = new ConcurrentHashMap<>(); // value: its places
     private int sent;
 
-    Group(Admin admin) {
+    Group(Admin admin, boolean newProtocol) {
         this.admin = admin;
+        this.newProtocol = newProtocol;
+        topic = Steps.PREFIX + (newProtocol ? "new-" : "") + "group";
+        id = Steps.PREFIX + (newProtocol ? "new-" : "") + "readers";
+    }
+
+    private String[] settings() {
+        var words = new ArrayList<>(List.of("group.id", id, "auto.offset.reset", "earliest", "enable.auto.commit", "false"));
+        words.addAll(newProtocol ? List.of("group.protocol", "consumer")
+            : List.of("session.timeout.ms", "6000", "heartbeat.interval.ms", "1000"));
+        return words.toArray(String[]::new);
     }
 
     /** A consumer in a thread of its own; commits after each poll. */
@@ -36,8 +47,7 @@ final class Group {
 
         @Override
         public void run() {
-            try (var consumer = Main.consumer("group.id", id, "auto.offset.reset", "earliest", "enable.auto.commit",
-                    "false", "session.timeout.ms", "6000", "heartbeat.interval.ms", "1000")) {
+            try (var consumer = Main.consumer(settings())) {
                 consumer.subscribe(List.of(topic));
                 while (!ended) {
                     for (ConsumerRecord<byte[], byte[]> r : consumer.poll(Duration.ofMillis(200))) {
@@ -183,6 +193,16 @@ final class Group {
         admin.deleteConsumerGroups(List.of(id)).all().get();
         Steps.until(() -> !listed(), "the group is deleted");
         return "listed, described (" + found.state() + "), deleted";
+    }
+
+    String playInShort() throws Exception {
+        try {
+            return String.join("; ", join(), rebalance(), consume(), leave(), commits());
+        } finally {
+            for (Member member : members) {
+                member.end();
+            }
+        }
     }
 
     void play() throws InterruptedException {

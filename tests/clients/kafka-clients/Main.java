@@ -45,6 +45,10 @@ public final class Main {
         return new KafkaConsumer<>(settings(words), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
+    static KafkaProducer<byte[], byte[]> producer(String... words) {
+        return new KafkaProducer<>(settings(words), new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
     static void create(String topic, int partitions, Map<String, String> config) throws Exception {
         admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 3).configs(config))).all().get();
     }
@@ -53,7 +57,7 @@ public final class Main {
     static List<Exception> outcomes(List<ProducerRecord<byte[], byte[]>> records, String... words)
             throws InterruptedException {
         List<Future<RecordMetadata>> sent = new ArrayList<>();
-        try (var producer = new KafkaProducer<>(settings(words), new ByteArraySerializer(), new ByteArraySerializer())) {
+        try (var producer = producer(words)) {
             records.forEach(r -> sent.add(producer.send(r)));
         }
         List<Exception> said = new ArrayList<>();
@@ -244,7 +248,9 @@ public final class Main {
         Steps.step("signed", null, null, Signed::run);
         Steps.step("refusal", null, null, Main::refusal);
         Steps.step("quarantine", null, null, Main::quarantine);
-        new Group(admin).play();
+        Steps.step("transactions", null, null, Transactions::run);
+        new Group(admin, false).play();
+        Steps.step("new-protocol", null, null, new Group(admin, true)::playInShort);
         admin.close();
     }
 }

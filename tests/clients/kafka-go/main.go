@@ -33,7 +33,8 @@ type client struct {
 }
 
 func (client) Lacks() map[string]string {
-	return map[string]string{"idempotent": "kafka-go has no idempotent producer"}
+	return map[string]string{"idempotent": "kafka-go has no idempotent producer",
+		"transactions": "its Writer has no transactions", "new-protocol": "it has only the classic protocol of groups"}
 }
 
 func (c client) Create(topic string, partitions int, config map[string]string) {

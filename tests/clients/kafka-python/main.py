@@ -5,7 +5,7 @@ import threading
 import rights
 import scenes
 import steps
-from kafka import KafkaConsumer, KafkaProducer, TopicPartition
+from kafka import KafkaConsumer, KafkaProducer, OffsetAndMetadata, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, KafkaAdminClient, NewTopic
 from kafka.errors import KafkaError
 from kafka.net.sasl.oauth import AbstractTokenProvider
@@ -58,8 +58,32 @@ class Member(threading.Thread):
         self.join(30)
 
 
+class Transactor:
+    def __init__(self, name, group=None, source=None):
+        self.producer = KafkaProducer(**SERVERS, transactional_id=name)
+        self.producer.init_transactions()
+        self.begin = self.producer.begin_transaction
+        self.commit, self.abort = self.producer.commit_transaction, self.producer.abort_transaction
+        self.consumer = group and KafkaConsumer(source, **SERVERS, group_id=group, auto_offset_reset="earliest",
+                                                enable_auto_commit=False, isolation_level="read_committed")
+
+    def send(self, topic, values):
+        for future in [self.producer.send(topic, value) for value in values]:
+            future.get(30)
+
+    def take(self):
+        (tp, (r,)), = self.consumer.poll(timeout_ms=30000, max_records=1).items()
+        self.producer.send_offsets_to_transaction({tp: OffsetAndMetadata(r.offset + 1, "", -1)},
+                                                  self.consumer.group_metadata())
+
+    def close(self):
+        self.producer.close(timeout=5)
+        if self.consumer:
+            self.consumer.close()
+
+
 class Client:
-    LACKS = {}
+    LACKS = {"new-protocol": "it has only the classic protocol of groups"}
 
     @functools.cached_property
     def admin(self):
@@ -125,6 +149,15 @@ class Client:
 
     def member(self, topic, group, on_record):
         return Member(topic, group, on_record)
+
+    transactor = Transactor
+
+    def committed(self, topic, count):
+        consumer = KafkaConsumer(topic, **SERVERS, isolation_level="read_committed", auto_offset_reset="earliest",
+                                 consumer_timeout_ms=15000)
+        got = [r.value for _, r in zip(range(count), consumer)]
+        consumer.close()
+        return got
 
     def groups(self):
         return [g["group_id"] for g in self.admin.list_groups()]

@@ -1,9 +1,11 @@
 """Kafka Connect and Kafka Streams: programs that join groups of their own kinds and make topics for themselves."""
 import json
 import os
+import shutil
 import socket
 import subprocess
 import sys
+import threading
 import urllib.request
 
 from steps import BOOTSTRAP, PREFIX, check, until, words_of
@@ -27,18 +29,18 @@ def end(process):
 class Worker:
     """One of a group of Connect workers."""
 
-    def __init__(self, number):
+    def __init__(self, number, name="connect", **more):
         with socket.socket() as s:
             s.bind(("127.0.0.1", 0))
             self.url = f"http://127.0.0.1:{s.getsockname()[1]}"
         converter = "org.apache.kafka.connect.storage.StringConverter"
-        settings = {"bootstrap.servers": BOOTSTRAP, "group.id": PREFIX + "connect", "listeners": self.url,
+        settings = {"bootstrap.servers": BOOTSTRAP, "group.id": PREFIX + name, "listeners": self.url,
                     "key.converter": converter, "value.converter": converter, "offset.flush.interval.ms": 1000,
-                    "plugin.discovery": "service_load", "scheduled.rebalance.max.delay.ms": 1000}
-        for name, value in words_of("CLIENTS_PROPERTIES").items():
-            settings.update({part + name: value for part in ("", "producer.", "consumer.", "admin.")})
+                    "plugin.discovery": "service_load", "scheduled.rebalance.max.delay.ms": 1000, **more}
+        for key, value in words_of("CLIENTS_PROPERTIES").items():
+            settings.update({part + key: value for part in ("", "producer.", "consumer.", "admin.")})
         for topic in ("config", "offset", "status"):
-            settings[topic + ".storage.topic"] = f"{PREFIX}connect-{topic}"
+            settings[topic + ".storage.topic"] = f"{PREFIX}{name}-{topic}"
             settings[topic + ".storage.replication.factor"] = 3
         path = os.path.join(WORK, f"connect-{number}.properties")
         with open(path, "w", encoding="utf-8") as f:
@@ -104,3 +106,68 @@ def streams(create, produce, consume):
         end(process)
     check({f"all\t{LINES}", f"words\t{LINES}"} <= set(said), f"each word is counted {LINES} times: {said[-3:]}")
     return f"{2 * LINES} words counted"
+
+
+COMMITTED = ("--from-beginning", "--isolation-level", "read_committed")
+
+
+def connect_once(create, consume, ends):
+    """A file grows while its worker is killed and another one takes over: each line is in the topic once."""
+    source, topic = os.path.join(WORK, "connect-once.in"), PREFIX + "lines-once"
+    wanted, done = [], threading.Event()
+
+    def write():
+        with open(source, "w", encoding="utf-8") as f:
+            while not done.wait(0.02):
+                wanted.append(f"line {len(wanted)}")
+                print(wanted[-1], file=f, flush=True)
+    create(topic, 1)
+    writer = threading.Thread(target=write)
+    writer.start()
+    config = {"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector", "file": source,
+              "topic": topic, "exactly.once.support": "required"}
+    settings = {"exactly.once.source.support": "enabled", "session.timeout.ms": 6000, "heartbeat.interval.ms": 1000}
+    worker = Worker(0, "once", **settings)
+    try:
+        until(lambda: worker.ask("/connectors", {"name": "Source", "config": config}), "the connector is made", 90)
+        until(lambda: ends(topic)[0] > 0, "lines are stored", 60)
+        worker.process.kill()
+        before = ends(topic)[0]
+        worker = Worker(1, "once", **settings)
+        until(lambda: ends(topic)[0] > before + 1, "the next worker goes on", 120)
+        done.set()
+        writer.join()
+        got = consume(topic, len(wanted), *COMMITTED)
+    finally:
+        done.set()
+        end(worker.process)
+    check(got == wanted, f"each of {len(wanted)} lines once and in order: {len(got)} up to {got[-1:]}")
+    return f"a source with exactly.once.support=required: {len(wanted)} lines, each once, though its worker was killed"
+
+
+def streams_once(create, produce, consume, ends):
+    """The program is killed at work and loses its disk: the counts go on from the changelog, and none comes twice."""
+    lines, counts, name = PREFIX + "text-once", PREFIX + "counts-once", PREFIX + "words-once"
+    total = 200 * LINES
+    create(lines, 3)
+    create(counts, 1)
+    produce(lines, ["NULL\tNULL\tword"] * (total // 2))
+    command = java("WordCount", BOOTSTRAP, name, lines, counts, "once")
+    process = subprocess.Popen(command, stdout=sys.stderr)
+    try:
+        until(lambda: ends(counts)[0] > 0, "words are counted", 120)
+        produce(lines, ["NULL\tNULL\tword"] * (total // 2))
+        process.kill()
+        process.wait()
+        shutil.rmtree(os.path.join(WORK, name))
+        before = ends(counts)[0]
+        produce(lines, ["NULL\tNULL\tword"])
+        process = subprocess.Popen(command, stdout=sys.stderr)
+        until(lambda: ends(counts)[0] > before + 1, "the next one goes on", 120)
+        said = consume(counts, total + 1, *COMMITTED)
+    finally:
+        end(process)
+        shutil.rmtree(os.path.join(WORK, name), ignore_errors=True)
+    check(said == [str(n + 1) for n in range(total + 1)], f"each count comes once: {len(said)} up to {said[-1:]}")
+    return f"exactly_once_v2 and a versioned store: counted to {total + 1} without a gap or a repetition, though " \
+           "killed and without its disk"

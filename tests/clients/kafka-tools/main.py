@@ -24,6 +24,7 @@ CLASSES = {
     "verifiable-producer": "tools.VerifiableProducer", "verifiable-consumer": "tools.VerifiableConsumer",
     "leader-election": "tools.LeaderElectionCommand", "log-dirs": "tools.LogDirsCommand",
     "reassign-partitions": "tools.reassign.ReassignPartitionsCommand", "cluster": "tools.ClusterTool",
+    "transactions": "tools.TransactionsCommand",
     "acls": "tools.AclCommand", "broker-api-versions": "tools.BrokerApiVersionsCommand", "metadata-quorum": "tools.MetadataQuorumCommand",
 }
 
@@ -174,10 +175,11 @@ def quarantine():
 class Member:
     """A verifiable consumer: it tells in JSON what it is given and what it reads, and commits."""
 
-    def __init__(self, topic, group, on_record):
+    def __init__(self, topic, group, on_record, new_protocol):
         self.mine, self.topic = set(), topic
+        protocol = ("--group-protocol", "consumer") if new_protocol else ("--session-timeout", "6000")
         self.process = subprocess.Popen(
-            command("verifiable-consumer", "--topic", topic, "--group-id", group, "--session-timeout", "6000",
+            command("verifiable-consumer", "--topic", topic, "--group-id", group, *protocol,
                     "--reset-policy", "earliest", "--verbose"), stdout=subprocess.PIPE, stderr=sys.stderr, text=True)
         threading.Thread(target=self.listen, args=(on_record,), daemon=True).start()
 
@@ -208,8 +210,8 @@ class Client:
     def create(self, topic, partitions, config):
         create(topic, partitions, *(f"{k}={v}" for k, v in config.items()))
 
-    def member(self, topic, group, on_record):
-        return Member(topic, group, on_record)
+    def member(self, topic, group, on_record, new_protocol=False):
+        return Member(topic, group, on_record, new_protocol)
 
 
 class Group(scenes.Group):
@@ -252,6 +254,43 @@ class Group(scenes.Group):
         tool("consumer-groups", "--delete", "--group", self.id)
         until(lambda: self.id not in tool("consumer-groups", "--list").split(), "the group is deleted")
         return "listed, described (members, state), offsets reset and deleted, deleted"
+
+
+def new_protocol():
+    group = Group(Client(), "new-", new_protocol=True)
+    try:
+        said = [act() for act in (group.join, group.rebalance, group.consume, group.leave, group.commits)]
+        check(group.id in tool("consumer-groups", "--list", "--type", "consumer").split(), "it is listed by its type")
+    finally:
+        for member in group.members:
+            member.close()
+    return "; ".join(said)
+
+
+def transactions():
+    """What an operator does about a producer that has died in a long transaction."""
+    topic, name = PREFIX + "txn-out", PREFIX + "txn-writer"
+    place = ("--topic", topic, "--partition", "0")
+
+    def rows(*words):
+        head, *lines = (line.split() for line in tool("transactions", *words).splitlines())
+        return [dict(zip(head, line)) for line in lines]
+    create(topic, 1)
+    subprocess.run(frameworks.java("Undecided", BOOTSTRAP, name, topic), check=True, timeout=TOOL_TIMEOUT_S)
+    produce(topic, ["NULL\tNULL\tbehind it"])
+    listed = [r["TransactionState"] for r in rows("list") if r["TransactionalId"] == name]
+    check(listed == ["Ongoing"], f"it is listed as ongoing: {listed}")
+    (described,) = rows("describe", "--transactional-id", name)
+    check(described["TopicPartitions"] == topic + "-0", f"it is described with its partition: {described}")
+    begun = [(r["ProducerId"], r["CurrentTransactionStartOffset"]) for r in rows("describe-producers", *place)]
+    check((described["ProducerId"], "2") in begun, f"the partition knows where it began: {begun}")
+    check(rows("find-hanging", *place, "--max-transaction-timeout", "0") == [], "its coordinator knows it")
+    held = tool("console-consumer", "--topic", topic, "--timeout-ms", "4000", *frameworks.COMMITTED).splitlines()
+    check(held == ["committed"], f"it holds readers up: {held}")
+    tool("transactions", "abort", *place, "--start-offset", "2")
+    got = consume(topic, 2, *frameworks.COMMITTED)
+    check(got == ["committed", "behind it"], f"once it is aborted they go on: {got}")
+    return "kafka-transactions: list, describe, describe-producers, find-hanging, abort"
 
 
 def replicas(topic):
@@ -408,6 +447,7 @@ def main():
     steps.say("signed", skip="these tools do not sign; the console producer could send a header of `writ sign`")
     step("refusal")(refusal)
     step("quarantine")(quarantine)
+    step("transactions")(transactions)
     group = Group(Client())
     for name, act in (("group-join", group.join), ("group-rebalance", group.rebalance),
                       ("group-consume", group.consume), ("group-node-killed", group.node_killed),
@@ -415,12 +455,15 @@ def main():
         step(name)(act)
     for member in group.members:
         member.close()
+    step("new-protocol")(new_protocol)
     topic = PREFIX + "tools"
     create(topic, 1)
     for act in (delete_records, verifiable_producer, leader_election, reassignment, acls, log_dirs, api_versions, quorum):
         step("tool-" + act.__name__.replace("_", "-"))(lambda act=act: act(topic))
     step("tool-connect")(frameworks.connect)
     step("tool-streams")(lambda: frameworks.streams(create, produce, consume))
+    step("tool-connect-once")(lambda: frameworks.connect_once(create, consume, ends))
+    step("tool-streams-once")(lambda: frameworks.streams_once(create, produce, consume, ends))
 
 
 main()

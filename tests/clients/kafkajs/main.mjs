@@ -1,5 +1,5 @@
 // kafkajs: each step as an application does it with this client (../README.md).
-import {play} from '../lib/scenes.mjs';
+import {play, queue} from '../lib/scenes.mjs';
 import {BOOTSTRAP, ENTERING, check, load, login, require, told} from '../lib/steps.mjs';
 
 const {CompressionCodecs, CompressionTypes, ConfigResourceTypes, Kafka, Partitioners, logLevel} = require('kafkajs');
@@ -49,7 +49,7 @@ async function withConsumer(groupId, act) {
 }
 
 const client = {
-  lacks: {},
+  lacks: {'new-protocol': 'it has only the classic protocol of groups'},
 
   create: (topic, numPartitions, config) => admin.createTopics({waitForLeaders: true, topics: [{
     topic, numPartitions, replicationFactor: 3,
@@ -123,6 +123,32 @@ const client = {
     const again = () => new Promise((resolve) => setTimeout(resolve, 10000).unref()).then(() => consumer.disconnect());
     return {partitions: () => mine, close: () => Promise.race([consumer.disconnect(), again()])};
   },
+
+  async transactor(transactionalId, groupId, source) {
+    const producer = kafka.producer({transactionalId, idempotent: true, maxInFlightRequests: 1,
+      createPartitioner: Partitioners.DefaultPartitioner});
+    const consumer = groupId && kafka.consumer({groupId, maxWaitTimeInMs: 300}), read = queue();
+    let txn;
+    await producer.connect();
+    if (consumer) {
+      await consumer.connect();
+      await consumer.subscribe({topic: source, fromBeginning: true});
+      await consumer.run({autoCommit: false, eachMessage: read.put});
+    }
+    return {
+      begin: async () => { txn = await producer.transaction(); },
+      send: (topic, values) => txn.send({topic, messages: values.map((value) => ({value}))}),
+      async take() {
+        const offset = String(Number((await read.next()).message.offset) + 1);
+        await txn.sendOffsets({consumerGroupId: groupId, topics: [{topic: source, partitions: [{partition: 0, offset}]}]});
+      },
+      commit: () => txn.commit(),
+      abort: () => txn.abort(),
+      close: () => Promise.all([producer.disconnect(), consumer?.disconnect()]),
+    };
+  },
+
+  committed: async (topic, count) => (await client.read(topic, 0, count)).map((r) => r.value), // its default
 
   groups: async () => (await admin.listGroups()).groups.map((g) => g.groupId),
 

@@ -25,6 +25,23 @@ idempotent() {
     detail="$((N * 5)) records, each once and in order"
 }
 
+# All that it reads until the end of its input is one transaction. It cannot add offsets.
+transactions() {
+    local topic=${CLIENTS_PREFIX}txn-out first got
+    local send=(kcat -P -b "$B" -t "$topic" -p 0 -X "transactional.id=${CLIENTS_PREFIX}txn-writer")
+    stored() { [ "$(kcat -C -q -e -b "$B" -t "$topic" -p 0 -o beginning -X isolation.level=read_uncommitted | wc -l)" -gt 2 ]; }
+    printf 'a\nb\n' | "${send[@]}" || fail "cannot commit" || return
+    { yes fenced | head -n 1000; until_true 40 test -e "$work/taken"; } | "${send[@]}" 2>"$work/said" &
+    first=$!
+    until_true 20 stored || fail "nothing of the open transaction is stored" || return
+    echo c | "${send[@]}" || fail "the second producer cannot commit" || return
+    touch "$work/taken"
+    ! wait "$first" || fail "the first producer is not fenced" || return
+    got=$(kcat -C -q -c 3 -b "$B" -t "$topic" -p 0 -o beginning | tr -d '\n')
+    [ "$got" = abc ] || fail "read: $got" || return
+    detail="$(grep -i -m 1 -o 'ERROR.*fenced.*' "$work/said") (it has no offsets in transactions)"
+}
+
 seek_time() {
     local topic=${CLIENTS_PREFIX}time between asked read
     seq 42 | kcat -P -b "$B" -t "$topic" -p 0
@@ -203,6 +220,7 @@ else
     skip refusal "no contracts here"
     skip quarantine "no contracts here"
 fi
+step transactions transactions
 step group-join group_join
 step group-rebalance group_rebalance
 step group-consume group_consume
@@ -210,3 +228,4 @@ step group-node-killed group_killed
 step group-leave group_leave
 step group-commits group_commits
 skip admin-groups "it cannot list or delete groups"
+skip new-protocol "it has only the classic protocol of groups"

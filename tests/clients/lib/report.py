@@ -17,6 +17,8 @@ STEPS = {
     "signed": "signed with our helper, accepted, verified; unsigned refused",
     "refusal": "a record that breaks its contract is refused, the others accepted alone",
     "quarantine": "a record that breaks its contract goes to quarantine: no error, the others are read in order",
+    "transactions": "records and a group's offset in transactions: committed, aborted, and of a producer that is fenced; "
+                    "read_committed shows the committed ones",
     "group-join": "a member of a group gets all partitions",
     "group-rebalance": "a second member joins and gets its share",
     "group-consume": "both read all that is sent",
@@ -24,6 +26,7 @@ STEPS = {
     "group-leave": "a member leaves, the other takes over",
     "group-commits": "committed offsets are the ends",
     "admin-groups": "the group listed, described, deleted",
+    "new-protocol": "a group of the new protocol (KIP-848): members join, share, read, leave and commit",
 }
 REGISTRY_STEPS = {
     "avro": "records written by the Avro serializer, which registers their schema, and read through another node",
@@ -40,9 +43,9 @@ KINDS = {"kafka": STEPS, "registry": REGISTRY_STEPS}
 COLUMNS = (
     ("codecs", ["codec-" + c for c in CODECS]), ("idempotent", ["idempotent"]), ("signed", ["signed"]),
     ("shows of a refusal", ["refusal"]),
-    ("quarantine", ["quarantine"]), ("by time", ["seek-time"]),
+    ("quarantine", ["quarantine"]), ("by time", ["seek-time"]), ("transactions", ["transactions"]),
     ("groups", ["group-join", "group-rebalance", "group-consume", "group-leave", "group-commits"]),
-    ("node killed", ["group-node-killed"]), ("administration", ["admin-topics", "admin-groups"]),
+    ("new groups", ["new-protocol"]), ("node killed", ["group-node-killed"]), ("administration", ["admin-topics", "admin-groups"]),
 )
 
 
@@ -102,7 +105,7 @@ def cell(result, steps):
 
 
 def extra(result):
-    """Steps that only this client has: acts of administration."""
+    """Steps that only this client has: acts of administration, frameworks."""
     return [s for s in result["steps"] if s not in STEPS]
 
 

@@ -12,6 +12,11 @@
 //   outcomes(topic, values) -> for each value, sent as one batch: null or what the client says of it
 //   member(topic, group, onRecord) -> an object with partitions(), close(); calls
 //                      onRecord(partition, offset, value) and commits as it goes
+//                      With a fourth argument, true, it speaks KIP-848.
+//   transactor(id, group, source) -> a producer with the transactional id, which it takes at begin() at the latest;
+//                      send(topic, values), commit(), abort(), close(), and take(): as a member of the group it reads
+//                      one record of source, and adds its offset to the transaction
+//   committed(topic, count) -> the first values of partition 0, as read_committed shows them
 //   groups() -> ids   group(id) -> [state, members]   offsets(id, topic) -> {partition: offset}
 //   removeGroup(id)    close()
 import assert from 'node:assert';
@@ -114,10 +119,57 @@ async function quarantine(client) {
   return 'no error for the producer; consumers read the good records, also from an empty offset on';
 }
 
+async function transactions(client) {
+  const [source, topic, group, name] = ['in', 'out', 'readers', 'writer'].map((n) => `${PREFIX}txn-${n}`);
+  await client.create(source, 1, {});
+  await client.create(topic, 1, {});
+  await client.produce(source, ['1', '2'].map((v) => ({key: null, value: Buffer.from(v), headers: []})), {partition: 0});
+  const first = await client.transactor(name, group, source);
+  for (const [values, end] of [[['a', 'b'], 'commit'], [['aborted'], 'abort']]) {
+    await first.begin();
+    await first.send(topic, values);
+    await first.take();
+    await first[end]();
+  }
+  await first.begin();
+  await first.send(topic, ['fenced']);
+  const second = await client.transactor(name);
+  await second.begin();
+  await second.send(topic, ['c']);
+  const said = await first.commit().then(() => null, steps.told);
+  check(said, 'the first producer is fenced');
+  await second.commit();
+  assert.deepStrictEqual((await client.committed(topic, 3)).map(String), ['a', 'b', 'c']);
+  await until(async () => (await client.offsets(group, source))[0] === 1, "the group's offset is the committed one", 20);
+  await Promise.race([Promise.allSettled([first.close(), second.close()]), steps.sleep(5000)]);
+  return said;
+}
+
+// What a consumer that runs by itself has read, one after the other.
+export function queue() {
+  const waiting = [];
+  return {
+    put: async (item) => { waiting.push(item); },
+    next: () => until(() => waiting.length, 'a record is read').then(() => waiting.shift()),
+  };
+}
+
+async function newProtocol(client) {
+  if (client.lacks['new-protocol']) throw new Skip(client.lacks['new-protocol']);
+  const group = new Group(client, true), said = [];
+  try {
+    for (const act of ['join', 'rebalance', 'consume', 'leave', 'commits']) said.push(await group[act]());
+  } finally {
+    for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
+  }
+  return said.join('; ');
+}
+
 // Two members of one group over six partitions, and what they have read.
 class Group {
-  constructor(client) {
-    Object.assign(this, {client, topic: PREFIX + 'group', id: PREFIX + 'readers'});
+  constructor(client, isNew = false) {
+    const name = PREFIX + (isNew ? 'new-' : '');
+    Object.assign(this, {client, isNew, topic: name + 'group', id: name + 'readers'});
     Object.assign(this, {seen: new Map(), sent: 0, members: []});
   }
 
@@ -125,7 +177,7 @@ class Group {
     this.members.push(await this.client.member(this.topic, this.id, (partition, offset, value) => {
       const places = this.seen.get(String(value)) ?? new Set();
       this.seen.set(String(value), places.add(`${partition}/${offset}`));
-    }));
+    }, this.isNew));
   }
 
   shares() {
@@ -258,6 +310,7 @@ export async function play(client) {
   await step('signed', () => signed(client));
   await step('refusal', () => refusal(client));
   await step('quarantine', () => quarantine(client));
+  await step('transactions', () => transactions(client));
   const group = new Group(client);
   await step('group-join', () => group.join());
   await step('group-rebalance', () => group.rebalance());
@@ -267,6 +320,7 @@ export async function play(client) {
   await step('group-commits', () => group.commits());
   await step('admin-groups', () => group.admin());
   for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
+  await step('new-protocol', () => newProtocol(client));
   await Promise.race([client.close(), steps.sleep(5000)]);
   process.exit(0); // some clients leave a timer behind
 }

@@ -12,6 +12,11 @@ A program's class has:
   outcomes(topic, values) -> for each value, sent as one batch: None or what the client says of it
   member(topic, group, on_record) -> an object with partitions(), close(); calls on_record(partition,
                     offset, value) from a thread of its own and commits as it goes
+                    With new_protocol=True it speaks KIP-848.
+  transactor(id, group=None, source=None) -> a producer that has taken the transactional id, with begin(),
+                    send(topic, values) (waits for them), commit(), abort(), close(), and take(): as a member
+                    of the group it reads one record of source, and adds its offset to the transaction
+  committed(topic, count) -> the first values of partition 0, as read_committed shows them
   groups() -> ids   group(id) -> (state, members)   offsets(id, topic) -> {partition: offset}
   delete_group(id)
 """
@@ -128,11 +133,52 @@ def quarantine(client):
     return "no error for the producer; consumers read the good records, also from an empty offset on"
 
 
+def transactions(client):
+    source, topic, group, name = (PREFIX + "txn-" + n for n in ("in", "out", "readers", "writer"))
+    client.create(source, 1, {})
+    client.create(topic, 1, {})
+    client.produce(source, [(None, v, [], None) for v in (b"1", b"2")], partition=0)
+    first = client.transactor(name, group, source)
+    for values, end in (([b"a", b"b"], first.commit), ([b"aborted"], first.abort)):
+        first.begin()
+        first.send(topic, values)
+        first.take()
+        end()
+    first.begin()
+    first.send(topic, [b"fenced"])
+    second, said = client.transactor(name), None
+    try:
+        first.commit()
+    except Exception as e:
+        said = f"{type(e).__name__}: {e}"
+    check(said, "the first producer is fenced")
+    second.begin()
+    second.send(topic, [b"c"])
+    second.commit()
+    got = client.committed(topic, 3)
+    check(got == [b"a", b"b", b"c"], f"what was committed is read, and nothing else: {got}")
+    until(lambda: client.offsets(group, source) == {0: 1}, "the group's offset is the committed one", 20)
+    first.close()
+    second.close()
+    return said
+
+
+def new_protocol(client):
+    if "new-protocol" in client.LACKS:
+        raise Skip(client.LACKS["new-protocol"])
+    group = Group(client, "new-", new_protocol=True)
+    try:
+        return "; ".join(act() for act in (group.join, group.rebalance, group.consume, group.leave, group.commits))
+    finally:
+        for member in group.members:
+            member.close()
+
+
 class Group:
     """Two members of one group over six partitions, and what they have read."""
 
-    def __init__(self, client):
-        self.client, self.topic, self.id = client, PREFIX + "group", PREFIX + "readers"
+    def __init__(self, client, name="", **how):
+        self.client, self.topic, self.id, self.how = client, f"{PREFIX}{name}group", f"{PREFIX}{name}readers", how
         self.lock, self.seen, self.sent, self.members = threading.Lock(), {}, [], []
 
     def on_record(self, partition, offset, value):
@@ -140,7 +186,7 @@ class Group:
             self.seen.setdefault(value, set()).add((partition, offset))
 
     def add(self):
-        self.members.append(self.client.member(self.topic, self.id, self.on_record))
+        self.members.append(self.client.member(self.topic, self.id, self.on_record, **self.how))
 
     def shares(self):
         return [sorted(m.partitions()) for m in self.members]
@@ -247,6 +293,7 @@ def play(client):
     step("signed")(lambda: signed(client))
     step("refusal")(lambda: refusal(client))
     step("quarantine")(lambda: quarantine(client))
+    step("transactions")(lambda: transactions(client))
     group = Group(client)
     for name, act in (("group-join", group.join), ("group-rebalance", group.rebalance),
                       ("group-consume", group.consume), ("group-node-killed", group.node_killed),
@@ -258,3 +305,4 @@ def play(client):
             step(name)(act)
     for member in group.members:
         member.close()
+    step("new-protocol")(lambda: new_protocol(client))

@@ -13,6 +13,7 @@ static int members_n, sent;
 static atomic_int places, distinct; /* records read: all, and how many of those sent */
 static atomic_bool *seen;
 static const char *topic, *group;
+static bool new_protocol;
 
 static void *consume(void *arg)
 {
@@ -47,12 +48,14 @@ static void add_member(void)
                            group,
                            "auto.offset.reset",
                            "earliest",
-                           "session.timeout.ms",
+                           "auto.commit.interval.ms",
+                           "500",
+                           "group.protocol",
+                           new_protocol ? "consumer" : "classic",
+                           new_protocol ? NULL : "session.timeout.ms", /* there the node's to say */
                            "6000",
                            "heartbeat.interval.ms",
                            "1000",
-                           "auto.commit.interval.ms",
-                           "500",
                            NULL};
     struct member *m = &members[members_n++];
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
@@ -122,8 +125,8 @@ static double since(int64_t began_ms)
 
 bool step_join(struct told *t)
 {
-    topic = name_of("group");
-    group = name_of("readers");
+    topic = name_of(new_protocol ? "new-group" : "group");
+    group = name_of(new_protocol ? "new-readers" : "readers");
     seen = calloc(RECORDS_MAX, sizeof(*seen));
     if (!create_topic(t, topic, PARTITIONS, "min.insync.replicas", "2"))
         return false;
@@ -227,6 +230,17 @@ bool step_commits(struct told *t)
         return false;
     snprintf(t->text, DETAIL, "every partition is committed up to its end");
     return true;
+}
+
+bool step_new_protocol(struct told *t)
+{
+    memset(members, 0, sizeof(members));
+    sent = places = distinct = 0;
+    new_protocol = true;
+    bool good =
+        step_join(t) && step_rebalance(t) && step_consume(t) && step_leave(t) && step_commits(t);
+    close_members();
+    return good;
 }
 
 static bool listed(void *arg)

@@ -72,6 +72,7 @@ int main(void)
     step("signed", step_signed, "");
     step("refusal", step_refusal, "");
     step("quarantine", step_quarantine, "");
+    step("transactions", step_transactions, "");
     step("group-join", step_join, "");
     step("group-rebalance", step_rebalance, "");
     step("group-consume", step_consume, "");
@@ -80,5 +81,6 @@ int main(void)
     step("group-commits", step_commits, "");
     step("admin-groups", step_admin_groups, "");
     close_members();
+    step("new-protocol", step_new_protocol, "");
     return 0;
 }

@@ -77,6 +77,9 @@ bool group_members(struct told *t, const char *group, int *members, char *state,
 bool delete_group(struct told *t, const char *group);
 bool committed(struct told *t, const char *group, const char *topic, int64_t offsets[PARTITIONS]);
 
+/* transactions.c */
+bool step_transactions(struct told *t);
+
 /* group.c */
 bool step_join(struct told *t);
 bool step_rebalance(struct told *t);
@@ -85,6 +88,7 @@ bool step_killed(struct told *t);
 bool step_leave(struct told *t);
 bool step_commits(struct told *t);
 bool step_admin_groups(struct told *t);
+bool step_new_protocol(struct told *t);
 void close_members(void);
 
 #endif

@@ -1,5 +1,5 @@
 // @platformatic/kafka: each step as an application does it with this client (../README.md).
-import {play} from '../lib/scenes.mjs';
+import {play, queue} from '../lib/scenes.mjs';
 import {BOOTSTRAP, check, load, login, sleep, told} from '../lib/steps.mjs';
 
 // What it throws from its own callbacks would end the process.
@@ -73,10 +73,11 @@ const client = {
   },
 
   // A stream that has met an error is over, and so is its consumer: an application makes new ones.
-  async member(topic, groupId, onRecord) {
+  async member(topic, groupId, onRecord, isNew) {
     let consumer, closed = false;
     const open = async () => {
-      consumer = new Consumer({...base, groupId, sessionTimeout: 6000, heartbeatInterval: 1000, rebalanceTimeout: 10000});
+      consumer = new Consumer({...base, groupId, rebalanceTimeout: 10000,
+        ...isNew ? {groupProtocol: 'consumer'} : {sessionTimeout: 6000, heartbeatInterval: 1000}});
       const mine = consumer;
       const again = async (e) => {
         console.error('member:', told(e));
@@ -101,6 +102,28 @@ const client = {
       close: async () => { closed = true; await consumer?.close(true); },
     };
   },
+
+  async transactor(transactionalId, groupId, source) {
+    const producer = new Producer({...base, transactionalId, idempotent: true});
+    const consumer = groupId && new Consumer({...base, groupId, maxWaitTime: 300}), read = queue();
+    let txn;
+    if (consumer)
+      (await consumer.consume({topics: [source], mode: MessagesStreamModes.EARLIEST, autocommit: false})).on('data', read.put);
+    return {
+      begin: async () => { txn = await producer.beginTransaction(); },
+      send: (topic, values) => txn.send({messages: values.map((value) => ({topic, value: Buffer.from(value)}))}),
+      async take() {
+        const message = await read.next();
+        await txn.addConsumer(consumer);
+        await txn.addOffset(message);
+      },
+      commit: () => txn.commit(),
+      abort: () => txn.abort(),
+      close: () => Promise.all([producer.close(), consumer?.close(true)]),
+    };
+  },
+
+  committed: async (topic, count) => (await client.read(topic, 0, count)).map((r) => r.value), // its default
 
   groups: async () => [...(await admin.listGroups()).keys()],
 

@@ -60,7 +60,9 @@ func (c *conversation) Begin(user, password, authzID string) error {
 
 type client struct{ admin sarama.ClusterAdmin }
 
-func (client) Lacks() map[string]string { return nil }
+func (client) Lacks() map[string]string {
+	return map[string]string{"new-protocol": "it has only the classic protocol of groups"}
+}
 
 func pointers(config map[string]string) map[string]*string {
 	values := map[string]*string{}

@@ -206,10 +206,23 @@ func quarantine(c Client) string {
 type group struct {
 	c         Client
 	topic, id string
+	member    joins
 	members   []Member
 	sent      int
 	mutex     sync.Mutex
 	seen      map[string]map[string]bool // value: places
+}
+
+type joins func(topic, group string, onRecord func(partition int32, offset int64, value []byte)) Member
+
+func newGroup(c Client, name string, member joins) *group {
+	return &group{c: c, topic: name + "group", id: name + "readers", member: member, seen: map[string]map[string]bool{}}
+}
+
+func (g *group) close() {
+	for len(g.members) > 0 {
+		g.pop()
+	}
 }
 
 func (g *group) onRecord(partition int32, offset int64, value []byte) {
@@ -255,7 +268,7 @@ func (g *group) has(members int) {
 
 func (g *group) add(what string) time.Duration {
 	began := time.Now()
-	g.members = append(g.members, g.c.Member(g.topic, g.id, g.onRecord))
+	g.members = append(g.members, g.member(g.topic, g.id, g.onRecord))
 	Until(g.sharedOut, what, patience)
 	return time.Since(began)
 }
@@ -373,7 +386,8 @@ func Play(c Client) {
 	Step("signed", "", "", func() string { return signed(c) })
 	Step("refusal", "", "", func() string { return refusal(c) })
 	Step("quarantine", "", "", func() string { return quarantine(c) })
-	g := &group{c: c, topic: Prefix + "group", id: Prefix + "readers", seen: map[string]map[string]bool{}}
+	Step("transactions", "", "", func() string { return transactions(c) })
+	g := newGroup(c, Prefix, c.Member)
 	Step("group-join", "", "", g.join)
 	Step("group-rebalance", "", "", g.rebalance)
 	Step("group-consume", "", "", g.consume)
@@ -381,7 +395,6 @@ func Play(c Client) {
 	Step("group-leave", "", "", g.leave)
 	Step("group-commits", "", "", g.commits)
 	Step("admin-groups", "", "", g.admin)
-	for len(g.members) > 0 {
-		g.pop()
-	}
+	g.close()
+	Step("new-protocol", "", "", func() string { return newProtocol(c) })
 }

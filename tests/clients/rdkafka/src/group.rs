@@ -13,6 +13,10 @@ use std::time::{Duration, Instant};
 
 const PARTITIONS: i32 = 6;
 
+const CLASSIC: Words = &[("session.timeout.ms", "6000"), ("heartbeat.interval.ms", "1000")];
+const NEW: Words = &[("group.protocol", "consumer")];
+
+type Words = &'static [(&'static str, &'static str)];
 type Seen = Arc<Mutex<HashMap<Vec<u8>, HashSet<(i32, i64)>>>>;
 
 /// A consumer in a thread of its own; commits as it goes.
@@ -23,15 +27,9 @@ struct Member {
 }
 
 impl Member {
-    fn new(topic: &str, group: &str, seen: Seen) -> Outcome<Member> {
-        let consumer: BaseConsumer<Login> = config(&[
-            ("group.id", group),
-            ("auto.offset.reset", "earliest"),
-            ("enable.auto.commit", "false"),
-            ("session.timeout.ms", "6000"),
-            ("heartbeat.interval.ms", "1000"),
-        ])
-        .create_with_context(Login)?;
+    fn new(topic: &str, group: &str, seen: Seen, protocol: Words) -> Outcome<Member> {
+        let words = [("group.id", group), ("auto.offset.reset", "earliest"), ("enable.auto.commit", "false")];
+        let consumer: BaseConsumer<Login> = config(&[&words[..], protocol].concat()).create_with_context(Login)?;
         consumer.subscribe(&[topic])?;
         let (mine, ended) = (Arc::new(Mutex::new(Vec::new())), Arc::new(AtomicBool::new(false)));
         let (own, end) = (mine.clone(), ended.clone());
@@ -70,6 +68,7 @@ struct Group<'a> {
     kafka: &'a Kafka,
     topic: String,
     id: String,
+    protocol: Words,
     members: Vec<Member>,
     seen: Seen,
     sent: usize,
@@ -91,7 +90,7 @@ impl Group<'_> {
 
     fn add(&mut self, what: &str) -> Outcome<f32> {
         let began = Instant::now();
-        self.members.push(Member::new(&self.topic, &self.id, self.seen.clone())?);
+        self.members.push(Member::new(&self.topic, &self.id, self.seen.clone(), self.protocol)?);
         self.shared_out(what)?;
         Ok(began.elapsed().as_secs_f32())
     }
@@ -180,7 +179,7 @@ impl Group<'_> {
 
 pub fn play(kafka: &Kafka) {
     let (topic, id) = (prefixed("group"), prefixed("readers"));
-    let mut g = Group { kafka, topic, id, members: Vec::new(), seen: Seen::default(), sent: 0 };
+    let mut g = Group { kafka, topic, id, protocol: CLASSIC, members: Vec::new(), seen: Seen::default(), sent: 0 };
     step("group-join", json!({}), || g.join());
     step("group-rebalance", json!({}), || g.rebalance());
     step("group-consume", json!({}), || g.consume());
@@ -188,5 +187,9 @@ pub fn play(kafka: &Kafka) {
     step("group-leave", json!({}), || g.leave());
     step("group-commits", json!({}), || g.commits());
     step("admin-groups", json!({}), || g.administer());
+    g.members.into_iter().for_each(Member::close);
+    let (topic, id) = (prefixed("new-group"), prefixed("new-readers"));
+    let mut g = Group { kafka, topic, id, protocol: NEW, members: Vec::new(), seen: Seen::default(), sent: 0 };
+    step("new-protocol", json!({}), || Ok([g.join()?, g.rebalance()?, g.consume()?, g.leave()?, g.commits()?].join("; ")));
     g.members.into_iter().for_each(Member::close);
 }

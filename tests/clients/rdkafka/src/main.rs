@@ -3,6 +3,7 @@ mod group;
 mod kafka;
 mod login;
 mod steps;
+mod transactions;
 #[path = "../../../../governance/clients/rust/writ_sign.rs"]
 mod writ_sign;
 
@@ -167,6 +168,7 @@ fn main() -> Outcome<()> {
         step("refusal", json!({}), || refusal(&kafka));
         step("quarantine", json!({}), || quarantine(&kafka));
     }
+    step("transactions", json!({}), || transactions::play(&kafka));
     group::play(&kafka);
     Ok(())
 }
