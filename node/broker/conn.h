@@ -27,10 +27,12 @@ struct conn {
     struct request_row *first, *last; /* requests whose answers are not sent, in order */
     uint32_t pending;
     struct fetch_session *session; /* owned; NULL: none */
-    struct quota_payer payer;      /* quotas.h */
-    struct deadline rest;          /* until then it is not read from */
-    struct rights *rights;         /* owned; NULL: nothing was asked for yet (rights.c) */
-    bool closing;                  /* EFFECT_CLOSE was given: nothing more is sent */
+    uint32_t sent_on;         /* answers that named a nearer replica (kafka/fetch_nearest.c), */
+    int64_t sent_on_until_ms; /* counted until then */
+    struct quota_payer payer; /* quotas.h */
+    struct deadline rest;     /* until then it is not read from */
+    struct rights *rights;    /* owned; NULL: nothing was asked for yet (rights.c) */
+    bool closing;             /* EFFECT_CLOSE was given: nothing more is sent */
     bool pumping;
 };
 

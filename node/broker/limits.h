@@ -52,6 +52,11 @@ enum {
     BROKER_CONSUMER_SESSIONS_BYTES = 64 << 20,
     /* So long after a consumer's Fetch a follower asks to be told each high watermark at once. */
     BROKER_READERS_MS = 10000,
+    /* A consumer that is sent to its rack so often within the first time does not get there: the
+     * leader serves it for the second. */
+    BROKER_SENT_ON_MAX = 20,
+    BROKER_SENT_ON_MS = 10000,
+    BROKER_SENT_ON_REST_MS = 60000,
     /* Longest wait for the catalogue's answer. */
     BROKER_CATALOGUE_WAIT_MAX_MS = 30000,
     /* DescribeQuorum waits this long for the controller. */

@@ -37,5 +37,7 @@ void fetch_begin_following(struct broker *b, struct fetch_part *part, const stru
                            int32_t index);
 /* True: the consumer is not served here, but sent on. */
 bool fetch_send_on(const struct broker *b, struct fetch_part *part);
+/* An answer of this node as leader sends the connection's consumer on. */
+void fetch_count_sent_on(const struct broker *b, struct conn *c);
 
 #endif

@@ -139,6 +139,7 @@ static void fetch_send(struct broker *b, struct request_row *row, const struct w
 static void fetch_count(struct broker *b, const struct fetch_work *work, struct conn *c)
 {
     uint64_t bytes = 0;
+    bool sent_on = false;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         const struct fetch_part *part = &work->part[i];
         if (work->follower >= 0) {
@@ -154,8 +155,11 @@ static void fetch_count(struct broker *b, const struct fetch_work *work, struct 
         if (part->partition && !part->partition->lead)
             b->metrics.follower_bytes_out += part->range.size_bytes;
         b->metrics.sent_on += part->sent_on;
+        sent_on |= part->sent_on && part->partition && part->partition->lead;
         bytes += part->range.size_bytes;
     }
+    if (sent_on)
+        fetch_count_sent_on(b, c);
     if (bytes)
         quotas_charge(b, c, QUOTA_FETCH, bytes);
 }

@@ -38,13 +38,30 @@ static bool keeps_up(const struct broker *b, const struct partition *p, int32_t 
     return false;
 }
 
+/* A client that does not know the node, or does not reach it, asks here again at once, for minutes
+ * (aiokafka), and would get no record meanwhile. */
+void fetch_count_sent_on(const struct broker *b, struct conn *c)
+{
+    if (b->now_ms >= c->sent_on_until_ms) {
+        c->sent_on = 0;
+        c->sent_on_until_ms = b->now_ms + BROKER_SENT_ON_MS;
+    }
+    if (++c->sent_on == BROKER_SENT_ON_MAX)
+        c->sent_on_until_ms = b->now_ms + BROKER_SENT_ON_REST_MS;
+}
+
+static bool does_not_go(const struct broker *b, const struct conn *c)
+{
+    return c->sent_on >= BROKER_SENT_ON_MAX && b->now_ms < c->sent_on_until_ms;
+}
+
 /* -1: this node. Whether an offset is out of range is the leader's to say. */
 static int32_t nearest_follower(const struct broker *b, const struct fetch_part *part)
 {
     const struct wire_fetch_request *req = part->row->request;
     const struct partition *p = part->partition;
     if (b->view->level < VIEW_LEVEL_ONCE || start_told(p) < 0 || part->offset < p->start_wish ||
-        part->offset > p->high_watermark ||
+        part->offset > p->high_watermark || does_not_go(b, part->row->conn) ||
         stands_in(view_node_by_id(b->view, b->config.node_id), req->rack_id))
         return -1;
     for (int32_t i = 0; i < p->view->replicas_n; i++) {

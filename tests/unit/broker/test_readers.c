@@ -254,6 +254,19 @@ static void test_sent_to_its_rack(void **state)
     trio_free(t);
 }
 
+static void test_who_does_not_go_is_served(void **state)
+{
+    (void)state;
+    uint64_t at[4];
+    struct trio *t = racks(13, at);
+    for (int i = 0; i < BROKER_SENT_ON_MAX; i++)
+        assert_sent_to(from(t, at[1], "b", 0), 2);
+    assert_served(from(t, at[1], "b", 0));
+    trio_run_ms(t, BROKER_SENT_ON_REST_MS);
+    assert_sent_to(from(t, at[1], "b", 0), 2);
+    trio_free(t);
+}
+
 static void test_not_to_older_nodes(void **state)
 {
     (void)state;
@@ -399,6 +412,7 @@ int main(void)
         cmocka_unit_test(test_session_is_its_connections),
         cmocka_unit_test(test_sessions_are_bounded),
         cmocka_unit_test(test_sent_to_its_rack),
+        cmocka_unit_test(test_who_does_not_go_is_served),
         cmocka_unit_test(test_not_to_older_nodes),
         cmocka_unit_test(test_follower_shows_only_what_is_replicated),
         cmocka_unit_test(test_follower_is_told_at_once),
