@@ -98,8 +98,12 @@ static void init_transactional(struct broker *b, struct request_row *row)
     struct txn_init *init = row->work;
     struct coordinator *c;
     struct txn_call call;
-    int16_t error = transaction_call(b, row, req->transactional_id, req->producer_id,
-                                     req->producer_epoch, &c, &call);
+    /* No producer has the id 0. @platformatic/kafka says so that it has none: each new instance
+     * would seem to repeat the last one's request, get its epoch, and lose records as duplicates.
+     */
+    bool none = req->producer_id == 0;
+    int16_t error = transaction_call(b, row, req->transactional_id, none ? -1 : req->producer_id,
+                                     none ? (int16_t)-1 : req->producer_epoch, &c, &call);
     if (!error && (req->producer_id < 0) != (req->producer_epoch < 0))
         error = WIRE_E_INVALID_REQUEST;
     if (!error)

@@ -290,6 +290,77 @@ static void test_fencing(void **state)
     world_free(w);
 }
 
+static void test_id_zero_is_none(void **state)
+{
+    (void)state;
+    struct world *w = open_world(3);
+    struct app other = producer(w, "other"), first = {w, other.conn, .id = "a"}, second = first;
+    assert_int_equal(init(&first, 60000, true), 0);
+    assert_int_equal(init(&second, 60000, true), 0);
+    assert_int_equal(second.epoch, first.epoch + 1);
+    world_free(w);
+}
+
+static void fetch_committed(struct world *w, uint64_t conn, int64_t offset, int32_t max_bytes)
+{
+    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
+    struct wire_fetch_request_topic t = {
+        .topic = SLICE_LIT(T), .partitions = &p, .partitions_n = 1};
+    struct wire_fetch_request req = wire_fetch_request_default;
+    p.fetch_offset = offset;
+    p.partition_max_bytes = max_bytes;
+    req.topics = &t;
+    req.topics_n = req.min_bytes = req.isolation_level = 1;
+    req.max_wait_ms = 30000;
+    world_send(w, conn, WIRE_FETCH, 12, &req);
+}
+
+static int64_t list_committed(struct world *w, uint64_t conn, int64_t timestamp)
+{
+    struct wire_list_offsets_request_partition p = {.current_leader_epoch = -1,
+                                                    .timestamp = timestamp};
+    struct wire_list_offsets_request_topic t = {SLICE_LIT(T), &p, 1};
+    struct wire_list_offsets_request req = {
+        .replica_id = -1, .isolation_level = 1, .topics = &t, .topics_n = 1};
+    const struct wire_list_offsets_response *r = world_call(w, conn, WIRE_LIST_OFFSETS, 7, &req);
+    return r->topics[0].partitions[0].offset;
+}
+
+/* Who reads committed records waits behind an open transaction, and is told of the aborted ones
+ * within what it gets, not of all that follow. */
+static void test_readers_wait(void **state)
+{
+    (void)state;
+    struct world *w = open_world(3);
+    struct app p = producer(w, "a");
+    uint64_t c = world_connect(w);
+    fetch_committed(w, c, 0, 1 << 20);
+    write_to(&p, 0, "open");
+    client_produce_text(w, p.conn, T, 0, "behind it");
+    world_run_ms(w, 100);
+    assert_null(world_poll(w, c));
+    assert_int_equal(list_committed(w, p.conn, -1), 0);
+    assert_int_equal(list_committed(w, p.conn, 0), -1);
+    assert_int_equal(list_committed(w, p.conn, -3), -1);
+    assert_int_equal(end(&p, false), 0);
+    world_run_ms(w, 100);
+    const struct wire_fetch_response *r = world_poll(w, c);
+    assert_non_null(r);
+    assert_int_equal(r->responses[0].partitions[0].last_stable_offset, 3);
+    assert_int_equal(r->responses[0].partitions[0].aborted_transactions_n, 1);
+    assert_int_equal(list_committed(w, p.conn, 0), 0);
+    for (int i = 0; i < 3; i++) {
+        write_to(&p, 0, "aborted");
+        assert_int_equal(end(&p, false), 0);
+    }
+    world_run_ms(w, 100);
+    fetch_committed(w, c, 5, 1);
+    r = world_receive(w, c);
+    assert_int_equal(r->responses[0].partitions[0].aborted_transactions_n, 1);
+    assert_int_equal(r->responses[0].partitions[0].aborted_transactions[0].first_offset, 5);
+    world_free(w);
+}
+
 static void test_late_end_by_an_older_connection(void **state)
 {
     (void)state;
@@ -504,6 +575,8 @@ int main(void)
         cmocka_unit_test(test_all_or_nothing),
         cmocka_unit_test(test_only_what_was_added),
         cmocka_unit_test(test_fencing),
+        cmocka_unit_test(test_id_zero_is_none),
+        cmocka_unit_test(test_readers_wait),
         cmocka_unit_test(test_late_end_by_an_older_connection),
         cmocka_unit_test(test_time_out),
         cmocka_unit_test(test_crash_between_transactions),
