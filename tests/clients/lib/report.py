@@ -50,7 +50,7 @@ COLUMNS = (
 
 
 def record(path, results, args):
-    """Puts these results into the file; those of clients that did not run stay."""
+    """Puts these results into the file; those of clients and steps that did not run stay."""
     old = {}
     if os.path.exists(path):
         with open(path, encoding="utf-8") as f:
@@ -65,6 +65,9 @@ def record(path, results, args):
             for line in result["steps"].values():
                 line.pop("topic", None)
                 line.pop("codec", None)
+            if args.steps and name in old:
+                old[name]["steps"].update(result["steps"])
+                continue
             logins = old.get(name, {}).get("logins", {})
             old[name] = dict(result, date=today, records="short" if args.short else "whole", logins=logins)
     with open(path, "w", encoding="utf-8") as f:
