@@ -139,9 +139,10 @@ async function transactions(client) {
   const said = await first.commit().then(() => null, steps.told);
   check(said, 'the first producer is fenced');
   await second.commit();
-  assert.deepStrictEqual((await client.committed(topic, 3)).map(String), ['a', 'b', 'c']);
   await until(async () => (await client.offsets(group, source))[0] === 1, "the group's offset is the committed one", 20);
   await Promise.race([Promise.allSettled([first.close(), second.close()]), steps.sleep(5000)]);
+  const got = (await client.committed(topic, 3)).join();
+  check(got === 'a,b,c', `what was committed is read, and nothing else: ${got}`);
   return said;
 }
 

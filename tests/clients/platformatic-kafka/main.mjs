@@ -76,8 +76,8 @@ const client = {
   async member(topic, groupId, onRecord, isNew) {
     let consumer, closed = false;
     const open = async () => {
-      consumer = new Consumer({...base, groupId, rebalanceTimeout: 10000,
-        ...isNew ? {groupProtocol: 'consumer'} : {sessionTimeout: 6000, heartbeatInterval: 1000}});
+      consumer = new Consumer({...base, groupId,
+        ...isNew ? {groupProtocol: 'consumer'} : {sessionTimeout: 6000, heartbeatInterval: 1000, rebalanceTimeout: 10000}});
       const mine = consumer;
       const again = async (e) => {
         console.error('member:', told(e));
