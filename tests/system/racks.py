@@ -3,6 +3,7 @@ import subprocess
 import threading
 
 from cluster import Cluster
+
 from node import wait
 
 
