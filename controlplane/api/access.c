@@ -13,16 +13,6 @@ static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
            (need.resource == ACCESS_CLUSTER || !x->view->access);
 }
 
-const struct access_bounds *api_bounds(const struct api_ctx *x)
-{
-    static const struct access_bounds nothing = {.role = ACCESS_ROLE_NONE};
-    if (x->caller.via != CALLER_NAMED_TOKEN)
-        return NULL;
-    const struct view_token *t =
-        x->token ? x->token : view_token_by_name(x->view, slice_str(x->caller.token));
-    return t ? &t->bounds : &nothing;
-}
-
 static bool is_allowed(const struct api_ctx *x, struct access_need need, struct slice name)
 {
     struct access_question q = {.principal = x->principal,

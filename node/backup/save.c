@@ -3,6 +3,7 @@
  * is there, so a run may be killed at any moment. */
 #include "backup/backup.h"
 #include "backup/parts.h"
+#include "backup/undecided.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
@@ -15,7 +16,6 @@
 enum {
     RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
     AGAIN_MAX = 5,
-    OPEN_WAIT_MS = 20 * 60000, /* for a transaction: longer than they may take by default */
 };
 
 struct save {
@@ -162,22 +162,6 @@ static int begin_anew(struct save *s, struct manifest_partition *p, int64_t *fir
     return 0;
 }
 
-/* Behind an open transaction may lie committed ones, whose groups' offsets are saved already. */
-static int wait_for_open(struct save *s, const struct manifest_topic *t, size_t number,
-                         int64_t offset, struct err *err)
-{
-    if (s->open_since_ms == 0) {
-        s->open_since_ms = clock_monotonic_ms();
-        (void)fprintf(stderr, "%s/%zu: waiting for the transaction that is open at offset %lld.\n",
-                      t->name, number, (long long)offset);
-    }
-    if (clock_monotonic_ms() - s->open_since_ms < OPEN_WAIT_MS)
-        return 0;
-    return err_set(err, ERR_CONFLICT,
-                   "the transaction at offset %lld does not end: abort it (kafka-transactions)",
-                   (long long)offset);
-}
-
 static int read_on(struct save *s, const struct manifest_topic *t, size_t number, int64_t *first,
                    int64_t *next, struct err *err)
 {
@@ -187,7 +171,7 @@ static int read_on(struct save *s, const struct manifest_topic *t, size_t number
     if (rc == ERR_LIMIT)
         return skip_deleted(s, t, number, first, next, err);
     if (rc == 0 && records_are_undecided(got, *next))
-        return wait_for_open(s, t, number, *next, err);
+        return undecided_wait(&s->open_since_ms, t->name, number, *next, err);
     s->open_since_ms = 0;
     struct manifest_partition *p = &t->partition[number];
     if (rc == 0 && s->k.purged_offset != s->purged &&
