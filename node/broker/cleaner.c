@@ -1,6 +1,7 @@
 /* One round at a time. All partitions that are due are put in a line, the dirtiest first, and each
  * has its turn before the line is made anew. */
 #include "broker/cleaner.h"
+#include "broker/rebuild.h"
 #include "broker/stable.h"
 
 #include "base/log.h"
@@ -145,6 +146,12 @@ static void begin(struct broker *b, struct partition *p)
     struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
     if (!need.supersedes && !need.purges)
         return;
+    /* A start goes on from the note, and would wait for ever for a marker that has gone. */
+    if (p->noted_offset < need.end)
+        rebuild_note(b, p);
+    /* Their records are gone, and the journal has that before any later note. */
+    if (p->outcomes)
+        txn_aborted_trim(txn_outcomes_aborted(p->outcomes), plog_cleaned_offset(p->log));
     uint64_t memory = b->config.compaction_memory_bytes;
     struct clean_means means = {
         .memory_bytes = memory ? memory : BROKER_CLEAN_MEMORY_BYTES,

@@ -13,6 +13,7 @@ void txn_aborted_free(struct txn_aborted *a)
 {
     mem_free(a->item);
     mem_free(a->index);
+    mem_free(a->left_out);
     *a = (struct txn_aborted){0};
 }
 
@@ -38,13 +39,33 @@ void txn_aborted_add(struct txn_aborted *a, const struct txn_abort *abort)
     a->item[a->n++] = *abort;
 }
 
+static void leave_out(struct txn_aborted *a, int64_t marker_offset)
+{
+    MEM_ROOM(a->left_out, a->left_out_n, a->left_out_cap, 4);
+    a->left_out[a->left_out_n++] = marker_offset;
+}
+
+/* One from before the last list, which did not have it. */
+static void add_left_out(struct txn_aborted *a, const struct txn_abort *abort)
+{
+    size_t at = first_from(a, abort->marker_offset);
+    if (at < a->n && a->item[at].marker_offset == abort->marker_offset)
+        return;
+    MEM_ROOM(a->item, a->n, a->cap, 8);
+    memmove(a->item + at + 1, a->item + at, (a->n++ - at) * sizeof *a->item);
+    a->item[at] = *abort;
+    leave_out(a, abort->marker_offset);
+}
+
 void txn_aborted_add_list(struct txn_aborted *a, struct slice list)
 {
-    for (size_t at = 0; at + ITEM_BYTES <= list.n; at += ITEM_BYTES)
-        txn_aborted_add(a, &(struct txn_abort){(int64_t)be64_get(list.p + at),
-                                               (int64_t)be64_get(list.p + at + 8),
-                                               (int64_t)be64_get(list.p + at + 16),
-                                               (int64_t)be64_get(list.p + at + 24)});
+    for (size_t at = 0; at + ITEM_BYTES <= list.n; at += ITEM_BYTES) {
+        struct txn_abort abort = {
+            (int64_t)be64_get(list.p + at), (int64_t)be64_get(list.p + at + 8),
+            (int64_t)be64_get(list.p + at + 16), (int64_t)be64_get(list.p + at + 24)};
+        bool late = a->index_n && abort.marker_offset < a->index[a->index_n - 1];
+        (late ? add_left_out : txn_aborted_add)(a, &abort);
+    }
 }
 
 /* A marker does not list its own transaction. */
@@ -53,9 +74,9 @@ static size_t first_unlisted(const struct txn_aborted *a)
     return a->index_n ? first_from(a, a->index[a->index_n - 1]) : 0;
 }
 
-void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list)
+static void put_items(const struct txn_aborted *a, size_t from, size_t to, struct bytes *list)
 {
-    for (size_t i = first_unlisted(a); i < a->n; i++) {
+    for (size_t i = from; i < to; i++) {
         bytes_add_be64(list, (uint64_t)a->item[i].producer_id);
         bytes_add_be64(list, (uint64_t)a->item[i].first_offset);
         bytes_add_be64(list, (uint64_t)a->item[i].marker_offset);
@@ -63,14 +84,34 @@ void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list)
     }
 }
 
+void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list)
+{
+    size_t first = first_unlisted(a);
+    for (size_t i = 0; i < a->left_out_n; i++) {
+        size_t at = first_from(a, a->left_out[i]);
+        if (at < first && a->item[at].marker_offset == a->left_out[i])
+            put_items(a, at, at + 1, list);
+    }
+    put_items(a, first, a->n, list);
+}
+
 void txn_aborted_due(const struct txn_aborted *a, struct bytes *list)
 {
     if (a->n - first_unlisted(a) >= TXN_INDEX_EVERY)
-        txn_aborted_unlisted(a, list);
+        put_items(a, first_unlisted(a), a->n, list);
 }
 
-void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset)
+void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset, struct slice list)
 {
+    size_t at = 0;
+    for (size_t i = first_unlisted(a); i < a->n; i++) {
+        int64_t listed = -1;
+        while (at + ITEM_BYTES <= list.n &&
+               (listed = (int64_t)be64_get(list.p + at + 16)) < a->item[i].marker_offset)
+            at += ITEM_BYTES;
+        if (listed != a->item[i].marker_offset)
+            leave_out(a, a->item[i].marker_offset);
+    }
     MEM_ROOM(a->index, a->index_n, a->index_cap, 4);
     a->index[a->index_n++] = marker_offset;
 }
@@ -80,6 +121,12 @@ void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset)
     a->n = first_from(a, end_offset);
     while (a->index_n && a->index[a->index_n - 1] >= end_offset)
         a->index_n--;
+    /* What is not behind a list any more is unlisted anyway. */
+    size_t kept = 0;
+    for (size_t i = 0; i < a->left_out_n; i++)
+        if (a->index_n && a->left_out[i] < a->index[a->index_n - 1])
+            a->left_out[kept++] = a->left_out[i];
+    a->left_out_n = kept;
 }
 
 void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset, int64_t cleaned_offset)
@@ -93,7 +140,11 @@ void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset, int64_t clean
         a->n -= gone;
         memmove(a->item, a->item + gone, a->n * sizeof *a->item);
     }
-    size_t gone = 0;
+    size_t kept = 0, gone = 0;
+    for (size_t i = 0; i < a->left_out_n; i++)
+        if (a->left_out[i] >= start_offset)
+            a->left_out[kept++] = a->left_out[i];
+    a->left_out_n = kept;
     while (gone < a->index_n && a->index[gone] < start_offset)
         gone++;
     a->index_n -= gone;

@@ -21,6 +21,10 @@ struct txn_aborted {
     size_t n, cap;
     int64_t *index; /* owned: offsets of the markers that have a list */
     size_t index_n, index_cap;
+    /* Owned: markers of those that a list has left out, because its leader had them compacted away
+     * and this replica has not. They stay in the note. */
+    int64_t *left_out;
+    size_t left_out_n, left_out_cap;
 };
 void txn_aborted_free(struct txn_aborted *a);
 
@@ -29,9 +33,9 @@ void txn_aborted_add(struct txn_aborted *a, const struct txn_abort *abort);
 void txn_aborted_add_list(struct txn_aborted *a, struct slice list);
 /* The list that the next marker is to carry; nothing while it is too short. */
 void txn_aborted_due(const struct txn_aborted *a, struct bytes *list);
-/* The same of any length. */
+/* The same of any length, and those that were left out. */
 void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list);
-void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset);
+void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset, struct slice list);
 
 void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset);
 /* Forgets those whose records are gone: below the log's start, or where this replica is compacted.

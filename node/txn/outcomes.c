@@ -180,7 +180,7 @@ void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int
 {
     struct writer *w = writer_heard(o, m->producer_id, now_ms);
     if (m->index.n)
-        txn_aborted_listed(&o->aborted, offset);
+        txn_aborted_listed(&o->aborted, offset, m->index);
     if (w->open && !m->commit)
         txn_aborted_add(&o->aborted, &(struct txn_abort){w->id, w->open->first_offset, offset,
                                                          o->first->first_offset});
@@ -386,7 +386,7 @@ bool txn_outcomes_decode(struct txn_outcomes *o, struct slice in, txn_list_at li
         struct slice listed = list(arg, offset);
         txn_aborted_add_list(&o->aborted, listed);
         if (listed.n)
-            txn_aborted_listed(&o->aborted, offset);
+            txn_aborted_listed(&o->aborted, offset, listed);
     }
     txn_aborted_add_list(&o->aborted, in);
     return true;

@@ -50,3 +50,12 @@ foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_a
 endforeach()
 add_test(NAME cluster_sim_exact COMMAND cluster_sim --exact --count 4 --quiet)
 set_tests_properties(cluster_sim_exact PROPERTIES TIMEOUT 900 LABELS "unit")
+
+# A compacted topic, likewise.
+target_sources(cluster_sim PRIVATE table.c table_check.c table_plant.c table_txn.c)
+foreach(name IN ITEMS cleaner_has_missed cleaner_segment_ms plog_clean_need plog_clean_begin clean_round_producer
+        clean_round_aborted wire_batch_rest plog_set_purged_offset)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_compact COMMAND cluster_sim --compact --count 3 --quiet)
+set_tests_properties(cluster_sim_compact PROPERTIES TIMEOUT 900 LABELS "unit")

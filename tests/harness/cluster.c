@@ -3,6 +3,8 @@
 #include "harness/cluster_impl.h"
 #include "harness/exact.h"
 #include "harness/exact_plant.h"
+#include "harness/table.h"
+#include "harness/table_plant.h"
 
 #include "base/log.h"
 #include "kafka/kafka.h"
@@ -118,6 +120,8 @@ static struct item item_pop(struct cluster *c)
 static void item_release(struct item *item)
 {
     admit_job_free(item->job);
+    if (item->work)
+        item->work->free(item->work);
     ask_free(item->ask);
     letter_free(item->letter);
     if (item->view)
@@ -165,8 +169,13 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
             cluster_between(c, 50, 4000));
         e->job = NULL;
         break;
-    case EFFECT_WORK: /* nobody logs in here */
-    case EFFECT_ADMIT:
+    case EFFECT_WORK:
+        cluster_push(
+            c, (struct item){.kind = ITEM_WORK, .node = n->at, .life = n->life, .work = e->work},
+            cluster_between(c, 500, 30000));
+        e->work = NULL;
+        break;
+    case EFFECT_ADMIT: /* nobody logs in here */
         break;
     case EFFECT_CATALOGUE:
         control_ask(c, n, e->request, ASK_BROKER);
@@ -236,6 +245,8 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     check_groups(c, n);
     if (c->exact)
         ledger_follow(c, n);
+    if (c->table)
+        table_follow(c, n);
     node_arm_tick(c, n);
 }
 
@@ -290,6 +301,8 @@ void node_start(struct cluster *c, struct sim_node *n)
         .max_request_bytes = 64 << 20,
         .fetch_max_bytes = 50 << 20,
         .replay_memory_bytes = 1 << 20,
+        .compaction_memory_bytes = n->at % 2 ? 0 : 400, /* 20 keys */
+        .compaction_step_bytes = 2000,
         .replica_lag_ms = 3000,
         .lease_checked = true,
         .replica_wait_ms = 200,
@@ -334,7 +347,8 @@ static bool everything_in_sync(struct cluster *c)
         if (!v || v->leader < 0 || v->isr_n < v->replicas_n)
             return false;
     }
-    return raft_is_whole(c) && ladder_is_in_sync(c) && (!c->exact || exact_is_in_sync(c));
+    return raft_is_whole(c) && ladder_is_in_sync(c) &&
+           ((!c->exact && !c->table) || exact_is_in_sync(c));
 }
 
 static bool falls_due(struct cluster *c, unsigned mean_ms, int64_t step_us)
@@ -494,6 +508,11 @@ static void play_node(struct cluster *c, struct sim_node *n, struct item *item)
                       &(struct event){.kind = EVENT_JUDGED, .id = item->job->id, .job = item->job});
         item->job = NULL;
         break;
+    case ITEM_WORK:
+        item->work->run(item->work);
+        cluster_event(c, n, &(struct event){.kind = EVENT_WORKED, .work = item->work});
+        item->work = NULL;
+        break;
     case ITEM_READ:
         cluster_event(c, n, &(struct event){.kind = EVENT_READ_DONE, .id = item->id});
         break;
@@ -552,6 +571,7 @@ static void play(struct cluster *c, struct item *item)
         if (!node_runs(c, n)) {
             struct item later = *item;
             item->job = NULL;
+            item->work = NULL;
             item->ask = NULL;
             item->letter = NULL;
             item->view = NULL;
@@ -616,6 +636,8 @@ static void cluster_open(struct cluster *c, const struct cluster_options *o)
     client_open_all(c);
     if (o->exact || (o->plant >= PLANT_EXACT_FIRST && o->plant < PLANT_EXACT_END))
         exact_open(c);
+    if (o->compact || (o->plant >= PLANT_TABLE_FIRST && o->plant < PLANT_TABLE_END))
+        table_open(c);
     for (int p = 0; p < PARTITIONS; p++)
         map_init(&c->history[p].batches, o->seed);
     for (int i = 0; i < c->nodes; i++) {
@@ -657,6 +679,7 @@ static void cluster_close(struct cluster *c)
     ladder_close(c);
     members_free_all(c);
     exact_free(c);
+    table_free(c);
     mem_free(c->ids);
     admit_scratch_free(c->scratch);
     arena_free(&c->arena);
@@ -677,15 +700,17 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
-        if (c->exact ? exact_is_whole(c, why, sizeof why)
-                     : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
-                           ladder_is_climbed(c, why, sizeof why) && check_whole(c, why, sizeof why))
+        if (c->table ? table_is_whole(c, why, sizeof why)
+            : c->exact
+                ? exact_is_whole(c, why, sizeof why)
+                : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
+                      ladder_is_climbed(c, why, sizeof why) && check_whole(c, why, sizeof why))
             break;
         if (c->now_us - healed_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);
     }
     result->end_ms = (c->now_us - healed_us) / 1000;
-    if (!result->violated)
+    if (!result->violated && !c->table)
         (c->exact ? ledger_check_end : check_end)(c);
     cluster_close(c);
     log_set_sink(NULL, NULL, LOG_ERROR);

@@ -2,6 +2,7 @@
  * away and gives them back. Producers: cluster_writer.c. */
 #include "harness/cluster_impl.h"
 #include "harness/exact.h"
+#include "harness/table.h"
 
 #include <stdio.h>
 
@@ -264,6 +265,10 @@ void client_tick(struct cluster *c)
     schemas_step(c);
     if (!c->topics_made)
         return;
+    if (c->table) {
+        table_tick(c);
+        return;
+    }
     if (c->exact) {
         exact_tick(c);
         return;

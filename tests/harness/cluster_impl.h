@@ -49,6 +49,7 @@ enum {
 enum item_kind {
     ITEM_DISK,
     ITEM_JUDGE,
+    ITEM_WORK,
     ITEM_READ,
     ITEM_TICK,
     ITEM_PUMP,    /* a connection has something to deliver, or its end to notice */
@@ -102,6 +103,7 @@ struct item {
     uint64_t life;
     uint64_t id;
     struct admit_job *job;
+    struct work *work;
     struct ask *ask;
     struct letter *letter;
     const struct view *view;
@@ -409,6 +411,7 @@ struct cluster {
     struct watcher watcher[COMMITTERS];
     struct consumer_group group[GROUPS];
     struct group_member member[MEMBERS];
+    struct table *table;       /* table.h; NULL: no compacted topic is played */
     struct sim_ladder *ladder; /* NULL: none is played */
     struct registrar registrar[REGISTRARS];
     struct exact *exact; /* exact.h; NULL: that is not played */

@@ -4,6 +4,7 @@
 #include "harness/cluster_plant.h"
 #include "harness/cluster_impl.h"
 #include "harness/exact_plant.h"
+#include "harness/table_plant.h"
 
 #include "broker/groups.h"
 #include "broker/quarantine.h"
@@ -74,6 +75,7 @@ const struct cluster_plant cluster_plants[] = {
     {PLANT_STALE_EPOCH_COMMITS, "KIP-1251", "any older epoch of a member commits"},
     {PLANT_CLASSIC_NOT_CALLED, "safety 29", "classic members of a new group are never called"},
     EXACT_PLANTS,
+    TABLE_PLANTS,
     {0},
 };
 

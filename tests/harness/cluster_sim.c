@@ -20,17 +20,18 @@
 struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
-    bool ladder;
+    bool ladder, compact;
     bool schemas, trace, twice, plants, quiet;
     bool exact;
 };
 
 static int usage(const char *what)
 {
-    fprintf(stderr,
-            "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
-            "[--nodes N] [--schemas] [--exact] [--trace] [--twice] [--plants] [--quiet]\n",
-            what);
+    fprintf(
+        stderr,
+        "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
+        "[--nodes N] [--schemas] [--exact] [--compact] [--trace] [--twice] [--plants] [--quiet]\n",
+        what);
     return 2;
 }
 
@@ -40,9 +41,9 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
         struct {
             const char *name;
             bool *to;
-        } flags[] = {{"--trace", &a->trace}, {"--schemas", &a->schemas}, {"--twice", &a->twice},
-                     {"--exact", &a->exact}, {"--ladder", &a->ladder},   {"--plants", &a->plants},
-                     {"--quiet", &a->quiet}};
+        } flags[] = {{"--trace", &a->trace},   {"--schemas", &a->schemas}, {"--twice", &a->twice},
+                     {"--exact", &a->exact},   {"--compact", &a->compact}, {"--ladder", &a->ladder},
+                     {"--plants", &a->plants}, {"--quiet", &a->quiet}};
         bool known = false;
         for (size_t k = 0; k < sizeof flags / sizeof flags[0]; k++)
             if (!strcmp(argv[i], flags[k].name))
@@ -74,6 +75,7 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
     o.plant = a->plant;
     o.trace = a->trace;
     o.exact = a->exact;
+    o.compact = a->compact;
     o.ladder = a->ladder || cluster_plant_is_of_ladder(a->plant);
     if (o.ladder) /* delays are as exact as clocks agree */
         o.clock_ms = o.drift_ppm = 0;
@@ -105,6 +107,9 @@ static void tell(const struct cluster_result *r, uint64_t seed)
            r->crashes, r->power_cuts, r->cuts, r->stalls, r->wipes, r->revokes, r->jumps,
            r->truncations, r->starts, r->ids, r->epochs, r->refused_probes, r->deletes, r->schemas,
            r->assignments, r->late_commits, r->retried, r->end_ms, r->hash);
+    if (r->compactions)
+        printf("  compactions %" PRIu64 ", replicas copied anew %" PRIu64 "\n", r->compactions,
+               r->recopies);
     fflush(stdout);
 }
 
@@ -147,7 +152,10 @@ int main(int argc, char **argv)
         }
         printf("seed %" PRIu64 " breaks a rule; play it again with: cluster_sim --seed %" PRIu64
                "%s --trace\n",
-               seed, seed, a.exact ? " --exact" : "");
+               seed, seed,
+               a.exact     ? " --exact"
+               : a.compact ? " --compact"
+                           : "");
     }
     if (a.plant)
         printf("plant %u: NOT found by %" PRIu64 " seeds\n", a.plant, a.count);
