@@ -61,12 +61,10 @@ int64_t clean_segment_ms(const struct clean_rules *rules)
     return most((rules->max_lag_ms - rules->min_lag_ms) / 2, least_ms);
 }
 
-static bool is_young(const struct plog *p, const struct log_segment *g,
-                     const struct clean_rules *rules, int64_t time_ms)
+static bool is_young(const struct log_segment *g, const struct clean_rules *rules, int64_t time_ms)
 {
     int64_t newest = g->max_timestamp < 0 ? g->appended_ms : g->max_timestamp;
-    return (g->spared && time_ms < p->store->spared.until_ms) ||
-           (rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms));
+    return rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms);
 }
 
 /* No truncation is on its way to the journal, which may take back what came before it. */
@@ -92,7 +90,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             clean_bytes += g->size;
             need.purges |=
                 g->horizon_ms && g->horizon_ms <= time_ms && g[1].base <= rules->purge_below;
-        } else if (is_young(p, g, rules, time_ms)) {
+        } else if (is_young(g, rules, time_ms)) {
             break;
         } else {
             need.dirty_bytes += g->size;
@@ -142,7 +140,8 @@ static void take_inputs(struct clean_round *r, const struct plog *p, int64_t end
                                            .size = g->size,
                                            .created_ms = g->created_ms,
                                            .appended_ms = g->appended_ms,
-                                           .horizon_ms = g->horizon_ms};
+                                           .horizon_ms = g->horizon_ms,
+                                           .spared = g->spared};
     }
 }
 
@@ -185,9 +184,11 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
     const struct clean_input *first = &r->input[o->first], *last = &r->input[r->at];
     char path[DISK_PATH_MAX];
     uint64_t before = 0;
+    bool spared = false;
     for (const struct clean_input *in = first; in <= last; in++) {
         ASSERT(log_segment_find(p, in->base, in->generation));
         before += in->size;
+        spared |= in->spared;
     }
     struct log_swap w = {.cleaned = p->cleaned,
                          .purged = most(p->purged, o->purged),
@@ -199,7 +200,8 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
                                      .appended_ms = last->appended_ms,
                                      .max_timestamp = o->max_timestamp,
                                      .max_offset = o->max_offset,
-                                     .horizon_ms = o->horizon_ms}};
+                                     .horizon_ms = o->horizon_ms,
+                                     .spared = spared}};
     /* Inputs are done in their order, so what is done stays done when the round ends early. */
     if (r->keys_end > r->from) {
         w.cleaned = most(w.cleaned, least(w.end, r->keys_end));

@@ -33,6 +33,7 @@ struct clean_input {
     int64_t base, end;
     uint32_t generation, size;
     int64_t created_ms, appended_ms, horizon_ms;
+    bool spared;
 };
 
 struct clean_aborted {

@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-enum { SWAP_BYTES = 80 };
+enum { SWAP_BYTES = 84 };
 
 static void swap_put(uint8_t *at, const struct log_swap *w)
 {
@@ -22,6 +22,7 @@ static void swap_put(uint8_t *at, const struct log_swap *w)
     be64_put(at + 56, (uint64_t)g->max_timestamp);
     be64_put(at + 64, (uint64_t)g->max_offset);
     be64_put(at + 72, (uint64_t)g->horizon_ms);
+    be32_put(at + 80, g->spared);
 }
 
 static struct log_swap swap_get(const uint8_t *at)
@@ -36,7 +37,8 @@ static struct log_swap swap_get(const uint8_t *at)
                                          .appended_ms = (int64_t)be64_get(at + 48),
                                          .max_timestamp = (int64_t)be64_get(at + 56),
                                          .max_offset = (int64_t)be64_get(at + 64),
-                                         .horizon_ms = (int64_t)be64_get(at + 72)}};
+                                         .horizon_ms = (int64_t)be64_get(at + 72),
+                                         .spared = be32_get(at + 80) != 0}};
 }
 
 /* A mark in one of the old segments is at the end of the last: all of them are stable. */

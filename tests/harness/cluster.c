@@ -306,7 +306,7 @@ void node_start(struct cluster *c, struct sim_node *n)
         .replica_lag_ms = 3000,
         .lease_checked = true,
         .replica_wait_ms = 200,
-        .replica_fetch_max_bytes = 1 << 20,
+        .replica_fetch_max_bytes = c->table ? 1000 : 1 << 20, /* so that a copy takes its time */
         .groups = members_config(),
         .groups_partitions = 2,
         .seed = cluster_random(c, 0),

@@ -150,7 +150,7 @@ void table_open(struct cluster *c)
     c->options.duration_ms *= 2;
     c->faults_end_us = c->now_us + (int64_t)c->options.duration_ms * 1000;
     c->table = MEM_NEW(struct table);
-    c->table->retention_ms = cluster_random(c, 3) ? 0 : 2500;
+    c->table->retention_ms = (int64_t[]){0, 0, 2500, TABLE_LONG_MS}[cluster_random(c, 4)];
     c->table->reader.heard = reader_heard;
     for (int i = 0; i < TABLE_WRITERS; i++)
         c->table->writer[i] =

@@ -6,6 +6,7 @@
 #include "harness/exact.h"
 
 enum { TABLE_KEYS = 60, TABLE_WRITERS = 4, TABLE_MIN_LAG_MS = 300 };
+enum { TABLE_LONG_MS = 3600000 }; /* longer than any history */
 #define TABLE_TOPIC "c.table"
 
 /* An offset that is committed, as it was read from a log before compaction could touch it. */

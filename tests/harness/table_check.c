@@ -172,7 +172,8 @@ static int64_t judge(struct walk *w, int node)
              partition_is_aborted(p, f->producer_id, at) != (f->fate == TABLE_ABORTED)))
             cluster_violation(c, "node %d does not know how the transaction at %lld has ended",
                               node, (long long)at);
-        left += w->there[at] && (by || f->fate != TABLE_COUNTS || f->kind == TABLE_TOMBSTONE);
+        left += w->there[at] && (by || f->fate != TABLE_COUNTS ||
+                                 (f->kind == TABLE_TOMBSTONE && t->retention_ms < TABLE_LONG_MS));
     }
     return left;
 }

@@ -236,6 +236,23 @@ static void test_older_programs_are_kept_out(void **state)
     model_free(m);
 }
 
+/* Retention leaves what an earlier release wrote for an hour; who asks for compaction need not
+ * wait. */
+static void test_what_is_spared_is_compacted_and_stays_spared(void **state)
+{
+    (void)state;
+    struct model *m = model_new(10);
+    write_keys(m, 1, 9, false);
+    write_keys(m, 1, 9, false);
+    m->p->segment[0].spared = true;
+    m->fx.s->spared.until_ms = m->fx.now_ms + LOG_SPARE_MS;
+    assert_int_equal(model_compact(m), 1);
+    assert_true(model_reopen(m, m->end));
+    holds(m);
+    assert_true(m->records_there == 8 && m->p->segment[0].spared);
+    model_free(m);
+}
+
 static void test_the_rest_of_a_batch_that_has_grown(void **state)
 {
     (void)state;
@@ -274,6 +291,7 @@ int main(void)
         cmocka_unit_test(test_damage_and_a_full_disk_change_nothing),
         cmocka_unit_test(test_a_replica_goes_during_a_round),
         cmocka_unit_test(test_older_programs_are_kept_out),
+        cmocka_unit_test(test_what_is_spared_is_compacted_and_stays_spared),
         cmocka_unit_test(test_the_rest_of_a_batch_that_has_grown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
