@@ -44,8 +44,8 @@ static struct log_swap swap_get(const uint8_t *at)
 /* A mark in one of the old segments is at the end of the last: all of them are stable. */
 static void marks_move(struct plog *p, const struct log_swap *w)
 {
-    struct log_mark *const marks[] = {&p->end, &p->synced, &p->written, &p->stable};
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+    struct log_mark *const marks[4] = {&p->end, &p->synced, &p->written, &p->stable};
+    for (size_t i = 0; i < 4; i++) {
         if (marks[i]->offset == w->end && marks[i]->segment < w->end) {
             *marks[i] = (struct log_mark){w->end, w->segment.base, w->segment.size};
         }

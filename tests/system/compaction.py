@@ -67,8 +67,10 @@ def test_the_newest_stays_and_tombstones_go_later() -> None:
         consumer.assign([place])
         consumer.seek(place, 0)
         got: list[int] = []
-        node.wait(lambda: got.extend(r.offset for r in consumer.poll(100).get(place, [])) or
-                  len(got) >= len(records))
+        for _ in range(300):
+            got += [r.offset for r in consumer.poll(200).get(place, [])]
+            if len(got) >= len(records):
+                break
         consumer.close()
         assert got == [r[0] for r in records]
         assert len(writ(n, "read", "t", "--from", "start", "-o", "json").splitlines()) == len(records)
