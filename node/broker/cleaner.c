@@ -149,9 +149,6 @@ static void begin(struct broker *b, struct partition *p)
     /* A start goes on from the note, and would wait for ever for a marker that has gone. */
     if (p->noted_offset < need.end)
         rebuild_note(b, p);
-    /* Their records are gone, and the journal has that before any later note. */
-    if (p->outcomes)
-        txn_aborted_trim(txn_outcomes_aborted(p->outcomes), plog_cleaned_offset(p->log));
     uint64_t memory = b->config.compaction_memory_bytes;
     struct clean_means means = {
         .memory_bytes = memory ? memory : BROKER_CLEAN_MEMORY_BYTES,

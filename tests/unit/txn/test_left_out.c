@@ -29,7 +29,7 @@ static void test_what_a_marker_leaves_out_stays_in_the_note(void **state)
         txn_aborted_add_list(&a, bytes_slice(&note));
         assert_true(txn_aborted_has(&a, 7, 15) && txn_aborted_has(&a, 8, 35));
     }
-    txn_aborted_trim(&a, 21);
+    txn_aborted_trim(&a, 0, 21);
     bytes_clear(&note);
     txn_aborted_unlisted(&a, &note);
     assert_int_equal(note.n, 0);
