@@ -140,14 +140,26 @@ struct wire_produce_request *exact_produce(struct cluster *c, const struct exact
     ",{\"kind\":\"Topic\",\"name\":\"" name "\",\"team\":\"ops\",\"value\":{\"format\":\"bytes\"}" \
     ",\"replicas\":3,\"min_insync_replicas\":2," more "}"
 
+/* A node that has not heard of it yet refuses transactions for good. */
+static bool all_have_level(const struct cluster *c)
+{
+    for (int i = 0; i < c->nodes; i++) {
+        const struct broker *b = c->node[i].broker;
+        if (b && b->view && b->view->level < VIEW_LEVEL_ONCE)
+            return false;
+    }
+    return true;
+}
+
 /* Asked for until it is there: faults have begun. */
 static void exact_set_up(struct cluster *c)
 {
     const struct view *v = catalogue_view(c->truth);
-    c->exact->made = view_topic_by_name(v, SLICE_LIT("x.wide")) != NULL;
+    bool there = view_topic_by_name(v, SLICE_LIT("x.wide")) != NULL;
     view_unref(v);
-    if (c->exact->made || c->now_us < c->exact->setup_us || c->leader < 0 ||
-        !c->node[c->leader].core || !node_runs(c, &c->node[c->leader]))
+    c->exact->made = there && all_have_level(c);
+    if (there || c->now_us < c->exact->setup_us || c->leader < 0 || !c->node[c->leader].core ||
+        !node_runs(c, &c->node[c->leader]))
         return;
     c->exact->setup_us = c->now_us + SETUP_US;
     /* clang-format off */
