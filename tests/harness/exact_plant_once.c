@@ -16,6 +16,8 @@ WRAPPED(void, once_memory_truncated, struct broker *b, struct partition *p)
 {
     if (!exact_planted(PLANT_IDS_OUTLIVE_TRUNCATION))
         __real_once_memory_truncated(b, p);
+    else if (p->once && p->once->known_to > plog_end_offset(p->log))
+        p->once->known_to = plog_end_offset(p->log);
 }
 
 WRAPPED(int64_t, once_stamp, const struct broker *b, const struct partition *p, int64_t max_ms)
