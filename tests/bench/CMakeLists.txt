@@ -71,3 +71,9 @@ writ_link(bench_protobuf USES schema)
 # Questions about rights; run by hand: build/release/tests/bench/bench_access 10000
 add_executable(bench_access EXCLUDE_FROM_ALL bench_access.c)
 writ_link(bench_access USES world access)
+
+# Transactions; tests/bench/run_transactions starts it.
+add_executable(bench_transactions EXCLUDE_FROM_ALL bench_transactions.c
+               bench_transactions_producer.c bench_topic.c bench_load.c)
+writ_link(bench_transactions USES testlib wire base)
+target_link_libraries(bench_transactions PUBLIC Threads::Threads)
