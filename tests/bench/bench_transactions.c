@@ -252,7 +252,7 @@ int main(int argc, char **argv)
     else
         rv = err_set(&err, ERR_INVALID, "see the head of tests/bench/bench_transactions.c");
     if (rv != 0)
-        fprintf(stderr, "bench_transactions: %s\n", err.message);
+        fprintf(stderr, "bench_transactions: %s\n", err.msg);
     crew_free(&c);
     return rv != 0;
 }

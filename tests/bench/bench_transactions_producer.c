@@ -1,3 +1,4 @@
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "bench_load.h"
@@ -13,7 +14,8 @@
 enum { TIMEOUT_MS = 60000, TRANSACTION_TIMEOUT_MS = 600000, KEY_TRANSACTION = 1 };
 enum { TXN_VERSION = 3, INIT_VERSION = 4, PRODUCE_VERSION = 9 };
 enum { IMPLICIT_PRODUCE_VERSION = 12, IMPLICIT_END_VERSION = 5 };
-enum { FRAME_VERSION_AT = 6, END_ERROR_AT = 9, END_ID_AT = 11, END_EPOCH_AT = 19 };
+enum { END_NAME_AT = 16, END_TAIL_BYTES = 12 };               /* in its request */
+enum { END_ERROR_AT = 9, END_ID_AT = 11, END_EPOCH_AT = 19 }; /* in its answer */
 
 int links_make_batch(struct links *l, int32_t records, size_t size_bytes, struct err *err)
 {
@@ -142,26 +144,36 @@ static int step_produce(struct links *l, struct producer *p, struct err *err)
     return error;
 }
 
-/* By hand, because the wire room ends at version 3: the request of version 5 is the same, and its
- * answer goes on with the producer's next id and epoch. */
 static int step_end(struct links *l, struct producer *p, struct err *err)
 {
     struct wire_end_txn_request req = {slice_str(p->name), p->id, p->epoch, true};
-    struct bytes frame = {0};
-    struct slice said;
-    if (link_open(l, p->coordinator, err) != 0)
+    const struct wire_end_txn_response *r =
+        call(l, p->coordinator, WIRE_END_TXN, TXN_VERSION, &req, err);
+    return r ? r->error_code : -1;
+}
+
+/* By hand, because the wire room ends at version 3. The answer has the next id and epoch. */
+static int step_end_implicit(struct links *l, struct producer *p, struct err *err)
+{
+    uint8_t frame[END_NAME_AT + PRODUCER_NAME_BYTES + END_TAIL_BYTES] = {0};
+    struct slice name = slice_str(p->name), said;
+    size_t n = END_NAME_AT + name.n + END_TAIL_BYTES;
+    uint8_t *tail = frame + END_NAME_AT + name.n;
+    be32_put(frame, (uint32_t)n - 4);
+    be16_put(frame + 4, WIRE_END_TXN);
+    be16_put(frame + 6, IMPLICIT_END_VERSION);
+    frame[END_NAME_AT - 1] = (uint8_t)(name.n + 1);
+    memcpy(frame + END_NAME_AT, name.p, name.n);
+    be64_put(tail, (uint64_t)p->id);
+    be16_put(tail + 8, (uint16_t)p->epoch);
+    tail[10] = 1; /* commit */
+    if (link_open(l, p->coordinator, err) != 0 ||
+        kafka_write(l->client[p->coordinator], slice_of(frame, n), err) != 0 ||
+        kafka_read_frame(l->client[p->coordinator], &said, err) != 0)
         return -1;
-    struct kafka_client *c = l->client[p->coordinator];
-    kafka_frame(c, WIRE_END_TXN, TXN_VERSION, &req, &frame);
-    if (l->implicit)
-        be16_put(frame.p + FRAME_VERSION_AT, IMPLICIT_END_VERSION);
-    int rv = kafka_write(c, bytes_slice(&frame), err);
-    bytes_free(&frame);
-    if (rv != 0 || kafka_read_frame(c, &said, err) != 0)
-        return -1;
-    ASSERT(said.n > (l->implicit ? END_EPOCH_AT + 2 : END_ERROR_AT + 2));
+    ASSERT(said.n > END_EPOCH_AT + 2);
     int error = be16_get(said.p + END_ERROR_AT);
-    if (error == 0 && l->implicit) {
+    if (error == 0) {
         p->id = (int64_t)be64_get(said.p + END_ID_AT);
         p->epoch = (int16_t)be16_get(said.p + END_EPOCH_AT);
         p->sequence = 0;
@@ -204,5 +216,5 @@ int producer_write(struct links *l, struct producer *p, struct err *err)
 
 int producer_commit(struct links *l, struct producer *p, struct err *err)
 {
-    return repeat(step_end, "EndTxn", l, p, err);
+    return repeat(l->implicit ? step_end_implicit : step_end, "EndTxn", l, p, err);
 }
