@@ -158,3 +158,18 @@ writ_chaos_test(system_power_cut 600 ci --power --secs 5)
 # The longest first when tests run side by side; two sets of namespaces and loads never at once.
 set_tests_properties(system_chaos_long PROPERTIES COST 900)
 set_tests_properties(system_chaos_long system_power_cut PROPERTIES RESOURCE_LOCK chaos)
+
+# Exactly once while processes are hurt; --all takes ten minutes and is run by hand.
+add_executable(transactions_worker transactions_worker.c)
+writ_link(transactions_worker LIBS rdkafka)
+set(script ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/transactions.py)
+add_test(NAME system_transactions COMMAND ${script} --seed 1)
+add_test(NAME system_transactions_power COMMAND ${script} --power --rounds 2)
+set_tests_properties(system_transactions system_transactions_power PROPERTIES
+  LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77 ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>;\
+CHAOS_WRITER=$<TARGET_FILE:chaos_writer>;TRANSACTIONS_WORKER=$<TARGET_FILE:transactions_worker>")
+set_tests_properties(system_transactions_power PROPERTIES LABELS ci RESOURCE_LOCK chaos)
+add_test(NAME transactions_bb47573
+         COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/transactions_upgrade.py)
+set_tests_properties(transactions_bb47573 PROPERTIES LABELS ci TIMEOUT 600 FIXTURES_REQUIRED bb47573
+  ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>;WRIT_RELEASE=${CMAKE_BINARY_DIR}/releases/bb47573")

@@ -1,0 +1,62 @@
+"""Transactions begin when the last node of a release without them is upgraded (see upgrade.py)."""
+import subprocess
+import sys
+from typing import Any
+
+from upgrade import Upgraded
+
+import node
+
+OLD = 3
+ELECTIONS_MAX = 30
+
+
+def transact(c: Upgraded, value: str) -> Any:
+    return c.produce("free.text", [value], "-p", "0", "-X", "transactional.id=early", "-m", "20", "-d", "broker",
+                     check=False)
+
+
+def controller(c: Upgraded, asked: int) -> Any:
+    return c.at(asked, "GET", "/v1/status")[1]["controller"]
+
+
+def elect_another(c: Upgraded, last: int) -> None:
+    c.call("stop", str(last))
+    node.wait(lambda: controller(c, last % 3 + 1) not in (last, None, 0, -1))
+    c.call("cont", str(last))
+    node.wait(lambda: c.settled(3))
+
+
+def renew(c: Upgraded, number: int) -> None:
+    c.call("term", str(number))
+    c.upgrade()
+    c.call("start", str(number), "--wait")
+
+
+def test_refused_until_the_last_node_is_upgraded() -> None:
+    with Upgraded(3) as c:
+        c.fill()
+        renew(c, 1)
+        renew(c, 2)
+        tried: set[bool] = set()
+        for _ in range(ELECTIONS_MAX):
+            now = controller(c, 1)
+            if (now == OLD) not in tried:
+                tried.add(now == OLD)
+                for asked in (1, 2):
+                    done = subprocess.run(["kcat", "-P", "-b", c.node(asked)["kafka"], "-t", "free.text", "-m", "20",
+                                           "-X", "transactional.id=early"], input="too early\n", text=True,
+                                          capture_output=True, timeout=120, check=False)
+                    print(now, asked, done.returncode, done.stderr)
+            if len(tried) == 2:
+                break
+            elect_another(c, now)
+        assert len(tried) == 2, "an old and a new node should have been the controller"
+        renew(c, OLD)
+        node.wait(lambda: transact(c, "in time").returncode == 0)
+        node.wait(lambda: "in time" in c.consume("free.text"))
+        assert "too early" not in c.consume("free.text")
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
