@@ -9,7 +9,7 @@ and let go; at that moment, or some milliseconds later, it or a node that it nee
   - one that has read along all the time has seen the same;
   - the group's offsets are at the end of the input;
   - no transaction is open, and none holds up a consumer;
-  - no worker has ended for another reason than that it was fenced.
+  - no worker has ended for another reason than that it was fenced, or aborted what had never begun.
 Without a flag: a few kills. --all: every harm to everybody at every step, freezing beyond the transaction's
 time-out and cutting off (network namespaces, as root) too. --power: at each step all nodes lose what they
 have not synced (see chaos.py). --rounds: only so many of these.
@@ -53,7 +53,7 @@ HARMS = [*itertools.product(("kill", "freeze", "cut"), ("coordinator", "leader",
          ("kill", "worker"), ("abandon", "worker"), ("freeze", "worker"), ("kill", "all")]
 SHORT = [("abandon", "worker", "commit"), ("kill", "coordinator", "commit"), ("kill", "leader", "writing"),
          ("kill", "all", "committed")]
-FENCED = {"_FENCED", "PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"}
+FAIR_ENDS = {"_FENCED", "PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH", "NOTHING_TO_ABORT"}
 
 
 class Worker:
@@ -249,8 +249,9 @@ class Run:
         assert hidden > 0, "nothing was aborted"
         ends = [line for i in range(WORKERS) for line in self.text(f"worker-{i}.log").splitlines()
                 if line.startswith("fatal: ")]
-        assert all(line.split()[1] in FENCED for line in ends), ends
-        return {"results": count - PARTITIONS, "sum": total, "aborted": hidden, "fenced": len(ends)}
+        assert all(line.split()[1] in FAIR_ENDS for line in ends), ends
+        return {"results": count - PARTITIONS, "sum": total, "aborted": hidden,
+                "ends": collections.Counter(line.split()[1] for line in ends)}
 
 
 def plan(args: argparse.Namespace, can_cut: bool) -> list[tuple[str, str, str]]:
@@ -267,6 +268,7 @@ def main() -> int:
     p.add_argument("--rounds", type=int)
     p.add_argument("--seed", type=int, default=int(time.time()))
     args = p.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that all is cleared away
     if args.power and (os.geteuid() != 0 or not shutil.which("mkfs.ext4")):
         say("a power cut needs root and loop devices: skipped")
         return int(chaos.SKIPPED)

@@ -125,7 +125,14 @@ static rd_kafka_error_t *do_commit(struct worker *w)
 
 static rd_kafka_error_t *do_abort(struct worker *w)
 {
-    return rd_kafka_abort_transaction(w->producer, CALL_MS);
+    rd_kafka_error_t *error = rd_kafka_abort_transaction(w->producer, CALL_MS);
+    /* No AddPartitionsToTxn has come through, so to the coordinator this would abort the
+     * transaction before, which has committed. Kafka refuses that too. */
+    if (error && rd_kafka_error_code(error) == RD_KAFKA_RESP_ERR_INVALID_TXN_STATE) {
+        fputs("fatal: NOTHING_TO_ABORT\n", stderr);
+        _exit(1);
+    }
+    return error;
 }
 
 /* False: the transaction must be aborted. */
