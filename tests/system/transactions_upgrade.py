@@ -11,9 +11,21 @@ OLD = 3
 ELECTIONS_MAX = 30
 
 
-def transact(c: Upgraded, value: str) -> Any:
-    return c.produce("free.text", [value], "-p", "0", "-X", "transactional.id=early", "-m", "20", "-d", "broker",
-                     check=False)
+def transact(c: Upgraded, asked: int, value: str) -> Any:
+    return subprocess.run(["kcat", "-P", "-b", c.node(asked)["kafka"], "-t", "free.text", "-m", "10", "-X",
+                           "transactional.id=early"], input=value + "\n", text=True, capture_output=True,
+                          timeout=120, check=False)
+
+
+def is_refused_by_name(c: Upgraded) -> None:
+    """librdkafka may put its question to the old node, which has other words."""
+    def refused() -> bool:
+        done = transact(c, 1, "too early")
+        assert done.returncode != 0
+        said.append(done.stderr)
+        return "no transactions yet" in done.stderr and f"node {OLD}" in done.stderr
+    said: list[str] = []
+    node.wait(refused, seen=said)
 
 
 def controller(c: Upgraded, asked: int) -> Any:
@@ -43,17 +55,13 @@ def test_refused_until_the_last_node_is_upgraded() -> None:
             now = controller(c, 1)
             if (now == OLD) not in tried:
                 tried.add(now == OLD)
-                for asked in (1, 2):
-                    done = subprocess.run(["kcat", "-P", "-b", c.node(asked)["kafka"], "-t", "free.text", "-m", "20",
-                                           "-X", "transactional.id=early"], input="too early\n", text=True,
-                                          capture_output=True, timeout=120, check=False)
-                    print(now, asked, done.returncode, done.stderr)
+                is_refused_by_name(c)
             if len(tried) == 2:
                 break
             elect_another(c, now)
         assert len(tried) == 2, "an old and a new node should have been the controller"
         renew(c, OLD)
-        node.wait(lambda: transact(c, "in time").returncode == 0)
+        node.wait(lambda: transact(c, 1, "in time").returncode == 0)
         node.wait(lambda: "in time" in c.consume("free.text"))
         assert "too early" not in c.consume("free.text")
 
