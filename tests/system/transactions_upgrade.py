@@ -29,12 +29,19 @@ def is_refused_by_name(c: Upgraded) -> None:
 
 
 def controller(c: Upgraded, asked: int) -> Any:
-    return c.at(asked, "GET", "/v1/status")[1]["controller"]
+    """Waits until there is one."""
+    told: list[Any] = []
+
+    def is_known() -> bool:
+        told.append(c.at(asked, "GET", "/v1/status")[1]["controller"])
+        return bool(told[-1])
+    node.wait(is_known)
+    return told[-1]
 
 
 def elect_another(c: Upgraded, last: int) -> None:
     c.call("stop", str(last))
-    node.wait(lambda: controller(c, last % 3 + 1) not in (last, None, 0, -1))
+    node.wait(lambda: controller(c, last % 3 + 1) != last)
     c.call("cont", str(last))
     node.wait(lambda: c.settled(3))
 
