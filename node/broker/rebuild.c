@@ -108,12 +108,18 @@ void rebuild_producers(struct broker *b, struct partition *p)
                   LOG_T("why", err.msg));
 }
 
+/* It will go on, and may send its last batch again. */
+static bool is_in_transaction(void *arg, int64_t producer_id)
+{
+    return partition_open_since(arg, producer_id) >= 0;
+}
+
 void rebuild_note(struct broker *b, struct partition *p)
 {
     struct bytes note = {0};
     if (p->outcomes)
         bytes_add_be64(&note, (uint64_t)NOTE_WITH_OUTCOMES << 32);
-    txn_encode(p->producers, &note);
+    txn_encode_keeping(p->producers, is_in_transaction, p, &note);
     if (p->outcomes) {
         be32_put(note.p + 4, (uint32_t)(note.n - NOTE_HEAD_BYTES));
         txn_outcomes_encode(p->outcomes, &note);

@@ -386,6 +386,12 @@ enum { NOTE_VERSION = 1, NOTE_HEADER_BYTES = 8, NOTE_PRODUCER_BYTES = 20, NOTE_B
 
 void txn_encode(const struct txn_producers *t, struct bytes *out)
 {
+    txn_encode_keeping(t, NULL, NULL, out);
+}
+
+void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, int64_t id),
+                        void *arg, struct bytes *out)
+{
     uint32_t n = 0;
     const struct producer *from = NULL;
     for (const struct producer *p = t->youngest; p && n < TXN_PRODUCERS_KEPT; p = p->older) {
@@ -393,11 +399,15 @@ void txn_encode(const struct txn_producers *t, struct bytes *out)
         from = p;
     }
     bytes_add_be32(out, NOTE_VERSION);
-    bytes_add_be32(out, n);
-    for (const struct producer *p = from; p; p = p->younger) {
-        if (!p->n) {
+    size_t count_at = out->n;
+    bool last = false;
+    bytes_add_be32(out, 0);
+    for (const struct producer *p = t->oldest; p; p = p->younger) {
+        last |= p == from;
+        if (!p->n || !(last || (keeps && keeps(arg, p->id)))) {
             continue;
         }
+        n += !last;
         bytes_add_be64(out, (uint64_t)p->id);
         bytes_add_be64(out, (uint64_t)p->last_ms);
         bytes_add_be16(out, (uint16_t)p->epoch);
@@ -410,6 +420,7 @@ void txn_encode(const struct txn_producers *t, struct bytes *out)
             bytes_add_be64(out, (uint64_t)s->append_time_ms);
         }
     }
+    be32_put(out->p + count_at, n);
 }
 
 static int malformed(struct err *err)

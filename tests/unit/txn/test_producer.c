@@ -215,6 +215,30 @@ static void test_producers_that_come_once(void **state)
     txn_producers_free(t);
 }
 
+static bool is_third(void *arg, int64_t id)
+{
+    (void)arg;
+    return id == 3;
+}
+
+static void test_a_note_keeps_who_is_asked_for(void **state)
+{
+    (void)state;
+    struct txn_producers *t = table(0);
+    struct bytes note = {0};
+    for (int64_t pid = 0; pid < TXN_PRODUCERS_KEPT + 10; pid++) {
+        txn_record(t, &(struct txn_batch){pid, 0, 0, 1}, pid, -1, 0);
+    }
+    txn_encode_keeping(t, is_third, NULL, &note);
+    txn_producers_free(t);
+    t = table(0);
+    assert_int_equal(txn_decode(t, bytes_slice(&note), 0, NULL), 0);
+    assert_int_equal(txn_producers_count(t), TXN_PRODUCERS_KEPT + 1);
+    assert_int_equal(txn_check(t, &(struct txn_batch){3, 0, 0, 1}, 0, NULL), TXN_DUPLICATE);
+    txn_producers_free(t);
+    bytes_free(&note);
+}
+
 static void test_malformed_note(void **state)
 {
     (void)state;
@@ -473,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_a_refused_batch_leaves_no_trace),
         cmocka_unit_test(test_expiry_and_bound),
         cmocka_unit_test(test_producers_that_come_once),
+        cmocka_unit_test(test_a_note_keeps_who_is_asked_for),
         cmocka_unit_test(test_malformed_note),
         cmocka_unit_test(test_random_against_model),
         cmocka_unit_test(test_truncation),
