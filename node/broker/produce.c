@@ -299,7 +299,9 @@ static int16_t part_gate(struct broker *b, struct produce_part *part)
 static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
 {
     if (error == WIRE_E_COORDINATOR_NOT_AVAILABLE) {
-        part_put_off(b, part, "the coordinator of the transaction does not answer; try again");
+        part_put_off(
+            b, part,
+            "the transaction's coordinator does not answer, or too many are open here; try again");
         return;
     }
     sequence_refused(part->partition, &part->batch);

@@ -10,6 +10,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "log/clean.h"
+#include "log/limits.h"
 #include "policy/quarantine.h"
 
 /* ---- producers ---- */
@@ -114,21 +115,42 @@ static bool is_in_transaction(void *arg, int64_t producer_id)
     return partition_open_since(arg, producer_id) >= 0;
 }
 
+/* False: the transactions alone are too many for a journal that was made very small. */
+static bool note_encode(const struct broker *b, struct partition *p, struct bytes *note)
+{
+    struct bytes outcomes = {0};
+    if (!p->outcomes) {
+        txn_encode(p->producers, note);
+        return true;
+    }
+    size_t most = store_room_max(b->store) < LOG_NOTE_MAX_BYTES ? store_room_max(b->store)
+                                                                : LOG_NOTE_MAX_BYTES;
+    txn_outcomes_encode(p->outcomes, &outcomes);
+    size_t used = NOTE_HEAD_BYTES + outcomes.n;
+    bytes_add_be64(note, (uint64_t)NOTE_WITH_OUTCOMES << 32);
+    txn_encode_keeping(p->producers, is_in_transaction, p, most > used ? most - used : 0, note);
+    be32_put(note->p + 4, (uint32_t)(note->n - NOTE_HEAD_BYTES));
+    bytes_add_slice(note, bytes_slice(&outcomes));
+    bytes_free(&outcomes);
+    return note->n <= most;
+}
+
 void rebuild_note(struct broker *b, struct partition *p)
 {
     struct bytes note = {0};
-    if (p->outcomes)
-        bytes_add_be64(&note, (uint64_t)NOTE_WITH_OUTCOMES << 32);
-    txn_encode_keeping(p->producers, is_in_transaction, p, &note);
-    if (p->outcomes) {
-        be32_put(note.p + 4, (uint32_t)(note.n - NOTE_HEAD_BYTES));
-        txn_outcomes_encode(p->outcomes, &note);
-    }
+    bool fits = note_encode(b, p, &note); /* else a start reads on from the one before */
     p->noted_offset = plog_end_offset(p->log);
     p->note_after_bytes = note.n * 64 > BROKER_NOTE_BYTES ? note.n * 64 : BROKER_NOTE_BYTES;
     p->since_note_bytes = 0;
-    plog_set_note(b->store, p->log, p->noted_offset, bytes_slice(&note));
+    if (fits)
+        plog_set_note(b->store, p->log, p->noted_offset, bytes_slice(&note));
     bytes_free(&note);
+}
+
+void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset)
+{
+    if (p->outcomes && offset > p->noted_offset && plog_end_offset(p->log) > p->noted_offset)
+        rebuild_note(b, p);
 }
 
 void rebuild_appended(struct broker *b, struct partition *p, size_t n)

@@ -23,6 +23,9 @@ void rebuild_appended(struct broker *b, struct partition *p, size_t n);
 /* Once a second: notes what is quiet now, so that a restart has nothing to scan. */
 void rebuild_second(struct broker *b);
 void rebuild_forget(struct broker *b, struct partition *p);
+/* The log start is about to rise. A crash must not find it behind the note: a marker between the
+ * two would be lost, and its transaction open for ever. */
+void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset);
 void rebuild_start_moved(struct broker *b, struct partition *p);
 
 #endif

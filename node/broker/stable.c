@@ -1,6 +1,8 @@
 /* A partition's memory of transactions, for readers. It is made when the first one comes. */
 #include "broker/stable.h"
 
+#include "log/clean.h"
+
 int64_t partition_stable_offset(const struct partition *p)
 {
     int64_t open = p->outcomes ? txn_outcomes_first_open(p->outcomes, NULL) : INT64_MAX;
@@ -23,8 +25,13 @@ int64_t partition_open_since(const struct partition *p, int64_t producer_id)
 void partition_aborted(const struct partition *p, int64_t from, int64_t to, aborted_visit visit,
                        void *arg)
 {
-    if (p->outcomes)
-        txn_aborted_each(txn_outcomes_aborted(p->outcomes), from, to, visit, arg);
+    if (!p->outcomes)
+        return;
+    /* Told of one whose marker compaction has dropped, a client would leave out all that follows
+     * of its producer. Its records went before the marker. */
+    int64_t purged = plog_purged_offset(p->log);
+    txn_aborted_each(txn_outcomes_aborted(p->outcomes), from > purged ? from : purged, to, visit,
+                     arg);
 }
 
 struct txn_outcomes *partition_outcomes(struct broker *b, struct partition *p)

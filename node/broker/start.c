@@ -7,6 +7,7 @@
  * tells clients nothing. replica/leader.h has the rules. */
 #include "broker/start.h"
 #include "broker/fetcher.h"
+#include "broker/rebuild.h"
 #include "broker/stable.h"
 
 #include "base/log.h"
@@ -22,6 +23,7 @@ static void start_raise(struct broker *b, struct partition *p)
     int64_t offset;
     if (!replica_leader_raise_start(p->lead, p->start_wish, &offset))
         return;
+    rebuild_before_start(b, p, offset);
     if (plog_delete_before(b->store, p->log, offset, &err))
         log_event(LOG_ERROR, "broker", "the log start cannot be raised",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
@@ -66,8 +68,10 @@ void start_moved(struct broker *b, struct partition *p)
 
 void start_follow(struct broker *b, struct partition *p, int64_t wish, int64_t held)
 {
-    if (wish > plog_start_offset(p->log))
+    if (wish > plog_start_offset(p->log)) {
+        rebuild_before_start(b, p, wish);
         plog_advance_start(b->store, p->log, wish);
+    }
     p->start_held = held > p->start_held ? held : p->start_held;
 }
 

@@ -81,13 +81,16 @@ static void question_end(struct broker *b, struct question *q, int16_t error)
 }
 
 /* TXN_WAIT: what the partition knows does not tell. */
-static int16_t gate_look(const struct partition *p, struct txn_gate *g)
+static int16_t gate_look(const struct broker *b, const struct partition *p, struct txn_gate *g)
 {
     int64_t permitted =
         txn_outcomes_permitted(p->outcomes, g->producer_id, g->epoch, p->leader_epoch);
-    if (permitted >= 0 && (g->number < 0 || g->number == permitted)) {
+    if (permitted >= 0 && (g->number < 0 || g->number == permitted) &&
+        txn_outcomes_permit_is_of(p->outcomes, g->producer_id, hash_bytes(g->id, b->config.seed))) {
         g->number = permitted;
-        return 0;
+        return txn_outcomes_takes_batch(p->outcomes, g->producer_id)
+                   ? 0
+                   : WIRE_E_COORDINATOR_NOT_AVAILABLE;
     }
     struct txn_last last = txn_outcomes_writer(p->outcomes, g->producer_id).last;
     if (last.epoch > g->epoch)
@@ -98,7 +101,7 @@ static int16_t gate_look(const struct partition *p, struct txn_gate *g)
 int16_t gate_check(struct broker *b, struct partition *p, struct request_row *row,
                    struct txn_gate *g)
 {
-    int16_t found = gate_look(p, g);
+    int16_t found = gate_look(b, p, g);
     if (found != TXN_WAIT || g->error)
         return found != TXN_WAIT ? found : g->error;
     if (!g->asking)
@@ -127,7 +130,8 @@ void gate_hear(struct broker *b, const struct wire_txn_post *post)
     int16_t error = post->error_code;
     if (p && !error && post->leader_epoch == p->leader_epoch) {
         struct txn_permit permit = {post->number, post->after, post->leader_epoch,
-                                    post->producer_epoch};
+                                    post->producer_epoch,
+                                    hash_bytes(post->transactional_id, b->config.seed)};
         txn_outcomes_permit(partition_outcomes(b, p), post->producer_id, &permit, b->now_ms);
         if (p->admission.first)
             partition_note(b, p, CHANGED_PERMIT);
@@ -139,7 +143,7 @@ void gate_hear(struct broker *b, const struct wire_txn_post *post)
         return;
     }
     /* A permit is of no use yet when its coordinator's view is behind, or a marker is. */
-    if (passes_soon(error) || (!error && !q->part && p && gate_look(p, q->gate) == TXN_WAIT))
+    if (passes_soon(error) || (!error && !q->part && p && gate_look(b, p, q->gate) == TXN_WAIT))
         question_again(b, q, BROKER_TXN_ASK_SOON_MS);
     else
         question_end(b, q, error);

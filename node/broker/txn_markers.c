@@ -18,7 +18,8 @@ bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
     txn_aborted_due(txn_outcomes_aborted(o), &index);
     m->index = bytes_slice(&index);
     txn_marker_build(m, b->time_ms, &batch);
-    bool fits = !store_is_full(b->store) && store_room(b->store) >= batch.n;
+    bool fits =
+        txn_outcomes_takes_marker(o) && !store_is_full(b->store) && store_room(b->store) >= batch.n;
     if (fits) {
         struct buf *buf = buf_from(batch.p, batch.n);
         struct store_batch in = {.buf = buf,
@@ -88,8 +89,7 @@ void markers_hear(struct broker *b, const struct wire_txn_post *post)
     }
     if (c) {
         coordinator_mark(b, c);
-        if (!group_transaction_end(c->shard, m.producer_id, m.number, m.commit, b->now_ms))
-            return;
+        group_transaction_end(c->shard, m.producer_id, m.number, m.commit, b->now_ms);
     }
     marker_await(b, p, post, m.had);
 }

@@ -41,6 +41,7 @@ void txn_shard_loaded(struct broker *b, struct coordinator *c)
         .epoch = c->partition->leader_epoch,
         .timeout_max_ms = b->config.transaction_timeout_max_ms,
         .seed = b->rng,
+        .record_max_bytes = group_entry_max_bytes(c->shard),
         .out = &b->txn->out,
         .arg = c,
         .put = shard_put,

@@ -82,6 +82,12 @@ bool group_entry_has_room(const struct group_shard *s, size_t more_bytes)
                                s->config.memory_max_bytes);
 }
 
+size_t group_entry_max_bytes(const struct group_shard *s)
+{
+    size_t batch = s->config.batch_max_bytes;
+    return (batch && batch < GROUP_RECORD_MAX_BYTES ? batch : GROUP_RECORD_MAX_BYTES) - 1024;
+}
+
 void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
                       void (*visit)(void *arg, struct slice name, struct slice value), void *arg)
 {

@@ -229,8 +229,8 @@ void group_topic_back(struct group_shard *s, struct slice topic, int64_t now_ms)
 
 /* Do offsets wait for this transaction of the producer, or for an earlier one? */
 bool group_transaction_has(const struct group_shard *s, int64_t producer_id, int64_t number);
-/* They are written as committed, or dropped. False: there is no memory for them now. */
-bool group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t number, bool commit,
+/* They are written as committed, or dropped. */
+void group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t number, bool commit,
                            int64_t now_ms);
 /* May a transaction still change what is shown of it (KIP-447)? */
 bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct slice topic,
@@ -246,6 +246,7 @@ uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, stru
 /* Ask before what can be refused: is the log keeping up, and is there memory for so many bytes
  * more? Entries may take as much as groups, beside these. */
 bool group_entry_has_room(const struct group_shard *s, size_t more_bytes);
+size_t group_entry_max_bytes(const struct group_shard *s); /* of name and value */
 void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
                       void (*visit)(void *arg, struct slice name, struct slice value), void *arg);
 /* The number of the last record of any kind that is committed, and that is written. */

@@ -13,9 +13,12 @@ uint64_t group_cost_bytes(struct slice id)
 
 struct group *group_create(struct group_shard *s, struct slice id)
 {
+    return group_has_room(s, group_cost_bytes(id)) ? group_add(s, id) : NULL;
+}
+
+struct group *group_add(struct group_shard *s, struct slice id)
+{
     ASSERT(group_find(s, id) == NULL);
-    if (!group_has_room(s, group_cost_bytes(id)))
-        return NULL;
     struct group *g = MEM_NEW(struct group);
     g->shard = s;
     g->id = slice_own(id.p ? id : SLICE_LIT(""));

@@ -243,8 +243,10 @@ struct entries {
 };
 
 struct waiting_offsets {
-    struct map by_producer; /* -> struct waiting, owned */
-    struct map places;      /* an offset's key -> how many transactions have it, owned */
+    bool changed;
+    uint64_t reserved_bytes; /* of the groups' memory, for the rows that they may become */
+    struct map by_producer;  /* -> struct waiting, owned */
+    struct map places;       /* an offset's key -> how many transactions have it, owned */
     struct waiting *shown_first, *shown_last; /* owned: ended, and their records not committed */
 };
 
@@ -430,6 +432,7 @@ struct group *group_find(const struct group_shard *s, struct slice id);
 uint64_t group_cost_bytes(struct slice id);
 /* NULL: the shard is full. */
 struct group *group_create(struct group_shard *s, struct slice id);
+struct group *group_add(struct group_shard *s, struct slice id); /* also when it is */
 void group_free(struct group *g);
 /* An empty group without offsets, records or waiters is dropped and freed; asked at the end of
  * calls. A group whose deletion is on its way stays until that is committed; who joins it meanwhile
@@ -507,6 +510,7 @@ int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c)
 /* They are overtaken by a later commit, or deleted. NULL and -1 fit all. */
 void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slice topic,
                           int32_t partition);
+void waiting_offsets_write(struct group_shard *s); /* what drops have changed, once for a request */
 void waiting_offsets_loaded(struct group_shard *s);
 void waiting_offsets_free(struct store *st);
 

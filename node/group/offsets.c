@@ -87,6 +87,7 @@ static void commit_write(struct group *g, const struct group_commit *c)
         waiting_offsets_drop(s, g->id, item->topic, item->partition);
         s->stats.commits++;
     }
+    waiting_offsets_write(s);
 }
 
 void group_offset_commit(struct group_shard *s, const struct group_call *call,
@@ -104,7 +105,8 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
     if (need.record_bytes > GROUP_PENDING_COMMITS_MAX_BYTES)
         error = WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
     else if (!write_has_room(s->store, need.record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) ||
-             (need.memory_bytes > 0 && !group_has_room(s, need.memory_bytes)))
+             (need.memory_bytes > 0 &&
+              !group_has_room(s, need.memory_bytes + s->store->waiting_offsets.reserved_bytes)))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     else if (c->transactional && need.items_n > 0)
         error = waiting_offsets_add(s, c);
@@ -228,6 +230,7 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
         if (item[i].error == 0 && item[i].partition >= 0)
             waiting_offsets_drop(s, g->id, item[i].topic, item[i].partition);
     }
+    waiting_offsets_write(s);
     if (s->store->next_seq != before)
         write_await(s, call);
     else
@@ -237,6 +240,7 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
 static void forget_topic(struct group_shard *s, struct slice topic)
 {
     waiting_offsets_drop(s, SLICE_NULL, topic, -1);
+    waiting_offsets_write(s);
     for (struct group *g = s->first; g; g = g->next) {
         struct topic_row *t = topic_row_find(g, topic);
         for (struct offset_row *row = t ? t->first : NULL; row; row = row->topic_next)
@@ -293,6 +297,7 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
     for (struct offset_row *row = g->first_row; row; row = row->next)
         write_offset_gone(row);
     waiting_offsets_drop(s, g->id, SLICE_NULL, -1);
+    waiting_offsets_write(s);
     write_group_gone(g);
     write_await(s, call);
 }

@@ -12,6 +12,7 @@ struct waiting {
     int64_t producer_id, number;
     item *item; /* owned, with their texts */
     size_t n, cap, bytes;
+    bool changed;       /* since its entry was written */
     uint64_t until_seq; /* it has committed: its offsets are shown when this record is */
     struct waiting *next;
 };
@@ -50,6 +51,11 @@ static size_t item_bytes(const item *i)
     return ITEM_BYTES + i->group.n + i->topic.n + i->metadata.n;
 }
 
+static uint64_t item_reserves(const item *i)
+{
+    return row_cost_bytes(i->topic) + i->metadata.n;
+}
+
 static void item_add(struct store *st, struct waiting *w, const item *from)
 {
     MEM_ROOM(w->item, w->n, w->cap, 4);
@@ -59,6 +65,7 @@ static void item_add(struct store *st, struct waiting *w, const item *from)
     i->topic = slice_own(from->topic);
     i->metadata = slice_own(from->metadata.p ? from->metadata : SLICE_LIT(""));
     w->bytes += item_bytes(i);
+    st->waiting_offsets.reserved_bytes += item_reserves(i);
     place_count(st, i, 1);
 }
 
@@ -74,6 +81,7 @@ static bool items_drop(struct store *st, struct waiting *w, struct slice group, 
             continue;
         place_count(st, i, -1);
         w->bytes -= item_bytes(i);
+        st->waiting_offsets.reserved_bytes -= item_reserves(i);
         slice_disown(&i->group);
         slice_disown(&i->topic);
         slice_disown(&i->metadata);
@@ -142,7 +150,7 @@ int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c)
         return WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     for (size_t k = 0; k < c->items_n; k++)
         bytes += ITEM_BYTES + group.n + c->item[k].topic.n + c->item[k].metadata.n;
-    if ((w ? w->bytes : 0) + bytes > GROUP_RECORD_MAX_BYTES - 1024)
+    if ((w ? w->bytes : 0) + bytes > group_entry_max_bytes(s))
         return WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
     if (!group_entry_has_room(s, bytes))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
@@ -167,18 +175,30 @@ void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slic
         return;
     while (map_next(&s->store->waiting_offsets.by_producer, &it))
         if (items_drop(s->store, it.value, group, topic, partition))
-            waiting_write(s, it.value, true);
+            ((struct waiting *)it.value)->changed = s->store->waiting_offsets.changed = true;
 }
 
-static bool waiting_commit(struct group_shard *s, const struct waiting *w)
+void waiting_offsets_write(struct group_shard *s)
+{
+    struct map_iter it = {0};
+    while (s->store->waiting_offsets.changed &&
+           map_next(&s->store->waiting_offsets.by_producer, &it)) {
+        struct waiting *w = it.value;
+        if (w->changed)
+            waiting_write(s, w, true);
+        w->changed = false;
+    }
+    s->store->waiting_offsets.changed = false;
+}
+
+/* The producer has been told that it has committed: nothing is refused. */
+static void waiting_commit(struct group_shard *s, const struct waiting *w)
 {
     for (size_t k = 0; k < w->n; k++) {
         const item *i = &w->item[k];
         struct group *g = group_find(s, i->group);
         struct offset_row *row = g ? row_find(g, i->topic, i->partition) : NULL;
-        if (!row && !group_has_room(s, row_cost_bytes(i->topic) + group_cost_bytes(i->group)))
-            return false;
-        g = g ? g : group_create(s, i->group);
+        g = g ? g : group_add(s, i->group);
         write_offset(row ? row : row_create(g, i->topic, i->partition),
                      &(struct committed){.offset = i->offset,
                                          .leader_epoch = i->leader_epoch,
@@ -187,7 +207,6 @@ static bool waiting_commit(struct group_shard *s, const struct waiting *w)
                                          .expires_ms = -1});
         s->stats.commits++;
     }
-    return true;
 }
 
 bool group_transaction_has(const struct group_shard *s, int64_t producer_id, int64_t number)
@@ -196,7 +215,7 @@ bool group_transaction_has(const struct group_shard *s, int64_t producer_id, int
     return w && w->number <= number;
 }
 
-bool group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t number, bool commit,
+void group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t number, bool commit,
                            int64_t now_ms)
 {
     struct store *st = s->store;
@@ -205,14 +224,13 @@ bool group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t n
     s->now_ms = now_ms;
     shown_release(st, st->committed_seq);
     if (!group_transaction_has(s, producer_id, number))
-        return true;
-    if (commit && !waiting_commit(s, w))
-        return false;
+        return;
+    if (commit)
+        waiting_commit(s, w);
     map_remove(&all->by_producer, slice_of(&producer_id, sizeof producer_id));
     w->until_seq = waiting_write(s, w, false);
     *(all->shown_first ? &all->shown_last->next : &all->shown_first) = w;
     all->shown_last = w;
-    return true;
 }
 
 bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct slice topic,

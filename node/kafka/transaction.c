@@ -21,7 +21,12 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .producer_id = producer_id,
                               .epoch = epoch,
                               .now = txn_now(b)};
-    return error ? error : transactions_find(b, id, c);
+    if (b->view->level >= VIEW_LEVEL_ONCE)
+        return error ? error : transactions_find(b, id, c);
+    /* Another node may have named this one by a view that has the level already. */
+    struct coordinator *found;
+    int16_t elsewhere = transactions_find(b, id, &found);
+    return elsewhere ? elsewhere : error;
 }
 
 bool transaction_settled(struct broker *b, struct request_row *row, struct coordinator *c,

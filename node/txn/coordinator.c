@@ -80,6 +80,10 @@ static void tidy(struct txn_coordinator *c, struct txn_id *t)
 static void id_tick(struct txn_coordinator *c, struct txn_id *t)
 {
     int64_t now_ms = c->now.now_ms;
+    if (t->ending && t->open && !t->unsure && !t->cut && t->timeout_at_ms <= now_ms) {
+        c->stats.timeouts++;
+        ending_cut(c, t);
+    }
     if (t->ending && t->mark_at_ms <= now_ms)
         ending_mark(c, t);
     if (!t->ending && t->open && t->timeout_at_ms <= now_ms)

@@ -20,8 +20,9 @@ enum {
 };
 
 struct txn_coordinator_config {
-    int32_t epoch;          /* of its leadership, for markers */
-    int32_t timeout_max_ms; /* that a producer may ask for */
+    int32_t epoch;           /* of its leadership, for markers */
+    int32_t timeout_max_ms;  /* that a producer may ask for */
+    size_t record_max_bytes; /* that the log takes; 0: enough */
     uint64_t seed;
     struct txn_out *out; /* borrowed */
     void *arg;

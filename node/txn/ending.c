@@ -49,7 +49,7 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
     c->stats.commits += ending == ENDING_DECIDED && result == RESULT_COMMIT;
     c->stats.aborts += ending == ENDING_DECIDED && result != RESULT_COMMIT;
     t->number++;
-    t->open = t->unsure = t->doomed = t->had = false;
+    t->open = t->unsure = t->doomed = t->cut = t->had = false;
     t->ending = ending;
     t->result = result;
     t->mark_at_ms = INT64_MAX; /* when the record is stored */
@@ -60,8 +60,16 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
 void ending_force(struct txn_coordinator *c, struct txn_id *t)
 {
     t->timeout_at_ms = INT64_MAX;
-    fence(t);
+    if (!t->cut)
+        fence(t);
     ending_begin(c, t, ENDING_DECIDED, RESULT_ABORT);
+}
+
+void ending_cut(struct txn_coordinator *c, struct txn_id *t)
+{
+    t->cut = t->doomed = true;
+    fence(t);
+    id_write(c, t, true);
 }
 
 static void ending_done(struct txn_coordinator *c, struct txn_id *t)
@@ -69,6 +77,10 @@ static void ending_done(struct txn_coordinator *c, struct txn_id *t)
     enum ending was = t->ending;
     t->ending = ENDING_NONE;
     t->mark_at_ms = INT64_MAX;
+    if (t->cut) {
+        ending_force(c, t);
+        return;
+    }
     if (was == ENDING_DECIDED || !t->had) {
         id_tidy_soon(c, t);
         return;
@@ -91,6 +103,12 @@ void ending_mark(struct txn_coordinator *c, struct txn_id *t)
 {
     for (size_t i = 0; i < t->places_n; i++) {
         struct place *p = &t->place[i];
+        if (!p->unmarked && p->added && t->cut && id_is_stored(c, t)) {
+            struct wire_txn_post early = post_about(t, &p->at); /* confirmed in its own ending */
+            early.kind = TXN_ABORT;
+            early.leader_epoch = c->config.epoch;
+            txn_out_post(c->config.out, &early);
+        }
         if (!p->unmarked)
             continue;
         if (c->config.leader_epoch(c->config.arg, p->at.topic, p->at.partition) < 0) {

@@ -38,6 +38,7 @@ struct txn_id {
     int64_t number;    /* of the transaction that is open, or next */
     int64_t inherited; /* up to this one other coordinators may have given permits */
     bool open, doomed;
+    bool cut;    /* its time was over while the one before still lacked markers: it is fenced */
     bool unsure; /* open as far as the log says: the coordinator before may have begun it */
     enum result result;
     enum ending ending;  /* of number - 1 */
@@ -94,6 +95,9 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
                   enum result result);
 /* The open transaction is aborted against its producer's will, who is fenced. */
 void ending_force(struct txn_coordinator *c, struct txn_id *t);
+/* The same while the one before lacks markers: a partition that is away must not hold up the
+ * readers of the others. These get their abort markers at once, and the ending follows. */
+void ending_cut(struct txn_coordinator *c, struct txn_id *t);
 void ending_mark(struct txn_coordinator *c, struct txn_id *t);
 void ending_hear(struct txn_coordinator *c, struct txn_id *t, const struct wire_txn_post *post);
 struct wire_txn_post post_about(const struct txn_id *t, const struct txn_partition *at);

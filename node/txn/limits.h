@@ -16,9 +16,13 @@ enum {
 
 enum {
     TXN_PARTITIONS_MAX = 20000, /* of one transaction */
-    TXN_WAITERS_MAX = 4,        /* requests that wait for one transactional id */
-    TXN_DOUBTERS_MAX = 64,      /* and for the coordinator to know that it still leads, */
-    TXN_CONFIRMED_MS = 100,     /* which it takes for granted so long */
+    /* In one partition, so that its note fits: transactions that readers wait for, and markers that
+     * are not replicated yet. */
+    TXN_OPEN_MAX = 12288,
+    TXN_UNSETTLED_MAX = 4096,
+    TXN_WAITERS_MAX = 4,    /* requests that wait for one transactional id */
+    TXN_DOUBTERS_MAX = 64,  /* and for the coordinator to know that it still leads, */
+    TXN_CONFIRMED_MS = 100, /* which it takes for granted so long */
     /* A partition stays listed for so many transactions that do not use it, while they follow each
      * other within TXN_TIDY_MS. */
     TXN_LISTED_FOR = 8,

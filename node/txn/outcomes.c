@@ -36,6 +36,7 @@ struct txn_outcomes {
     struct map writers;
     struct writer *oldest, *youngest;
     struct span *first, *last;
+    size_t spans_n;
     struct unsettled *marker; /* by offset */
     size_t markers_n, markers_cap;
     int64_t settled_offset; /* behind the last marker that cannot be taken back */
@@ -143,6 +144,12 @@ int64_t txn_outcomes_permitted(const struct txn_outcomes *o, int64_t producer_id
                                                                                   : -1;
 }
 
+bool txn_outcomes_permit_is_of(const struct txn_outcomes *o, int64_t producer_id, uint64_t id_hash)
+{
+    const struct writer *w = writer_find(o, producer_id);
+    return w && w->permit.id_hash == id_hash;
+}
+
 /* ---- the log ---- */
 
 static struct span *span_new(struct txn_outcomes *o, struct writer *w, int64_t offset,
@@ -151,6 +158,7 @@ static struct span *span_new(struct txn_outcomes *o, struct writer *w, int64_t o
     struct span *s = MEM_NEW(struct span);
     *s = (struct span){.writer = w, .first_offset = offset, .since_ms = now_ms, .prev = o->last};
     *(s->prev ? &s->prev->next : &o->first) = s;
+    o->spans_n++;
     return o->last = s;
 }
 
@@ -158,6 +166,7 @@ static void span_free(struct txn_outcomes *o, struct span *s)
 {
     *(s->prev ? &s->prev->next : &o->first) = s->next;
     *(s->next ? &s->next->prev : &o->last) = s->prev;
+    o->spans_n--;
     mem_free(s);
 }
 
@@ -230,6 +239,16 @@ int64_t txn_outcomes_first_open(const struct txn_outcomes *o, int64_t *since_ms)
     if (since_ms && o->first)
         *since_ms = o->first->since_ms;
     return o->first ? o->first->first_offset : INT64_MAX;
+}
+
+bool txn_outcomes_takes_batch(const struct txn_outcomes *o, int64_t producer_id)
+{
+    return o->spans_n < TXN_OPEN_MAX || txn_outcomes_writer(o, producer_id).open_offset >= 0;
+}
+
+bool txn_outcomes_takes_marker(const struct txn_outcomes *o)
+{
+    return o->markers_n < TXN_UNSETTLED_MAX;
 }
 
 void txn_outcomes_each_open(const struct txn_outcomes *o,
@@ -423,5 +442,6 @@ void txn_outcomes_check_invariants(const struct txn_outcomes *o)
         held += o->marker[i].span != NULL;
         ASSERT(o->marker[i].offset >= (i ? o->marker[i - 1].offset + 1 : o->settled_offset));
     }
-    ASSERT(spans == held && writers == o->writers.n && unsettled == o->markers_n);
+    ASSERT(spans == held && spans == o->spans_n && writers == o->writers.n &&
+           unsettled == o->markers_n);
 }

@@ -33,6 +33,9 @@ void txn_outcomes_expire(struct txn_outcomes *o, int64_t now_ms);
 /* Of the oldest transaction that is open, or whose marker has not settled; INT64_MAX: none.
  * *since_ms (may be NULL): when this replica saw it begin. */
 int64_t txn_outcomes_first_open(const struct txn_outcomes *o, int64_t *since_ms);
+/* For the leader: is there room for it? */
+bool txn_outcomes_takes_batch(const struct txn_outcomes *o, int64_t producer_id);
+bool txn_outcomes_takes_marker(const struct txn_outcomes *o);
 struct txn_aborted *txn_outcomes_aborted(struct txn_outcomes *o);
 
 /* A producer's last marker. */
@@ -47,6 +50,7 @@ struct txn_permit {
     int64_t number, after; /* after: the marker that must be in the log first; -1: none */
     int32_t leader_epoch;  /* it is good while this one lasts */
     int16_t epoch;
+    uint64_t id_hash; /* of the transactional id, on which rights were checked */
 };
 struct txn_writer {
     int64_t open_offset; /* where its transaction without a marker begins; -1: it has none */
@@ -62,6 +66,7 @@ void txn_outcomes_permit(struct txn_outcomes *o, int64_t producer_id,
 /* The number of the transaction that may write here now; -1: none may. */
 int64_t txn_outcomes_permitted(const struct txn_outcomes *o, int64_t producer_id, int16_t epoch,
                                int32_t leader_epoch);
+bool txn_outcomes_permit_is_of(const struct txn_outcomes *o, int64_t producer_id, uint64_t id_hash);
 
 /* ---- the note (docs/internals/txn.md) ---- */
 

@@ -386,41 +386,48 @@ enum { NOTE_VERSION = 1, NOTE_HEADER_BYTES = 8, NOTE_PRODUCER_BYTES = 20, NOTE_B
 
 void txn_encode(const struct txn_producers *t, struct bytes *out)
 {
-    txn_encode_keeping(t, NULL, NULL, out);
+    txn_encode_keeping(t, NULL, NULL, SIZE_MAX, out);
+}
+
+static void encode_producer(const struct producer *p, uint8_t batches, struct bytes *out)
+{
+    uint8_t n = p->n < batches ? p->n : batches;
+    bytes_add_be64(out, (uint64_t)p->id);
+    bytes_add_be64(out, (uint64_t)p->last_ms);
+    bytes_add_be16(out, (uint16_t)p->epoch);
+    bytes_add_be16(out, n);
+    for (uint8_t i = (uint8_t)(p->n - n); i < p->n; i++) {
+        const struct stored *s = stored_at(p, i);
+        bytes_add_be32(out, (uint32_t)s->base_sequence);
+        bytes_add_be32(out, (uint32_t)s->records_n);
+        bytes_add_be64(out, (uint64_t)s->base_offset);
+        bytes_add_be64(out, (uint64_t)s->append_time_ms);
+    }
 }
 
 void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, int64_t id),
-                        void *arg, struct bytes *out)
+                        void *arg, size_t max_bytes, struct bytes *out)
 {
-    uint32_t n = 0;
-    const struct producer *from = NULL;
-    for (const struct producer *p = t->youngest; p && n < TXN_PRODUCERS_KEPT; p = p->older) {
-        n += p->n > 0;
-        from = p;
+    const struct producer **taken = mem_zalloc(t->by_id.n + 1, sizeof(struct producer *));
+    size_t room = max_bytes > NOTE_HEADER_BYTES ? max_bytes - NOTE_HEADER_BYTES : 0, n = 0;
+    size_t most = room / (NOTE_PRODUCER_BYTES + NOTE_BATCH_BYTES);
+    for (const struct producer *p = t->youngest; p && n < most; p = p->older) {
+        if (p->n && (n < TXN_PRODUCERS_KEPT || (keeps && keeps(arg, p->id)))) {
+            taken[n++] = p;
+        }
     }
     bytes_add_be32(out, NOTE_VERSION);
-    size_t count_at = out->n;
-    bool last = false;
-    bytes_add_be32(out, 0);
-    for (const struct producer *p = t->oldest; p; p = p->younger) {
-        last |= p == from;
-        if (!p->n || !(last || (keeps && keeps(arg, p->id)))) {
-            continue;
-        }
-        n += !last;
-        bytes_add_be64(out, (uint64_t)p->id);
-        bytes_add_be64(out, (uint64_t)p->last_ms);
-        bytes_add_be16(out, (uint16_t)p->epoch);
-        bytes_add_be16(out, p->n);
-        for (uint8_t i = 0; i < p->n; i++) {
-            const struct stored *s = stored_at(p, i);
-            bytes_add_be32(out, (uint32_t)s->base_sequence);
-            bytes_add_be32(out, (uint32_t)s->records_n);
-            bytes_add_be64(out, (uint64_t)s->base_offset);
-            bytes_add_be64(out, (uint64_t)s->append_time_ms);
-        }
+    bytes_add_be32(out, (uint32_t)n);
+    /* What is left when each has its last batch is for the youngest. */
+    size_t spare = (room - n * (NOTE_PRODUCER_BYTES + NOTE_BATCH_BYTES)) / NOTE_BATCH_BYTES,
+           whole = 0;
+    for (; whole < n && spare >= taken[whole]->n - 1u; whole++) {
+        spare -= taken[whole]->n - 1u;
     }
-    be32_put(out->p + count_at, n);
+    while (n-- > 0) {
+        encode_producer(taken[n], n < whole ? TXN_BATCHES : 1, out);
+    }
+    mem_free((void *)taken);
 }
 
 static int malformed(struct err *err)

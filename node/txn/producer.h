@@ -106,9 +106,10 @@ int16_t txn_epoch(const struct txn_producers *t, int64_t producer_id, int16_t un
 
 /* The memory as bytes: version 1, see docs/internals/txn.md. */
 void txn_encode(const struct txn_producers *t, struct bytes *out);
-/* Beside the last TXN_PRODUCERS_KEPT, those for which `keeps` says so. */
+/* Beside the last TXN_PRODUCERS_KEPT, those for which `keeps` says so. Where max_bytes are too few,
+ * the older ones have only their last batch, and then the oldest are left out. */
 void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, int64_t id),
-                        void *arg, struct bytes *out);
+                        void *arg, size_t max_bytes, struct bytes *out);
 /* Into an empty table; takes all that is there, also beyond producers_max. Silence counts from now:
  * the times in a note are of another life's clock. ERR_CORRUPT: malformed; ERR_UNSUPPORTED: of a
  * newer version. */

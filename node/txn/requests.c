@@ -181,7 +181,8 @@ static int16_t add_places(struct txn_coordinator *c, struct txn_id *t,
         unknown += !p;
         unlisted |= !p || !p->listed;
     }
-    if (t->places_n + unknown > TXN_PARTITIONS_MAX)
+    size_t places = t->places_n + unknown, most = c->config.record_max_bytes;
+    if (places > TXN_PARTITIONS_MAX || (most && t->name.n + ID_BYTES + places * PLACE_BYTES > most))
         return WIRE_E_POLICY_VIOLATION;
     if (unlisted && !has_room(c, unknown * PLACE_BYTES))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;

@@ -33,7 +33,7 @@ static int64_t sooner(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-/* While markers are on their way it neither times out nor expires. */
+/* While markers are on their way it is looked at when they are sent again. */
 void id_schedule(struct txn_coordinator *c, struct txn_id *t)
 {
     int64_t own = t->ending ? t->mark_at_ms : t->open ? t->timeout_at_ms : t->expire_at_ms;

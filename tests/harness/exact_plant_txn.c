@@ -95,11 +95,11 @@ WRAPPED(int16_t, txn_end, struct txn_coordinator *c, const struct txn_call *call
     return __real_txn_end(c, &by_the_last, commit); /* no connection is ever an earlier one */
 }
 
-WRAPPED(bool, group_transaction_end, struct group_shard *s, int64_t producer_id, int64_t number,
+WRAPPED(void, group_transaction_end, struct group_shard *s, int64_t producer_id, int64_t number,
         bool commit, int64_t now_ms)
 {
-    return __real_group_transaction_end(
-        s, producer_id, number, commit || exact_planted(PLANT_ABORTED_OFFSETS_SHOWN), now_ms);
+    __real_group_transaction_end(s, producer_id, number,
+                                 commit || exact_planted(PLANT_ABORTED_OFFSETS_SHOWN), now_ms);
 }
 
 WRAPPED(bool, group_offset_is_unstable, struct group_shard *s, struct slice group,

@@ -478,6 +478,43 @@ static void test_many(void **state)
     world_free(w);
 }
 
+/* Their note once was larger than the journal takes. */
+static void test_ten_thousand_are_open(void **state)
+{
+    (void)state;
+    struct world *w = world_new(&(struct world_options){
+        .seed = 12, .governance_off = true, .groups_partitions = 1, .unchecked = true});
+    struct app first = producer(w, "first"), a = first;
+    client_create_topic(w, a.conn, T, 1);
+    assert_int_equal(init(&first, 900000, false), 0);
+    write_to(&first, 0, "1");
+    char id[16];
+    for (int i = 0; i < 10000; i++, world_forget(w)) {
+        (void)snprintf(id, sizeof id, "%d", i);
+        a.id = id;
+        assert_int_equal(init(&a, 900000, false), 0);
+        write_to(&a, 0, "x");
+        for (int k = 0; k < 4 && i > 5000; k++)
+            assert_int_equal(put(&a, T, 0, "x"), 0);
+    }
+    world_sleep_ms(w, 4000);
+    restart(&first);
+    assert_int_equal(end(&first, true), 0);
+    assert_string_equal(seen(w, T, 0), "1");
+    world_free(w);
+}
+
+static void test_a_permit_is_of_one_id(void **state)
+{
+    (void)state;
+    struct world *w = open_world(13);
+    struct app a = producer(w, "a"), b = producer(w, "b");
+    write_to(&a, 0, "1");
+    a.id = b.id;
+    assert_int_equal(put(&a, T, 0, "x"), WIRE_E_INVALID_PRODUCER_ID_MAPPING);
+    world_free(w);
+}
+
 static struct world *governed_world(const char *mode)
 {
     struct world *w = world_new(&(struct world_options){.seed = 9, .groups_partitions = 2});
@@ -565,7 +602,7 @@ static void test_not_beside_an_older_node(void **state)
     struct slice message;
     assert_int_equal(find(w, p.conn, "a", &message), WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     assert_non_null(strstr(arena_strdup(world_arena(w), message), "node 2"));
-    assert_int_equal(init(&p, 60000, false), WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    assert_int_equal(init(&p, 60000, false), WIRE_E_COORDINATOR_NOT_AVAILABLE);
     world_free(w);
 }
 
@@ -582,6 +619,8 @@ int main(void)
         cmocka_unit_test(test_crash_between_transactions),
         cmocka_unit_test(test_offsets),
         cmocka_unit_test(test_many),
+        cmocka_unit_test(test_ten_thousand_are_open),
+        cmocka_unit_test(test_a_permit_is_of_one_id),
         cmocka_unit_test(test_a_refused_record_dooms),
         cmocka_unit_test(test_quarantined_records_share_its_fate),
         cmocka_unit_test(test_an_operator_aborts),

@@ -119,6 +119,30 @@ static void test_the_next_begins_when_the_marker_is_appended(void **state)
     finish(&p);
 }
 
+static void test_a_partition_that_is_away_holds_up_no_other(void **state)
+{
+    static const struct txn_partition other = {.partition = 4};
+    struct play p;
+    (void)state;
+    begin(&p);
+    commit_one(&p); /* its marker is never confirmed */
+    assert_int_equal(txn_add(p.c, &p.call, &other, 1), TXN_WAIT);
+    store(&p);
+    assert_int_equal(txn_add(p.c, &p.call, &other, 1), 0);
+    size_t aborts = 0;
+    for (; p.call.now.now_ms < 3000; p.call.now.now_ms += 50, store(&p))
+        txn_coordinator_tick(p.c, p.call.now);
+    for (size_t i = 0; i < p.out.posts_n; i++) {
+        aborts += p.out.post[i].kind == TXN_ABORT;
+        assert_true(p.out.post[i].kind != TXN_ABORT || p.out.post[i].partition == other.partition);
+    }
+    assert_true(aborts > 0);
+    txn_end(p.c, &p.call, true);
+    store(&p);
+    assert_int_equal(txn_end(p.c, &p.call, true), WIRE_E_PRODUCER_FENCED);
+    finish(&p);
+}
+
 static void test_a_replaced_one_fences_nobody(void **state)
 {
     struct play p;
@@ -174,6 +198,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_next_begins_when_the_marker_is_appended),
+        cmocka_unit_test(test_a_partition_that_is_away_holds_up_no_other),
         cmocka_unit_test(test_a_replaced_one_fences_nobody),
         cmocka_unit_test(test_epochs_run_out),
         cmocka_unit_test(test_a_deleted_topic_holds_nothing_up_and_ids_expire),
