@@ -138,7 +138,10 @@ static void resolve_name(struct group *g, struct slice name, struct resolution *
     r->grown = r->grown || t->partitions_n != partitions_n;
     t->partitions_n = partitions_n;
     topic_name(g, t);
-    MEM_ROOM(r->topic, r->n, r->cap, 4);
+    if (r->n == r->cap) {
+        r->cap = 2 * r->cap + 4;
+        r->topic = mem_realloc(r->topic, r->cap * sizeof(struct modern_topic *));
+    }
     r->topic[r->n++] = t;
 }
 
@@ -165,7 +168,7 @@ static bool resolve(struct group *g, struct subscription *sub)
     for (size_t at = 0; at < sub->matched.n;)
         resolve_name(g, names_next(sub->matched.p, &at), &r);
     if (r.n > 1)
-        qsort(r.topic, r.n, sizeof *r.topic, by_id);
+        qsort(r.topic, r.n, sizeof(struct modern_topic *), by_id);
     for (size_t i = 0; i < r.n; i++)
         if (n == 0 || r.topic[i] != r.topic[n - 1])
             r.topic[n++] = r.topic[i];

@@ -4,12 +4,13 @@ import collections
 import json
 import sys
 import time
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
+from cluster import Cluster
 from confluent_kafka import Consumer, ConsumerGroupType, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
-from cluster import Cluster
 from node import main
 
 FLAGS = ("--governance", "off", "--set", "group-initial-rebalance-delay=0ms",
