@@ -298,9 +298,7 @@ static void heard_refusal(struct cluster *c, struct worker *w, int16_t error)
         next_end(c, w, !by_chance(c, 4));
         return;
     }
-    /* The last one from a coordinator that is replaced and does not know it yet. One that had lost
-     * the name would give it another producer id, which heard_init sees. */
-    if (!fenced && error != WIRE_E_INVALID_TXN_STATE && error != WIRE_E_INVALID_PRODUCER_ID_MAPPING)
+    if (!fenced && error != WIRE_E_INVALID_TXN_STATE)
         cluster_violation(c, "transaction %d: error %d in step %d", w->txn, error, w->step);
     if (w->step == STEP_END && w->commits && w->tries == 0)
         ledger_outcome(c, w->txn, OUTCOME_ABORTED, "its producer, whose commit was refused,");

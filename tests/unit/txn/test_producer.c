@@ -229,7 +229,7 @@ static void test_a_note_keeps_who_is_asked_for(void **state)
     for (int64_t pid = 0; pid < TXN_PRODUCERS_KEPT + 10; pid++) {
         txn_record(t, &(struct txn_batch){pid, 0, 0, 1}, pid, -1, 0);
     }
-    txn_encode_keeping(t, is_third, NULL, &note);
+    txn_encode_keeping(t, is_third, NULL, SIZE_MAX, &note);
     txn_producers_free(t);
     t = table(0);
     assert_int_equal(txn_decode(t, bytes_slice(&note), 0, NULL), 0);
