@@ -98,7 +98,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
         o->held_start_offset = o->log_start_offset;
         o->log_start_offset = p->start_wish;
     }
-    if (work->follower >= 0 || (part->row->conn && part->row->conn->node == PEER_OPERATOR))
+    const struct conn *c = part->row->conn;
+    if (work->follower >= 0 || (c && (c->backs_up || c->node == PEER_OPERATOR)))
         o->purged_offset = plog_purged_offset(p->log);
     if (part->range.size_bytes == 0)
         return;

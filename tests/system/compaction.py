@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from cluster import Cluster
-from deleting import writ
+from deleting import token, writ
 from kafka import KafkaConsumer, TopicPartition
 from kafka.admin import ConfigResource, KafkaAdminClient, NewTopic
 
@@ -128,7 +128,8 @@ def test_topics_of_before_wait_for_a_word_also_after_a_restore() -> None:
         create(n, "c", {})
         for topic in "a", "b", "c":
             put(n, topic, [1, 2, 3, 1, 2, 3], "v")
-        writ(n, "backup", backup)
+        operator = token(n, "op", "operator")
+        writ(n, "backup", backup, by=operator)
         for topic in "a", "c":  # all settings anew, as tools do
             assert "writ.compaction" not in settings(n, topic, {**SOON, "delete.retention.ms": "0"})
         put(n, "c", [1], "")
@@ -136,7 +137,7 @@ def test_topics_of_before_wait_for_a_word_also_after_a_restore() -> None:
         node.wait(lambda: len(read(n, "c")) == 3)
         assert "compaction: a, b; " in str(n.http("GET", "/v1/status")[1]) and len(read(n, "a")) == 6
 
-        writ(n, "backup", backup)  # it has not seen the tombstone
+        writ(n, "backup", backup, by=operator)  # it has not seen the tombstone
         writ(n, "backup", backup, "--verify")
         writ(other, "restore", backup)
         assert read(other, "c") == read(n, "c") and len(read(other, "a")) == 6
