@@ -213,10 +213,10 @@ void api_explain_access(struct api_ctx *x)
     struct json_writer w;
     struct ladder_name l;
     q.rules = rules;
-    if (q.need.resource == ACCESS_TOPIC && view_ladder_origin(x->view, q.name, &l))
+    access_decide(&q, &answer);
+    bool denied = !answer.allowed && answer.why == ACCESS_BY_GRANT;
+    if (!denied && q.need.resource == ACCESS_TOPIC && view_ladder_origin(x->view, q.name, &l))
         view_ladder_allows(&l, q.need, q.name, explain_other, &(struct explaining){&q, &answer});
-    else
-        access_decide(&q, &answer);
     api_json(x, 200, &w);
     json_begin_object(&w);
     put_why(x, &w, &q, &answer);

@@ -1,6 +1,7 @@
 /* What a handler asks before it acts on a resource. */
 #include "kafka/access.h"
 
+#include "access/rules.h"
 #include "broker/groups.h"
 #include "broker/rights.h"
 #include "catalogue/tokens.h"
@@ -80,16 +81,64 @@ static bool asker_may(void *arg, struct access_need need, struct slice name)
     return may_by_name(a->b, a->row, need, name);
 }
 
-/* Who may redrive a topic, and read it, does so with the dead letters of all its groups. */
+/* A ladder's rights come from other names, but a Grant that denies its own name still counts. */
+static bool is_denied(const struct broker *b, const struct request_row *row,
+                      struct access_need need, struct slice name)
+{
+    const struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
+    if (!b->view->access || row->conn_id == 0 ||
+        (c && (c->node != PEER_CLIENT || (c->backs_up && only_reads(need)))))
+        return false;
+    struct access_question q = {
+        .principal = c ? slice_of(c->principal, c->principal_n) : SLICE_LIT("anonymous"),
+        .need = need,
+        .name = name,
+        .host = c ? access_host(c->peer) : SLICE_NULL,
+        .rules = b->view->access,
+        .view = b->view,
+    };
+    struct access_answer answer;
+    access_decide(&q, &answer);
+    return !answer.allowed && answer.why == ACCESS_BY_GRANT;
+}
+
+/* Who may alter and read a topic redrives the dead letters of all its groups. */
+static bool redrives_ladders(struct asker *a, const struct ladder_name *l)
+{
+    return a->row->conn && a->row->conn->by_api &&
+           asker_may(a, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, l->topic) &&
+           asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic);
+}
+
+/* By the request too: the same operations would delete a topic, or have a ladder made. */
+static bool is_step_of_redrive(int16_t api_key, enum access_operation operation, int rung)
+{
+    bool from = rung == LADDER_DEAD, to = rung == 1;
+    switch (operation) {
+    case ACCESS_DESCRIBE:
+        return from || to;
+    case ACCESS_READ:
+        return from;
+    case ACCESS_WRITE:
+        return to && api_key == WIRE_PRODUCE;
+    case ACCESS_DELETE:
+        return from && api_key == WIRE_DELETE_RECORDS;
+    case ACCESS_ALTER: /* access_may_redrive */
+        return (to && api_key == WIRE_PRODUCE) || (from && api_key == WIRE_DELETE_RECORDS);
+    default:
+        return false;
+    }
+}
+
 static bool may_on_ladder(const struct broker *b, const struct request_row *row,
                           struct access_need need, struct slice name, const struct ladder_name *l)
 {
     struct asker a = {b, row};
-    if (row->conn && row->conn->by_api &&
-        asker_may(&a, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, l->topic) &&
-        asker_may(&a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic))
-        return true;
-    return view_ladder_allows(l, need, name, asker_may, &a);
+    if (is_denied(b, row, need, name))
+        return false;
+    return (is_step_of_redrive(row->header.api_key, need.operation, l->rung) &&
+            redrives_ladders(&a, l)) ||
+           view_ladder_allows(l, need, name, asker_may, &a);
 }
 
 static inline bool may(const struct broker *b, const struct request_row *row,

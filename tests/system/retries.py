@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from cluster import Cluster
+from deleting import apply as apply_documents
 from deleting import writ
 from pages import code
 
@@ -106,6 +107,26 @@ def test_up_the_ladder_and_back() -> None:
         assert len(n.consume(TOPIC)) == 4
         audited = n.http("GET", "/v1/audit?action=redrive")[1]["items"]
         assert (audited[0]["target"], audited[0]["detail"]["from"]) == ("Topic/shop.orders", DEAD), audited
+
+
+def test_who_may_redrive() -> None:
+    """read and alter on the topic are enough, unless a Grant denies the dead letters."""
+    with node.Node() as n:
+        apply(n, ["1h"])
+        n.produce(DEAD, ['{"total": 1}'], "-H", "writ-retry-reason=no")
+        grant = {"kind": "Grant", "name": "g", "principals": ["bob"], "operations": ["read", "alter"]}
+        apply_documents(n, {"kind": "Team", "name": "orders", "members": ["bob"]}, {**grant, "topics": [TOPIC]})
+        bob = "bob:" + next(line for line in writ(n, "user", "add", "bob").splitlines() if line and " " not in line)
+        writ(n, "access", "on", "--accept", "no-administrator")
+        denial = {**grant, "name": "closed", "effect": "deny", "topics": [DEAD]}
+        apply_documents(n, denial)
+        writ(n, "read", DEAD, by=bob, code=1)
+        writ(n, "redrive", TOPIC, "--group", "billing", by=bob, code=1)
+        assert "closed" in writ(n, "can", "bob", "read", DEAD, code=1)
+        apply_documents(n, {**denial, "principals": ["eve"]})
+        assert "writ-retry-reason" in writ(n, "read", DEAD, by=bob)
+        assert "1 record went" in writ(n, "redrive", TOPIC, "--group", "billing", by=bob)
+        assert read(n, DEAD) == []
 
 
 def test_a_backup_has_what_waits() -> None:

@@ -344,12 +344,14 @@ static void test_a_group_begins_at_the_start_of_its_rungs(void **state)
 }
 
 /* "member" reads the topic as billing; "writer" writes everything; "outsider" reads all but the
- * topic. */
+ * topic; "op" reads and alters the topic, and nothing else. */
 static bool rights(const struct access_question *q)
 {
     bool reads = q->need.operation == ACCESS_READ || q->need.operation == ACCESS_DESCRIBE;
     if (slice_eq_str(q->principal, "member"))
         return reads && slice_eq_str(q->name, q->need.resource == ACCESS_GROUP ? "billing" : T);
+    if (slice_eq_str(q->principal, "op"))
+        return (reads || q->need.operation == ACCESS_ALTER) && slice_eq_str(q->name, T);
     if (slice_eq_str(q->principal, "writer"))
         return q->need.operation != ACCESS_READ;
     return !slice_eq_str(q->principal, "outsider") || (reads && !slice_eq_str(q->name, T));
@@ -432,6 +434,32 @@ static void test_redrive(void **state)
     world_free(s.w);
 }
 
+static void test_who_redrives_may_no_more(void **state)
+{
+    (void)state;
+    struct shop s = shop_open(&(struct world_options){.seed = 3, .access = rights});
+    struct wire_delete_topics_request req = wire_delete_topics_request_default;
+    struct slice dead = SLICE_LIT(DEAD);
+    shop_apply(&s, "," CONTRACT(100, TWO));
+    assert_int_equal(ask_for(&s, RUNG_1), 0);
+    assert_int_equal(hand_back(&s, DEAD, signed_record(&s, GOOD)), 0);
+    assert_int_equal(redrive(&s), 0);
+    s.conn = world_connect_as(
+        s.w, (struct broker_visitor){.by_api = true, .principal = SLICE_LIT("op")});
+    req.topic_names = &dead;
+    req.topic_names_n = 1;
+    req.timeout_ms = 5000;
+    const struct wire_delete_topics_response *r =
+        world_call(s.w, s.conn, WIRE_DELETE_TOPICS, 4, &req);
+    assert_int_equal(r->responses[0].error_code, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
+    assert_int_equal(hand_back(&s, RUNG_2, signed_record(&s, GOOD)),
+                     WIRE_E_TOPIC_AUTHORIZATION_FAILED);
+    assert_int_equal(hand_back(&s, DEAD, signed_record(&s, GOOD)),
+                     WIRE_E_TOPIC_AUTHORIZATION_FAILED);
+    assert_int_equal(ask_for(&s, T ".retry-1.third"), WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +471,7 @@ int main(void)
         cmocka_unit_test(test_a_group_begins_at_the_start_of_its_rungs),
         cmocka_unit_test(test_who_may),
         cmocka_unit_test(test_redrive),
+        cmocka_unit_test(test_who_redrives_may_no_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
