@@ -370,9 +370,13 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
             now.retention_ms = fresh.retention_ms;
         else if (slice_eq_str(config[i].name, "retention.bytes"))
             now.retention_bytes = fresh.retention_bytes;
+        else if (slice_eq_str(config[i].name, "cleanup.policy"))
+            now.cleanup = fresh.cleanup;
+        else if (slice_eq_str(config[i].name, "min.compaction.lag.ms"))
+            now.compaction.min_lag_ms = fresh.compaction.min_lag_ms;
     }
     if ((!shortens(t->retention_ms, now.retention_ms) &&
-         !shortens(t->retention_bytes, now.retention_bytes)) ||
+         !shortens(t->retention_bytes, now.retention_bytes) && !compaction_keeps_less(t, &now)) ||
         !consent_for_loss(p, t->name))
         return false;
     outcome_set(p->out, ERR_DENIED, "topic.governed",

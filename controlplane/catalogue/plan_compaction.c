@@ -46,24 +46,47 @@ bool compaction_may_begin(struct plan *p, const struct view_topic *t,
     return false;
 }
 
+/* `compact` alone has no retention by time or size, whatever these are set to. */
+static bool begins_to_expire(const struct view_topic *old, const struct view_topic *now)
+{
+    return old->cleanup == CLEANUP_COMPACT && now->cleanup != CLEANUP_COMPACT &&
+           (now->retention_ms >= 0 || now->retention_bytes >= 0);
+}
+
+static bool lags_less(const struct view_topic *old, const struct view_topic *now)
+{
+    return old->compaction.on && now->cleanup != CLEANUP_DELETE &&
+           now->compaction.min_lag_ms < old->compaction.min_lag_ms;
+}
+
+bool compaction_keeps_less(const struct view_topic *old, const struct view_topic *now)
+{
+    return begins_to_expire(old, now) || lags_less(old, now);
+}
+
 void compaction_check_contract(struct plan *p, int index, const struct contract *k,
                                const struct view_topic *old)
 {
-    enum contract_cleanup cleanup = k->retention.cleanup;
-    if (cleanup != CLEANUP_DELETE && !plan_needs_level(p, VIEW_LEVEL_ONCE, "compaction"))
+    struct view_topic now = {
+        .cleanup = k->retention.cleanup,
+        .retention_ms = k->retention.time_ms,
+        .retention_bytes = k->retention.size_bytes,
+        .compaction.min_lag_ms = k->compaction.min_lag_ms > 0 ? k->compaction.min_lag_ms : 0,
+    };
+    if (now.cleanup != CLEANUP_DELETE && !plan_needs_level(p, VIEW_LEVEL_ONCE, "compaction"))
         return;
-    bool compacts = old && cleanup != CLEANUP_DELETE && !old->compaction.on;
-    bool expires = old && old->contract && old->cleanup == CLEANUP_COMPACT &&
-                   cleanup != CLEANUP_COMPACT &&
-                   (k->retention.time_ms >= 0 || k->retention.size_bytes >= 0);
-    if (!compacts && !expires)
+    bool compacts = old && now.cleanup != CLEANUP_DELETE && !old->compaction.on;
+    if (!old || (!compacts && !compaction_keeps_less(old, &now)))
         return;
     struct record_facts f = plan_records(p, old);
     if (f.known && f.records == 0)
         return;
+    bool sooner = !compacts && !begins_to_expire(old, &now);
     const char *what = compacts ? "compaction deletes the records whose key has a newer one"
+                       : sooner ? "compaction deletes younger records than before"
                                 : "retention deletes records, also the newest of their key";
     plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s", what);
-    plan_guard(p, index, "loses-records", "/retention/cleanup", "from now on %s", what);
-    consent_ask_second(p, old, "change the cleanup of");
+    plan_guard(p, index, "loses-records", sooner ? "/compaction/min_lag" : "/retention/cleanup",
+               "from now on %s", what);
+    consent_ask_second(p, old, sooner ? "cut the compaction lag of" : "change the cleanup of");
 }

@@ -13,6 +13,9 @@ struct view_config compaction_mark(struct plan *p, const struct view_topic *old,
 /* May they put the mark on a topic that is there? False: the plan is refused. */
 bool compaction_may_begin(struct plan *p, const struct view_topic *t,
                           const struct view_config *config);
+/* Do these settings lose what a `compact` topic has kept: by retention, or by a shorter least lag?
+ */
+bool compaction_keeps_less(const struct view_topic *old, const struct view_topic *now);
 /* A contract's cleanup: the level that it needs, and the guard where it may lose records. */
 void compaction_check_contract(struct plan *p, int index, const struct contract *k,
                                const struct view_topic *old);

@@ -169,6 +169,13 @@ static void check_amounts(const struct policy *r, const struct contract *c,
         document_errors_add(out, "policy.retention-min", "/retention/time", "is %s; at least %s",
                             have, limit);
     }
+    int64_t lag = c->compaction.min_lag_ms > 0 ? c->compaction.min_lag_ms : 0;
+    if (c->retention.cleanup != CLEANUP_DELETE && lag < r->retention_min_ms) {
+        duration_text(r->retention_min_ms, limit);
+        document_errors_add(out, "policy.retention-min", "/compaction/min_lag",
+                            "must be at least %s: compaction deletes records from that age on",
+                            limit);
+    }
     if (r->retention_max_ms >= 0 && (time < 0 || time > r->retention_max_ms)) {
         duration_text(r->retention_max_ms, limit);
         document_errors_add(out, "policy.retention-max", "/retention/time", "is %s%s; at most %s",

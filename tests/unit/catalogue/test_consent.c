@@ -118,6 +118,84 @@ static void test_others_cannot_set_it_off(void **state)
     world_close(&w);
 }
 
+/* a.plain has no contract, is compacted with a lag of an hour, and has records. */
+static void open_compacted(struct world *w)
+{
+    struct view_config config[] = {{SLICE_LIT("cleanup.policy"), SLICE_LIT("compact")},
+                                   {SLICE_LIT("min.compaction.lag.ms"), SLICE_LIT("3600000")}};
+    open(w);
+    catalogue_allow_level(w->a, NULL, 0);
+    world_must(w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
+    struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
+    r->name = request_text(r, "a.plain");
+    r->partitions = r->replicas = 1;
+    r->config = config;
+    r->config_n = 2;
+    expect(world_do(w, r), ERR_OK, "");
+    w->now_ms += 1000;
+    world_report(w, "a.plain", 7);
+}
+
+/* value NULL: back to the default; replaces: and so are all others. */
+static struct result set_plain(struct world *w, const char *name, const char *value, bool replaces)
+{
+    struct view_config config = {slice_str(name), value ? slice_str(value) : SLICE_NULL};
+    struct request *r = world_request(w, REQUEST_CONFIG_SET);
+    r->name = request_text(r, "a.plain");
+    r->config = &config;
+    r->config_n = 1;
+    r->replace_configs = replaces;
+    return world_do(w, r);
+}
+
+static void test_kafka_cuts_no_compacted_topic(void **state)
+{
+    (void)state;
+    static const char *const cuts[][2] = {{"cleanup.policy", "delete"},
+                                          {"cleanup.policy", "compact,delete"},
+                                          {"cleanup.policy", NULL},
+                                          {"min.compaction.lag.ms", "1"},
+                                          {"min.compaction.lag.ms", NULL}};
+    struct world w;
+    open_compacted(&w);
+    for (size_t i = 0; i < sizeof cuts / sizeof *cuts; i++)
+        expect(set_plain(&w, cuts[i][0], cuts[i][1], false), ERR_DENIED, "topic.governed");
+    expect(set_plain(&w, "cleanup.policy", "compact", true), ERR_DENIED, "topic.governed");
+    expect(set_plain(&w, "min.compaction.lag.ms", "7200000", false), ERR_OK, "");
+    expect(set_plain(&w, "retention.ms", "-1", false), ERR_OK, "");
+    expect(set_plain(&w, "cleanup.policy", "delete", false), ERR_OK, ""); /* it keeps all */
+    world_close(&w);
+}
+
+#define LAGGING(lag)                                                                               \
+    "[" BYTES_TOPIC("a.plain",                                                                     \
+                    ",\"retention\":{\"cleanup\":\"compact\"},\"compaction\":{\"min_lag\":\"" lag  \
+                    "\"}") "]"
+
+static void expect_loss(struct world *w, const char *documents, const char *pointer)
+{
+    size_t before = waiting(w);
+    world_refused(w, documents, "loses-records", pointer);
+    struct request *r = world_documents(w, documents);
+    r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
+    r->accept.item[r->accept.n++] = request_text(r, "loses-records");
+    expect(ask(w, r, "ann", NULL, 0), ERR_OK, "");
+    assert_int_equal(waiting(w), before + 1);
+}
+
+static void test_a_contract_cuts_a_compacted_topic(void **state)
+{
+    (void)state;
+    struct world w;
+    open_compacted(&w);
+    expect_loss(&w, "[" BYTES_TOPIC("a.plain", "") "]", "/documents/0/retention/cleanup");
+    expect_loss(&w, LAGGING("1m"), "/documents/0/compaction/min_lag");
+    world_must(&w, LAGGING("1h"), true);
+    world_must(&w, LAGGING("2h"), true);
+    expect_loss(&w, LAGGING("1h"), "/documents/0/compaction/min_lag");
+    world_close(&w);
+}
+
 static void test_kafka_is_told(void **state)
 {
     (void)state;
@@ -393,6 +471,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_second_person),
         cmocka_unit_test(test_others_cannot_set_it_off),
+        cmocka_unit_test(test_kafka_cuts_no_compacted_topic),
+        cmocka_unit_test(test_a_contract_cuts_a_compacted_topic),
         cmocka_unit_test(test_kafka_is_told),
         cmocka_unit_test(test_groups_of_a_team),
         cmocka_unit_test(test_prune_names_what_is_refused),

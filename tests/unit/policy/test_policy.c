@@ -144,6 +144,12 @@ static void test_violations(void **state)
               "/retention/time");
     violation(POLICY("p", ",\"retention\":{\"min\":\"8d\"}"),
               TOPIC(",\"retention\":{\"time\":\"forever\"}"), NULL, NULL);
+    violation(POLICY("p", ",\"retention\":{\"min\":\"8d\"}"),
+              TOPIC(",\"retention\":{\"cleanup\":\"compact\"}"), "policy.retention-min",
+              "/compaction/min_lag");
+    violation(POLICY("p", ",\"retention\":{\"min\":\"8d\"}"),
+              TOPIC(",\"retention\":{\"cleanup\":\"compact\"},\"compaction\":{\"min_lag\":\"8d\"}"),
+              NULL, NULL);
     violation(POLICY("p", ",\"retention\":{\"max\":\"6d\"}"), TOPIC(""), "policy.retention-max",
               "/retention/time");
     violation(POLICY("p", ",\"retention\":{\"max\":\"6d\"}"),
