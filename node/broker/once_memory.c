@@ -134,7 +134,9 @@ static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *
                : b->late_ms;
 }
 
-/* Times of batches are in no order, but all before one that was stored too long ago were too. */
+/* Times of batches are in no order, but all before a stamped one that was stored too long ago were
+ * too. Those from before the contract had `once` are not stamped, so the log's index is asked as
+ * well; it is not enough alone, since an index that was made again goes by the records' times. */
 static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
 {
     struct partition *p = m->partition;
@@ -148,7 +150,11 @@ static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
         else
             to = middle;
     }
-    return from;
+    int64_t first;
+    if (plog_find_batch_time(b->store, p->log, memory_since_ms(b, m) - CONTRACT_ONCE_SLACK_MS,
+                             &first, NULL))
+        return plog_start_offset(p->log);
+    return first >= 0 && first < from ? first : from;
 }
 
 struct memory_reading {

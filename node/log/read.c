@@ -246,6 +246,7 @@ struct by_time {
     struct plog *p;
     struct log_segment *g;
     int64_t from, ms;
+    bool by_header;
     int64_t offset, timestamp_ms; /* -1: not found yet */
     int error;
     struct err *err;
@@ -256,6 +257,10 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
     struct by_time *t = arg;
     if ((b->max_timestamp < t->ms && !t->g->belied) || b->base_offset + b->last_delta < t->from) {
         return true;
+    }
+    if (t->by_header) {
+        t->offset = b->base_offset > t->from ? b->base_offset : t->from;
+        return false;
     }
     char path[DISK_PATH_MAX];
     log_path_segment(&t->p->id, t->g->base, t->g->generation, ".log", path);
@@ -274,8 +279,8 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
     return !found && !t->error;
 }
 
-int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
-                   int64_t *timestamp_ms, struct err *err)
+static int find_time(struct store *s, struct plog *p, int64_t ms, bool by_header, int64_t *offset,
+                     int64_t *timestamp_ms, struct err *err)
 {
     *offset = *timestamp_ms = -1;
     log_times_own(s);
@@ -296,6 +301,7 @@ int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                             .g = g,
                             .from = p->start,
                             .ms = ms,
+                            .by_header = by_header,
                             .err = err,
                             .offset = -1,
                             .timestamp_ms = -1};
@@ -311,6 +317,19 @@ int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
         }
     }
     return 0;
+}
+
+int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
+                   int64_t *timestamp_ms, struct err *err)
+{
+    return find_time(s, p, ms, false, offset, timestamp_ms, err);
+}
+
+int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
+                         struct err *err)
+{
+    int64_t timestamp_ms;
+    return find_time(s, p, ms, true, offset, &timestamp_ms, err);
 }
 
 int plog_time_at(struct store *s, struct plog *p, int64_t offset, int64_t *timestamp_ms,

@@ -206,6 +206,9 @@ int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, str
  * the owner's, after the check has succeeded. */
 int plog_range_check(struct disk *disk, const struct plog_range *r, struct err *err);
 void plog_range_verified(struct plog *p, const struct plog_range *r);
+/* An offset before which no batch has a time >= ms, by headers alone; -1: none has. */
+int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
+                         struct err *err);
 /* ListOffsets by time: first offset whose timestamp >= ms, exact; -1 none. */
 int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                    int64_t *timestamp_ms, struct err *err);

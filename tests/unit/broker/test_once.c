@@ -170,6 +170,22 @@ static void test_window(void **state)
     world_free(s.w);
 }
 
+/* Batches from before the contract had `once` have their producers' times, in no order. */
+static void test_records_from_before(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(13, "\"description\":\"without once\"");
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    assert_int_equal(send_as(&s, &none, 0, "z", 1000), 0);
+    assert_int_equal(send_to(&s, 0, "a"), 1);
+    assert_int_equal(send_as(&s, &none, 0, "bcd", 1000), 2);
+    paid_apply(&s, BY_KEY);
+    assert_int_equal(send_to(&s, 0, "a"), 1);
+    restart(&s);
+    assert_int_equal(send_to(&s, 0, "a"), 1);
+    world_free(s.w);
+}
+
 static void test_full(void **state)
 {
     (void)state;
@@ -382,6 +398,7 @@ int main(void)
         cmocka_unit_test(test_repeats_and_new_ones),
         cmocka_unit_test(test_sequences),
         cmocka_unit_test(test_window),
+        cmocka_unit_test(test_records_from_before),
         cmocka_unit_test(test_full),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_whole_topic),
