@@ -174,39 +174,49 @@ size_t controller_older(const struct controller *c, bool silent, int32_t *out, s
     return n;
 }
 
-bool controller_all_take_subjects(const struct controller *c)
+/* The nodes that are not gone and have not been heard to say so. */
+static size_t nodes_without(const struct controller *c, bool (*has)(const struct member *m),
+                            int32_t *out, size_t cap)
 {
-    for (size_t i = 0; i < c->view->nodes_n; i++) {
+    size_t n = 0;
+    for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
         const struct view_node *node = &c->view->node[i];
         const struct member *m = controller_member_of(c, node->id);
-        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->subjects))
-            return false;
+        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && has(m)))
+            out[n++] = node->id;
     }
-    return c->view->nodes_n > 0;
+    return n;
+}
+
+static bool has_subjects(const struct member *m)
+{
+    return m->subjects;
+}
+
+static bool has_access(const struct member *m)
+{
+    return m->access;
+}
+
+static bool has_level(const struct member *m)
+{
+    return m->once;
+}
+
+bool controller_all_take_subjects(const struct controller *c)
+{
+    int32_t first;
+    return c->view->nodes_n > 0 && nodes_without(c, has_subjects, &first, 1) == 0;
 }
 
 size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
-        const struct view_node *node = &c->view->node[i];
-        const struct member *m = controller_member_of(c, node->id);
-        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->access))
-            out[n++] = node->id;
-    }
-    return n;
+    return nodes_without(c, has_access, out, cap);
 }
 
 size_t controller_below_level(const struct controller *c, int32_t *out, size_t cap)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
-        const struct view_node *node = &c->view->node[i];
-        const struct member *m = controller_member_of(c, node->id);
-        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->once))
-            out[n++] = node->id;
-    }
-    return n;
+    return nodes_without(c, has_level, out, cap);
 }
 
 static void note_fit(struct controller *c, struct member *m)
