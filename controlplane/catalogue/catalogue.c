@@ -104,20 +104,22 @@ void catalogue_allow_subjects(struct catalogue *c, bool every_node)
     c->rows.later_allowed = every_node;
 }
 
+static void older_nodes_set(struct older_nodes *older, const int32_t *id, size_t n)
+{
+    older->n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
+    if (older->n)
+        memcpy(older->id, id, older->n * sizeof *id);
+    older->known = true;
+}
+
 void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n)
 {
-    c->older_n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
-    if (c->older_n)
-        memcpy(c->older, older, c->older_n * sizeof *older);
-    c->older_known = true;
+    older_nodes_set(&c->without_access, older, n);
 }
 
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
 {
-    c->behind_n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
-    if (c->behind_n)
-        memcpy(c->behind, behind, c->behind_n * sizeof *behind);
-    c->behind_known = true;
+    older_nodes_set(&c->below_level, behind, n);
 }
 
 bool catalogue_has_subjects(const struct catalogue *c)

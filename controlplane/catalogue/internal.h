@@ -176,6 +176,13 @@ void staged_add(struct staged *s, uint64_t id, uint64_t part, struct slice entry
 void staged_free(struct staged *s);
 void applying_free(struct catalogue *c);
 
+/* The nodes that lack something, as the controller has said. */
+struct older_nodes {
+    int32_t id[CATALOGUE_NODES_MAX];
+    size_t n;
+    bool known;
+};
+
 struct catalogue {
     struct rows rows;
     /* Of one topic, one producer; the head row; what a topic's history has too many of. */
@@ -187,12 +194,8 @@ struct catalogue {
     struct arena report_arena;
     int32_t unfit[CATALOGUE_NODES_MAX]; /* catalogue_set_unfit */
     size_t unfit_n;
-    int32_t behind[CATALOGUE_NODES_MAX]; /* catalogue_allow_level */
-    size_t behind_n;
-    bool behind_known;
-    int32_t older[CATALOGUE_NODES_MAX]; /* catalogue_allow_access */
-    size_t older_n;
-    bool older_known;
+    struct older_nodes without_access; /* catalogue_allow_access */
+    struct older_nodes below_level;    /* catalogue_allow_level */
     int32_t controller;
     struct view_full *view, *making; /* making: what build_ahead has so far; or NULL */
     struct compiled compiled[COMPILED_MAX];

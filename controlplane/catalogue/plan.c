@@ -607,20 +607,24 @@ static void encode(struct plan *p, struct bytes *entry)
     bytes_free(&outcomes);
 }
 
+bool plan_none_older(struct plan *p, const struct older_nodes *older, const char *what)
+{
+    const char *which = "";
+    if (older->known && !older->n)
+        return true;
+    for (size_t i = 0; i < older->n; i++)
+        which = arena_printf(&p->arena, "%s%s%d", which, i ? ", " : " not known of node ",
+                             older->id[i]);
+    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
+                "%s needs every node at this release or a later one;%s: upgrade or start it, or "
+                "take it out (writ node remove)",
+                what, which);
+    return false;
+}
+
 bool plan_all_newer(struct plan *p)
 {
-    const struct catalogue *c = p->c;
-    const char *older = "";
-    if (c->rows.newer || (c->older_known && !c->older_n))
-        return true;
-    for (size_t i = 0; i < c->older_n; i++)
-        older =
-            arena_printf(&p->arena, "%s%s%d", older, i ? ", " : " not known of node ", c->older[i]);
-    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
-                "this needs every node at this release or a later one;%s: upgrade or start it, or "
-                "take it out (writ node remove)",
-                older);
-    return false;
+    return p->c->rows.newer || plan_none_older(p, &p->c->without_access, "this");
 }
 
 void plan_finish(struct plan *p, struct bytes *entry)
