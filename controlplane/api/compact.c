@@ -3,14 +3,6 @@
 
 #include "catalogue/config.h"
 
-static void on_said(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        api_answer_resource(x, DOCUMENT_TOPIC, p->name, 200);
-}
-
 void api_compact_topic(struct api_ctx *x)
 {
     const struct view_topic *t = api_topic_or_404(x);
@@ -35,6 +27,6 @@ void api_compact_topic(struct api_ctx *x)
     r->config_n = 1;
     struct api_pending *p = api_pending_new(x);
     p->name = arena_copy(&p->arena, t->name);
-    p->on_result = on_said;
+    p->on_result = api_on_topic_result;
     api_ask_catalogue(x, r, p);
 }

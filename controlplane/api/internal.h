@@ -164,10 +164,12 @@ bool api_condition(struct api_ctx *x, struct request *r);
  */
 void api_authenticate(struct api_ctx *x);
 
-/* ---- access.c ---- */
+/* ---- bounds.c ---- */
 /* Of the named token that calls; NULL: none does. A call that goes on after it has waited knows
  * only the token's name, and the token may have gone meanwhile. */
 const struct access_bounds *api_bounds(const struct api_ctx *x);
+
+/* ---- access.c ---- */
 /* May the caller do what the route declares, to the resource that the path names? false: answered
  * 403. subject: that of the schema registry which it is about. */
 bool api_may_call(struct api_ctx *x, struct slice subject);
@@ -260,6 +262,8 @@ const struct view_topic *api_topic_or_404(struct api_ctx *x);
 /* Asks the running node about the topic of the path; the answer is a list. */
 void api_ask_topic(struct api_ctx *x);
 void api_on_list_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r);
+/* Answers with the topic p->name as it is after a change, or with why there was none. */
+void api_on_topic_result(struct api_ctx *x, struct api_pending *p, const struct result *r);
 
 /* ---- plan.c ---- */
 /* What a change does or did. Violations are a good answer to "what would happen" (planning); to an

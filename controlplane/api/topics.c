@@ -121,7 +121,7 @@ void api_list_deleted_topics(struct api_ctx *x)
     api_end_list(&w);
 }
 
-static void on_undeleted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+void api_on_topic_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     if (r->code)
         api_problem_result(x, r);
@@ -135,6 +135,6 @@ void api_undelete_topic(struct api_ctx *x)
     struct api_pending *p = api_pending_new(x);
     r->name = arena_copy(&r->arena, x->param[0]);
     p->name = arena_copy(&p->arena, x->param[0]);
-    p->on_result = on_undeleted;
+    p->on_result = api_on_topic_result;
     api_ask_catalogue(x, r, p);
 }
