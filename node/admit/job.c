@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+#include <stdio.h>
+
 struct admit_job *admit_job_new(void)
 {
     return MEM_NEW(struct admit_job);
@@ -43,6 +45,12 @@ void admit_job_free(struct admit_job *job)
     mem_free(job->repeats);
     mem_free(job->place);
     mem_free(job);
+}
+
+void admit_fail(struct admit_job *job, int16_t error, const char *message)
+{
+    job->error = error;
+    snprintf(job->message, sizeof job->message, "%.*s", (int)sizeof job->message - 1, message);
 }
 
 struct admit_scratch *admit_scratch_new(void)

@@ -9,12 +9,6 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 
-static void judge_fail(struct admit_job *job, int16_t error, const char *message)
-{
-    job->error = error;
-    snprintf(job->message, sizeof job->message, "%.*s", (int)sizeof job->message - 1, message);
-}
-
 static int16_t judge_error_of(int code)
 {
     if (code == ERR_LIMIT)
@@ -229,7 +223,7 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
     const struct view_topic *t = job->topic;
     struct view_judging judging;
     if (!view_judging_begin(&judging, job->view, t, job->principal, job->now_ms)) {
-        judge_fail(job, WIRE_E_UNKNOWN_SERVER_ERROR,
+        admit_fail(job, WIRE_E_UNKNOWN_SERVER_ERROR,
                    "the contract's schema does not compile on this node, so no record can be "
                    "accepted: apply the contract with a schema that writ plan accepts");
         return;
@@ -269,7 +263,7 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
     if (splits || job->repeats)
         admit_split_end(&split, more < 0 || job->refusals_n ? SLICE_NULL : records);
     if (more < 0)
-        judge_fail(job, WIRE_E_INVALID_RECORD, err.msg);
+        admit_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)
         job->error = judge_batch_error(job, batch->records_count);
 }
@@ -303,7 +297,7 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
             admit_refuse(job, &record, &verdict);
     }
     if (more < 0)
-        judge_fail(job, WIRE_E_INVALID_RECORD, err.msg);
+        admit_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)
         job->error = judge_batch_error(job, batch->records_count);
 }
@@ -320,13 +314,13 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
         code = wire_batch_records(&batch, ADMIT_RECORDS_MAX_BYTES, scratch->codec,
                                   &scratch->records[0], &records, &err);
     if (code) {
-        judge_fail(job, judge_error_of(code), err.msg);
+        admit_fail(job, judge_error_of(code), err.msg);
         return;
     }
     if (view_is_ladder(job->topic))
         admit_ladder(job, &batch, records, scratch);
     else if (job->redrives && !job->topic->contract)
-        judge_fail(job, WIRE_E_INVALID_RECORD, "the topic has no contract to judge them by");
+        admit_fail(job, WIRE_E_INVALID_RECORD, "the topic has no contract to judge them by");
     else if (job->topic->governed || job->redrives)
         judge_records(job, &batch, records, scratch);
     else

@@ -32,13 +32,6 @@ struct ladder {
     struct slice said[LADDER_HEADERS];
 };
 
-static void fail(struct admit_job *job, int16_t error, const char *message)
-{
-    job->error = error;
-    (void)snprintf(job->message, sizeof job->message, "%.*s", (int)sizeof job->message - 1,
-                   message);
-}
-
 /* ---- one record ---- */
 
 static int header_of(struct slice name)
@@ -203,7 +196,7 @@ static bool begin(struct ladder *l)
     struct admit_job *job = l->job;
     const struct view_topic *of = view_ladder_origin(job->view, job->topic->name, &l->name);
     if (!of || !view_judging_begin(&l->judging, job->view, of, job->principal, job->now_ms)) {
-        fail(job, WIRE_E_INVALID_RECORD, "there is no contract to judge the records by");
+        admit_fail(job, WIRE_E_INVALID_RECORD, "there is no contract to judge the records by");
         return false;
     }
     /* A topic that stores what breaks its contract gives that to its consumers too. */
@@ -220,8 +213,9 @@ static bool begin(struct ladder *l)
 static void fail_large(struct ladder *l)
 {
     /* Clients that can split the batch do; one record alone is refused for good. */
-    fail(l->job, l->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD,
-         "the records are too large with the headers that a retry adds");
+    admit_fail(l->job,
+               l->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD,
+               "the records are too large with the headers that a retry adds");
 }
 
 static struct buf *finish_batch(struct ladder *l, struct wire_batch_builder *bb)
@@ -270,7 +264,7 @@ void admit_ladder(struct admit_job *job, const struct wire_batch *batch, struct 
             fail_large(&l);
     }
     if (more < 0)
-        fail(job, WIRE_E_INVALID_RECORD, err.msg);
+        admit_fail(job, WIRE_E_INVALID_RECORD, err.msg);
     else if (job->refusals_n)
         job->error = WIRE_E_INVALID_RECORD;
     else if (!job->error)
