@@ -70,7 +70,7 @@ uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, stru
     bytes_clear(&st->key);
     bytes_add_be16(&st->key, (uint16_t)kind);
     bytes_add_slice(&st->key, name);
-    write_entry(s, value);
+    write_plain(s, value);
     entry_set(&st->entries, bytes_slice(&st->key), value, st->next_seq - 1);
     return st->next_seq - 1;
 }
@@ -126,7 +126,7 @@ void entry_rewrite_next(struct group_shard *s)
         return;
     bytes_clear(&st->key);
     bytes_add_slice(&st->key, e->key);
-    write_entry(s, e->value);
+    write_plain(s, e->value);
 }
 
 void entry_free_all(struct entries *all)

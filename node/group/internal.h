@@ -472,7 +472,6 @@ void write_group_gone(struct group *g);
 /* Once more what the log holds already. */
 void write_offset_again(struct offset_row *row);
 void write_group_again(struct group *g);
-void write_entry(struct group_shard *s, struct slice value); /* its key is in store.key */
 /* Writes the group as members_encode says it now. false: it does not fit (GROUP_RECORD_MAX_BYTES)
  * or too much waits. told: members_stored is called later, exactly once and in the order of the
  * writes, when it is committed or when that has taken too long; not when the shard has resigned. */

@@ -166,12 +166,6 @@ void write_group_again(struct group *g)
     write_record(g->shard, g->record, &n);
 }
 
-void write_entry(struct group_shard *s, struct slice value)
-{
-    size_t n;
-    write_record(s, value, &n);
-}
-
 /* ---- who waits ---- */
 
 static void wait_push(struct group_shard *s, struct write_wait w)
