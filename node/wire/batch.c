@@ -162,7 +162,7 @@ void wire_batch_set_max_timestamp(uint8_t *p, size_t n, int64_t time_ms)
 
 void wire_batch_clear_attributes(uint8_t *p, int attributes)
 {
-    be16_put(p + 21, (uint16_t)(be16_get(p + 21) & ~attributes));
+    be16_put(p + AT_ATTRIBUTES, (uint16_t)(be16_get(p + AT_ATTRIBUTES) & ~attributes));
 }
 
 void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, int32_t sequence)
@@ -176,8 +176,7 @@ void wire_batch_set_producer(uint8_t *p, size_t n, int64_t id, int16_t epoch, in
 
 void wire_batch_forget_producer(uint8_t *p, size_t n)
 {
-    be16_put(p + AT_ATTRIBUTES,
-             (uint16_t)(be16_get(p + AT_ATTRIBUTES) & ~WIRE_BATCH_TRANSACTIONAL));
+    wire_batch_clear_attributes(p, WIRE_BATCH_TRANSACTIONAL);
     wire_batch_set_producer(p, n, -1, -1, -1);
 }
 
