@@ -90,8 +90,6 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
 {
     struct clean_rules rules = topic_rules(p->topic->view, p->signed_until_ms > b->early_ms);
     rules.below = partition_stable_offset(p);
-    if (rules.below > p->high_watermark)
-        rules.below = p->high_watermark;
     rules.purge_below = purge_below(b, p);
     return rules;
 }
@@ -352,8 +350,6 @@ void cleaner_metrics(const struct broker *b, struct bytes *out)
          "Replicas that were copied anew, because they had missed tombstones or markers.",
          c->recopies},
     };
-    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
-        metric_head(out, all[i].name, all[i].type, all[i].help);
-        metric_line(out, all[i].name, NULL, all[i].value);
-    }
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        metric_one(out, all[i].name, all[i].type, all[i].help, all[i].value);
 }

@@ -40,7 +40,17 @@ void effects_free(struct effects *fx)
     *fx = (struct effects){0};
 }
 
-void broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request)
+struct buf *broker_request(struct broker *b, const struct wire_request_header *h, const void *body)
+{
+    bytes_clear(&b->out);
+    size_t start = wire_begin_request(&b->out, h);
+    int code = wire_encode_request(h->api_key, h->api_version, body, &b->out);
+    ASSERT(code == 0);
+    wire_end_frame(&b->out, start, 0);
+    return buf_from(b->out.p, b->out.n);
+}
+
+struct effect *broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request)
 {
     struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
     e->node = to->id;
@@ -50,4 +60,5 @@ void broker_peer_send(struct broker *b, const struct view_node *to, struct buf *
     e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
     e->part->buf = request;
     e->part->bytes = buf_bytes(request);
+    return e;
 }

@@ -212,8 +212,6 @@ void fetch_print_metrics(const struct broker *b, struct bytes *out)
          "Bytes of batches that consumers read from this node as a follower.",
          b->metrics.follower_bytes_out},
     };
-    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
-        metric_head(out, all[i].name, all[i].type, all[i].help);
-        metric_line(out, all[i].name, NULL, all[i].value);
-    }
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        metric_one(out, all[i].name, all[i].type, all[i].help, all[i].value);
 }

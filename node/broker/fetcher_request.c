@@ -133,20 +133,7 @@ static void request_send(struct broker *b, struct fetcher *f, const struct view_
                                     .api_version = FETCH_VERSION,
                                     .correlation_id = f->correlation_id,
                                     .client_id = SLICE_LIT("writ-replica")};
-    bytes_clear(&b->out);
-    size_t start = wire_begin_request(&b->out, &h);
-    int code = wire_encode_request(WIRE_FETCH, FETCH_VERSION, req, &b->out);
-    ASSERT(code == 0);
-    wire_end_frame(&b->out, start, 0);
-    struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
-    e->node = f->node;
-    e->host = arena_copy(&b->fx->arena, to->replica_host);
-    e->port = to->replica_port;
-    e->no_answer = req->only_tells;
-    e->parts_n = 1;
-    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
-    e->part->buf = buf_from(b->out.p, b->out.n);
-    e->part->bytes = buf_bytes(e->part->buf);
+    broker_peer_send(b, to, broker_request(b, &h, req))->no_answer = req->only_tells;
     b->metrics.replica_requests++;
 }
 

@@ -275,13 +275,6 @@ void broker_groups_each(const struct broker *b,
             group_each(c->shard, visit, arg);
 }
 
-static void groups_line(struct bytes *out, const char *name, const char *type, const char *help,
-                        uint64_t value)
-{
-    metric_head(out, name, type, help);
-    metric_line(out, name, NULL, value);
-}
-
 void groups_metrics(const struct broker *b, struct bytes *out)
 {
     struct group_stats all = b->groups_gone, one;
@@ -301,37 +294,37 @@ void groups_metrics(const struct broker *b, struct bytes *out)
         all.memory_bytes += one.memory_bytes;
         all.live_bytes += one.live_bytes;
     }
-    groups_line(out, "writ_group_coordinators", "gauge",
-                "Partitions of __consumer_offsets whose groups this node coordinates.", serves);
-    groups_line(out, "writ_group_coordinators_loading", "gauge", "Those that are being loaded.",
-                loads);
-    groups_line(out, "writ_group_coordinators_failed", "gauge", "Those that could not be loaded.",
-                failed);
-    groups_line(out, "writ_groups", "gauge", "Consumer groups coordinated here.", all.groups);
-    groups_line(out, "writ_group_members", "gauge", "Their members.", all.members);
-    groups_line(out, "writ_group_offsets", "gauge", "Their committed offsets.", all.offsets);
-    groups_line(out, "writ_group_pending_records", "gauge",
-                "Records of groups that are not committed yet.", all.pending_records);
-    groups_line(out, "writ_group_memory_bytes", "gauge", "Memory of groups.", all.memory_bytes);
-    groups_line(out, "writ_group_live_bytes", "gauge", "Bytes of the records that live.",
-                all.live_bytes);
-    groups_line(out, "writ_group_commits_total", "counter", "Offsets committed.", all.commits);
-    groups_line(out, "writ_group_joins_total", "counter", "JoinGroup requests.", all.joins);
-    groups_line(out, "writ_group_rebalances_total", "counter", "Generations that began.",
-                all.rebalances);
-    groups_line(out, "writ_group_sessions_expired_total", "counter",
-                "Members that were not heard in time.", all.sessions_expired);
-    groups_line(out, "writ_group_offsets_expired_total", "counter", "Offsets that expired.",
-                all.offsets_expired);
-    groups_line(out, "writ_group_writes_timed_out_total", "counter",
-                "Writes that were not committed in time.", all.writes_timed_out);
-    groups_line(out, "writ_group_records_skipped_total", "counter",
-                "Records of unknown kinds or versions, found when loading.", all.records_skipped);
-    groups_line(out, "writ_group_rewrites_total", "counter",
-                "Times all that lives was written anew, to drop the older log.", all.rewrites);
-    groups_line(out, "writ_group_load_failures_total", "counter",
-                "Times a partition's groups could not be loaded or written.",
-                b->metrics.group_failures);
+    metric_one(out, "writ_group_coordinators", "gauge",
+               "Partitions of __consumer_offsets whose groups this node coordinates.", serves);
+    metric_one(out, "writ_group_coordinators_loading", "gauge", "Those that are being loaded.",
+               loads);
+    metric_one(out, "writ_group_coordinators_failed", "gauge", "Those that could not be loaded.",
+               failed);
+    metric_one(out, "writ_groups", "gauge", "Consumer groups coordinated here.", all.groups);
+    metric_one(out, "writ_group_members", "gauge", "Their members.", all.members);
+    metric_one(out, "writ_group_offsets", "gauge", "Their committed offsets.", all.offsets);
+    metric_one(out, "writ_group_pending_records", "gauge",
+               "Records of groups that are not committed yet.", all.pending_records);
+    metric_one(out, "writ_group_memory_bytes", "gauge", "Memory of groups.", all.memory_bytes);
+    metric_one(out, "writ_group_live_bytes", "gauge", "Bytes of the records that live.",
+               all.live_bytes);
+    metric_one(out, "writ_group_commits_total", "counter", "Offsets committed.", all.commits);
+    metric_one(out, "writ_group_joins_total", "counter", "JoinGroup requests.", all.joins);
+    metric_one(out, "writ_group_rebalances_total", "counter", "Generations that began.",
+               all.rebalances);
+    metric_one(out, "writ_group_sessions_expired_total", "counter",
+               "Members that were not heard in time.", all.sessions_expired);
+    metric_one(out, "writ_group_offsets_expired_total", "counter", "Offsets that expired.",
+               all.offsets_expired);
+    metric_one(out, "writ_group_writes_timed_out_total", "counter",
+               "Writes that were not committed in time.", all.writes_timed_out);
+    metric_one(out, "writ_group_records_skipped_total", "counter",
+               "Records of unknown kinds or versions, found when loading.", all.records_skipped);
+    metric_one(out, "writ_group_rewrites_total", "counter",
+               "Times all that lives was written anew, to drop the older log.", all.rewrites);
+    metric_one(out, "writ_group_load_failures_total", "counter",
+               "Times a partition's groups could not be loaded or written.",
+               b->metrics.group_failures);
     metric_head(out, "writ_group_load_seconds", "histogram",
                 "Time from leadership to serving, by partition.");
     metric_print_histogram(out, "writ_group_load_seconds", "", &b->metrics.group_load);

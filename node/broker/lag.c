@@ -78,8 +78,6 @@ static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
     struct lag_search *s = arg;
     struct wire_batch batch;
     struct admit_cursor c;
-    if (!s->b->scratch)
-        s->b->scratch = admit_scratch_new();
     s->found = wire_batch_parse(bytes, &batch, NULL) != 0 || ++s->passed > EMPTY_MAX;
     if (!s->found && batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
         (batch.attributes & WIRE_BATCH_CONTROL ||
@@ -88,7 +86,7 @@ static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
     s->found = s->found || wire_batch_offsets(&batch) == batch.records_count;
     if (s->found || batch.records_count == 0)
         return !s->found;
-    s->found = !admit_cursor_open(&c, s->b->scratch, 0, bytes);
+    s->found = !admit_cursor_open(&c, broker_scratch(s->b), 0, bytes);
     while (!s->found && wire_record_next(&c.it, &c.record, NULL) == 1)
         s->found = wire_record_offset(&c.batch, &c.record) >= s->from;
     return !s->found;

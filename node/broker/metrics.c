@@ -38,6 +38,13 @@ void metric_line(struct bytes *out, const char *name, const char *labels, uint64
         bytes_printf(out, "%s %" PRIu64 "\n", name, value);
 }
 
+void metric_one(struct bytes *out, const char *name, const char *type, const char *help,
+                uint64_t value)
+{
+    metric_head(out, name, type, help);
+    metric_line(out, name, NULL, value);
+}
+
 void metric_print_histogram(struct bytes *out, const char *name, const char *labels,
                             const struct metric_histogram *h)
 {

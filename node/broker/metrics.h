@@ -65,6 +65,9 @@ struct metrics {
 void metric_line(struct bytes *out, const char *name, const char *labels, uint64_t value);
 /* "# HELP" and "# TYPE". */
 void metric_head(struct bytes *out, const char *name, const char *type, const char *help);
+/* Both, of a metric without labels. */
+void metric_one(struct bytes *out, const char *name, const char *type, const char *help,
+                uint64_t value);
 void metric_print_histogram(struct bytes *out, const char *name, const char *labels,
                             const struct metric_histogram *h);
 /* A label value: backslash, quote and newline escaped; what is no UTF-8, and other control

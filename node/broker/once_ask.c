@@ -224,19 +224,7 @@ static void question_send(struct broker *b, const struct once_question *q,
                                     .client_id = SLICE_LIT("writ-once")};
     req.acks = -1;
     req.once_question = question_text(q);
-    bytes_clear(&b->out);
-    size_t start = wire_begin_request(&b->out, &h);
-    int code = wire_encode_request(WIRE_PRODUCE, PRODUCE_VERSION, &req, &b->out);
-    ASSERT(code == 0);
-    wire_end_frame(&b->out, start, 0);
-    struct effect *e = broker_effect(b, EFFECT_PEER_SEND);
-    e->node = to->id;
-    e->host = arena_copy(&b->fx->arena, to->replica_host);
-    e->port = to->replica_port;
-    e->parts_n = 1;
-    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
-    e->part->buf = buf_from(b->out.p, b->out.n);
-    e->part->bytes = buf_bytes(e->part->buf);
+    broker_peer_send(b, to, broker_request(b, &h, &req));
 }
 
 /* The other nodes that lead partitions of the topic. False: one cannot be asked. */

@@ -182,7 +182,7 @@ static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
     r->stored_ms = code ? 0 : batch_stored_ms(r->b, &batch);
     if (!code && r->stored_ms >= memory_since_ms(r->b, m))
         code = txn_once_reserve(m->ids, (size_t)batch.records_count)
-                   ? admit_ids(&batch, m->partition->topic->view->contract, r->b->scratch,
+                   ? admit_ids(&batch, m->partition->topic->view->contract, broker_scratch(r->b),
                                reading_id, r, &r->err)
                    : err_set(&r->err, ERR_LIMIT, "once-memory is used up");
     if (code) {
@@ -200,8 +200,6 @@ static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t byte
 {
     struct partition *p = m->partition;
     struct memory_reading r = {.b = b, .m = m, .left_bytes = bytes};
-    if (!b->scratch)
-        b->scratch = admit_scratch_new();
     if (m->known_to < 0)
         m->known_to = memory_find_begin(b, m);
     if (plog_scan(b->store, p->log, m->known_to, reading_batch, &r, &r.err))
@@ -279,13 +277,6 @@ int64_t once_memory_deadline_ms(const struct broker *b)
     return waits ? b->once.expire_at_ms : INT64_MAX;
 }
 
-static void metric(struct bytes *out, const char *name, const char *type, const char *help,
-                   uint64_t value)
-{
-    metric_head(out, name, type, help);
-    metric_line(out, name, NULL, value);
-}
-
 void once_memory_metrics(const struct broker *b, struct bytes *out)
 {
     uint64_t unread = 0;
@@ -294,17 +285,18 @@ void once_memory_metrics(const struct broker *b, struct bytes *out)
         int64_t from = m->known_to > plog_start_offset(log) ? m->known_to : plog_start_offset(log);
         unread += from < plog_stable_offset(log) ? (uint64_t)(plog_stable_offset(log) - from) : 0;
     }
-    metric(out, "writ_once_ids", "gauge", "Ids remembered for contracts with once.",
-           b->once.budget.entries);
-    metric(out, "writ_once_memory_bytes", "gauge", "Their memory.", b->once.budget.bytes);
-    metric(out, "writ_once_memory_limit_bytes", "gauge", "Its bound.", b->once.budget.max_bytes);
-    metric(out, "writ_once_unread_records", "gauge",
-           "Records in the log whose ids are not known yet.", unread);
-    metric(out, "writ_once_full_total", "counter", "Batches put off because that memory was full.",
-           b->once.full);
-    metric(out, "writ_once_undecided_total", "counter",
-           "Batches put off because it was not known yet whether their ids are stored.",
-           b->once.undecided);
-    metric(out, "writ_once_questions_total", "counter",
-           "Times that the other partitions of a topic were asked for ids.", b->once.questions);
+    metric_one(out, "writ_once_ids", "gauge", "Ids remembered for contracts with once.",
+               b->once.budget.entries);
+    metric_one(out, "writ_once_memory_bytes", "gauge", "Their memory.", b->once.budget.bytes);
+    metric_one(out, "writ_once_memory_limit_bytes", "gauge", "Its bound.",
+               b->once.budget.max_bytes);
+    metric_one(out, "writ_once_unread_records", "gauge",
+               "Records in the log whose ids are not known yet.", unread);
+    metric_one(out, "writ_once_full_total", "counter",
+               "Batches put off because that memory was full.", b->once.full);
+    metric_one(out, "writ_once_undecided_total", "counter",
+               "Batches put off because it was not known yet whether their ids are stored.",
+               b->once.undecided);
+    metric_one(out, "writ_once_questions_total", "counter",
+               "Times that the other partitions of a topic were asked for ids.", b->once.questions);
 }

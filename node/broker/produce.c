@@ -6,7 +6,6 @@
  *
  * Judging happens in the pool and finishes in any order; the admission queue puts it in order
  * again, so sequence numbers and offsets follow arrival. */
-#include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/once.h"
 #include "broker/once_ask.h"

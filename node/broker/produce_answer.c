@@ -1,5 +1,4 @@
 /* The outcome of a batch: for the answer, and of a refusal for the ledger too. */
-#include "broker/ladder.h"
 #include "broker/produce.h"
 #include "broker/start.h"
 

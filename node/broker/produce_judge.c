@@ -1,5 +1,4 @@
 /* Judging: batches go to the pool and come back in any order. */
-#include "broker/ladder.h"
 #include "broker/quarantine.h"
 
 #include <stdio.h>

@@ -63,12 +63,7 @@ static struct buf *quarantine_request(struct broker *b, const struct produce_par
     req.from_epoch = part->partition->leader_epoch;
     req.transactional_id = part->gate.id;
     req.from_transaction = part->gate.id.p ? part->gate.number : -1;
-    bytes_clear(&b->out);
-    size_t start = wire_begin_request(&b->out, &h);
-    int code = wire_encode_request(WIRE_PRODUCE, PRODUCE_VERSION, &req, &b->out);
-    ASSERT(code == 0);
-    wire_end_frame(&b->out, start, 0);
-    return buf_from(b->out.p, b->out.n);
+    return broker_request(b, &h, &req);
 }
 
 const char *quarantine_send(struct broker *b, struct produce_part *part)

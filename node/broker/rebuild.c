@@ -245,7 +245,7 @@ static bool rebuild_batch(void *arg, int64_t base_offset, struct slice bytes)
     r->base_offset = base_offset;
     r->returned = wire_batch_parse(bytes, &batch, NULL) == 0 && is_returned(&batch);
     r->b->metrics.rebuilt_batches++;
-    admit_signatures(bytes, r->b->scratch, rebuild_signature, r, NULL);
+    admit_signatures(bytes, broker_scratch(r->b), rebuild_signature, r, NULL);
     return true;
 }
 
@@ -255,9 +255,7 @@ void rebuild_replicated(struct broker *b, struct partition *p, const struct wire
     if (p->replay_window_ms > 0) {
         struct rebuild_replay r = {
             .b = b, .p = p, .base_offset = batch->base_offset, .returned = is_returned(batch)};
-        if (!b->scratch)
-            b->scratch = admit_scratch_new();
-        admit_signatures(batch->bytes, b->scratch, rebuild_signature, &r, NULL);
+        admit_signatures(batch->bytes, broker_scratch(b), rebuild_signature, &r, NULL);
         if (r.blind_until_ms > p->replay_blind_until_ms)
             p->replay_blind_until_ms = r.blind_until_ms;
     }
@@ -277,7 +275,7 @@ static bool forget_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct rebuild_replay *r = arg;
     (void)base_offset;
-    admit_signatures(bytes, r->b->scratch, forget_signature, r, NULL);
+    admit_signatures(bytes, broker_scratch(r->b), forget_signature, r, NULL);
     return true;
 }
 
@@ -286,8 +284,6 @@ bool rebuild_before_truncation(struct broker *b, struct partition *p, int64_t to
     struct rebuild_replay r = {.b = b, .p = p};
     if (p->replay_window_ms == 0 || to >= plog_end_offset(p->log))
         return true;
-    if (!b->scratch)
-        b->scratch = admit_scratch_new();
     if (to < plog_start_offset(p->log))
         to = plog_start_offset(p->log);
     return plog_scan(b->store, p->log, to, forget_batch, &r, NULL) == 0;
@@ -338,8 +334,6 @@ void rebuild_replay(struct broker *b, struct partition *p)
     struct rebuild_replay r = {.b = b, .p = p};
     struct err err = {0};
     int64_t from, time;
-    if (!b->scratch)
-        b->scratch = admit_scratch_new();
     /* A signature of the window may be `window` older or younger than its record's time. */
     int code = plog_find_time(b->store, p->log, b->early_ms - 2 * window, &from, &time, &err);
     if (code == 0 && from >= 0)

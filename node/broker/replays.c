@@ -55,7 +55,7 @@ static bool replay_open(struct replay_compare *rc, int64_t offset)
             return false;
         batch = buf_bytes(rc->buf);
     }
-    if (!admit_cursor_open(&rc->other, rc->b->scratch, 1, batch))
+    if (!admit_cursor_open(&rc->other, broker_scratch(rc->b), 1, batch))
         return false;
     rc->base = offset < end ? rc->other.batch.base_offset : end;
     rc->last = rc->base + rc->other.batch.last_offset_delta;
@@ -210,9 +210,7 @@ static enum replay_result replay_judge(struct broker *b, struct produce_part *pa
         return REPLAY_OPEN;
     if (f->most >= plog_stable_offset(p->log))
         return REPLAY_WAIT;
-    if (!b->scratch)
-        b->scratch = admit_scratch_new();
-    bool readable = admit_cursor_open(&rc.mine, b->scratch, 0, job->batch);
+    bool readable = admit_cursor_open(&rc.mine, broker_scratch(b), 0, job->batch);
     ASSERT(readable); /* it was judged */
     replay_compare_all(&rc, part, offset);
     buf_unref(rc.buf);

@@ -209,13 +209,6 @@ static void metrics_verdicts(const struct broker *b, struct bytes *out)
                   offsetof(struct topic_counters, quarantined));
 }
 
-static void metric_one(struct bytes *out, const char *name, const char *type, const char *help,
-                       uint64_t value)
-{
-    metric_head(out, name, type, help);
-    metric_line(out, name, NULL, value);
-}
-
 static void metrics_store(const struct broker *b, struct bytes *out)
 {
     struct store_stats s;

@@ -132,7 +132,7 @@ struct broker {
     uint64_t next_away_id;   /* 31 bits */
     struct buf **own_answer; /* owned: of this node to itself, until the step looks at them */
     size_t own_answers_n, own_answers_cap;
-    struct admit_scratch *scratch; /* for looking into stored batches; made when first needed */
+    struct admit_scratch *scratch; /* broker_scratch */
     struct txn_replay *replay;     /* owned; one for all partitions */
     uint64_t next_replay_id;
     struct once_state once;
@@ -171,8 +171,17 @@ struct broker {
 };
 
 struct effect *broker_effect(struct broker *b, enum effect_kind kind); /* appended, zeroed */
-/* A request with its length, which is taken, to the replica port of another node. */
-void broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request);
+/* A request of this node's own, with its length. */
+struct buf *broker_request(struct broker *b, const struct wire_request_header *h, const void *body);
+/* Such a one, which is taken, to the replica port of another node. */
+struct effect *broker_peer_send(struct broker *b, const struct view_node *to, struct buf *request);
+/* For looking into stored batches; made when first needed. */
+static inline struct admit_scratch *broker_scratch(struct broker *b)
+{
+    if (!b->scratch)
+        b->scratch = admit_scratch_new();
+    return b->scratch;
+}
 static inline uint64_t broker_random(struct broker *b)
 {
     return random_next(&b->rng);

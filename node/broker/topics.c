@@ -2,7 +2,6 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/topics.h"
 #include "broker/cleaner.h"
-#include "broker/ladder.h"
 #include "broker/nodes.h"
 #include "broker/once_memory.h"
 #include "broker/produce.h"

@@ -80,12 +80,7 @@ static void posts_send(struct broker *b, int32_t node, struct wire_txn_post *pos
         return;
     req.posts = post;
     req.posts_n = (int32_t)n;
-    bytes_clear(&b->out);
-    size_t start = wire_begin_request(&b->out, &h);
-    int code = wire_encode_request(WIRE_WRITE_TXN_MARKERS, POST_VERSION, &req, &b->out);
-    ASSERT(code == 0);
-    wire_end_frame(&b->out, start, 0);
-    broker_peer_send(b, to, buf_from(b->out.p, b->out.n));
+    broker_peer_send(b, to, broker_request(b, &h, &req));
 }
 
 /* One frame for each node, in the order of the messages. node[] is used up. */
@@ -235,8 +230,6 @@ void transactions_metrics(const struct broker *b, struct bytes *out)
          "For so long the oldest transaction has held up readers of a partition led here.",
          oldest_open_ms(b) / 1000},
     };
-    for (size_t i = 0; i < sizeof line / sizeof line[0]; i++) {
-        metric_head(out, line[i].name, line[i].type, line[i].help);
-        metric_line(out, line[i].name, NULL, line[i].value);
-    }
+    for (size_t i = 0; i < sizeof line / sizeof line[0]; i++)
+        metric_one(out, line[i].name, line[i].type, line[i].help, line[i].value);
 }

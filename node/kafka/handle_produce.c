@@ -1,5 +1,4 @@
 /* Produce (0): one part for each partition, gathered into one answer. */
-#include "broker/ladder.h"
 #include "broker/nodes.h"
 #include "broker/once_ask.h"
 #include "broker/quarantine.h"
