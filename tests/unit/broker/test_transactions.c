@@ -310,7 +310,8 @@ static void fetch_committed(struct world *w, uint64_t conn, int64_t offset, int3
     p.fetch_offset = offset;
     p.partition_max_bytes = max_bytes;
     req.topics = &t;
-    req.topics_n = req.min_bytes = req.isolation_level = 1;
+    req.topics_n = req.min_bytes = 1;
+    req.isolation_level = 1;
     req.max_wait_ms = 30000;
     world_send(w, conn, WIRE_FETCH, 12, &req);
 }
