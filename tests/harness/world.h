@@ -75,7 +75,7 @@ const char *world_fatal(const struct world *w); /* message of EFFECT_FATAL, or N
 int16_t world_delete_group(struct world *w, const char *group);
 struct broker *world_broker(struct world *w);
 struct sim_disk *world_disk(struct world *w);
-const struct view *world_view(struct world *w);
+const struct view *world_view(struct world *w); /* the caller gets a reference */
 /* How much the disk has left, as the runtime reports it. */
 void world_set_space(struct world *w, uint64_t free_bytes, uint64_t watermark_bytes);
 

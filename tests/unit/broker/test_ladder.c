@@ -32,7 +32,9 @@ static int16_t ask_for(struct shop *s, const char *topic)
 
 static const struct view_topic *topic_of(struct shop *s, const char *name)
 {
-    const struct view_topic *t = view_topic_by_name(world_view(s->w), slice_str(name));
+    const struct view *v = world_view(s->w);
+    const struct view_topic *t = view_topic_by_name(v, slice_str(name));
+    view_unref(v); /* the catalogue keeps it until its next change */
     return t && !t->deleted ? t : NULL;
 }
 

@@ -28,7 +28,10 @@ static struct world *open_world(uint64_t *c)
 
 static struct topic_id id_of(struct world *w)
 {
-    return view_topic_by_name(world_view(w), SLICE_LIT("t"))->id;
+    const struct view *v = world_view(w);
+    struct topic_id id = view_topic_by_name(v, SLICE_LIT("t"))->id;
+    view_unref(v);
+    return id;
 }
 
 static int16_t produce(struct world *w, uint64_t c, struct topic_id id, int32_t partition)
