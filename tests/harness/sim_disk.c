@@ -17,6 +17,7 @@ struct inode {
     uint64_t size, durable_size;
     uint8_t *dirty; /* per sector: a sync would write it */
     uint32_t links;
+    bool abandoned; /* its removal failed: nobody needs what it held then */
 };
 
 struct name {
@@ -389,6 +390,9 @@ static int sim_remove(struct disk *d, const char *path)
     struct sim_disk *sd = (struct sim_disk *)d;
     int e = gate(sd, SIM_DISK_NAMES, path);
     struct name *n = name_get(sd, path, false);
+    if (e && n && n->now) {
+        n->now->abandoned = true;
+    }
     if (e || !n) {
         return e;
     }
@@ -498,7 +502,7 @@ static bool has_bytes_from(const struct inode *f, uint64_t at)
     while (f && at < f->size && !f->now[at]) {
         at++;
     }
-    return f && at < f->size;
+    return f && at < f->size && !f->abandoned;
 }
 
 static int execute(struct sim_disk *sd, const struct disk_op *op)
