@@ -77,14 +77,14 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
                                   int64_t now_ms)
 {
     int64_t time_ms = log_time_ms(p->store, now_ms), below = least(rules->below, p->stable.offset);
-    int64_t from = most(p->cleaned, p->start_wanted);
+    int64_t from = most(p->cleaned, p->start);
     struct clean_need need = {.from = from, .end = from};
     const struct log_segment *dirty = &p->segment[log_segment_at(p, from)];
     uint64_t clean_bytes = 0;
     if (p->store->time_doubted || !is_settled(p)) {
         return need;
     }
-    for (const struct log_segment *g = &p->segment[log_segment_at(p, p->start_wanted)];
+    for (const struct log_segment *g = &p->segment[log_segment_at(p, p->start)];
          g != log_active(p) && g[1].base <= below; g++) {
         if (g < dirty) {
             clean_bytes += g->size;
@@ -128,7 +128,7 @@ static uint32_t take_generations(struct store *s, uint32_t n)
 
 static void take_inputs(struct clean_round *r, const struct plog *p, int64_t end)
 {
-    uint32_t first = log_segment_at(p, p->start_wanted);
+    uint32_t first = log_segment_at(p, p->start);
     r->inputs_n = log_segment_at(p, end) - first;
     ASSERT(r->inputs_n > 0);
     r->input = mem_alloc(r->inputs_n * sizeof *r->input);
@@ -161,7 +161,7 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->time_ms = log_time_ms(s, now_ms);
     r->horizon_ms =
         most(r->time_ms + least(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);
-    r->start = p->start_wanted;
+    r->start = p->start;
     r->from = need->from;
     r->keys_end = need->supersedes ? need->end : need->from;
     /* A tombstone may have got its time on another replica: here it must have done its work. */
@@ -237,9 +237,11 @@ static void end_early(struct clean_round *r, enum clean_state outcome)
     r->phase = r->phase == PHASE_OVER ? PHASE_OVER : PHASE_END;
 }
 
+/* A start counts when it is synced: until then what lies below it is read, so a round must not
+ * leave it out and call it cleaned. */
 static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
 {
-    r->start = p->start_wanted;
+    r->start = p->start;
     if (r->phase >= PHASE_END) {
         return;
     }
@@ -248,6 +250,8 @@ static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
     }
     if (r->code) {
         end_early(r, CLEAN_FAILED);
+    } else if (r->phase == PHASE_MADE && r->input[r->out.first].end <= p->start_wanted) {
+        end_early(r, CLEAN_GIVEN_UP); /* a replay would not find what it replaces */
     } else if (r->phase == PHASE_MADE) {
         put_in_place(p, r, ops);
     }

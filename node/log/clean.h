@@ -70,7 +70,7 @@ struct clean_counts {
 enum clean_state {
     CLEAN_GOES_ON, /* another step */
     CLEAN_DONE,
-    CLEAN_GIVEN_UP, /* it was not wanted any more, or the log was cut or deleted */
+    CLEAN_GIVEN_UP, /* it was not wanted any more, or the log was cut at an end or deleted */
     CLEAN_FAILED,   /* err says why; what it has put in place stays, nothing is lost */
 };
 /* After each step, by the store's owner: a file that is finished takes the place of those that it
