@@ -19,6 +19,10 @@ struct model *model_new(uint64_t seed)
     struct model *m = MEM_NEW(struct model);
     struct plog_id id = the_id();
     fx_init(&m->fx, seed);
+    if (seed % 3 == 0) { /* most batches are written once */
+        m->fx.config.stored_from_bytes = 100;
+        m->fx.config.bypass_from_bytes = 1000;
+    }
     assert_int_equal(fx_open(&m->fx), 0);
     m->p = store_create(m->fx.s, &id, m->fx.now_ms);
     m->value_bytes = 20;

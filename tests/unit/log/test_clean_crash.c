@@ -164,6 +164,8 @@ static void finish(struct history *h)
     model_free(m);
 }
 
+static uint64_t written_once; /* bytes, over all histories */
+
 static uint64_t lives(uint64_t seed)
 {
     struct history h = begin(seed);
@@ -174,6 +176,7 @@ static uint64_t lives(uint64_t seed)
         }
         play(&h, 1 + below(&h, ACTS));
         must(&h, store_failed(h.m->fx.s) || model_check(h.m), "while it runs");
+        written_once += h.m->fx.s->stats.stored_bytes;
         crash(&h, below(&h, 3));
     }
     uint64_t removed = h.m->counts.removed_records;
@@ -212,7 +215,7 @@ int main(int argc, char **argv)
     }
     printf("%llu histories hold: %llu records compacted away, %llu cuts at single calls\n",
            (unsigned long long)n, (unsigned long long)removed, (unsigned long long)cuts);
-    return n > 10 && !removed;
+    return n > 10 && (!removed || !written_once);
 }
 
 /* ---- planted bugs ---- */
