@@ -56,21 +56,25 @@ static bool is_true(const struct json_doc *doc, uint32_t i)
     return i != JSON_NONE && json_type(doc, i) == JSON_TRUE;
 }
 
-static void put_names(const struct json_doc *doc, uint32_t list, const char *name, struct arena *a,
-                      struct bytes *out)
+/* As a tuple. `more` is one name besides, or null. */
+static void put_names(const struct json_doc *doc, uint32_t list, struct slice more,
+                      const char *name, struct arena *a, struct bytes *out)
 {
-    if (json_first(doc, list) == JSON_NONE)
+    size_t n = 0;
+    if (json_first(doc, list) == JSON_NONE && !more.p)
         return;
     bytes_printf(out, "    %s=(", name);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        python_string(text_of(doc, i, a), out);
-        bytes_add_str(out, ", ");
+        struct slice text = text_of(doc, i, a);
+        bytes_add_str(out, n++ ? ", " : "");
+        python_string(text, out);
+        more = slice_eq(text, more) ? SLICE_NULL : more;
     }
-    if (out->p[out->n - 2] == ',' && doc->node[list].count > 1)
-        out->n -= 2;
-    else
-        out->n--; /* one: the comma makes it a tuple */
-    bytes_add_str(out, "),\n");
+    if (more.p) {
+        bytes_add_str(out, n++ ? ", " : "");
+        python_string(more, out);
+    }
+    bytes_add_str(out, n == 1 ? ",),\n" : "),\n");
 }
 
 /* What the producer checks of a record besides its value. */
@@ -85,10 +89,11 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
         bytes_add_str(out, "    key_required=True,\n");
     if (slice_eq_str(text_of(doc, field(doc, k, "key", "format"), a), "string"))
         bytes_add_str(out, "    key_text=True,\n");
-    put_names(doc, field(doc, k, "headers", "required"), "headers", a, out);
+    put_names(doc, field(doc, k, "headers", "required"),
+              text_of(doc, field(doc, k, "once", "header"), a), "headers", a, out);
     if (is_true(doc, field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
-    put_names(doc, field(doc, k, "signing", "headers"), "signed_headers", a, out);
+    put_names(doc, field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
     if (limit.p && size_parse(limit, &most) && most > 0)
         bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
     if (slice_starts(cleanup, SLICE_LIT("compact")))

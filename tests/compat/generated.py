@@ -48,6 +48,8 @@ WORLD = [
     {"kind": "Topic", "name": "shop.words", "team": "t",
      "value": {"format": "json", "schema": ORDER, "formats": "assert"}},
     {"kind": "Topic", "name": "shop.stock", "team": "t", "value": {"format": "avro", "schema": STOCK}},
+    {"kind": "Topic", "name": "shop.counts", "team": "t", "value": {"format": "avro", "schema": STOCK},
+     "headers": {"required": ["trace"]}, "once": {"header": "count-id"}},
     *({"kind": "Topic", "name": f"framed.{form}.{framing}", "team": "t", "type": "com.example.Order", "value": {
         "format": form, "framing": framing, "accept": "compatible", "schema": schema}}
       for form, schema in (("avro", STOCK), ("json", ORDER)) for framing in ("confluent", "header"))]
@@ -102,6 +104,7 @@ def test_records():
                     (lambda: producer.send(orders.TOPIC, order, "k"), "header.missing at trace: the contract requires this header, with a value"),
                     (lambda: producer.send(stock.TOPIC, stock.Stock(article=5, price=Decimal(1), at=now)), "payload.invalid at /article")):
                 assert refused(shop, call).startswith(words), refused(shop, call)
+        assert importlib.import_module("shop_contracts.shop_counts").TOPIC.headers == ("trace", "count-id")
         with shop.Consumer(n.kafka, "g", orders.TOPIC) as consumer:
             assert next(iter(consumer)).value == order
         with shop.Consumer(n.kafka, "g", stock.TOPIC) as consumer:
