@@ -5,11 +5,13 @@
  *     long until all the others have the assignment of the next generation. It comes back; TIMES.
  * bench_groups consumers HOST:PORT GROUP TOPIC PARTITIONS MEMBERS TIMES
  *     The new protocol; it makes the topic. One leaves; how long until its partitions are owned
- * again and all is even. TIMES, each time another one. bench_groups failover HOST:PORT TOPIC GROUPS
- * NODE=PID,NODE=PID... GROUPS groups of one coordinator commit an offset each; that node gets
- * SIGKILL. How long until each group's offset was read and another one was committed. bench_groups
- * commits HOST:PORT TOPIC GROUPS CONNECTIONS INFLIGHT SECS [PIDS] OffsetCommit of one partition,
- * requests in flight on every connection, each group at its coordinator. TOPIC must be there. */
+ *     again and all is even. TIMES, each time another one.
+ * bench_groups failover HOST:PORT TOPIC GROUPS NODE=PID,NODE=PID...
+ *     GROUPS groups of one coordinator commit an offset each; that node gets SIGKILL. How long
+ *     until each group's offset was read and another one was committed.
+ * bench_groups commits HOST:PORT TOPIC GROUPS CONNECTIONS INFLIGHT SECS [PIDS]
+ *     OffsetCommit of one partition, requests in flight on every connection, each group at its
+ *     coordinator. TOPIC must be there. */
 #include "bench_groups.h"
 
 #include <stdio.h>

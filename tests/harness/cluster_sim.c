@@ -1,8 +1,7 @@
 /* Plays histories of the simulated cluster.
  *
- *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--ladder] [--schemas]
- * [--trace]
- * [--twice]
+ *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
+ *               [--exact] [--compact] [--ladder] [--schemas]
  *
  * A history that breaks a rule is named with the command that plays it again; exit status 1. With
  * --plant one of the bugs of `--plants` is planted, and it is the histories that find nothing that
@@ -27,11 +26,11 @@ struct arguments {
 
 static int usage(const char *what)
 {
-    fprintf(
-        stderr,
-        "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
-        "[--nodes N] [--schemas] [--exact] [--compact] [--trace] [--twice] [--plants] [--quiet]\n",
-        what);
+    fprintf(stderr,
+            "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
+            "[--nodes N] [--schemas] [--exact] [--compact] [--ladder] [--trace] [--twice] "
+            "[--plants] [--quiet]\n",
+            what);
     return 2;
 }
 
@@ -130,6 +129,16 @@ static int play_apart(const struct arguments *a, uint64_t seed)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 3;
 }
 
+static void tell_again(const struct arguments *a, uint64_t seed)
+{
+    printf("seed %" PRIu64 " breaks a rule; play it again with: cluster_sim --seed %" PRIu64, seed,
+           seed);
+    if (a->nodes)
+        printf(" --nodes %u", a->nodes);
+    printf("%s%s%s%s --trace\n", a->exact ? " --exact" : "", a->compact ? " --compact" : "",
+           a->ladder ? " --ladder" : "", a->schemas ? " --schemas" : "");
+}
+
 int main(int argc, char **argv)
 {
     struct arguments a = {.seed = 1, .count = 1};
@@ -150,12 +159,7 @@ int main(int argc, char **argv)
             printf("plant %u: found by seed %" PRIu64 "\n", a.plant, seed);
             return 0;
         }
-        printf("seed %" PRIu64 " breaks a rule; play it again with: cluster_sim --seed %" PRIu64
-               "%s --trace\n",
-               seed, seed,
-               a.exact     ? " --exact"
-               : a.compact ? " --compact"
-                           : "");
+        tell_again(&a, seed);
     }
     if (a.plant)
         printf("plant %u: NOT found by %" PRIu64 " seeds\n", a.plant, a.count);
