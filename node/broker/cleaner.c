@@ -325,7 +325,7 @@ void cleaner_metrics(const struct broker *b, struct bytes *out)
          "Bytes that are not compacted yet and may be: closed, replicated, old enough.",
          g.dirty_bytes},
         {"writ_compaction_due_replicas", "gauge", "Replicas that wait for a round, or are in one.",
-         g.due},
+         g.due ? g.due : c->busy}, /* nothing is due any more before its last step */
         {"writ_compaction_left_bytes", "gauge", "Bytes that the round under way has yet to read.",
          c->left_bytes},
         {"writ_compaction_late_milliseconds", "gauge",
