@@ -2,8 +2,10 @@
 
 #include "base/check.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 void *mem_alloc(size_t size_bytes)
 {
@@ -16,6 +18,16 @@ void *mem_zalloc(size_t count, size_t size_bytes)
 {
     void *p = calloc(count ? count : 1, size_bytes ? size_bytes : 1);
     ASSERT(p != NULL);
+    return p;
+}
+
+void *mem_zalloc_table(size_t count, size_t size_bytes)
+{
+    const size_t huge = 2 << 20, n = count * size_bytes;
+    char *p = mem_zalloc(count, size_bytes);
+    size_t before = -(uintptr_t)p % huge;
+    if (n >= before + huge)
+        madvise(p + before, (n - before) / huge * huge, MADV_HUGEPAGE);
     return p;
 }
 

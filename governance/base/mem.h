@@ -8,6 +8,8 @@
 
 void *mem_alloc(size_t size_bytes);                /* uninitialised */
 void *mem_zalloc(size_t count, size_t size_bytes); /* zeroed; overflow of the product is refused */
+/* The same for a large table that is used all over: in huge pages, where the kernel has some. */
+void *mem_zalloc_table(size_t count, size_t size_bytes);
 void *mem_realloc(void *p, size_t size_bytes);
 char *mem_strdup(const char *s);
 char *mem_strndup(const char *s, size_t n);

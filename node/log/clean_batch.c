@@ -77,10 +77,44 @@ static int records_of(struct clean_round *r, const struct wire_batch *b,
     return e;
 }
 
+/* The records of a batch with their keys hashed, some at a time: the map is far larger than the
+ * processor's caches. */
+enum { WALK_RECORDS = 32 };
+struct walk {
+    struct wire_record_iter it;
+    int code; /* of the iterator's last step */
+    size_t at, n;
+    struct keyed {
+        struct wire_record record;
+        struct clean_hashed key; /* if there are a key and a map */
+    } ahead[WALK_RECORDS];
+};
+
+static void walk_begin(struct clean_round *r, const struct wire_batch *b, struct walk *w)
+{
+    int e = records_of(r, b, &w->it);
+    w->code = e ? e : 1;
+    w->at = w->n = 0;
+}
+
+/* NULL: there is no more; w->code is 0 then, or says what is wrong. */
+static const struct keyed *walk_next(struct clean_round *r, struct walk *w)
+{
+    if (w->at == w->n) {
+        w->at = w->n = 0;
+        while (w->code == 1 && w->n < WALK_RECORDS &&
+               (w->code = wire_record_next(&w->it, &w->ahead[w->n].record, &r->err)) == 1) {
+            struct keyed *k = &w->ahead[w->n++];
+            k->key = k->record.key.p && r->keys.slot ? clean_keys_hash(&r->keys, k->record.key)
+                                                     : (struct clean_hashed){0};
+        }
+    }
+    return w->at < w->n ? &w->ahead[w->at++] : NULL;
+}
+
 int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
 {
-    struct wire_record_iter it;
-    struct wire_record record;
+    struct walk w;
     if (b->attributes & WIRE_BATCH_CONTROL) {
         return 0;
     }
@@ -91,15 +125,15 @@ int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
     if (wire_batch_last_offset(b) < r->from || is_aborted(r, b)) {
         return 0;
     }
-    int e = records_of(r, b, &it);
-    while (e >= 0 && (e = wire_record_next(&it, &record, &r->err)) == 1) {
-        int64_t offset = wire_record_offset(b, &record);
-        if (record.key.p && offset >= r->from && !clean_keys_put(&r->keys, record.key, offset)) {
+    walk_begin(r, b, &w);
+    for (const struct keyed *k; (k = walk_next(r, &w));) {
+        int64_t offset = wire_record_offset(b, &k->record);
+        if (k->record.key.p && offset >= r->from && !clean_keys_put(&r->keys, k->key, offset)) {
             r->keys_end = offset;
             return 0;
         }
     }
-    return e;
+    return w.code;
 }
 
 /* What is found among the records of a batch; which of them stay is in r->stays. */
@@ -118,15 +152,16 @@ static bool is_over(const struct clean_round *r, const struct wire_batch *b, int
 
 static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, struct sifted *out)
 {
-    struct wire_record record;
+    struct walk w;
     bool marker = b->attributes & WIRE_BATCH_CONTROL;
-    int e = records_of(r, b, &out->records);
-    struct wire_record_iter it = out->records;
+    walk_begin(r, b, &w);
+    out->records = w.it;
     bytes_clear(&r->stays);
-    while (e >= 0 && (e = wire_record_next(&it, &record, &r->err)) == 1) {
-        int64_t offset = wire_record_offset(b, &record), time = wire_record_timestamp(b, &record);
-        bool keyed = !marker && record.key.p, deletes = marker || (keyed && !record.value.p);
-        bool stays = !keyed || clean_keys_get(&r->keys, record.key) <= offset;
+    for (const struct keyed *k; (k = walk_next(r, &w));) {
+        const struct wire_record *record = &k->record;
+        int64_t offset = wire_record_offset(b, record), time = wire_record_timestamp(b, record);
+        bool keyed = !marker && record->key.p, deletes = marker || (keyed && !record->value.p);
+        bool stays = !keyed || clean_keys_get(&r->keys, k->key) <= offset;
         if (stays && deletes && !(marker && pinned) && is_over(r, b, offset)) {
             stays = false;
             r->out.purged = offset + 1;
@@ -140,7 +175,7 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
     if (out->n && (b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
         out->newest = b->max_timestamp;
     }
-    return e;
+    return w.code;
 }
 
 /* The batch with the records that stay, at their offsets, under the header `h`. */

@@ -12,41 +12,43 @@ void clean_keys_init(struct clean_keys *k, int64_t from, int64_t end, const stru
     slots = slots < enough ? slots : enough;
     slots = slots < UINT32_MAX ? slots : UINT32_MAX;
     slots = slots > SLOTS_LEAST ? slots : SLOTS_LEAST;
-    *k = (struct clean_keys){.slot = mem_zalloc(slots, sizeof *k->slot),
+    *k = (struct clean_keys){.slot = mem_zalloc_table(slots, sizeof *k->slot),
                              .slots = slots,
                              .most = slots * FULL_PERCENT / 100,
                              .from = from,
                              .seed = {m->seed[0], m->seed[1]}};
 }
 
-/* Its slot, or the free one that it would take. */
-static struct clean_key *find(const struct clean_keys *k, struct slice key, struct clean_key *want)
+struct clean_hashed clean_keys_hash(const struct clean_keys *k, struct slice key)
 {
-    uint64_t second = hash_bytes(key, k->seed[1]);
-    uint64_t at = (second >> 32) * k->slots >> 32;
-    *want = (struct clean_key){.hash = hash_bytes(key, k->seed[0]), .more = (uint32_t)second};
-    while (k->slot[at].offset &&
-           (k->slot[at].hash != want->hash || k->slot[at].more != want->more)) {
+    uint64_t second = hash_bytes(key, k->seed[1]), at = (second >> 32) * k->slots >> 32;
+    __builtin_prefetch(&k->slot[at]);
+    return (struct clean_hashed){hash_bytes(key, k->seed[0]), (uint32_t)second, (uint32_t)at};
+}
+
+/* Its slot, or the free one that it would take. */
+static struct clean_key *find(const struct clean_keys *k, struct clean_hashed key)
+{
+    uint64_t at = key.at;
+    while (k->slot[at].offset && (k->slot[at].hash != key.hash || k->slot[at].more != key.more)) {
         at = at + 1 < k->slots ? at + 1 : 0;
     }
     return &k->slot[at];
 }
 
-bool clean_keys_put(struct clean_keys *k, struct slice key, int64_t offset)
+bool clean_keys_put(struct clean_keys *k, struct clean_hashed key, int64_t offset)
 {
-    struct clean_key want, *slot = find(k, key, &want);
+    struct clean_key *slot = find(k, key);
     if (offset - k->from >= UINT32_MAX || (!slot->offset && k->n == k->most)) {
         return false;
     }
     k->n += !slot->offset;
-    want.offset = (uint32_t)(offset - k->from) + 1;
-    *slot = want;
+    *slot = (struct clean_key){key.hash, key.more, (uint32_t)(offset - k->from) + 1};
     return true;
 }
 
-int64_t clean_keys_get(const struct clean_keys *k, struct slice key)
+int64_t clean_keys_get(const struct clean_keys *k, struct clean_hashed key)
 {
-    struct clean_key want;
-    const struct clean_key *slot = k->n ? find(k, key, &want) : NULL;
+    const struct clean_key *slot = k->n ? find(k, key) : NULL;
     return slot && slot->offset ? k->from + slot->offset - 1 : -1;
 }

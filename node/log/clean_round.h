@@ -23,8 +23,17 @@ struct clean_keys {
 
 /* For keys at the offsets [from, end), as far as the memory goes. */
 void clean_keys_init(struct clean_keys *k, int64_t from, int64_t end, const struct clean_means *m);
-bool clean_keys_put(struct clean_keys *k, struct slice key, int64_t offset); /* false: full */
-int64_t clean_keys_get(const struct clean_keys *k, struct slice key);        /* -1: none */
+
+/* A key as the map knows it, and where the search for it begins. */
+struct clean_hashed {
+    uint64_t hash;
+    uint32_t more, at;
+};
+/* Also sends for that slot: who hashes several keys before using them waits for memory once. */
+struct clean_hashed clean_keys_hash(const struct clean_keys *k, struct slice key);
+bool clean_keys_put(struct clean_keys *k, struct clean_hashed key,
+                    int64_t offset);                                         /* false: full */
+int64_t clean_keys_get(const struct clean_keys *k, struct clean_hashed key); /* -1: none */
 
 /* ---- the round ---- */
 

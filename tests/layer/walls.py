@@ -81,7 +81,7 @@ PURE_CALLS = r"""
 ROOM_CALLS = {
     # mem.h and check.h are the doors to the heap and to the end of the process; a decimal is printed
     # and read by the C library in the "C" locale that no room changes.
-    "base": r"malloc calloc realloc free abort write __errno_location",
+    "base": r"malloc calloc realloc free madvise abort write __errno_location",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
     "msgpack": r"_ZSt8to_charsPcS_[df]",  # shortest decimals
