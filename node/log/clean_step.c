@@ -128,7 +128,8 @@ void clean_output_end(struct clean_round *r, size_t at)
     }
 }
 
-static int output_write(struct clean_round *r, struct disk *disk)
+/* The first n bytes of the tail. */
+static int output_write(struct clean_round *r, struct disk *disk, size_t n)
 {
     struct clean_output *o = &r->out;
     char path[DISK_PATH_MAX];
@@ -138,14 +139,15 @@ static int output_write(struct clean_round *r, struct disk *disk)
             return err_set(&r->err, ERR_LIMIT, "no room on the disk for a copy of %s", r->path);
         }
         o->exists = true;
-        int e = disk->write(disk, path, o->written, o->tail.p, o->tail.n);
+        int e = disk->write(disk, path, o->written, o->tail.p, n);
         if (e) {
             return log_disk_error(&r->err, "write", path, e);
         }
-        r->counts.written_bytes += o->tail.n;
+        r->counts.written_bytes += n;
     }
-    o->written += o->tail.n;
-    bytes_clear(&o->tail);
+    o->written += n;
+    o->tail.n -= n;
+    memmove(o->tail.p, o->tail.p + n, o->tail.n);
     return 0;
 }
 
@@ -163,7 +165,8 @@ static int output_add(struct clean_round *r, struct disk *disk, struct slice byt
     struct clean_output *o = &r->out;
     struct log_batch b;
     output_seal(o);
-    int e = o->tail.n >= LOG_CLEAN_WRITE_BYTES ? output_write(r, disk) : 0;
+    size_t whole = o->tail.n - o->tail.n % LOG_CLEAN_WRITE_BYTES; /* no page is written twice */
+    int e = whole ? output_write(r, disk, whole) : 0;
     log_batch_parse(bytes.p, &b);
     log_index_add(o->index, (struct log_index_entry){
                                 .offset = (uint32_t)(b.base_offset - r->input[o->first].base),
@@ -216,7 +219,7 @@ static int output_finish(struct clean_round *r, struct disk *disk)
 {
     char path[DISK_PATH_MAX], dir[DISK_PATH_MAX];
     output_seal(&r->out);
-    int e = output_write(r, disk);
+    int e = output_write(r, disk, r->out.tail.n);
     if (e) {
         return e;
     }

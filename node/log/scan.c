@@ -45,21 +45,27 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
     return e;
 }
 
+/* The beginning of a batch that is there already stays: no byte is read twice. */
 static int reader_fill(struct log_reader *r, size_t want, struct err *err)
 {
-    uint64_t left = r->end - r->position;
-    size_t n = want > LOG_SCAN_BYTES * 4 ? want : LOG_SCAN_BYTES * 4;
+    uint64_t left = r->end - r->position, chunk_end = r->chunk_at + r->n;
+    size_t kept = r->position < chunk_end ? (size_t)(chunk_end - r->position) : 0;
+    size_t n = want > kept + LOG_SCAN_BYTES * 4 ? want : kept + LOG_SCAN_BYTES * 4;
     n = left < n ? (size_t)left : n;
+    if (kept) {
+        memmove(r->bytes, r->bytes + r->n - kept, kept);
+    }
+    r->chunk_at = r->position;
+    r->n = kept;
     if (n > r->cap) {
         r->bytes = mem_realloc(r->bytes, n);
         r->cap = n;
     }
-    int64_t got = r->disk->read(r->disk, r->path, r->position, r->bytes, n);
+    int64_t got = r->disk->read(r->disk, r->path, r->position + kept, r->bytes + kept, n - kept);
     if (got < 0) {
         return log_disk_error(err, "read", r->path, got);
     }
-    r->chunk_at = r->position;
-    r->n = (size_t)got;
+    r->n += (size_t)got;
     return 0;
 }
 
