@@ -57,6 +57,7 @@ static void beat(struct cluster *c, struct group_member *m, enum asked what, int
 void consumer_leaves(struct cluster *c, struct group_member *m)
 {
     memset(m->owns, 0, sizeof m->owns);
+    m->leaves_unanswered += m->instance[0] != 0; /* with the answer its id ends */
     beat(c, m, ASKED_LEAVE, m->instance[0] ? EPOCH_AWAY : EPOCH_LEAVE);
 }
 
@@ -90,11 +91,16 @@ static void hear_assignment(struct cluster *c, struct group_member *m,
 }
 
 /* An epoch that was told is known to every later coordinator. Only a join that arrives late, on a
- * connection that broke, can make it too old. */
-static void check_fenced(struct cluster *c, const struct group_member *m)
+ * connection that broke, can make it too old. And a static member that goes on after a leave whose
+ * answer it never got may be away, without any epoch: that fences it once, for then it joins. */
+static void check_fenced(struct cluster *c, struct group_member *m)
 {
     int node = net_find(c, m->at.conn)->server;
-    if (m->joins_unanswered == 0 && node == true_coordinator(c, m->at.group))
+    if (m->joins_unanswered > 0 || node != true_coordinator(c, m->at.group))
+        return;
+    if (m->leaves_unanswered > 0)
+        m->leaves_unanswered--;
+    else
         cluster_violation(c, "%s: node %d does not know epoch %d, which member %d was told",
                           m->at.group, node + 1, m->generation, (int)(m - c->member));
 }

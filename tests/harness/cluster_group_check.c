@@ -58,7 +58,8 @@ static uint32_t owner_of(const struct cluster *c, const struct group_member *m)
 }
 
 /* Does its true coordinator know it, in a group of the new protocol? A static classic member is
- * known also when it has missed a generation. */
+ * known also when it has missed a generation, and one of the new protocol when its own leave has
+ * arrived late, on a connection that broke. */
 static bool is_counted_on(struct cluster *c, const struct group_member *m)
 {
     struct wire_consumer_group_describe_response_group g;
@@ -71,7 +72,7 @@ static bool is_counted_on(struct cluster *c, const struct group_member *m)
     group_consumer_describe(s, slice_str(m->at.group), &c->arena, &g);
     for (int32_t i = 0; i < g.members_n; i++)
         if (slice_eq_str(g.members[i].member_id, m->id))
-            return true;
+            return g.members[i].member_epoch >= 0 || m->leaves_unanswered == 0;
     return false;
 }
 

@@ -351,6 +351,7 @@ struct group_member {
     bool keeps[ASSIGNED]; /* what it was told; it gives the rest back at gives_back_us */
     int64_t gives_back_us;
     int joins_unanswered;
+    int leaves_unanswered; /* by which it may have made itself away, as a static member */
     int64_t
         doubtful_until_us; /* what it said on a connection that broke may be believed too late */
 };

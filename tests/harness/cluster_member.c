@@ -51,6 +51,7 @@ static void member_is_nobody(struct group_member *m)
 {
     m->id[0] = 0;
     m->life++;
+    m->leaves_unanswered = 0;
 }
 
 /* Another process takes its place after a while, under the same name if it has one. */
