@@ -4,11 +4,16 @@
 /* 2020: no node has run before. A machine without a battery begins in 1970. */
 static const int64_t LEAST_TIME_MS = 1577836800000;
 
-int64_t group_load_time(const struct group_shard *s, int64_t ms)
+/* A record may say any number. What comes out here can be reckoned with. */
+static int64_t believed(const struct group_shard *s, int64_t ms)
 {
     int64_t now_ms = group_time_ms(s);
-    ms += s->store->clock_behind_ms;
-    return ms > now_ms || (ms < LEAST_TIME_MS && now_ms >= LEAST_TIME_MS) ? now_ms : ms;
+    return ms > now_ms || ms < (now_ms >= LEAST_TIME_MS ? LEAST_TIME_MS : 0) ? now_ms : ms;
+}
+
+int64_t group_load_time(const struct group_shard *s, int64_t ms)
+{
+    return believed(s, __builtin_add_overflow(ms, s->store->clock_behind_ms, &ms) ? INT64_MAX : ms);
 }
 
 /* The log is in order, so a batch that says an earlier time than one before it was written by a
@@ -16,7 +21,7 @@ int64_t group_load_time(const struct group_shard *s, int64_t ms)
 void clock_read_batch(struct group_shard *s, int64_t batch_ms)
 {
     struct store *st = s->store;
-    batch_ms = group_load_time(s, batch_ms - st->clock_behind_ms);
+    batch_ms = believed(s, batch_ms);
     bool behind = st->clock_ms - batch_ms > GROUP_TIME_SET_MS;
     st->clock_behind_ms = behind ? st->clock_ms - batch_ms : 0;
     st->clock_ms = batch_ms > st->clock_ms ? batch_ms : st->clock_ms;

@@ -28,8 +28,9 @@ static void row_set_younger(struct offset_row *row, int64_t by_ms, int64_t now_m
 {
     struct committed *v = &row->committed;
     int64_t time_ms = v->time_ms > now_ms - by_ms ? now_ms : v->time_ms + by_ms;
-    if (v->expires_ms >= 0)
-        v->expires_ms += time_ms - v->time_ms;
+    if (v->expires_ms >= 0 &&
+        __builtin_add_overflow(v->expires_ms, time_ms - v->time_ms, &v->expires_ms))
+        v->expires_ms = INT64_MAX;
     v->time_ms = time_ms;
 }
 

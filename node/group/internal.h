@@ -419,7 +419,7 @@ bool members_next_assigned(const struct group *g, struct assigned_place *p);
 /* Frees what members own; deadlines are taken out, also those of ids given out. What is left is
  * Empty, of generation 0 and without a protocol. */
 void members_free(struct group *g);
-/* From a record of the log; replaces what was there. */
+/* From a record of the log; replaces what was there. One that is broken changes nothing. */
 int members_load(struct group *g, const struct wire_group_metadata_value *v, struct err *err);
 /* The group as a record, when it has an assignment (it is stable, or that is being stored) or no
  * members. A rewrite repeats the last record instead: in the middle of a rebalance there is nothing

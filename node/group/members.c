@@ -34,14 +34,28 @@ void members_free(struct group *g)
 
 /* ---- from a record ---- */
 
-static int load_member(struct group *g, const struct wire_group_metadata_value_member *v,
-                       struct err *err)
+/* What is wrong with its members; NULL: nothing. */
+static const char *members_fault(const struct group *g, const struct wire_group_metadata_value *v)
 {
-    if (v->member_id.n == 0)
-        return err_set(err, ERR_INVALID, "group %.*s: a member without an id", SLICE_FMT(g->id));
-    if (map_get(&g->members, v->member_id) ||
-        (v->group_instance_id.p && map_get(&g->instances, v->group_instance_id)))
-        return err_set(err, ERR_INVALID, "group %.*s: a member twice", SLICE_FMT(g->id));
+    const char *fault = NULL;
+    struct map ids, instances;
+    map_init(&ids, g->shard->config.seed);
+    map_init(&instances, g->shard->config.seed);
+    for (int32_t i = 0; i < v->members_n && !fault; i++) {
+        struct wire_group_metadata_value_member *m = &v->members[i];
+        if (m->member_id.n == 0)
+            fault = "a member without an id";
+        else if (map_put(&ids, m->member_id, m) ||
+                 (m->group_instance_id.p && map_put(&instances, m->group_instance_id, m)))
+            fault = "a member twice";
+    }
+    map_free(&ids);
+    map_free(&instances);
+    return fault;
+}
+
+static void load_member(struct group *g, const struct wire_group_metadata_value_member *v)
+{
     struct member *m =
         member_add(g, &(struct member_about){.id = v->member_id,
                                              .instance_id = v->group_instance_id,
@@ -57,7 +71,6 @@ static int load_member(struct group *g, const struct wire_group_metadata_value_m
                                                             .metadata = v->subscription},
                  1);
     member_assign(m, v->assignment);
-    return 0;
 }
 
 int members_load(struct group *g, const struct wire_group_metadata_value *v, struct err *err)
@@ -65,18 +78,16 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
     if (v->generation < 0 || (v->generation == 0 && v->members_n > 0))
         return err_set(err, ERR_INVALID, "group %.*s: generation %d", SLICE_FMT(g->id),
                        v->generation);
+    const char *fault = members_fault(g, v);
+    if (fault)
+        return err_set(err, ERR_INVALID, "group %.*s: %s", SLICE_FMT(g->id), fault);
     remove_all(g);
     g->generation = v->generation;
     g->protocol_type = slice_own(v->protocol_type);
     if (v->members_n > 0)
         g->protocol = slice_own(v->protocol.p ? v->protocol : SLICE_LIT(""));
-    int rc = 0;
-    for (int32_t i = 0; i < v->members_n && rc == 0; i++)
-        rc = load_member(g, &v->members[i], err);
-    if (rc) {
-        remove_all(g);
-        g->protocol_type = slice_own(v->protocol_type);
-    }
+    for (int32_t i = 0; i < v->members_n; i++)
+        load_member(g, &v->members[i]);
     struct member *leader = v->leader.p ? map_get(&g->members, v->leader) : NULL;
     if (leader)
         g->leader = leader;
@@ -86,7 +97,7 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
         g->state = v->leader.p ? GROUP_STABLE : GROUP_EMPTY;
     }
     g->state_since_ms = group_load_time(g->shard, v->current_state_timestamp);
-    return rc;
+    return 0;
 }
 
 /* ---- into a record ---- */

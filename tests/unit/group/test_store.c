@@ -422,6 +422,37 @@ static void test_broken_records_stand_alone(void **state)
     close_fixture(&f);
 }
 
+/* The broker goes on after it, and a rewrite repeats the record before: that must be the group. */
+static void test_a_broken_group_changes_nothing(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct bytes key = {0}, value = {0}, batch = {0}, before = {0};
+    struct wire_batch_builder bb;
+    struct err err;
+    open_fixture(&f);
+    reopen_unloaded(&f);
+    load_hex(&f, GROUP_KEY, GROUP_VALUE);
+    shard_dump(f.s, &before);
+    bytes_from_hex(&key, GROUP_KEY);
+    bytes_from_hex(&value, /* generation 5, with the member "m" twice */
+                   "00030008636f6e73756d657200000005000572616e676500016d0000018bcfe569c800000002"
+                   "00016dffff0000000000000001000000020000000000000000"
+                   "00016dffff0000000000000001000000020000000000000000");
+    wire_batch_builder_init(&bb, WIRE_CODEC_NONE);
+    wire_batch_builder_add(&bb, T0, bytes_slice(&key), bytes_slice(&value), NULL, 0);
+    assert_int_equal(wire_batch_builder_finish(&bb, &batch, &err), 0);
+    assert_int_equal(group_shard_load(f.s, bytes_slice(&batch), &err), ERR_INVALID);
+    assert_non_null(strstr(err.msg, "a member twice"));
+    dump_is(&f, bytes_cstr(&before));
+    wire_batch_builder_free(&bb);
+    bytes_free(&key);
+    bytes_free(&value);
+    bytes_free(&batch);
+    bytes_free(&before);
+    close_fixture(&f);
+}
+
 /* ---- which partition ---- */
 
 static void test_shard_of(void **state)
@@ -897,6 +928,22 @@ static void test_offsets_of_simple_consumers_expire(void **state)
     close_fixture(&f);
 }
 
+static void test_the_last_expiry_is_not_put_off_into_the_past(void **state)
+{
+    (void)state;
+    struct fixture f;
+    open_fixture(&f);
+    struct group_commit c = {
+        .group_id = SLICE_LIT("g"), .generation = -1, .retention_ms = INT64_MAX - f.now};
+    commit_of(&f, &c, "t", 0, 1, SLICE_NULL);
+    settle(&f);
+    pass_time(&f, DAY);
+    group_topic_back(f.s, SLICE_LIT("t"), f.now);
+    pass_time(&f, 8 * DAY);
+    assert_int_equal(shown(&f, "g", "t", 0), 1);
+    close_fixture(&f);
+}
+
 static void test_offsets_of_empty_groups_expire(void **state)
 {
     (void)state;
@@ -1042,6 +1089,7 @@ int main(void)
         cmocka_unit_test(test_tombstones_are_read),
         cmocka_unit_test(test_damaged_batches),
         cmocka_unit_test(test_broken_records_stand_alone),
+        cmocka_unit_test(test_a_broken_group_changes_nothing),
         cmocka_unit_test(test_shard_of),
         cmocka_unit_test(test_only_what_is_committed_is_shown),
         cmocka_unit_test(test_commits_share_a_batch),
@@ -1058,6 +1106,7 @@ int main(void)
         cmocka_unit_test(test_topic_gone),
         cmocka_unit_test(test_topic_gone_while_loading),
         cmocka_unit_test(test_offsets_of_simple_consumers_expire),
+        cmocka_unit_test(test_the_last_expiry_is_not_put_off_into_the_past),
         cmocka_unit_test(test_offsets_of_empty_groups_expire),
         cmocka_unit_test(test_offsets_of_topics_not_subscribed_expire),
         cmocka_unit_test(test_rewrite_waits_for_what_it_leaves_alone),
