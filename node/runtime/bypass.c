@@ -58,12 +58,18 @@ static int write_to(struct bypass *b, int fd, struct source *s, uint64_t end)
     return 0;
 }
 
-/* The descriptor is direct for this time only: a second one for each file would count against the
- * process's limit. */
-static int write_direct(struct bypass *b, int fd, struct source *s, uint64_t end)
+/* The descriptor is direct for one time only: a second one for each file would count against the
+ * process's limit. Returns the flags to set again, or -1. */
+static int turn_direct(int fd)
 {
     int flags = fcntl(fd, F_GETFL);
-    if (flags < 0 || fcntl(fd, F_SETFL, flags | O_DIRECT) < 0) {
+    return flags < 0 || fcntl(fd, F_SETFL, flags | O_DIRECT) < 0 ? -1 : flags;
+}
+
+static int write_direct(struct bypass *b, int fd, struct source *s, uint64_t end)
+{
+    int flags = turn_direct(fd);
+    if (flags < 0) {
         return -EINVAL;
     }
     int rc = write_to(b, fd, s, end);
@@ -126,6 +132,43 @@ int bypass_write(struct bypass *b, struct fdcache_file *file, const struct disk_
     memcpy(file->page, b->stage + (to - page - from) % BYPASS_STAGE_BYTES, page);
     file->page_end = end;
     return 0;
+}
+
+/* Are both ends in the page cache? Looks by mincore, because a read would bring them in. */
+static bool is_cached(int fd, uint64_t offset, size_t n)
+{
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), span = offset % page + n;
+    unsigned char first = 0, last = 0;
+    uint8_t *mapped = mmap(NULL, span, PROT_NONE, MAP_SHARED, fd, (off_t)(offset - offset % page));
+    if (mapped == MAP_FAILED) {
+        return false;
+    }
+    mincore(mapped, 1, &first);
+    mincore(mapped + (span - 1) / page * page, 1, &last);
+    munmap(mapped, span);
+    return first & last & 1;
+}
+
+int64_t bypass_read(struct bypass *b, int fd, uint64_t offset, void *p, size_t n)
+{
+    size_t page = DIRECT_ALIGN_BYTES, before = offset % page;
+    struct iovec iov = {.iov_len = (before + n + page - 1) / page * page};
+    if (b->unusable || !n || iov.iov_len > BYPASS_STAGE_BYTES || is_cached(fd, offset, n) ||
+        (!b->stage && !make_stage(b))) {
+        return -ENOTSUP;
+    }
+    int flags = turn_direct(fd);
+    iov.iov_base = b->stage;
+    ssize_t got = flags < 0 ? -1 : preadv(fd, &iov, 1, (off_t)(offset - before));
+    b->unusable = flags < 0 || (got < 0 && errno == EINVAL);
+    if (flags >= 0 && fcntl(fd, F_SETFL, flags) < 0) {
+        return -EIO;
+    }
+    if (got < (ssize_t)(before + n)) { /* the other way tells what is the matter */
+        return -ENOTSUP;
+    }
+    memcpy(p, b->stage + before, n);
+    return (int64_t)n;
 }
 
 void bypass_free(struct bypass *b)

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -23,45 +24,84 @@ struct slow {
 };
 
 /* A piece is what lies between two rests, computing too: producers need processors as well. Unlike
- * a checkpoint this work is of no help to producers when the store is pressed. */
-static void rest(struct slow *s)
+ * a checkpoint this work is of no help to producers when the store is pressed. Returns how many of
+ * so many bytes the next piece may have. */
+static size_t rest(struct slow *s, size_t bytes)
 {
     struct watch *w = s->config.watch;
     uint64_t now_ns = thread_clock_ns();
     uint64_t synced_ns = atomic_load_explicit(&w->synced_ns, memory_order_relaxed);
     uint64_t rest_ns = pace_background_rest_ns(now_ns - s->piece_ns, synced_ns, now_ns);
+    bool alone = synced_ns + PACE_IDLE_MS * UINT64_C(1000000) < now_ns;
+    size_t most = alone ? SLOW_ALONE_PIECE_BYTES : PACE_PIECE_BYTES;
     if (rest_ns) {
         rest_ns *= SLOW_REST_TIMES;
         usleep((useconds_t)(rest_ns / 1000));
         atomic_fetch_add_explicit(&w->background_rested_ns, rest_ns, memory_order_relaxed);
     }
     s->piece_ns = thread_clock_ns();
+    return bytes < most ? bytes : most;
+}
+
+/* What is not in the page cache stays out of it: there it would take the place of what consumers
+ * need, and the kernel would read ahead without manners. */
+static int64_t read_piece(struct slow *s, const char *path, uint64_t offset, void *p, size_t n)
+{
+    files_note_removals(&s->files);
+    struct fdcache_file *file = fdcache_get(&s->files.cache, path, 0);
+    if (!file)
+        return -errno;
+    int64_t got = bypass_read(&s->files.bypass, file->fd, offset, p, n);
+    fdcache_put(file);
+    return got == -ENOTSUP ? s->plain.read(&s->files.disk, path, offset, p, n) : got;
 }
 
 static int64_t slow_read(struct disk *d, const char *path, uint64_t offset, void *p, size_t n)
 {
     struct slow *s = (struct slow *)d;
-    rest(s);
-    return s->plain.read(d, path, offset, p, n);
+    for (size_t done = 0; done < n;) {
+        size_t piece = rest(s, n - done);
+        int64_t got = read_piece(s, path, offset + done, (char *)p + done, piece);
+        if (got < (int64_t)piece)
+            return got < 0 ? got : (int64_t)done + got;
+        done += piece;
+    }
+    return (int64_t)n;
 }
 
 /* Goes to the disk at once, so that the sync at the end finds little. An error of that is the
  * sync's: the kernel tells it only once. */
-static int slow_write(struct disk *d, const char *path, uint64_t offset, const void *p, size_t n)
+static int write_piece(struct slow *s, const char *path, uint64_t offset, struct slice bytes)
 {
-    struct slow *s = (struct slow *)d;
-    int rc = s->plain.write(d, path, offset, p, n);
+    struct buf_slice part = {.bytes = bytes};
+    struct disk_op op = {.kind = DISK_WRITE,
+                         .offset = offset,
+                         .part = &part,
+                         .parts_n = 1,
+                         .unread = offset >= SLOW_CACHED_BYTES};
+    snprintf(op.path, sizeof op.path, "%s", path);
+    int rc = files_execute(&s->files, &op);
     struct fdcache_file *file = rc ? NULL : fdcache_get(&s->files.cache, path, 0);
     if (!file)
         return rc;
-    /* Whole pages: the last one is written to again. */
-    off_t from = (off_t)offset & ~(off_t)4095, to = (off_t)(offset + n) & ~(off_t)4095;
     unsigned flags = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-    if (to > from && sync_file_range(file->fd, from, to - from, flags) < 0 && errno != ENOSYS &&
+    if (sync_file_range(file->fd, (off_t)offset, (off_t)bytes.n, flags) < 0 && errno != ENOSYS &&
         errno != EOPNOTSUPP && errno != EPERM)
         rc = -errno;
     fdcache_put(file);
-    rest(s);
+    return rc;
+}
+
+/* A round only appends to its files. */
+static int slow_write(struct disk *d, const char *path, uint64_t offset, const void *p, size_t n)
+{
+    struct slow *s = (struct slow *)d;
+    int rc = 0;
+    for (size_t done = 0; done < n && !rc;) {
+        size_t piece = rest(s, n - done);
+        rc = write_piece(s, path, offset + done, slice_of((const char *)p + done, piece));
+        done += piece;
+    }
     return rc;
 }
 
@@ -95,7 +135,7 @@ static void *slow_main(void *arg)
         s->piece_ns = thread_clock_ns();
         work->disk = &s->files.disk;
         work->run(work);
-        rest(s);
+        rest(s, 0);
         inbox_send(s->config.inbox, s->config.worked_kind, 0, work);
     }
     return NULL;

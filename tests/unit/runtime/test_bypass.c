@@ -1,5 +1,5 @@
-/* Writes past the page cache: the file is what an ordinary write would have made of it, whatever
- * the file system answers. The linker wraps pwritev. */
+/* Writes and reads past the page cache: the bytes are those of ordinary ones, whatever the file
+ * system answers. The linker wraps pwritev. */
 #include "base/mem.h"
 #include "runtime/files.h"
 #include "runtime/limits.h"
@@ -201,6 +201,39 @@ static void test_failure_is_told(void **state)
     assert_file(60000);
 }
 
+static int64_t fetch(size_t from, size_t n)
+{
+    int fd = openat(root.dir_fd, "f", O_RDWR);
+    int64_t rc = bypass_read(&files.bypass, fd, from, got, n);
+    assert_false(fcntl(fd, F_GETFL) & O_DIRECT);
+    close(fd);
+    return rc;
+}
+
+static void test_reads(void **state)
+{
+    (void)state;
+    enum { SIZE = BYPASS_STAGE_BYTES + 3 * PAGE + 5 };
+    static const size_t edge[] = {0, 1, PAGE - 1, PAGE, PAGE + 1};
+    need_direct();
+    assert_int_equal(put(0, SIZE, false), 0);
+    assert_int_equal(fetch(1, PAGE), -ENOTSUP); /* memory is faster */
+    assert_file(SIZE);
+    if (fetch(0, 1) == -ENOTSUP) {
+        skip(); /* a file system that lives in memory */
+    }
+    for (size_t i = 0; i < 25; i++) { /* each finds that the one before brought nothing in */
+        size_t from = edge[i / 5], n = (size_t)2 * PAGE + edge[i % 5];
+        assert_int_equal(fetch(from, n), n);
+        assert_memory_equal(got, bytes + from, n);
+    }
+    assert_int_equal(fetch(SIZE - 10, 10), 10);
+    assert_memory_equal(got, bytes + SIZE - 10, 10);
+    assert_int_equal(fetch(SIZE - 10, 11), -ENOTSUP);
+    assert_int_equal(fetch(1, BYPASS_STAGE_BYTES), -ENOTSUP);
+    assert_int_equal(fetch(0, BYPASS_STAGE_BYTES), BYPASS_STAGE_BYTES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +243,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_short_writes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_refused_goes_through_the_cache, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_failure_is_told, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_reads, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
