@@ -8,8 +8,7 @@ static const struct view *view_of(const void *arg)
 
 static void tell(const struct view_topic *t, struct group_topic *out)
 {
-    *out = (struct group_topic){
-        .name = t->name, .partitions_n = t->partitions_n, .internal = t->internal};
+    *out = (struct group_topic){.name = t->name, .partitions_n = t->partitions_n};
     memcpy(out->id, t->id.bytes, sizeof out->id);
 }
 

@@ -43,7 +43,6 @@ struct group_topic {
     struct slice name; /* valid during the call into the shard */
     uint8_t id[16];
     int32_t partitions_n;
-    bool internal; /* no pattern matches it */
 };
 struct group_topics {
     uint64_t (*version)(const void *arg); /* another one when topics or rights may have changed */

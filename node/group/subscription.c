@@ -321,9 +321,9 @@ static bool scan_step(struct group *g, struct subscription *sub, const struct gr
     size_t n = config->topics->count(config->topics_arg), work = 0;
     size_t at = place_after(config, bytes_slice(&sub->passed));
     struct group_topic t = {0};
-    for (; at < n && work < GROUP_PATTERN_STEP_WORK; at++, work += t.internal) {
+    for (; at < n && work < GROUP_PATTERN_STEP_WORK; at++) {
         config->topics->at(config->topics_arg, at, &t);
-        if (!t.internal && pattern_matches(sub->pattern, t.name, &work) &&
+        if (pattern_matches(sub->pattern, t.name, &work) &&
             (!call->may_describe || call->may_describe(call->rights, t.name)))
             names_add(&sub->found, t.name);
     }

@@ -114,8 +114,7 @@ static void test_nobody_hears_of_topics_that_he_may_not_describe(void **state)
     struct world *w = open_world(false, &c);
     secret = "u";
     assert_int_equal(beat(w, c, 0, "u", NULL)->error_code, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
-    /* Nor does a pattern match the groups' own topic. */
-    assert_int_equal(partitions_n(beat(w, c, 0, NULL, ".*")), 2);
+    assert_int_equal(partitions_n(beat(w, c, 0, NULL, "[a-z]")), 2);
     client_create_topic(w, c, "v", 4);
     world_run_ms(w, 1000);
     assert_int_equal(partitions_n(beat(w, c, 1, NULL, NULL)), 6);
@@ -123,6 +122,19 @@ static void test_nobody_hears_of_topics_that_he_may_not_describe(void **state)
     const struct wire_consumer_group_describe_response_group *g = describe(w, c);
     assert_int_equal(g->error_code, WIRE_E_TOPIC_AUTHORIZATION_FAILED);
     assert_int_equal(g->members_n, 0);
+    world_free(w);
+}
+
+static void test_a_pattern_finds_the_groups_own_topic_like_any_other(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_world(false, &c);
+    assert_true(partitions_n(beat(w, c, 0, NULL, "__consumer_.*")) > 0);
+    assert_true(slice_eq_str(describe(w, c)->members[0].assignment.topic_partitions[0].topic_name,
+                             "__consumer_offsets"));
+    secret = "__consumer_offsets";
+    assert_int_equal(partitions_n(beat(w, c, 0, NULL, ".*")), 5);
     world_free(w);
 }
 
@@ -170,6 +182,7 @@ int main(void)
         cmocka_unit_test(test_refused_by_name_while_a_node_is_older),
         cmocka_unit_test(test_listed_described_and_asked_for_offsets),
         cmocka_unit_test(test_nobody_hears_of_topics_that_he_may_not_describe),
+        cmocka_unit_test(test_a_pattern_finds_the_groups_own_topic_like_any_other),
         cmocka_unit_test(test_a_group_has_settings_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
