@@ -49,14 +49,18 @@ static void update_features_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
+    /* Kafka 4 tells it of the whole request, earlier ones of each feature: clients look at one. */
+    if (req->feature_updates_n > 0) {
+        resp.error_code = WIRE_E_INVALID_UPDATE_VERSION;
+        resp.error_message = SLICE_LIT("there is nothing to raise: nodes are upgraded one by one");
+    }
     resp.results_n = req->feature_updates_n;
     resp.results = arena_alloc(&row->arena, (size_t)resp.results_n * sizeof *resp.results);
     for (int32_t i = 0; i < resp.results_n; i++) {
         resp.results[i] = wire_update_features_response_result_default;
         resp.results[i].feature = req->feature_updates[i].feature;
-        resp.results[i].error_code = WIRE_E_FEATURE_UPDATE_FAILED;
-        resp.results[i].error_message =
-            SLICE_LIT("there is nothing to raise: nodes are upgraded one by one");
+        resp.results[i].error_code = resp.error_code;
+        resp.results[i].error_message = resp.error_message;
     }
     row_answer(b, row, &resp);
 }

@@ -45,6 +45,21 @@ static void test_not_offered(void **state)
     world_free(w);
 }
 
+/* Kafka 4 refuses the request as a whole, so an application of sarama looks no further. */
+static void test_raising_a_feature_fails_as_a_whole(void **state)
+{
+    (void)state;
+    struct world *w = open_world(15);
+    struct wire_update_features_request_update update = {
+        .feature = SLICE_LIT("share.version"), .max_version_level = 1, .upgrade_type = 1};
+    struct wire_update_features_request req = {.feature_updates = &update, .feature_updates_n = 1};
+    struct wire_update_features_response *r =
+        world_call(w, world_connect(w), WIRE_UPDATE_FEATURES, 1, &req);
+    assert_int_equal(r->error_code, WIRE_E_INVALID_UPDATE_VERSION);
+    assert_int_equal(r->results[0].error_code, WIRE_E_INVALID_UPDATE_VERSION);
+    world_free(w);
+}
+
 /* sarama and kafka-go administer through the controller, which they look up among the brokers. */
 static void test_controller_is_told(void **state)
 {
@@ -70,6 +85,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_not_offered),
+        cmocka_unit_test(test_raising_a_feature_fails_as_a_whole),
         cmocka_unit_test(test_controller_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
