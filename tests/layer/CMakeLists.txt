@@ -4,3 +4,6 @@ add_test(NAME layer_self_test
 add_test(NAME layer COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/layer.py
          ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 set_tests_properties(layer layer_self_test PROPERTIES LABELS "layer" TIMEOUT 300)
+add_test(NAME layer_service_calls COMMAND ${CMAKE_SOURCE_DIR}/tests/packages/calls $<TARGET_FILE:writ>
+         ${CMAKE_SOURCE_DIR}/deploy/writ.service)
+set_tests_properties(layer_service_calls PROPERTIES LABELS "layer" TIMEOUT 300 SKIP_RETURN_CODE 77)
