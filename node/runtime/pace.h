@@ -24,7 +24,7 @@ enum {
     PACE_SLOWER = 100,    /* thousandths that syncs may take longer, on average, for reading */
     PACE_SHARE_FIRST = 50,   /* thousandths of the time for reading, before anything is known */
     PACE_SHARE_LEAST = 20,   /* however slow syncs are */
-    PACE_SHARE_BUSY = 150,   /* at most, beside a journal that is always at work: producers need
+    PACE_SHARE_BUSY = 80,    /* at most, beside a journal that is always at work: producers need
                               * processors too */
     PACE_SHARE_MOST = 800,   /* beside a sync now and then; the rest shows what one takes alone */
     PACE_REST_MOST_MS = 50,  /* between two pieces */
