@@ -17,7 +17,7 @@ struct inode {
     uint64_t size, durable_size;
     uint8_t *dirty; /* per sector: a sync would write it */
     uint32_t links;
-    bool abandoned; /* its removal failed: nobody needs what it held then */
+    uint64_t abandoned; /* its size when its removal failed: nobody needs those bytes */
 };
 
 struct name {
@@ -391,7 +391,7 @@ static int sim_remove(struct disk *d, const char *path)
     int e = gate(sd, SIM_DISK_NAMES, path);
     struct name *n = name_get(sd, path, false);
     if (e && n && n->now) {
-        n->now->abandoned = true;
+        n->now->abandoned = n->now->size;
     }
     if (e || !n) {
         return e;
@@ -499,10 +499,10 @@ static int write_parts(struct sim_disk *sd, const struct disk_op *op, uint64_t m
 
 static bool has_bytes_from(const struct inode *f, uint64_t at)
 {
-    while (f && at < f->size && !f->now[at]) {
+    while (f && at < f->size && (at < f->abandoned || !f->now[at])) {
         at++;
     }
-    return f && at < f->size && !f->abandoned;
+    return f && at < f->size;
 }
 
 static int execute(struct sim_disk *sd, const struct disk_op *op)

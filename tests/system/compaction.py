@@ -1,4 +1,5 @@
 """Compaction as clients and operators meet it: kcat and kafka-python, kills, a replica that was away, backups."""
+import glob
 import os
 import sys
 import time
@@ -74,6 +75,25 @@ def test_the_newest_stays_and_tombstones_go_later() -> None:
         consumer.close()
         assert got == [r[0] for r in records]
         assert len(writ(n, "read", "t", "--from", "start", "-o", "json").splitlines()) == len(records)
+
+
+def test_a_large_log_that_is_not_in_memory() -> None:
+    """It is read, and for the most part written, past the page cache."""
+    with node.Node("--governance", "off") as n:
+        create(n, "t", {**SOON, "writ.compaction": "held"})
+        written = [(at, f"k{at % 3000}", f"{at:07}" * 1001) for at in range(4500)]
+        n.produce("t", [f"{key}:{value}" for _, key, value in written], "-K:", "-X", "enable.idempotence=true")
+        n.kill()
+        n.start()  # which syncs the segments
+        for path in glob.glob(os.path.join(n.data, "topics", "*", "*.log")):
+            with open(path, "rb") as f:
+                os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        writ(n, "topic", "compact", "t")
+        node.wait(lambda: metric(n, "removed_records_total") == 1500)
+        assert read(n, "t") == written[1500:]
+        n.kill()
+        n.start()
+        assert read(n, "t") == written[1500:]
 
 
 def test_a_replica_that_was_away_brings_nothing_back() -> None:
