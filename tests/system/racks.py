@@ -1,4 +1,5 @@
-"""A consumer reads from the replica in its rack, and goes on when that one is back after a crash."""
+"""A consumer reads from the replica in its rack, and goes on when that one is back after a crash.
+There too it sees of transactions only what is committed."""
 import subprocess
 import threading
 
@@ -10,6 +11,17 @@ from node import wait
 def served_as_follower(c: Cluster, node: int) -> int:
     text = c.at(node, "GET", "/metrics")[1]
     return next(int(line.split()[1]) for line in text.splitlines() if line.startswith("writ_fetch_follower_bytes_total "))
+
+
+def leave_open(c: Cluster) -> None:
+    """A producer dies in its transaction. It sends much, because kcat reads its input in blocks."""
+    with subprocess.Popen(["kcat", "-P", "-b", c.kafka, "-t", "t", "-p", "0", "-X", "transactional.id=x"],
+                          stdin=subprocess.PIPE, text=True) as producer:
+        try:
+            print("never\n" * 2000, file=producer.stdin, flush=True)
+            wait(lambda: "never" in c.kcat("-C", "-t", "t", "-e", "-q", "-X", "isolation.level=read_uncommitted").stdout)
+        finally:
+            producer.kill()
 
 
 def main() -> None:
@@ -29,6 +41,12 @@ def main() -> None:
             threading.Thread(target=lambda: [got.append(line.strip()) for line in reader.stdout or []]).start()
             try:
                 wait(lambda: send() and served_as_follower(c, near) > 0)
+                before = served_as_follower(c, near)
+                leave_open(c)
+                sent.append("committed")
+                c.kcat("-P", "-t", "t", "-p", "0", "-X", "transactional.id=x", stdin="committed\n")
+                send()
+                assert served_as_follower(c, near) > before
                 c.call("kill", str(near))
                 c.call("start", str(near), "--wait")  # Debian's librdkafka would wait five minutes for it
                 send()

@@ -1,14 +1,17 @@
-"""Transactions begin when the last node of a release without them is upgraded (see upgrade.py)."""
+"""Transactions, compaction and retries begin when the last node of a release without them is upgraded (see upgrade.py)."""
 import subprocess
 import sys
 from typing import Any
 
+from compaction import put, read
 from upgrade import Upgraded
 
 import node
 
 OLD = 3
 ELECTIONS_MAX = 30
+RETRIED = {"retry": ["10s"]}
+COMPACTED = {"retention": {"cleanup": "compact"}, "compaction": {"max_lag": "1s"}}
 
 
 def transact(c: Upgraded, asked: int, value: str) -> Any:
@@ -26,6 +29,12 @@ def is_refused_by_name(c: Upgraded) -> None:
         return "no transactions yet" in done.stderr and f"node {OLD}" in done.stderr
     said: list[str] = []
     node.wait(refused, seen=said)
+
+
+def apply(c: Upgraded, name: str, wish: dict[str, Any]) -> Any:
+    return c.at(1, "POST", "/v1/apply", {"documents": [
+        {"kind": "Producer", "name": name, "team": "orders", "topics": [name], "principals": ["anonymous"]},
+        {"kind": "Topic", "name": name, "team": "orders", "value": {"format": "bytes"}, "partitions": 1, **wish}]})
 
 
 def controller(c: Upgraded, asked: int) -> Any:
@@ -63,6 +72,9 @@ def test_refused_until_the_last_node_is_upgraded() -> None:
             if (now == OLD) not in tried:
                 tried.add(now == OLD)
                 is_refused_by_name(c)
+                for name, wish in ("jobs", RETRIED), ("table", COMPACTED):
+                    status, told, _ = apply(c, name, wish)
+                    assert status >= 400 and "nodes.older" in str(told) and f"node {OLD}" in str(told), told
             if len(tried) == 2:
                 break
             elect_another(c, now)
@@ -71,6 +83,9 @@ def test_refused_until_the_last_node_is_upgraded() -> None:
         node.wait(lambda: transact(c, 1, "in time").returncode == 0)
         node.wait(lambda: "in time" in c.consume("free.text"))
         assert "too early" not in c.consume("free.text")
+        assert apply(c, "jobs", RETRIED)[0] == apply(c, "table", COMPACTED)[0] == 200
+        put(c, "table", [1, 1, 1], "v")
+        node.wait(lambda: read(c, "table") == [(2, "k1", "v")])
 
 
 if __name__ == "__main__":
