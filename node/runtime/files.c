@@ -71,6 +71,16 @@ static int64_t files_read(struct disk *d, const char *path, uint64_t offset, voi
     return result < 0 ? result : (int64_t)done;
 }
 
+int64_t files_read_past_cache(struct files *f, const char *path, uint64_t offset, void *p, size_t n)
+{
+    struct fdcache_file *file = get(f, path, false);
+    if (!file)
+        return -errno;
+    int64_t got = bypass_read(&f->bypass, file->fd, offset, p, n);
+    fdcache_put(file);
+    return got == -ENOTSUP ? files_read(&f->disk, path, offset, p, n) : got;
+}
+
 /* Writes all of iov, which is consumed. */
 static int write_all(int fd, struct iovec *iov, int n, uint64_t offset)
 {

@@ -27,6 +27,9 @@ struct files {
 
 void files_init(struct files *f, struct files_root *root, unsigned cache_max);
 void files_free(struct files *f);
+/* As the disk's read, but brings nothing into the page cache where that can be done (bypass.h). */
+int64_t files_read_past_cache(struct files *f, const char *path, uint64_t offset, void *p,
+                              size_t n);
 int files_sync_all(struct disk *d, const struct disk_sync *v, size_t n,
                    size_t *which); /* syncs.c */
 /* Does one operation: 0 or -errno. */

@@ -13,7 +13,6 @@
 
 struct slow {
     struct files files; /* first member: its disk is the one that work gets */
-    struct disk plain;  /* what that did before it learnt manners */
     struct slow_config config;
     uint64_t piece_ns; /* when the piece under way began */
     pthread_t thread;
@@ -45,23 +44,13 @@ static size_t rest(struct slow *s, size_t bytes)
 
 /* What is not in the page cache stays out of it: there it would take the place of what consumers
  * need, and the kernel would read ahead without manners. */
-static int64_t read_piece(struct slow *s, const char *path, uint64_t offset, void *p, size_t n)
-{
-    files_note_removals(&s->files);
-    struct fdcache_file *file = fdcache_get(&s->files.cache, path, 0);
-    if (!file)
-        return -errno;
-    int64_t got = bypass_read(&s->files.bypass, file->fd, offset, p, n);
-    fdcache_put(file);
-    return got == -ENOTSUP ? s->plain.read(&s->files.disk, path, offset, p, n) : got;
-}
-
 static int64_t slow_read(struct disk *d, const char *path, uint64_t offset, void *p, size_t n)
 {
     struct slow *s = (struct slow *)d;
     for (size_t done = 0; done < n;) {
         size_t piece = rest(s, n - done);
-        int64_t got = read_piece(s, path, offset + done, (char *)p + done, piece);
+        int64_t got =
+            files_read_past_cache(&s->files, path, offset + done, (char *)p + done, piece);
         if (got < (int64_t)piece)
             return got < 0 ? got : (int64_t)done + got;
         done += piece;
@@ -156,7 +145,6 @@ int slow_start(struct slow **out, const struct slow_config *config, struct err *
     struct slow *s = MEM_NEW(struct slow);
     s->config = *config;
     files_init(&s->files, config->root, SLOW_FILES);
-    s->plain = s->files.disk;
     s->files.disk.read = slow_read;
     s->files.disk.write = slow_write;
     pthread_mutex_init(&s->lock, NULL);
