@@ -35,7 +35,7 @@ static void check_list(const struct view_partition *p, const int32_t *list, int3
         ASSERT(listed(p->replicas, p->replicas_n, list[i]) && !listed(list, i, list[i]));
 }
 
-/* docs/invariants.md: at most one leader, which is in the ISR and serves; who is fenced is in the
+/* docs/internals/invariants.md: at most one leader, which is in the ISR and serves; who is fenced is in the
  * ISR only as its last member. */
 static void check_partition(const struct view *v, const struct view_partition *p)
 {

@@ -1,4 +1,4 @@
-/* Contracts that store a record once (docs/once.md). */
+/* Contracts that store a record once (docs/concepts/once.md). */
 #ifndef CATALOGUE_DECIDE_ONCE_H
 #define CATALOGUE_DECIDE_ONCE_H
 

@@ -8,4 +8,4 @@ writ_room(NAME cli
 
 add_executable(cli_docs cli_docs.c)
 target_link_libraries(cli_docs PRIVATE writ_cli)
-writ_document(docs/cli.md cli_docs)
+writ_document(docs/reference/cli.md cli_docs)

@@ -1,4 +1,4 @@
-/* Prints the reference part of docs/cli.md from the table of commands; with the argument "man" the
+/* Prints the reference part of docs/reference/cli.md from the table of commands; with the argument "man" the
  * manual page writ(1). */
 #include "cli/internal.h"
 
@@ -119,7 +119,7 @@ static void put_man(const struct cli_command *list, size_t n)
                ".TP\n.I ~/.config/writ/context.json\nwhich node the commands talk to");
 }
 
-/* ---- docs/cli.md ---- */
+/* ---- docs/reference/cli.md ---- */
 
 int main(int argc, char **argv)
 {

@@ -1,4 +1,4 @@
-/* The table of commands: dispatch, help, completion and docs/cli.md all follow from it. */
+/* The table of commands: dispatch, help, completion and docs/reference/cli.md all follow from it. */
 #include "cli/internal.h"
 
 #define END_OF_OPTIONS                                                                             \

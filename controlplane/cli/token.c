@@ -31,7 +31,7 @@ int cli_token_add(struct cli *c)
     struct bytes body = {0};
     struct answer a;
     if (cli_value(c, "role") == NULL)
-        return cli_usage(c, "--role says what the token may do, e.g. viewer; docs/access.md has "
+        return cli_usage(c, "--role says what the token may do, e.g. viewer; docs/how-to/permissions.md has "
                             "the roles");
     make_body(c, &body);
     int rc = answer_get(c, "POST", "/v1/tokens", &body, &a);

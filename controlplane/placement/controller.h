@@ -4,7 +4,7 @@
  * applied, freed when it loses leadership); all that must survive is in the catalogue.
  *
  * Times are this node's CLOCK_BOOTTIME in milliseconds. The invariants 30 to 39
- * (docs/invariants.md) are the rules. */
+ * (docs/internals/invariants.md) are the rules. */
 #ifndef PLACEMENT_CONTROLLER_H
 #define PLACEMENT_CONTROLLER_H
 

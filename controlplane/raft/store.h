@@ -5,7 +5,7 @@
  * Rules that hold between the calls:
  * - nothing is acknowledged by this room: a caller acknowledges after raft_store_sync returned 0;
  * - after any error but ERR_LIMIT from prepare or snapshot_begin/step the store is unusable: a
- * failed write or sync is never repeated, the process ends (docs/invariants.md, 34);
+ * failed write or sync is never repeated, the process ends (docs/internals/invariants.md, 34);
  * - an append allocates no disk space as long as raft_store_room is at least its size. */
 #ifndef RAFT_STORE_H
 #define RAFT_STORE_H

@@ -110,7 +110,7 @@ function(writ_add_rooms)
   endforeach()
 endfunction()
 
-# writ_document(docs/verdicts.md policy_docs verdicts): the document holds what the program prints,
+# writ_document(docs/reference/verdicts.md policy_docs verdicts): the document holds what the program prints,
 # whole or between "<!-- generated ... -->" and "<!-- end of generated -->". tests/layer compares;
 # the target "docs" rewrites. A script is named by its whole path.
 function(writ_document document program)

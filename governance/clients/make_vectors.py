@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Makes vectors.json, the shared test vectors of record signatures (docs/signatures.md).
+"""Makes vectors.json, the shared test vectors of record signatures (docs/reference/signatures.md).
 
 An implementation of its own: hashlib and python3-cryptography, none of the helpers beside it and
 none of Writ's C. Run it after a change of the specification: ./make_vectors.py > vectors.json
@@ -182,7 +182,7 @@ def main():
     s = int.from_bytes(raw[32:], "little") + L
     bad("S above the group's order", "invalid", order,
         head + ".." + b64(raw[:32] + s.to_bytes(32, "little")))
-    json.dump({"about": "Made by make_vectors.py; docs/signatures.md says what they mean.",
+    json.dump({"about": "Made by make_vectors.py; docs/reference/signatures.md says what they mean.",
                "keys": [{"kid": k.kid, "seed": b64(k.seed), "public": b64(k.public)} for k in KEYS],
                "accept": accept, "refuse": refuse}, sys.stdout, indent=1)
     print()

@@ -1,6 +1,6 @@
 /* MessagePack (the specification of 2017, with str, bin and timestamps) under a JSON Schema. The
  * room json compiles and runs the schema; this one reads values into what it runs over.
- * docs/schemas-msgpack.md says what stands for what. */
+ * docs/reference/schemas-msgpack.md says what stands for what. */
 #ifndef MSGPACK_MSGPACK_H
 #define MSGPACK_MSGPACK_H
 

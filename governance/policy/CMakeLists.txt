@@ -5,5 +5,5 @@ writ_room(NAME policy PURE
 
 add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c)
 target_link_libraries(policy_docs PRIVATE writ_base)
-writ_document(docs/contracts.md policy_docs contracts)
-writ_document(docs/verdicts.md policy_docs verdicts)
+writ_document(docs/reference/contracts.md policy_docs contracts)
+writ_document(docs/reference/verdicts.md policy_docs verdicts)

@@ -1,4 +1,4 @@
-/* The documents of docs/contracts.md as structs: parsing with exact reasons, and printing back.
+/* The documents of docs/reference/contracts.md as structs: parsing with exact reasons, and printing back.
  * Parsing is strict: an unknown field is an error that names the nearest known one, and a field or
  * value whose behaviour is not built yet is refused by name. A parsed document is immutable; its
  * strings live in its own arena. */
@@ -64,7 +64,7 @@ struct name_list {
     size_t n;
 };
 
-/* Defaults stand in policy/contract.c's field table, from which docs/contracts.md is generated. */
+/* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is generated. */
 struct contract {
     struct slice name;
     struct slice team;

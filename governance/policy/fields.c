@@ -209,7 +209,8 @@ static const struct field topic_fields[] = {
      .about = "Short for `once: { id: signature, replay: ... }`, and kept as that."},
     {"once.id", FIELD_CHOICE, AT(contract, once.id), .choices = once_ids, .standard = "null",
      .later = true,
-     .about = "By what a record is [stored once](once.md). Unset: `header` if one is named, else "
+     .about = "By what a record is [stored once](../concepts/once.md). Unset: `header` if one is "
+              "named, else "
               "nothing is asked."},
     {"once.header", FIELD_TEXT, AT(contract, once.header), .most = POLICY_HEADER_NAME_MAX,
      .standard = "", .later = true,
@@ -265,8 +266,9 @@ static const struct field topic_fields[] = {
      .about = "How the contract is applied. (YAML 1.1 reads `off` as false: both are off.)"},
     {"retry", FIELD_LIST, AT(contract, retry), .most = LADDER_RUNGS_MAX, .item_most = 32,
      .repeats = true, .standard = "", .later = true, .form = "^[0-9]+(ms|s|m|h|d)",
-     .about = "Delays, such as `[10s, 1m, 10m]`, after which a record that a consumer hands back "
-              "comes to its group again ([retries](retries.md)). Each from 100ms to 30d."},
+     .about =
+         "Delays, such as `[10s, 1m, 10m]`, after which a record that a consumer hands back "
+         "comes to its group again ([retries](../how-to/retries.md)). Each from 100ms to 30d."},
     {"stale", FIELD_NOT_BUILT, .about = "What a node does whose view of the rules is too old."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
@@ -374,12 +376,13 @@ static const struct field policy_fields[] = {
 
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
      .about = "How long a deleted topic can be brought back, with all that it held "
-              "([deleting](governance.md#a-deletion-that-can-be-undone)). `0s`, also when unset: "
+              "([deleting](../how-to/governance.md#a-deletion-that-can-be-undone)). `0s`, also "
+              "when unset: "
               "it is gone at once."},
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
      .later = true,
      .about = "true: what may lose records waits until a second person agrees "
-              "([a second person](governance.md#a-second-person))."},
+              "([a second person](../how-to/governance.md#a-second-person))."},
 };
 
 static const struct field_table tables[] = {

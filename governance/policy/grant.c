@@ -98,7 +98,8 @@ static const struct field quota_fields[] = {
      .about = "Partitions that they may make or delete a second."},
 };
 
-const struct field_table grant_table = {"Grant", "Who may do what ([access](access.md)).",
+const struct field_table grant_table = {"Grant",
+                                        "Who may do what ([access](../how-to/permissions.md)).",
                                         grant_fields, COUNT(grant_fields)};
 const struct field_table quota_table = {"Quota", "How much somebody may use.", quota_fields,
                                         COUNT(quota_fields)};

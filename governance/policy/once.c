@@ -1,4 +1,4 @@
-/* The group `once` of a contract (docs/once.md). */
+/* The group `once` of a contract (docs/concepts/once.md). */
 #include "policy/parse.h"
 
 #include "base/codec.h"

@@ -1,6 +1,6 @@
 /* Prints the generated parts of the documentation, so that they follow from the tables:
- *   policy_docs contracts    the reference section of docs/contracts.md
- *   policy_docs verdicts     docs/verdicts.md */
+ *   policy_docs contracts    the reference section of docs/reference/contracts.md
+ *   policy_docs verdicts     docs/reference/verdicts.md */
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/codec.h"

@@ -1,4 +1,4 @@
-/* The stable reason codes of a verdict (docs/verdicts.md). One table, from which the
+/* The stable reason codes of a verdict (docs/reference/verdicts.md). One table, from which the
  * documentation page is generated; codes are never renumbered or reused. */
 #ifndef POLICY_VERDICT_H
 #define POLICY_VERDICT_H
@@ -39,7 +39,7 @@
     X(SIGNATURE_MISSING, "signature.missing", "The contract requires a signature.",                \
       "Sign the record: writ sign, or a helper library.")                                          \
     X(SIGNATURE_MALFORMED, "signature.malformed", "The signature header cannot be read.",          \
-      "Use a helper library; see docs/signatures.md.")                                             \
+      "Use a helper library; see docs/reference/signatures.md.")                                             \
     X(SIGNATURE_DUPLICATE, "signature.duplicate", "More than one signature header.",               \
       "Send exactly one.")                                                                         \
     X(SIGNATURE_ALGORITHM, "signature.algorithm", "The algorithm is not EdDSA (Ed25519).",         \

@@ -1,5 +1,5 @@
 /* Record signatures, version 1: one detached JWS (RFC 7515, RFC 7797, RFC 8037, RFC 9864) in the
- * record header "x-jws-signature". docs/signatures.md is the specification. Pure. */
+ * record header "x-jws-signature". docs/reference/signatures.md is the specification. Pure. */
 #ifndef SIGN_SIGN_H
 #define SIGN_SIGN_H
 

@@ -1,4 +1,4 @@
-/* What a backup holds: one JSON document with the digest of every other file. docs/backup.md shows
+/* What a backup holds: one JSON document with the digest of every other file. docs/how-to/backup.md shows
  * it to people. */
 #ifndef BACKUP_MANIFEST_H
 #define BACKUP_MANIFEST_H

@@ -1,7 +1,7 @@
 /* Signed records that were stored before. Within its window a signature is stored once in a
  * partition; a retry of the very same record is a success, also beside new ones, which are then
  * stored without it. Anything else that shows the same key id and jti is refused
- * (docs/signatures.md). */
+ * (docs/reference/signatures.md). */
 #include "broker/replays.h"
 #include "broker/fate.h"
 

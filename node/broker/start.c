@@ -1,5 +1,5 @@
 /* The log start of a partition. Once told to a client it never goes back, also when another replica
- * leads next (docs/invariants.md, 13). So it has one owner, the leader, who raises his own last:
+ * leads next (docs/internals/invariants.md, 13). So it has one owner, the leader, who raises his own last:
  * what retention or DeleteRecords ask for is a wish that followers hear with each Fetch; they raise
  * theirs, durably, and tell it with their next one; when all in-sync ones are there the leader
  * follows, and tells clients. A new leader may have raised his start while others had not: until he

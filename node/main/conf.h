@@ -1,5 +1,5 @@
 /* The one configuration table. From it come the flags of `writ serve` (each key is --key), the
- * file's keys (flat YAML, key: value), `--help`, docs/configuration.md and deploy/writ.conf.sample;
+ * file's keys (flat YAML, key: value), `--help`, docs/reference/configuration.md and deploy/writ.conf.sample;
  * the last two are checked by a test. A new key is one line in conf_table.h. */
 #ifndef MAIN_CONF_H
 #define MAIN_CONF_H
@@ -75,7 +75,7 @@ int conf_check(const struct config *c, struct err *err);
 bool conf_is_any_host(const char *host);
 
 void conf_help(struct bytes *out);     /* for --help */
-void conf_markdown(struct bytes *out); /* docs/configuration.md */
+void conf_markdown(struct bytes *out); /* docs/reference/configuration.md */
 void conf_sample(struct bytes *out);   /* deploy/writ.conf.sample */
 /* One key with what it means, for a file that is written for somebody. */
 void conf_line(struct bytes *out, const char *key, const char *value);

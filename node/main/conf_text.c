@@ -1,4 +1,4 @@
-/* The table as text: --help, docs/configuration.md, deploy/writ.conf.sample. */
+/* The table as text: --help, docs/reference/configuration.md, deploy/writ.conf.sample. */
 #include "main/conf_key.h"
 
 enum { HELP_COLUMN = 30, HELP_WIDTH = 98, SAMPLE_WIDTH = 98 };
@@ -106,7 +106,7 @@ void conf_sample(struct bytes *out)
 {
     bytes_add_str(out, "# Configuration of a Writ node: key: value, all keys with their defaults.\n"
                        "# Made from node/main/conf_table.h by `writ check-config --print sample`.\n"
-                       "# Reference: docs/configuration.md\n");
+                       "# Reference: docs/reference/configuration.md\n");
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];
         if (k->section) {

@@ -161,7 +161,7 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
     }
     bytes_printf(out,
                  "\n# A listener with TLS besides, when the node has a certificate for its clients "
-                 "(docs/tls.md):\n"
+                 "(docs/how-to/tls.md):\n"
                  "#listener: outside=0.0.0.0:9093 advertise=%s:9093 tls=on\n"
                  "#tls-certificate: /etc/writ/tls.crt\n"
                  "#tls-key: /etc/writ/tls.key\n",

@@ -1,4 +1,4 @@
-/* The ids that one partition has stored within its contract's window (docs/once.md), in the order
+/* The ids that one partition has stored within its contract's window (docs/concepts/once.md), in the order
  * of their offsets: the oldest expire, the newest go when the log is truncated. An id is 128 bits
  * of a hash, because two that were taken for one would cost a record.
  *

@@ -1,4 +1,4 @@
-/* The replay memory of signed records (docs/signatures.md): within the signature's window, a (key
+/* The replay memory of signed records (docs/reference/signatures.md): within the signature's window, a (key
  * id, jti) is stored once in a partition. One memory for the node, bounded in bytes; nothing is
  * forgotten before its time, so when it is full an insert fails and the write gets a retriable
  * error.

@@ -15,4 +15,4 @@ target_include_directories(writ_wire PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generate
 
 add_executable(wire_protocol_page tools/protocol_page.c)
 writ_link(wire_protocol_page USES wire base)
-writ_document(docs/kafka-protocol.md wire_protocol_page)
+writ_document(docs/reference/kafka-protocol.md wire_protocol_page)

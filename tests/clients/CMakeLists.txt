@@ -22,10 +22,10 @@ add_test(NAME registry_import
 set_tests_properties(registry_import PROPERTIES TIMEOUT 600 LABELS "ci" SKIP_RETURN_CODE 77)
 
 # What the recorded runs showed.
-writ_document(docs/conformance.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/report.py)
-writ_document(docs/client-errors.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/entering.py)
+writ_document(docs/reference/conformance.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/report.py)
+writ_document(docs/reference/client-errors.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/entering.py)
 
-# Applications on governed topics (docs/guides/applications.md): needs npm, PyPI and Maven.
+# Applications on governed topics (docs/how-to/applications.md): needs npm, PyPI and Maven.
 add_test(NAME governed_clients
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/governed/run $<TARGET_FILE:writ>)
 set_tests_properties(governed_clients PROPERTIES TIMEOUT 900 LABELS "ci"
@@ -34,7 +34,7 @@ set_tests_properties(governed_clients PROPERTIES TIMEOUT 900 LABELS "ci"
 add_test(NAME governed_guide COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/governed/guide)
 set_tests_properties(governed_guide PROPERTIES TIMEOUT 300 LABELS "layer")
 
-# The programs of docs/guides/exactly-once.md, killed, and their nodes too. Flink: once/run WRIT WORK flink
+# The programs of docs/how-to/exactly-once.md, killed, and their nodes too. Flink: once/run WRIT WORK flink
 add_test(NAME once_clients
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
 set_tests_properties(once_clients PROPERTIES TIMEOUT 900 LABELS "ci" SKIP_RETURN_CODE 77)

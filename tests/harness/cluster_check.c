@@ -1,4 +1,4 @@
-/* What must hold in the simulated cluster, whatever happens (docs/invariants.md). */
+/* What must hold in the simulated cluster, whatever happens (docs/internals/invariants.md). */
 #include "harness/cluster_impl.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 """The house as data: which rooms there are, what each may include, and what a pure room may call.
 
-Change a wall here only together with docs/architecture.md and the reason for it.
+Change a wall here only together with docs/internals/architecture.md and the reason for it.
 """
 
 # room -> (wing, pure, rooms whose headers it may include)

@@ -290,8 +290,8 @@ def test_what_generate_says_to_install():
 
 
 def test_the_page():
-    """docs/guides/contracts-in-git.md, typed as it stands."""
-    lines = "".join(m[2] for m in FENCED.finditer(text_of("docs/guides/contracts-in-git.md")) if m[1] == "sh")
+    """docs/how-to/contracts-in-git.md, typed as it stands."""
+    lines = "".join(m[2] for m in FENCED.finditer(text_of("docs/how-to/contracts-in-git.md")) if m[1] == "sh")
     with tempfile.TemporaryDirectory() as folder:
         told = typed(lines, folder)
         assert "1 to create" in told and "BACKWARD: at /required: asks for channel" in told, told

@@ -1,4 +1,4 @@
-"""The command line and the helpers against a running node: what docs/cli.md and docs/signatures.md
+"""The command line and the helpers against a running node: what docs/reference/cli.md and docs/reference/signatures.md
 tell a stranger to type."""
 import base64
 import json

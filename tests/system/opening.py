@@ -20,7 +20,7 @@ from node import BINARY, ROOT
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates
 
-GUIDE = "docs/guides/opening-to-a-company.md"
+GUIDE = "docs/how-to/secure-a-cluster.md"
 NODES = (1, 2, 3)
 
 

@@ -51,12 +51,12 @@ def test_readme():
 
 
 def test_contracts_and_audit():
-    """The documents of docs/contracts.md are accepted, and the auditors' program checks the chain."""
+    """The documents of docs/reference/contracts.md are accepted, and the auditors' program checks the chain."""
     with Node() as n, tempfile.TemporaryDirectory() as folder:
-        for name, text in (("all.yaml", code("docs/contracts.md", "# Contracts", "yaml")),
+        for name, text in (("all.yaml", code("docs/reference/contracts.md", "# Contracts", "yaml")),
                            ("order-placed.schema.json", '{"required": ["id"]}'),
                            ("order-placed.example.json", '{"id": 1}'),
-                           ("check.py", code("docs/governance.md", "## For auditors", "python"))):
+                           ("check.py", code("docs/how-to/governance.md", "## For auditors", "python"))):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as f:
                 f.write(text)
         subprocess.run([BINARY, "apply", "-f", folder + "/all.yaml", "--data", n.data], check=True, timeout=60)
@@ -67,7 +67,7 @@ def test_contracts_and_audit():
 
 def test_topic_of_a_registry():
     """A topic whose schema is in the registry gets its contract, as the guide has it."""
-    lines = code("docs/guides/coming-from-a-registry.md", "## 3. Give a topic its contract", "sh")
+    lines = code("docs/how-to/migrate-from-a-registry.md", "## 3. Give a topic its contract", "sh")
     record = '{"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         assert n.http("POST", "/subjects/shop.orders-value/versions", {"schema": record})[0] == 200
@@ -116,7 +116,7 @@ def test_commands():
 
 def test_alarms():
     """Each alarm is explained once."""
-    page = text_of("docs/operations.md")
+    page = text_of("docs/how-to/operations.md")
     for alarm in re.findall(r"- alert: (\w+)", text_of("deploy/alarms.yaml")):
         assert page.count(f"\n| `{alarm}`") == 1, alarm
 

@@ -47,12 +47,12 @@ def apply(n: Any, retry: list[str], most: int = 99, **more: Any) -> Any:
 
 
 class Application:
-    """with Application(n) as a: the loop of docs/retries.md in a process of its own."""
+    """with Application(n) as a: the loop of docs/how-to/retries.md in a process of its own."""
 
     def __init__(self, n: Any) -> None:
         self.path = os.path.join(n.base, "processed")
         with open(self.path, "a", encoding="utf-8") as out:
-            program = code("docs/retries.md", "## The consumer", "python") + APPLICATION
+            program = code("docs/how-to/retries.md", "## The consumer", "python") + APPLICATION
             self.process = subprocess.Popen([sys.executable, "-c", program, n.kafka], stdout=out)
 
     def __enter__(self) -> Self:

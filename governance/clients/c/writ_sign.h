@@ -1,4 +1,4 @@
-/* Signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the record
+/* Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record
  * header WRIT_SIGNATURE_HEADER. Install it (CMakeLists.txt; then pkg-config writ-sign), or copy
  * this and writ_sign.c into an application; where records are verified, writ_verify.c and
  * writ_scan.[ch] too. They need libsodium alone (cc app.c writ_sign.c -lsodium). Call sodium_init()
@@ -67,7 +67,7 @@ enum writ_status writ_sign_at(const struct writ_record *r, const char *kid,
                               size_t cover_n, int64_t iat_ms, const unsigned char jti[12],
                               char out[WRIT_SIGNATURE_SIZE]);
 
-/* SHA-256 over topic, key, null-ness and the covered headers (docs/signatures.md, "ctx"). */
+/* SHA-256 over topic, key, null-ness and the covered headers (docs/reference/signatures.md, "ctx"). */
 void writ_context(const struct writ_record *r, const char *const *cover, size_t cover_n,
                   unsigned char out[32]);
 

@@ -26,7 +26,7 @@ func (a Action) Retry() bool { return a == Again || a == Later || a == OneByOne 
 // Refusal is what the broker said of a refused record, as far as the client tells it.
 type Refusal struct {
 	Action  Action
-	Code    string // the verdict, "payload.invalid" (docs/verdicts.md)
+	Code    string // the verdict, "payload.invalid" (docs/reference/verdicts.md)
 	Path    string // the place in the record: "/total", or a header's name
 	Detail  string // "must be >= 0"
 	Topic   string

@@ -1,4 +1,4 @@
-// Package sign signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the
+// Package sign signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the
 // record header named Header. Keys finds the keys of a cluster and verifies with them, RefusalOf says what to do
 // about a refused record. Fetch the module or copy writ_sign.go; needs nothing but Go (1.19 or later).
 // SPDX-License-Identifier: Apache-2.0

@@ -1,4 +1,4 @@
-/* Signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the record
+/* Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record
  * header WritSign.HEADER. Install it with Maven (pom.xml: writ.sign.WritSign), or copy this file; needs nothing but
  * Java (>= 17).
  * SPDX-License-Identifier: Apache-2.0
@@ -409,7 +409,7 @@ public final class WritSign {
         }
     }
 
-    /** What the broker said: code is the verdict ("payload.invalid", docs/verdicts.md), path the place in the record,
+    /** What the broker said: code is the verdict ("payload.invalid", docs/reference/verdicts.md), path the place in the record,
      * version the contract's. Empty where the client does not tell it. */
     public record Refusal(Action action, String code, String path, String detail, String topic, int version) {}
 

@@ -1,6 +1,6 @@
 // Made of writ-sign.mjs by make-commonjs: edit that one.
 'use strict';
-/* Signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the record
+/* Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record
  * header SIGNATURE_HEADER. Install it (npm package writ-sign), or copy this file; needs nothing but node (>= 18).
  * SPDX-License-Identifier: Apache-2.0
  *
@@ -284,7 +284,7 @@ function action(number, text, verdict, together, retriable) {
  * contract and will tomorrow), never (it is stored already), ask the ledger (the client hides the reason, `writ
  * rejections` has it), stop (keys, grants, clocks or topics; a person must change something). retry: may the same
  * record be accepted when it is sent again? code, path, detail, topic, version: the verdict, where the client tells
- * it (docs/verdicts.md). */
+ * it (docs/reference/verdicts.md). */
 function refusal(error, message, together = 1) {
   const inner = typeof error === 'number' ? {code: error, message: ''} : (error?.cause ?? error ?? {});
   const text = String(message ?? inner.message ?? '');

@@ -1,4 +1,4 @@
-"""Signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the record
+"""Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record
 header SIGNATURE_HEADER. Install it (`pip install ./governance/clients/python`), or copy this file; needs
 `cryptography` (Debian: python3-cryptography). SPDX-License-Identifier: Apache-2.0
 
@@ -277,7 +277,7 @@ class Refusal(NamedTuple):
     """What the broker said of a refused record, and what to do."""
 
     action: str  #: again, later, one by one, new producer, dead letter, never, ask the ledger, stop
-    code: str = ""  #: the verdict, "payload.invalid" (docs/verdicts.md); "" when the client does not tell it
+    code: str = ""  #: the verdict, "payload.invalid" (docs/reference/verdicts.md); "" when the client does not tell it
     path: str = ""  #: the place in the record: "/total", or a header's name
     detail: str = ""  #: "must be >= 0"
     topic: str = ""

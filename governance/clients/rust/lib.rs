@@ -1,4 +1,4 @@
-//! Signs and verifies Kafka records for Writ (docs/signatures.md).
+//! Signs and verifies Kafka records for Writ (docs/reference/signatures.md).
 //!
 //! ```no_run
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -49,7 +49,7 @@ impl std::fmt::Display for Action {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     pub action: Action,
-    /// The verdict, "payload.invalid" (docs/verdicts.md).
+    /// The verdict, "payload.invalid" (docs/reference/verdicts.md).
     pub code: String,
     /// The place in the record: "/total", or a header's name.
     pub path: String,

@@ -1,4 +1,4 @@
-//! Signs and verifies Kafka records for Writ (docs/signatures.md): one detached JWS in the record header
+//! Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record header
 //! HEADER. The crate writ-sign has it, with Keys and refusal; or copy this file, which needs the crates base64, ring
 //! and serde_json.
 //! SPDX-License-Identifier: Apache-2.0

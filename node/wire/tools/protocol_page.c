@@ -1,4 +1,4 @@
-/* Prints docs/kafka-protocol.md from the tables of the wire room. */
+/* Prints docs/reference/kafka-protocol.md from the tables of the wire room. */
 #include "wire/api.h"
 #include "wire/describe.h"
 #include "wire/error.h"

@@ -1,6 +1,6 @@
 /* An application that writes GitHub's push events to a governed topic, with Kafka's own Java client: what it
  * is shown of an accepted record and of each refusal. Snippets between "// guide:" and "// end" stand in
- * docs/guides/applications.md. Run by ./run. */
+ * docs/how-to/applications.md. Run by ./run. */
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 /* An application that writes GitHub's push events to a governed topic, with librdkafka: what it is
  * shown of an accepted record and of each refusal. Snippets between "// guide:" and "// end" stand
- * in docs/guides/applications.md. Run by ./run. */
+ * in docs/how-to/applications.md. Run by ./run. */
 #include "writ_keys.h"
 #include "writ_refusal.h"
 

@@ -1,6 +1,6 @@
 // An application that writes GitHub's push events to a governed topic, with kafkajs: what it is shown of an
 // accepted record and of each refusal. Snippets between "// guide:" and "// end" stand in
-// docs/guides/applications.md. Run by ./run.
+// docs/how-to/applications.md. Run by ./run.
 import fs from 'node:fs';
 import path from 'node:path';
 import {createRequire} from 'node:module';

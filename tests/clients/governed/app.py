@@ -1,6 +1,6 @@
 """An application that writes GitHub's push events to a governed topic, with kafka-python: what it is shown
 of an accepted record and of each refusal. Snippets between "# guide:" and "# end" stand in
-docs/guides/applications.md. Run by ./run."""
+docs/how-to/applications.md. Run by ./run."""
 import json
 import os
 import re

@@ -22,9 +22,9 @@ WRONG: dict[str, tuple[str, dict[str, str], str, str]] = {
     "stranger": ("certificate", {"certificate": "stranger"}, "The cluster does not know the authority of the client's certificate",
                  "Its authority must be in the nodes' `tls-client-ca`."),
     "authority": ("scram-sha-512", {"ca": "stranger-ca"}, "The client does not know the authority of the node's certificate",
-                  "Give the client the file of the authority, [as here](tls.md#a-listener-with-tls)."),
+                  "Give the client the file of the authority, [as here](../how-to/tls.md#a-listener-with-tls)."),
     "right": ("scram-sha-512", {}, "The right is missing",
-              "`writ can NAME write TOPIC` tells which [rule](access.md) decides."),
+              "`writ can NAME write TOPIC` tells which [rule](../how-to/permissions.md) decides."),
 }
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The steps of every program, and the page made of a recorded run.
 
-  report.py             the clients in docs/conformance.md
+  report.py             the clients in docs/reference/conformance.md
 """
 import datetime
 import json

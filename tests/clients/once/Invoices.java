@@ -7,7 +7,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Invoices SERVERS: an invoice for each order, exactly once (docs/guides/exactly-once.md). */
+/** Invoices SERVERS: an invoice for each order, exactly once (docs/how-to/exactly-once.md). */
 public class Invoices {
     public static void main(String[] words) {
         String servers = words[0];

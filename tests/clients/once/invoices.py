@@ -1,4 +1,4 @@
-"""invoices.py SERVERS: an invoice for each order, exactly once (docs/guides/exactly-once.md)."""
+"""invoices.py SERVERS: an invoice for each order, exactly once (docs/how-to/exactly-once.md)."""
 import sys
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition

@@ -1,4 +1,4 @@
-/* Stored once (docs/once.md), on one node. Records are letters: each is its own id, and a capital
+/* Stored once (docs/concepts/once.md), on one node. Records are letters: each is its own id, and a capital
  * has the id of its small letter but breaks the contract. */
 #include "governed.h"
 

@@ -5,7 +5,7 @@ writ_test(NAME clients_c SOURCES test_clients.c ${clients}/c/writ_sign.c ${clien
           ${clients}/c/writ_scan.c ${clients}/c/writ_refusal.c ${clients}/c/writ_key_file.c USES base LIBS libsodium)
 target_include_directories(test_clients_c PRIVATE ${clients}/c)
 
-# Debian's python3 has python3-cryptography (docs/dependencies.md).
+# Debian's python3 has python3-cryptography (docs/internals/dependencies.md).
 find_program(WRIT_PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(WRIT_PYTHON3)
   add_test(NAME clients_python COMMAND ${WRIT_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_clients.py

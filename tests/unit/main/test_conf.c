@@ -330,7 +330,7 @@ static void test_documents_are_up_to_date(void **state)
     (void)state;
     struct bytes text = {0};
     conf_markdown(&text);
-    same_as_file("docs/configuration.md", &text);
+    same_as_file("docs/reference/configuration.md", &text);
     conf_sample(&text);
     same_as_file("deploy/writ.conf.sample", &text);
 }

@@ -3,7 +3,7 @@
  * late; requests that are refused; controllers that follow each other. What must hold:
  *
  *   - what the controller calls enforced is enforced by every process whose lease still runs by its
- *     own clock (docs/invariants.md 36, 38);
+ *     own clock (docs/internals/invariants.md 36, 38);
  *   - a node that was heard a moment ago is not fenced for silence;
  *   - when all is well again for a while, every node serves, every partition that can have a leader
  *     has one, what was drained is empty, and the controller asks for nothing more (no flapping).

@@ -1,4 +1,4 @@
-// once SERVERS: an invoice for each order, exactly once (docs/guides/exactly-once.md).
+// once SERVERS: an invoice for each order, exactly once (docs/how-to/exactly-once.md).
 package main
 
 import (
