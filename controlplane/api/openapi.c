@@ -4,6 +4,7 @@
 #include "api/internal.h"
 
 #include "base/check.h"
+#include "base/version.h"
 
 static const uint8_t components[] = {
 #include "api_components.inc"
@@ -280,11 +281,14 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
     json_name(&w, "openapi");
     json_put_cstr(&w, "3.1.0");
     json_name(&w, "info");
-    json_put_raw(&w,
-                 SLICE_LIT("{\"title\":\"Writ admin API\",\"version\":\"" WRIT_VERSION "\","
-                           "\"description\":\"Contracts, grants, plans, audit and the state of a "
-                           "Writ cluster.\",\"license\":{\"name\":\"Apache-2.0\","
-                           "\"identifier\":\"Apache-2.0\"}}"));
+    json_begin_object(&w);
+    json_member_cstr(&w, "title", "Writ admin API");
+    json_member_cstr(&w, "version", writ_version);
+    json_member_cstr(&w, "description",
+                     "Contracts, grants, plans, audit and the state of a Writ cluster.");
+    json_name(&w, "license");
+    json_put_raw(&w, SLICE_LIT("{\"name\":\"Apache-2.0\",\"identifier\":\"Apache-2.0\"}"));
+    json_end_object(&w);
     json_name(&w, "servers");
     json_put_raw(&w, SLICE_LIT("[{\"url\":\"/\",\"description\":\"this node\"}]"));
     json_name(&w, "security");

@@ -2,6 +2,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/version.h"
 
 static void on_page_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
@@ -222,7 +223,7 @@ void api_healthz(struct api_ctx *x)
     json_name(&w, "node");
     json_put_int(&w, x->api->config.node_id);
     json_name(&w, "version");
-    json_put_cstr(&w, WRIT_VERSION);
+    json_put_cstr(&w, writ_version);
     api_put_knowledge(&w);
     api_put_authorities(x, &w);
     json_end_object(&w);

@@ -2,6 +2,7 @@
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
+#include "base/version.h"
 #include "base/yaml.h"
 
 #include <openssl/evp.h>
@@ -234,7 +235,8 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     struct bytes text = {0};
     EVP_MD_CTX *c = EVP_MD_CTX_new();
     EVP_DigestInit_ex(c, EVP_sha256(), NULL);
-    hash(c, SLICE_LIT(WRIT_VERSION)); /* another program may write it otherwise */
+    hash(c, slice_str(writ_version)); /* another program may write it otherwise */
+    hash(c, slice_str(writ_build));
     hash(c, v->cluster_id);
     hash(c, slice_of(&form, sizeof form));
     for (size_t i = 0; i < v->nodes_n; i++) {

@@ -1,5 +1,6 @@
-/* Prints the reference part of docs/reference/cli.md from the table of commands; with the argument "man" the
- * manual page writ(1). */
+/* Prints the reference part of docs/reference/cli.md from the table of commands; with the argument
+ * "man" the manual page writ(1). */
+#include "base/version.h"
 #include "cli/internal.h"
 
 static void put_options(const struct cli_option *o)
@@ -89,8 +90,8 @@ static void put_roff_more(const char *more)
 
 static void put_man(const struct cli_command *list, size_t n)
 {
-    (void)puts(".TH WRIT 1 \"\" \"writ " WRIT_VERSION "\" \"Writ\"\n"
-               ".SH NAME\nwrit \\- event broker cluster that governs what it carries\n"
+    (void)printf(".TH WRIT 1 \"\" \"writ %s\" \"Writ\"\n", writ_version);
+    (void)puts(".SH NAME\nwrit \\- event broker cluster that governs what it carries\n"
                ".SH SYNOPSIS\n.B writ\n.I command\n.RI [ argument ...]\n.RI [ option ...]\n"
                ".SH DESCRIPTION\n"
                ".B writ serve\nis a node of the cluster, with the settings of\n"

@@ -3,6 +3,7 @@
 #include "cli/internal.h"
 
 #include "base/codec.h"
+#include "base/version.h"
 #include "web/url.h"
 
 #include <errno.h>
@@ -250,8 +251,8 @@ int client_call(struct client_target *t, const char *method, const char *path,
                           (t->answer_timeout_ms > 0 ? t->answer_timeout_ms : CLI_ANSWER_TIMEOUT_MS);
     bytes_printf(&head,
                  "%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n"
-                 "Accept: application/json\r\nUser-Agent: writ/" WRIT_VERSION "\r\n",
-                 method, path, host_field(t, host));
+                 "Accept: application/json\r\nUser-Agent: writ/%s\r\n",
+                 method, path, host_field(t, host), writ_version);
     add_authorization(t, &head);
     if (t->reason[0] != '\0')
         bytes_printf(&head, "X-Writ-Reason: %s\r\n", t->reason);
@@ -323,8 +324,8 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
     bytes_printf(&head,
                  "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: 0\r\nConnection: "
                  "Upgrade\r\nUpgrade: %s\r\n"
-                 "User-Agent: writ/" WRIT_VERSION "\r\n",
-                 path, host_field(t, host), protocol);
+                 "User-Agent: writ/%s\r\n",
+                 path, host_field(t, host), protocol, writ_version);
     add_authorization(t, &head);
     bytes_add_str(&head, "\r\n");
     rc = send_all(t, s, bytes_slice(&head), clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS, err);

@@ -1,5 +1,6 @@
 /* writ upgrade: one node after the other, each back in sync before the next one's turn. It changes
  * nothing itself: a person does, or the command that --run names. */
+#include "base/version.h"
 #include "cli/context.h"
 #include "cli/waiting.h"
 
@@ -184,7 +185,7 @@ int cli_upgrade(struct cli *c)
     int32_t ids[WAITING_NODES_MAX];
     size_t n = 0, all = 0;
     if (u.version == NULL)
-        u.version = WRIT_VERSION;
+        u.version = writ_version;
     if (!waiting_timeout(c, &u.timeout_ms))
         return CLI_USAGE;
     int rc = context_target(c);

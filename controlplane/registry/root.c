@@ -1,4 +1,5 @@
 /* What clients and tools ask of the registry itself. */
+#include "base/version.h"
 #include "registry/internal.h"
 
 void registry_get_root(struct registry_ctx *x)
@@ -35,7 +36,7 @@ void registry_get_release(struct registry_ctx *x)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_object(&w);
-    json_member_cstr(&w, "version", WRIT_VERSION);
+    json_member_cstr(&w, "version", writ_version);
     json_member_cstr(&w, "commitId", "");
     json_end_object(&w);
 }

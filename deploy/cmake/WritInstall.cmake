@@ -55,7 +55,7 @@ foreach(room IN LISTS rooms)
   list(APPEND linked $<TARGET_FILE:${room}>)
 endforeach()
 target_link_libraries(
-  writ_portable PRIVATE
+  writ_portable PRIVATE build_id
   -L${CMAKE_SOURCE_DIR}/build/libcjson -L${CMAKE_SOURCE_DIR}/build/libraft/lib
   -static-libgcc -Wl,-z,relro,-z,now,--gc-sections
   -Wl,--start-group ${linked}

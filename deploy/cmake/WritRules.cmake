@@ -22,7 +22,7 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/build/libraft/raft.pc)
 endif()
 find_package(Threads REQUIRED)
 
-add_compile_definitions(_GNU_SOURCE WRIT_VERSION="${PROJECT_VERSION}")
+add_compile_definitions(_GNU_SOURCE)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes> -Werror
                     -fno-strict-aliasing -fno-common -fstack-protector-strong)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU") # clang does not know the warning

@@ -4,7 +4,15 @@ writ_room(NAME main
   USES front admin oidc control records identity runtime api address link catalogue policy audit cli base
   LIBS yaml-0.1 libcrypto libsodium libuv)
 
+# The build's identifier is determined at every build, and only the program itself links it.
+set(build_id ${CMAKE_CURRENT_BINARY_DIR}/build_id.c)
+add_custom_target(build_id_source BYPRODUCTS ${build_id} COMMENT "Checking the build identifier"
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUT=${build_id}
+          -P ${CMAKE_SOURCE_DIR}/deploy/cmake/WritBuildId.cmake)
+add_library(build_id OBJECT ${build_id})
+add_dependencies(build_id build_id_source)
+
 # The one binary.
 add_executable(writ main.c)
-target_link_libraries(writ PRIVATE writ_main writ_cli)
+target_link_libraries(writ PRIVATE build_id writ_main writ_cli)
 set_target_properties(writ PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -3,6 +3,7 @@
 #include "admin/sock.h"
 #include "backup/backup.h"
 #include "base/json.h"
+#include "base/version.h"
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/init.h"
@@ -112,7 +113,7 @@ int main(int argc, char **argv)
     if (!strcmp(command, "status") && argc == 4 && !strcmp(argv[2], "--data"))
         return run_local_status(argv[3]);
     if (!strcmp(command, "version") || !strcmp(command, "--version")) {
-        printf("writ %s\n", WRIT_VERSION);
+        printf("writ %s\nbuild %s\n", writ_version, writ_build);
         return 0;
     }
     static const struct cli_tool tools[] = {

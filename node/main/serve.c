@@ -4,6 +4,7 @@
 #include "admin/admin.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/version.h"
 #include "main/doors.h"
 #include "main/log_place.h"
 #include "main/node.h"
@@ -119,7 +120,7 @@ static unsigned take_events(struct node *n)
 
 static void tell_ready(const struct node *n)
 {
-    log_event(LOG_INFO, "main", "ready", LOG_T("version", WRIT_VERSION),
+    log_event(LOG_INFO, "main", "ready", LOG_T("version", writ_version),
               LOG_T("cluster_id", n->folder.cluster_id), LOG_T("kafka", n->kafka_address),
               LOG_T("admin", n->admin_url), LOG_T("data", n->folder.path),
               LOG_I("took_us", (thread_clock_ns() - n->started_ns) / 1000));

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/version.h"
 #include "runtime/metrics.h"
 #include "runtime/thread.h"
 
@@ -427,7 +428,7 @@ void status_write(struct node *n, struct bytes *out)
     json_writer_init(&w, out);
     json_begin_object(&w);
     put_int(&w, "node", (uint64_t)n->folder.node_id);
-    json_member_cstr(&w, "version", WRIT_VERSION);
+    json_member_cstr(&w, "version", writ_version);
     json_member_cstr(&w, "cluster_id", n->folder.cluster_id);
     json_name(&w, "ready");
     json_put_bool(&w, !reasons.n);
@@ -524,7 +525,7 @@ static void process_metrics(const struct node *n, struct bytes *out)
     bytes_printf(out,
                  "# HELP writ_build_info Version of the program.\n# TYPE writ_build_info gauge\n"
                  "writ_build_info{version=\"%s\",node=\"%d\"} 1\n",
-                 WRIT_VERSION, n->folder.node_id);
+                 writ_version, n->folder.node_id);
     counter(out, "process_cpu_seconds_total", "CPU time of the process.",
             (double)cpu.tv_sec + (double)cpu.tv_nsec / 1e9);
     gauge(out, "process_resident_memory_bytes", "Resident memory.", resident_bytes());

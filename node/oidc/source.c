@@ -1,6 +1,7 @@
 #include "oidc/source.h"
 
 #include "base/json.h"
+#include "base/version.h"
 #include "jwt/jwt.h"
 #include "oidc/oidc.h"
 #include "web/https.h"
@@ -64,9 +65,7 @@ static int read_file(const char *path, struct bytes *out, struct err *err)
 
 static int get(const char *url, const struct source_stop *stop, struct bytes *out, struct err *err)
 {
-    static const char fields[] = "Accept: application/json\r\nConnection: close\r\n"
-                                 "User-Agent: writ/" WRIT_VERSION "\r\n";
-    char server[URL_MAX];
+    char server[URL_MAX], fields[128];
     struct https *h;
     struct web_url u;
     int status = 0, rc = oidc_check_source(url, err);
@@ -78,10 +77,13 @@ static int get(const char *url, const struct source_stop *stop, struct bytes *ou
     rc = https_new(server, NULL, &h, err);
     if (rc)
         return rc;
+    (void)snprintf(fields, sizeof fields,
+                   "Accept: application/json\r\nConnection: close\r\nUser-Agent: writ/%s\r\n",
+                   writ_version);
     https_patience(h, CALL_MS, STEP_MS);
     https_stopped(h, stop->stopped, stop->arg);
-    rc = https_call(h, "GET", *u.path ? u.path : "/", slice_of(fields, sizeof fields - 1),
-                    SLICE_NULL, JWT_KEYS_MAX_BYTES, &status, out, err);
+    rc = https_call(h, "GET", *u.path ? u.path : "/", slice_str(fields), SLICE_NULL,
+                    JWT_KEYS_MAX_BYTES, &status, out, err);
     https_free(h);
     if (!rc && status / 100 == 3)
         return err_set(err, ERR_DENIED, "%s leads to another address, which is not followed", url);
