@@ -9,20 +9,19 @@
 /* Options of every command that talks to a node, and of every one that prints an answer. */
 const struct cli_option cli_remote_options[] = {
     {"server", 0, "URL",
-     "a node's admin address; several, with commas: the first that answers (default: "
-     "WRIT_SERVER, the context file, or http://127.0.0.1:9192)"},
+     "admin URL of a node, or several separated by commas (default: WRIT_SERVER, the context file, "
+     "or http://127.0.0.1:9192)"},
     {"token-file", 0, "FILE",
-     "holds the bearer token, or user:password (default: WRIT_TOKEN or the context file)"},
+     "file with a bearer token or user:password (default: WRIT_TOKEN or the context file)"},
     {"ca", 0, "FILE",
-     "for https://, in PEM: whose certificates count (default: WRIT_CA, or the system's)"},
+     "trusted certificate authorities for HTTPS, in PEM (default: WRIT_CA or the system's)"},
     {"client-certificate", 0, "FILE",
-     "for https://, in PEM: a certificate to show, with its key (default: "
-     "WRIT_CLIENT_CERTIFICATE)"},
-    {"data", 0, "DIR", "a node's data folder on this machine: tells its address and its token"},
+     "client certificate and key for HTTPS, in PEM (default: WRIT_CLIENT_CERTIFICATE)"},
+    {"data", 0, "DIR", "read the address and token from the data directory of a local node"},
     {NULL, 0, NULL, NULL},
 };
 const struct cli_option cli_format_options[] = {
-    {"output", 'o', "FORMAT", "json, yaml or table (default)"},
+    {"output", 'o', "FORMAT", "output format: table (default), json or yaml"},
     {NULL, 0, NULL, NULL},
 };
 

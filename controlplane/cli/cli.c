@@ -87,13 +87,13 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
     int words;
     terminal_guard();
     if (argc < 2) {
-        cli_help(list, n, stderr);
+        cli_help(stderr);
         return CLI_USAGE;
     }
     bool general = strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||
                    strcmp(argv[1], "help") == 0;
     if (general && argc == 2) {
-        cli_help(list, n, stdout);
+        cli_help(stdout);
         return CLI_DONE;
     }
     if (general) { /* writ help key new */

@@ -1,7 +1,9 @@
 /* Prints the reference part of docs/reference/cli.md from the table of commands; with the argument
  * "man" the manual page writ(1). */
 #include "base/version.h"
-#include "cli/internal.h"
+#include "cli/commands.h"
+
+#include <ctype.h>
 
 static void put_options(const struct cli_option *o)
 {
@@ -88,61 +90,91 @@ static void put_roff_more(const char *more)
         (void)puts(".RE\n.fi");
 }
 
-static void put_man(const struct cli_command *list, size_t n)
+static void put_roff_section(const struct cli_section *section)
 {
-    (void)printf(".TH WRIT 1 \"\" \"writ %s\" \"Writ\"\n", writ_version);
-    (void)puts(".SH NAME\nwrit \\- event broker cluster that governs what it carries\n"
-               ".SH SYNOPSIS\n.B writ\n.I command\n.RI [ argument ...]\n.RI [ option ...]\n"
-               ".SH DESCRIPTION\n"
-               ".B writ serve\nis a node of the cluster, with the settings of\n"
-               ".BR /etc/writ/writ.conf ;\n"
-               ".B writ serve \\-\\-help\nlists them. The other commands talk to a node over its "
-               "admin API, or to nobody.\n.SH COMMANDS");
-    for (size_t i = 0; i < n; i++) {
-        const struct cli_command *k = &list[i];
-        (void)printf(".SS writ %s %s\n", k->path, k->arguments);
-        put_roff(k->about, strlen(k->about));
+    (void)fputs(".SH COMMANDS: ", stdout);
+    for (const char *p = section->title; *p != '\0'; p++)
+        (void)putchar(toupper(*p));
+    (void)putchar('\n');
+    for (const struct cli_command *k = section->builtin; k != NULL && k->path != NULL; k++)
+        (void)printf(".SS writ %s %s\n%c%s.\n", k->path, k->arguments, toupper(k->about[0]),
+                     k->about + 1);
+    for (size_t i = 0; i < section->n; i++) {
+        const struct cli_command *k = &section->commands[i];
+        (void)printf(".SS writ %s %s\n%c", k->path, k->arguments, toupper(k->about[0]));
+        put_roff(k->about + 1, strlen(k->about + 1));
         (void)puts(".\n.PP");
         put_roff_more(k->more);
         put_roff_options(k->options);
     }
-    (void)puts(".SH OPTIONS\nOf every command that prints an answer:");
+}
+
+static void put_man(void)
+{
+    (void)printf(".TH WRIT 1 \"\" \"writ %s\" \"Writ\"\n", writ_version);
+    (void)puts(
+        ".SH NAME\nwrit \\- Kafka-compatible event broker that enforces a contract for each topic\n"
+        ".SH SYNOPSIS\n.B writ\n.I command\n.RI [ argument ...]\n.RI [ option ...]\n"
+        ".SH DESCRIPTION\n"
+        ".B writ serve\nruns a node of the cluster. The packaged service reads its settings from\n"
+        ".BR /etc/writ/writ.conf ;\n"
+        ".B writ serve \\-\\-help\nlists them. Most other commands connect to the admin API of a "
+        "node.");
+    for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
+        put_roff_section(*s);
+    (void)puts(".SH OPTIONS\nCommands that print structured output accept:");
     put_roff_options(cli_format_options);
-    (void)puts(".PP\nOf every command that talks to a node:");
+    (void)puts(".PP\nCommands that connect to a node accept:");
     put_roff_options(cli_remote_options);
-    (void)puts(".SH EXIT STATUS\n0: done. 1: refused, or differs. 2: wrong usage or unreadable "
-               "input. 3: the node cannot be reached or cannot serve now. 4, of \\fBdiff\\fP "
-               "alone: the documents would be refused.\n"
-               ".SH ENVIRONMENT\n.TP\n.B WRIT_SERVER\na node\\(aqs admin address\n"
-               ".TP\n.B WRIT_TOKEN\nits bearer token\n"
-               ".SH FILES\n.TP\n.I /etc/writ/writ.conf\nthe node\\(aqs configuration\n"
-               ".TP\n.I /var/lib/writ\nits data folder\n"
-               ".TP\n.I ~/.config/writ/context.json\nwhich node the commands talk to");
+    (void)puts(".SH EXIT STATUS\n.TP\n.B 0\nSuccess.\n"
+               ".TP\n.B 1\nThe request was rejected, or a comparison found a difference.\n"
+               ".TP\n.B 2\nUsage error or unreadable input.\n"
+               ".TP\n.B 3\nThe node is unreachable or temporarily unavailable.\n"
+               ".TP\n.B 4\nOnly for \\fBwrit diff\\fP: the documents would be rejected.\n"
+               ".SH ENVIRONMENT\n.TP\n.B WRIT_SERVER\nAdmin URL of a node.\n"
+               ".TP\n.B WRIT_TOKEN\nBearer token.\n"
+               ".TP\n.B WRIT_CA\nDefault for \\fB\\-\\-ca\\fP.\n"
+               ".TP\n.B WRIT_CLIENT_CERTIFICATE\nDefault for \\fB\\-\\-client\\-certificate\\fP.\n"
+               ".TP\n.B COLUMNS\nOverrides the width of the terminal.\n"
+               ".SH FILES\n.TP\n.I /etc/writ/writ.conf\nConfiguration of the node.\n"
+               ".TP\n.I /var/lib/writ\nData directory of the node.\n"
+               ".TP\n.I ~/.config/writ/context.json\nDefault server and token for the commands.");
 }
 
 /* ---- docs/reference/cli.md ---- */
 
-int main(int argc, char **argv)
+static const char table_head[] = "| Option | Description |\n|---|---|\n";
+
+static void put_section(const struct cli_section *section)
 {
-    size_t n;
-    const struct cli_command *list = cli_commands(&n);
-    if (argc == 2 && strcmp(argv[1], "man") == 0) {
-        put_man(list, n);
-        return 0;
-    }
-    (void)printf("\nOptions of every command that prints an answer:\n\n| option | |\n|---|---|\n");
-    put_options(cli_format_options);
-    (void)printf("\nOptions of every command that talks to a node:\n\n| option | |\n|---|---|\n");
-    put_options(cli_remote_options);
-    for (size_t i = 0; i < n; i++) {
-        const struct cli_command *k = &list[i];
-        (void)printf("\n### writ %s%s%s\n\n%s%s.\n\n", k->path, k->arguments[0] != '\0' ? " " : "",
-                     k->arguments, k->remote ? "" : "(No node is needed.) ", k->about);
+    (void)printf("\n## %s\n", section->title);
+    for (const struct cli_command *k = section->builtin; k != NULL && k->path != NULL; k++)
+        (void)printf("\n### writ %s%s%s\n\n%c%s.\n", k->path, k->arguments[0] != '\0' ? " " : "",
+                     k->arguments, toupper(k->about[0]), k->about + 1);
+    for (size_t i = 0; i < section->n; i++) {
+        const struct cli_command *k = &section->commands[i];
+        (void)printf("\n### writ %s%s%s\n\n%c%s.%s\n\n", k->path,
+                     k->arguments[0] != '\0' ? " " : "", k->arguments, toupper(k->about[0]),
+                     k->about + 1, k->remote ? "" : " This command does not need a running node.");
         put_more(k->more);
         if (k->options != NULL) {
-            (void)printf("| option | |\n|---|---|\n");
+            (void)fputs(table_head, stdout);
             put_options(k->options);
         }
     }
+}
+
+int main(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], "man") == 0) {
+        put_man();
+        return 0;
+    }
+    (void)printf("\nCommands that print structured output accept:\n\n%s", table_head);
+    put_options(cli_format_options);
+    (void)printf("\nCommands that connect to a node accept:\n\n%s", table_head);
+    put_options(cli_remote_options);
+    for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
+        put_section(*s);
     return 0;
 }

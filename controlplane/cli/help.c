@@ -1,106 +1,138 @@
 /* What --help prints, and the completion scripts: made of the table of commands. */
-#include "cli/internal.h"
+#include "cli/commands.h"
+#include "cli/display.h"
 
-static void put_option(FILE *out, const struct cli_option *o)
+#include <ctype.h>
+
+enum { HELP_WIDTH = 80, HELP_WIDTH_MAX = 100, HELP_INDENT = 30, HELP_NARROW = 60 };
+
+static size_t help_width(void)
 {
-    char left[64], letter[8] = "";
-    if (o->letter != 0)
-        (void)snprintf(letter, sizeof letter, "-%c, ", o->letter);
-    (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, o->name, o->value != NULL ? " " : "",
-                   o->value != NULL ? o->value : "");
-    (void)fprintf(out, "  %-26s %s\n", left, o->about);
+    size_t columns = display_columns();
+    return columns == 0 ? HELP_WIDTH : columns < HELP_WIDTH_MAX ? columns : HELP_WIDTH_MAX;
 }
 
-static void put_options(FILE *out, const struct cli_option *list)
+/* A row of two columns. If the left one is too wide, the right one starts on the next line. */
+static void put_row(FILE *out, const char *left, const char *about)
 {
-    for (; list != NULL && list->name != NULL; list++)
-        put_option(out, list);
+    size_t width = help_width(), indent = width < HELP_NARROW ? 6 : HELP_INDENT;
+    if (strlen(left) + 4 > indent)
+        (void)fprintf(out, "  %s\n%*s", left, (int)indent, "");
+    else
+        (void)fprintf(out, "  %-*s", (int)indent - 2, left);
+    display_wrap(out, slice_str(about), indent, width);
+}
+
+static void put_text(FILE *out, const char *text)
+{
+    while (*text != '\0') {
+        size_t n = strcspn(text, "\n");
+        if (text[0] == ' ')
+            (void)fprintf(out, "%.*s\n", (int)n, text);
+        else
+            display_wrap(out, slice_of(text, n), 0, help_width());
+        text += n + (text[n] == '\n');
+    }
+}
+
+static void put_options(FILE *out, const struct cli_option *o)
+{
+    for (; o != NULL && o->name != NULL; o++) {
+        char left[64], letter[8] = "";
+        if (o->letter != 0)
+            (void)snprintf(letter, sizeof letter, "-%c, ", o->letter);
+        (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, o->name,
+                       o->value != NULL ? " " : "", o->value != NULL ? o->value : "");
+        put_row(out, left, o->about);
+    }
+}
+
+static void put_command(FILE *out, const struct cli_command *k)
+{
+    char left[96];
+    (void)snprintf(left, sizeof left, "%s%s%s", k->path, k->arguments[0] != '\0' ? " " : "",
+                   k->arguments);
+    put_row(out, left, k->about);
 }
 
 void cli_help_command(const struct cli_command *command, FILE *out)
 {
-    (void)fprintf(out, "writ %s%s%s: %s\n\n%s", command->path,
-                  command->arguments[0] != '\0' ? " " : "", command->arguments, command->about,
-                  command->more);
-    if (command->options == NULL && !command->formats && !command->remote)
-        return;
-    (void)fputs("\nOptions:\n", out);
+    struct bytes text = {0};
+    bool options = command->options != NULL || command->formats;
+    bytes_printf(&text, "Usage: writ %s%s%s%s\n\n%c%s.\n\n%s", command->path,
+                 command->arguments[0] != '\0' ? " " : "", command->arguments,
+                 options || command->remote ? " [options]" : "", toupper(command->about[0]),
+                 command->about + 1, command->more);
+    put_text(out, bytes_cstr(&text));
+    bytes_free(&text);
+    if (options)
+        (void)fputs("\nOptions:\n", out);
     put_options(out, command->options);
     if (command->formats)
         put_options(out, cli_format_options);
-    if (command->remote)
+    if (command->remote) {
+        (void)fputs("\nConnection options:\n", out);
         put_options(out, cli_remote_options);
-}
-
-void cli_help(const struct cli_command *list, size_t n, FILE *out)
-{
-    (void)fputs(
-        "Usage: writ COMMAND [arguments] [options]\n\n"
-        "The node itself:\n"
-        "  init                       makes the bundles of a new cluster's first nodes\n"
-        "  serve                      runs a node; writ serve --help lists its settings\n"
-        "  check-config FILE          reads a configuration and says what is wrong with it\n"
-        "  version                    this program's version\n\n"
-        "Talking to a node (or to nobody):\n",
-        out);
-    for (size_t i = 0; i < n; i++) {
-        char left[64];
-        (void)snprintf(left, sizeof left, "%s %s", list[i].path, list[i].arguments);
-        (void)fprintf(out, "  %-26s %s\n", left, list[i].about);
     }
-    (void)fputs(
-        "\nwrit COMMAND --help teaches one. Exit codes: 0 done, 1 refused or differs, 2 wrong "
-        "usage,\n3 cannot reach the node.\n",
-        out);
 }
 
-/* How the commands of a word belong together. */
+void cli_help(FILE *out)
+{
+    put_text(out, "Usage: writ COMMAND [arguments] [options]\n");
+    for (const struct cli_section *const *s = cli_sections; *s != NULL; s++) {
+        (void)fprintf(out, "\n%s:\n", (*s)->title);
+        for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
+            put_command(out, k);
+        for (size_t i = 0; i < (*s)->n; i++)
+            put_command(out, &(*s)->commands[i]);
+    }
+    put_text(
+        out,
+        "\nRun 'writ COMMAND --help' for the options and examples of a command.\n"
+        "Exit codes: 0 success, 1 rejected or different, 2 usage error, 3 node unavailable.\n");
+}
+
+/* Introductions to the commands that share a first word. */
 static const struct {
     const char *word, *more;
 } groups[] = {
-    {"node",
-     "Three or five nodes vote on the catalogue; any number of further ones (observers) hold\n"
-     "partitions as they do. The commands work at any node of the cluster.\n"
-     "\n"
-     "A new cluster: writ init makes a bundle for each of the first voters. Later:\n"
-     "  to add a node      writ node add, then start it with the token; replicas come to it by\n"
-     "                     themselves; writ node promote makes it a voter\n"
-     "  to take one out    writ node remove: it is drained, leaves the voters and stops. Until it\n"
-     "                     is empty, writ node undrain takes that back\n"
-     "  its disk is lost   writ node replace, then start it with the token on an empty folder\n"
-     "  to stop one for a while (an upgrade, a new disk controller) end its process with SIGTERM\n"
-     "                     and start it again: nothing has to be drained for that\n"},
-    {"topic",
-     "A topic is what its contract says (writ apply); here is what an operator does with one\n"
-     "beside that.\n"},
+    {"node", "Three or five nodes (voters) vote on changes to the catalogue. Any number of "
+             "additional nodes (observers) can hold partitions too. You can send these commands to "
+             "any node. writ init creates the first voters of a new cluster.\n\n"
+             "To add a node, run writ node add and start the node with the token. Replicas move to "
+             "it automatically, and writ node promote makes it a voter.\n\n"
+             "To remove a node, run writ node remove. The node is drained, leaves the cluster and "
+             "exits. Until it is empty, writ node undrain cancels the removal.\n\n"
+             "If a node has lost its disk, run writ node replace and start the node with the token "
+             "and an empty data directory.\n\n"
+             "To stop a node for maintenance, send it SIGTERM and start it again later. It does "
+             "not need to be drained.\n"},
+    {"topic", "Topics are created and changed with writ apply. These commands cover other "
+              "operations on a topic.\n"},
     {"proposal",
-     "An application that registers a schema which a topic's contract does not have proposes it.\n"
-     "The topic's team accepts it or refuses it.\n"},
-    {"key", "An application's keys: it signs with the secret half, the cluster has the public\n"
-            "ones. A new key is added before the old one is revoked; a revoked one stays so.\n"},
+     "When an application registers a schema that is not in the topic's contract, the schema "
+     "becomes a proposal. The team that owns the topic accepts or rejects it.\n"},
+    {"key", "An application signs records with a secret key, and the cluster stores the public "
+            "key. Add a new key before you revoke the old one. Revocation is permanent.\n"},
 };
 
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out)
 {
-    size_t k = 0, i = 0, length = strlen(word);
+    size_t i = 0, length = strlen(word);
     while (i < n && (strncmp(list[i].path, word, length) != 0 || list[i].path[length] != ' '))
         i++;
     if (i == n)
         return false;
-    while (k < sizeof groups / sizeof groups[0] && strcmp(groups[k].word, word) != 0)
-        k++;
-    if (k < sizeof groups / sizeof groups[0])
-        (void)fprintf(out, "%s\n", groups[k].more);
+    for (size_t k = 0; k < sizeof groups / sizeof groups[0]; k++)
+        if (strcmp(groups[k].word, word) == 0) {
+            put_text(out, groups[k].more);
+            (void)fputc('\n', out);
+        }
     (void)fputs("Commands:\n", out);
-    for (i = 0; i < n; i++) {
-        char left[64];
-        size_t first = strcspn(list[i].path, " ");
-        if (strncmp(list[i].path, word, first) != 0 || word[first] != '\0')
-            continue;
-        (void)snprintf(left, sizeof left, "%s %s", list[i].path, list[i].arguments);
-        (void)fprintf(out, "  %-26s %s\n", left, list[i].about);
-    }
-    (void)fprintf(out, "\nwrit %s COMMAND --help teaches one.\n", word);
+    for (i = 0; i < n; i++)
+        if (strcspn(list[i].path, " ") == length && strncmp(list[i].path, word, length) == 0)
+            put_command(out, &list[i]);
+    (void)fprintf(out, "\nRun 'writ %s COMMAND --help' for details.\n", word);
     return true;
 }
 
@@ -134,15 +166,11 @@ static bool is_first_of_group(const struct cli_command *list, size_t i)
 
 static void put_list(const struct cli_command *list, size_t n)
 {
-    static const char *const own[][2] = {
-        {"init", "makes the bundles of a new cluster"},
-        {"serve", "runs a node"},
-        {"check-config", "says what is wrong with a configuration"},
-        {"version", "this program's version"}};
     static const char *const kinds[] = {"topic", "team",  "producer", "policy",
                                         "grant", "quota", "node",     "group"};
-    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
-        put_line("", 0, "", own[i][0], strlen(own[i][0]), own[i][1]);
+    for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
+        for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
+            put_line("", 0, "", k->path, strlen(k->path), k->about);
     for (size_t i = 0; i < n; i++) {
         const struct cli_command *k = &list[i];
         size_t first = strcspn(k->path, " ");
@@ -151,7 +179,7 @@ static void put_list(const struct cli_command *list, size_t n)
         if (k->path[first] != '\0')
             put_line(k->path, first, "", k->path + first + 1, strlen(k->path) - first - 1,
                      k->about);
-        put_line(k->path, strlen(k->path), "", "--help", 6, "what it does, and its options");
+        put_line(k->path, strlen(k->path), "", "--help", 6, "show help for this command");
         put_words(k, k->options);
         put_words(k, k->formats ? cli_format_options : NULL);
         put_words(k, k->remote ? cli_remote_options : NULL);

@@ -81,7 +81,7 @@ int cli_known(const struct cli *c, const char *what, struct slice word, const ch
 int cli_fail(enum cli_exit code, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* help.c; list: the table of commands */
-void cli_help(const struct cli_command *list, size_t n, FILE *out);
+void cli_help(FILE *out);
 void cli_help_command(const struct cli_command *command, FILE *out);
 /* What the commands that begin with this word are for; false: none does, or none follows. */
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out);

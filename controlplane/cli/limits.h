@@ -3,6 +3,7 @@
 #define CLI_LIMITS_H
 
 enum {
+    CLI_COMMANDS_MAX = 256,
     CLI_ARGUMENTS_MAX = 8,
     CLI_OPTIONS_MAX = 256, /* given on one command line */
     CLI_HEADERS_MAX = 64,  /* --header */

@@ -29,9 +29,9 @@ static void test_usage(void **state)
 {
     (void)state;
     help_expect("", 2, "", "Usage: writ COMMAND");
-    help_expect("--help", 0, "writ COMMAND --help teaches one", "");
+    help_expect("--help", 0, "\nContracts:\n  check  ", "");
     help_expect("help key new", 0, "writ key new", "");
-    help_expect("apply --help", 0, "Applying the same folder twice changes nothing", "");
+    help_expect("apply --help", 0, "Either all documents are applied or none", "");
     help_expect("get topics --help", 0, "--prefix PREFIX", "");
     help_expect("aply", 2, "", "did you mean writ apply");
     help_expect("key", 2, "", "writ key revoke PRODUCER ID");

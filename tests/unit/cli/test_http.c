@@ -468,7 +468,7 @@ static void test_nodes(void **state)
           reply("200 OK", "{\"id\":\"drain-3\",\"total\":4,\"done\":4,\"ended\":true}"));
     help_expect("node drain 3 --wait", 0, "holds nothing", "waiting: 3 have nowhere to go");
     stop();
-    help_expect("node --help", 0, "Until it\n", "");
+    help_expect("node --help", 0, "To add a node", "");
     help_expect("help node", 0, "node promote ID", "");
     help_expect("--help", 0, "init ", "");
 }

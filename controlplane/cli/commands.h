@@ -1,0 +1,26 @@
+/* The table of commands, in the sections that `writ --help` shows. Dispatch, help, completion, the
+ * manual page and docs/reference/cli.md all follow from it.
+ *
+ * A summary is a lowercase imperative phrase. In a description, a line that starts with two spaces
+ * is an example and is printed as it is; other lines are wrapped to the width of the terminal. */
+#ifndef CLI_COMMANDS_H
+#define CLI_COMMANDS_H
+
+#include "cli/internal.h"
+
+struct cli_section {
+    const char *title;
+    const struct cli_command *commands;
+    size_t n;
+    const struct cli_command *builtin; /* listed first; main() runs them. Ends with a NULL path. */
+};
+
+extern const struct cli_section cli_contracts, cli_records, cli_access, cli_cluster, cli_backup;
+extern const struct cli_section *const cli_sections[]; /* ends with NULL */
+
+/* clang-format off */
+#define END_OF_OPTIONS {NULL, 0, NULL, NULL}
+#define CLI_SECTION(title, rows, builtin) {title, rows, sizeof(rows) / sizeof((rows)[0]), builtin}
+/* clang-format on */
+
+#endif

@@ -1,0 +1,136 @@
+/* Commands for logins, permissions and the audit log. */
+#include "cli/commands.h"
+
+static const struct cli_option access_options[] = {
+    {"accept", 0, "GUARD", "override the named guard: no-administrator or unchecked-changes"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option user_remove_options[] = {
+    {"accept", 0, "GUARD", "override the named guard: no-administrator"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option can_options[] = {
+    {"host", 0, "ADDRESS", "address that the client connects from"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option password_options[] = {
+    {"password-file", 0, "FILE",
+     "read the password from the first line of FILE, or - for standard input (default: generate "
+     "one)"},
+    {"iterations", 0, "N",
+     "number of hash iterations for the stored password, 4096 to 16384 (default: 4096)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option audit_options[] = {
+    {"follow", 0, NULL, "print the last 10 entries, then new ones as they arrive"},
+    {"principal", 0, "NAME", "only actions of this principal"},
+    {"action", 0, "ACTION", "only this action, such as apply or key.revoke"},
+    {"target", 0, "TARGET", "only this target, such as Topic/shop.orders"},
+    {"all", 0, NULL, "include the cluster's automatic actions"},
+    {"correlation-id", 0, "ID", "only this request"},
+    {"since", 0, "TIME",
+     "earliest time: 2026-11-25T09:00:00Z, a date, yesterday, or a duration before now (1h)"},
+    {"until", 0, "TIME", "latest time; a date includes that whole day"},
+    {"limit", 0, "N", "print at most N entries (default: 100 in a table, otherwise all)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option rotate_token_options[] = {
+    {"keep", 0, "TIME", "how long the old token remains valid (default: 1d, maximum: 30d)"},
+    {"end-old", 0, NULL, "revoke the old token now, without creating a new one"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option token_add_options[] = {
+    {"role", 0, "ROLE", "administrator, operator, owner, producer, consumer, auditor or viewer"},
+    {"prefix", 0, "PREFIX",
+     "limit the token to topics and subjects with this prefix; can be repeated"},
+    {"expires", 0, "TIME", "lifetime of the token, such as 30d, or never (default: 90d)"},
+    {"principal", 0, "NAME", "principal that the token acts as (default: the token's name)"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_command commands[] = {
+    {"access status", "", 0, 0, NULL, true, true, cli_access_status,
+     "show whether permissions are enforced",
+     "Also shows who is allowed to change permissions.\n\n"
+     "  writ access status\n"},
+    {"access preview", "", 0, 0, NULL, true, true, cli_access_preview,
+     "list recent requests that would be denied",
+     "Checks what clients did on all nodes in the last 24 hours against the current permissions. "
+     "This works whether access control is on or off.\n\n"
+     "  writ access preview\n"},
+    {"access on", "", 0, 0, access_options, true, true, cli_access_on,
+     "start enforcing permissions",
+     "Grant, Team and Producer documents define the permissions. Run writ access preview first to "
+     "see who would be denied. The command returns when every node enforces them.\n\n"
+     "While access control is off, any client can change grants and passwords through the Kafka "
+     "protocol. If that has happened, the command lists those changes and stops. Pass --accept "
+     "unchecked-changes to keep them.\n\n"
+     "  writ access preview && writ access on\n"},
+    {"access off", "", 0, 0, NULL, true, true, cli_access_off, "stop enforcing permissions",
+     "If everyone is locked out, run the command with --data on the machine of a node.\n\n"
+     "  writ access off --data /var/lib/writ\n"},
+    {"can", "PRINCIPAL OPERATION RESOURCE", 3, 3, can_options, true, true, cli_can,
+     "check a permission and show the rule",
+     "OPERATION is read, write, create, delete, alter, describe and so on. RESOURCE is a topic, "
+     "group/NAME, transactional_id/NAME, subject/NAME or cluster. The exit code is 1 if the "
+     "operation is denied.\n\n"
+     "  writ can alice read shop.orders\n"
+     "  writ can alice read group/billing --host 10.0.0.7\n"},
+    {"user add", "USER", 1, 1, password_options, true, false, cli_user_add,
+     "add a user who logs in with a password",
+     "Without --password-file, a password is generated and printed once. Clients log in with PLAIN "
+     "or SCRAM on the listeners that offer these mechanisms.\n\n"
+     "  writ user add alice > alice.password\n"
+     "  writ user add alice --password-file alice.password\n"},
+    {"user passwd", "USER", 1, 1, password_options, true, false, cli_user_passwd,
+     "change the password of a user",
+     "Connections that logged in with the old password are closed.\n\n"
+     "  writ user passwd alice > alice.password\n"},
+    {"user list", "", 0, 0, NULL, true, true, cli_user_list, "list users that have a password",
+     "  writ user list\n"},
+    {"user remove", "USER", 1, 1, user_remove_options, true, false, cli_user_remove,
+     "remove a user",
+     "When the command returns, the user cannot log in on any node and the user's connections are "
+     "closed.\n\n"
+     "  writ user remove alice\n"},
+    {"token add", "NAME", 1, 1, token_add_options, true, true, cli_token_add,
+     "create a named token with a role",
+     "The token is printed once; the cluster stores only its digest. It permits only the "
+     "operations of its role, and only on topics with the given prefixes.\n\n"
+     "  writ token add pull-requests --role viewer --expires 30d > token\n"
+     "  writ token add shop-team --role owner --prefix shop.\n"},
+    {"token list", "", 0, 0, NULL, true, true, cli_token_list, "list named tokens",
+     "  writ token list\n"},
+    {"token revoke", "NAME", 1, 1, NULL, true, true, cli_token_revoke,
+     "revoke a named token on all nodes", "  writ token revoke pull-requests\n"},
+    {"rotate token", "", 0, 0, rotate_token_options, true, true, cli_rotate_token,
+     "replace the admin token",
+     "Prints the new token, which each node immediately writes to its data directory. The old "
+     "token remains valid for one day, or for the time given with --keep, so that you can update "
+     "the programs that use it.\n\n"
+     "  writ rotate token --keep 7d\n"
+     "  writ rotate token --end-old\n"},
+    {"rotate authority", "", 0, 0, NULL, true, true, cli_rotate_authority,
+     "replace the nodes' certificate authority",
+     "Both authorities are trusted until every node has a certificate from the new one. No node "
+     "has to restart. If a node is down, the command waits for one minute and then names it. Run "
+     "the command again to continue.\n\n"
+     "  writ rotate authority\n"},
+    {"audit", "", 0, 0, audit_options, true, true, cli_audit, "show the audit log",
+     "Each entry shows who made a change, when, from which address and for what reason. Rejected "
+     "changes and failed logins are included; repeated ones appear as one line with a count.\n\n"
+     "--target also finds a document that was applied together with others. A target without a "
+     "kind matches every document with that name.\n\n"
+     "  writ audit --action key.revoke\n"
+     "  writ audit --target Topic/shop.orders --since yesterday\n"
+     "  writ audit --follow\n"},
+    {"audit verify", "[FILE]", 0, 1, NULL, true, true, cli_audit_verify,
+     "verify the hash chain of the audit log",
+     "Each entry contains the hash of the previous one, so an altered, inserted or missing entry "
+     "is detected and reported. The exit code is 1 if the chain is broken.\n\n"
+     "FILE is verified without a node. It is either audit/audit.log from a data directory or the "
+     "JSON output of writ audit.\n\n"
+     "  writ audit --all -o json > audit.json && writ audit verify audit.json\n"},
+};
+
+const struct cli_section cli_access = CLI_SECTION("Access", commands, NULL);

@@ -1,0 +1,156 @@
+/* Commands that operate nodes and the cluster. */
+#include "cli/commands.h"
+
+static const struct cli_option elect_options[] = {
+    {"unclean", 0, NULL, "allow a replica that may be missing acknowledged records"},
+    {"accept", 0, "GUARD", "override the named guard: loses-records"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option wait_options[] = {
+    {"version", 0, "VERSION", "also wait until the node runs this version"},
+    {"timeout", 0, "TIME", "how long to wait (default: 10m)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option upgrade_options[] = {
+    {"run", 0, "COMMAND",
+     "shell command to run for each node; {host}, {id} and {version} are substituted"},
+    {"to", 0, "VERSION", "target version (default: the version of this program)"},
+    {"restart", 0, NULL,
+     "restart every node regardless of its version, for example to load a new configuration"},
+    {"timeout", 0, "TIME",
+     "how long to wait for the command, and then for the node (default: 10m)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option node_tokens_options[] = {
+    {"revoke", 0, "TOKEN", "revoke a join token, given in full or by its first characters"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option replace_options[] = {
+    {"lifetime", 0, "TIME", "how long the token is valid (default: 1h, maximum: 7d)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option add_options[] = {
+    {"lifetime", 0, "TIME", "how long the token is valid (default: 1h, maximum: 7d)"},
+    {"node", 0, "N", "id of the new node (default: the next free id)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option job_options[] = {
+    {"wait", 0, NULL, "wait for completion and show progress"},
+    {"timeout", 0, "TIME", "time limit for --wait (default: 10m)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option turn_options[] = {
+    {"wait", 0, NULL, "wait until the node may restart"},
+    {"timeout", 0, "TIME", "time limit for --wait (default: 10m)"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_command builtin[] = {
+    {.path = "init", .arguments = "", .about = "create the node bundles for a new cluster"},
+    {.path = "serve", .arguments = "", .about = "run a node"},
+    {.path = "check-config", .arguments = "FILE", .about = "validate a configuration file"},
+    {0},
+};
+
+static const struct cli_command commands[] = {
+    {"status", "", 0, 0, NULL, true, true, cli_status, "show the state of every node",
+     "Any node reports on the whole cluster and names the nodes that do not respond. DIGEST shows "
+     "whether a node has the same catalogue as the others at its catalogue version. Use -o json or "
+     "-o yaml for all details.\n\n"
+     "With --data and no other option, the command asks the local node about itself through its "
+     "Unix socket. This works even if the node's listeners cannot be reached.\n\n"
+     "  writ status\n"
+     "  writ status --data /var/lib/writ\n"},
+    {"node list", "", 0, 0, NULL, true, true, cli_node_list, "list the nodes of the cluster",
+     "  writ node list\n"},
+    {"node add", "", 0, 0, add_options, true, true, cli_node_add,
+     "create a join token for one new node",
+     "Prints the token, with which the new node and the cluster authenticate each other. Other "
+     "nodes and clients must be able to reach the node's listeners, so keep the listener settings "
+     "in its configuration. --join and --join-token are needed only for the first start.\n\n"
+     "  token=$(writ node add)\n"
+     "  writ serve --data /var/lib/writ --join http://broker-1:9192 \\\n"
+     "      --join-token $token --peer-listen broker-4:9292 \\\n"
+     "      --kafka-listen broker-4:9092 --admin-listen broker-4:9192\n"},
+    {"node tokens", "", 0, 0, node_tokens_options, true, true, cli_node_tokens,
+     "list or revoke join tokens",
+     "Used and expired tokens are removed automatically.\n\n"
+     "  writ node tokens\n"
+     "  writ node tokens --revoke Zb0cLx3mQ5uWkYt1\n"},
+    {"node drain", "ID", 1, 1, job_options, true, true, cli_node_drain,
+     "move all replicas and leaders off a node",
+     "The node remains a member of the cluster. The command fails if no other node can take its "
+     "replicas. writ node undrain reverses it, even while it is in progress; moves that have "
+     "already started are completed. You do not need to drain a node to restart it.\n\n"
+     "  writ node drain 3 --wait\n"},
+    {"node undrain", "ID", 1, 1, NULL, true, true, cli_node_undrain,
+     "cancel the drain or removal of a node",
+     "The node can hold replicas again. If it has already lost its vote, it regains the vote "
+     "automatically when the number of voters is even. Otherwise use writ node promote.\n\n"
+     "  writ node undrain 3\n"},
+    {"node promote", "ID", 1, 1, NULL, true, true, cli_node_promote, "make an observer a voter",
+     "The observer must have caught up. Three voters tolerate the loss of one node and five "
+     "tolerate the loss of two; more voters only slow down changes. An even number of voters "
+     "tolerates no more failures than one voter fewer, so if a promotion or removal leaves an even "
+     "number, the next node that is ready is promoted automatically.\n\n"
+     "  writ node promote 4\n"},
+    {"node demote", "ID", 1, 1, NULL, true, true, cli_node_demote, "make a voter an observer",
+     "Use this when the number of voters is even: four voters tolerate no more failures than "
+     "three. The node keeps its replicas. The command fails if the number of voters is odd.\n\n"
+     "  writ node demote 4\n"},
+    {"node replace", "ID", 1, 1, replace_options, true, true, cli_node_replace,
+     "create a join token for a node that lost its data",
+     "Use this only if the data directory is lost. Otherwise restart the node. If all of the "
+     "node's peers were removed while it was down, first copy peers.json from a running node into "
+     "its data directory.\n\n"
+     "Prints the token. The node rejoins under its old id with an empty data directory and copies "
+     "its replicas from the other nodes. Once it has rejoined, the cluster rejects the old data "
+     "directory. Other nodes and clients must be able to reach the node's listeners, so keep the "
+     "listener settings in its configuration. --join and --join-token are needed only for the "
+     "first start.\n\n"
+     "  token=$(writ node replace 3)\n"
+     "  writ serve --node 3 --data /var/lib/writ --join http://broker-1:9192 \\\n"
+     "      --join-token $token --peer-listen broker-3:9292 \\\n"
+     "      --kafka-listen broker-3:9092 --admin-listen broker-3:9192\n"},
+    {"node remove", "ID", 1, 1, job_options, true, true, cli_node_remove,
+     "drain a node and remove it from the cluster",
+     "Once the node holds no replicas, it loses its vote, leaves the cluster and exits. Until "
+     "then, writ node undrain cancels the removal. The last voter cannot be removed. The audit log "
+     "records the request as node.remove and its completion as node.gone.\n\n"
+     "  writ node remove 4 --wait\n"},
+    {"node wait", "ID", 1, 1, wait_options, true, false, cli_node_wait,
+     "wait until a node is in sync",
+     "A node is in sync when it serves clients, has the current catalogue, and all of its replicas "
+     "are in sync. It is then safe to restart another node. On a timeout, the command prints the "
+     "reason and exits with code 1.\n\n"
+     "  ssh broker-2 sudo systemctl restart writ && writ node wait 2\n"},
+    {"node turn", "[ID]", 0, 1, turn_options, true, true, cli_node_turn,
+     "request permission to restart a node",
+     "The cluster gives the turn to one node at a time, and only while the other nodes are in "
+     "sync. Restarts that wait for their turn therefore never make the quorum or a partition "
+     "unavailable. A turn ends when the node is back, or after five minutes. A single node always "
+     "gets the turn.\n\n"
+     "If the node may not restart now, the command prints the reason and exits with code 1. "
+     "Without ID, it applies to the node that --data names.\n\n"
+     "  writ node turn --data /var/lib/writ --wait && systemctl restart writ\n"},
+    {"topic elect", "TOPIC PARTITION", 2, 2, elect_options, true, true, cli_topic_elect,
+     "elect the leader of a partition",
+     "Without options, the preferred (first) replica becomes the leader if it is in sync.\n\n"
+     "Use --unclean for a partition that has no leader because its in-sync replicas are "
+     "permanently lost. A lagging replica takes over, and acknowledged records that it does not "
+     "have are lost. Without --accept, the command only reports which node would be elected and "
+     "what each replica holds. The audit log records the election as partition.elect-unclean.\n\n"
+     "  writ topic elect shop.orders 0\n"
+     "  writ topic elect shop.orders 0 --unclean --accept loses-records\n"},
+    {"upgrade", "", 0, 0, upgrade_options, true, false, cli_upgrade,
+     "upgrade or restart the nodes one at a time",
+     "Tells you which node to upgrade next and waits until it is back in sync. With --run, it runs "
+     "the given shell command for each node instead. The controller is upgraded last.\n\n"
+     "The upgrade starts only if all nodes are in sync, and stops at the first problem. Run it "
+     "again to continue: nodes that already have the target version are skipped.\n\n"
+     "  writ upgrade --to 0.2.0\n"
+     "  writ upgrade --run 'ssh {host} sudo apt-get install -y writ'\n"
+     "  writ upgrade --restart --run 'ssh {host} sudo systemctl restart writ'\n"},
+};
+
+const struct cli_section cli_cluster = CLI_SECTION("Cluster", commands, builtin);

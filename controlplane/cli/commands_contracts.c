@@ -1,0 +1,193 @@
+/* Commands that read and change the catalogue. */
+#include "cli/commands.h"
+
+/* clang-format off */
+#define FILE_OPTION {"file", 'f', "PATH", "a directory, a file, or - for standard input; can be repeated"}
+#define ACCEPT_OPTION {"accept", 0, "GUARD", "override the named guard, such as loses-records; can be repeated"}
+#define TEAM_OPTION {"team", 0, "TEAM", "owner of the topics in an AsyncAPI document that names no team"}
+#define REASON_OPTION {"reason", 0, "TEXT", "reason to record in the audit log"}
+#define CHANGE_OPTIONS \
+    FILE_OPTION, \
+    {"if-version", 0, "N", "fail if any document has changed since catalogue version N"}, \
+    {"prune", 0, NULL, "delete documents that are not in the input (requires --scope)"}, \
+    {"scope", 0, "PREFIX", "limit --prune to names with this prefix"}, \
+    ACCEPT_OPTION, TEAM_OPTION
+/* clang-format on */
+
+static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS, END_OF_OPTIONS};
+static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
+static const struct cli_option plan_options[] = {
+    CHANGE_OPTIONS,
+    {"sample", 0, "N",
+     "validate the last N records of each topic against its new contract, and count the rejections "
+     "by producer"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option check_options[] = {
+    FILE_OPTION,
+    {"against", 0, "PATH",
+     "the catalogue before the change: a directory, or the output of writ export"},
+    ACCEPT_OPTION,
+    TEAM_OPTION,
+    END_OF_OPTIONS,
+};
+static const struct cli_option export_options[] = {
+    {"asyncapi", 0, NULL, "export the topics that have contracts as an AsyncAPI 3.0 document"},
+    {"team", 0, "TEAM", "with --asyncapi: only topics of this team"},
+    {"topic", 't', "TOPIC", "with --asyncapi: only this topic, or a pattern such as 'shop.*'"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option generate_options[] = {
+    {"file", 'f', "PATH",
+     "read contracts or an AsyncAPI document from PATH instead of the cluster; can be repeated"},
+    {"team", 0, "TEAM", "only topics of this team"},
+    {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'"},
+    {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option get_options[] = {
+    {"prefix", 0, "PREFIX", "only names with this prefix"},
+    {"team", 0, "TEAM", "only topics of this team"},
+    {"mode", 0, "MODE", "only topics in this mode"},
+    {"state", 0, "STATE", "only groups in this state, such as Empty"},
+    {"protocol-type", 0, "TYPE", "only groups of this type, such as consumer"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option delete_options[] = {
+    REASON_OPTION,
+    ACCEPT_OPTION,
+    {"now", 0, NULL, "delete permanently, even if a policy sets a grace period"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option topic_list_options[] = {
+    {"deleted", 0, NULL, "list deleted topics that can still be restored, and until when"},
+    {"prefix", 0, "PREFIX", "only names with this prefix"},
+    {"team", 0, "TEAM", "only topics of this team"},
+    {"mode", 0, "MODE", "only topics in this mode"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option registry_import_options[] = {
+    {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source registry"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_list_options[] = {
+    {"topic", 0, "TOPIC", "only proposals for this topic"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_show_options[] = {
+    {"schema", 0, NULL, "print only the schema"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, END_OF_OPTIONS};
+
+static const struct cli_command commands[] = {
+    {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",
+     "Validates documents, schemas and examples with the same rules, messages and exit codes as "
+     "writ plan. Use it in the CI job of a pull request.\n\n"
+     "With --against, the change from the given catalogue is validated too, which finds "
+     "incompatible schema changes. That catalogue must be complete. Without --against, every "
+     "document is treated as new, and teams that are defined elsewhere are assumed to exist.\n\n"
+     "  writ check -f contracts/\n"
+     "  writ check -f contracts/ --against export.yaml\n"},
+    {"plan", "", 0, 0, plan_options, true, true, cli_plan, "preview what writ apply would change",
+     "Reads the documents (all .yaml files in a directory and its subdirectories) and shows what "
+     "applying them would do. Nothing is changed. Errors name the file, the line and the field.\n\n"
+     "  writ plan -f contracts/\n"
+     "  writ plan -f contracts/ --sample 1000\n"},
+    {"apply", "", 0, 0, apply_options, true, true, cli_apply,
+     "apply documents as one atomic change",
+     "Either all documents are applied or none. Applying the same directory twice changes nothing "
+     "the second time. A guard rejects changes that would lose data. You can override a guard by "
+     "name, which is recorded in the audit log.\n\n"
+     "  writ apply -f contracts/\n"
+     "  writ apply -f contracts/ --if-version 12      # only if the plan still holds\n"
+     "  writ apply -f contracts/ --accept loses-records\n"},
+    {"diff", "", 0, 0, diff_options, true, true, cli_diff, "compare documents with the cluster",
+     "Works like writ plan, for scripts. The exit code is 1 if the documents and the cluster "
+     "differ, and 4 if the documents would be rejected. Documents that exist only in the cluster "
+     "count as differences too: topics and producers of the teams in the input, and policies if "
+     "the input contains any.\n\n"
+     "  writ diff -f contracts/ || echo 'the cluster differs'\n"},
+    {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
+     "list objects of one kind, or show one",
+     "KIND is topics, teams, producers, policies, grants, quotas, nodes or groups (consumer "
+     "groups). The singular is accepted too.\n\n"
+     "  writ get topics --team orders\n"
+     "  writ get groups --state Empty\n"
+     "  writ get topic shop.orders -o yaml\n"},
+    {"describe", "KIND NAME", 2, 2, NULL, true, true, cli_describe,
+     "show the details of one object",
+     "For a topic, shows the contract, the partitions with their leaders, in-sync replicas and "
+     "lag, and recent rejections. For a consumer group, shows the members and the lag of each "
+     "partition, both in records and as the age of the oldest unread record.\n\n"
+     "  writ describe topic shop.orders\n"
+     "  writ describe group billing\n"},
+    {"delete", "KIND NAME", 2, 2, delete_options, true, false, cli_delete,
+     "delete a topic or another object",
+     "KIND is topic, team, producer, policy, grant, quota or group. To delete a topic that has "
+     "records, or a team that owns something, pass --accept with the guard that the error "
+     "names.\n\n"
+     "A consumer group is deleted with its committed offsets, and only if it has no members.\n\n"
+     "If a policy sets a grace period (deletion.grace), a deleted topic is kept for that long and "
+     "writ topic undelete restores it.\n\n"
+     "  writ delete topic shop.old --accept loses-records\n"
+     "  writ delete group billing\n"},
+    {"export", "", 0, 0, export_options, true, true, cli_export, "print the catalogue as documents",
+     "Prints YAML, or one JSON object with -o json. writ apply accepts both.\n\n"
+     "  writ export > backup.yaml && writ apply -f backup.yaml\n"
+     "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"},
+    {"generate python", "DIR", 1, 1, generate_options, true, false, cli_generate_python,
+     "generate a typed Python package",
+     "Writes a producer, a consumer, and one module for each topic with a class for its values. "
+     "Values that the cluster would reject are rejected before they are sent. Run the command "
+     "again after contracts change.\n\n"
+     "  writ generate python contracts/ && pip install ./contracts\n"
+     "  writ generate python orders/ -f orders.asyncapi.yaml --team orders\n"},
+    {"topic list", "", 0, 0, topic_list_options, true, true, cli_topic_list,
+     "list topics, or restorable deleted topics", "  writ topic list --deleted\n"},
+    {"topic undelete", "NAME", 1, 1, NULL, true, true, cli_topic_undelete,
+     "restore a deleted topic",
+     "Restores the topic with its records, contract, subjects and committed offsets. This is "
+     "possible during the grace period that a policy sets (deletion.grace). The topic keeps its id "
+     "and its offsets.\n\n"
+     "  writ topic undelete shop.orders\n"},
+    {"change list", "", 0, 0, NULL, true, true, cli_change_list,
+     "list changes that are waiting for approval",
+     "A change needs approval if a policy requires a second person (deletion.approval), or if one "
+     "team grants access to the topics of another. A change that is not approved within 7 days "
+     "expires.\n\n"
+     "  writ change list\n"},
+    {"change show", "ID", 1, 1, NULL, true, true, cli_change_show, "show a pending change",
+     "  writ change show 7\n"},
+    {"change accept", "ID", 1, 1, NULL, true, true, cli_change_accept,
+     "approve and apply a pending change",
+     "The change is validated again before it is applied. The person who requested it cannot "
+     "approve it. The audit log records both names.\n\n"
+     "  writ change accept 7\n"},
+    {"change refuse", "ID", 1, 1, NULL, true, true, cli_change_refuse, "reject a pending change",
+     "  writ change refuse 7\n"},
+    {"proposal list", "", 0, 0, proposal_list_options, true, true, cli_proposal_list,
+     "list schemas proposed by applications", "  writ proposal list --topic shop.orders\n"},
+    {"proposal show", "ID", 1, 1, proposal_show_options, true, true, cli_proposal_show,
+     "show a proposal and its effect",
+     "If you keep the contract in files, add the schema there too. Otherwise the next writ apply "
+     "reverts it.\n\n"
+     "  writ proposal show 17\n"
+     "  writ proposal show 17 --schema > schemas/order.avsc\n"},
+    {"proposal accept", "ID", 1, 1, proposal_accept_options, true, true, cli_proposal_accept,
+     "apply a proposed schema to its contract",
+     "The same rules apply as for writ apply, and the audit log records who accepted the "
+     "proposal.\n\n"
+     "  writ proposal accept 17\n"},
+    {"proposal refuse", "ID", 1, 1, NULL, true, true, cli_proposal_refuse, "reject a proposal",
+     "  writ proposal refuse 17\n"},
+    {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
+     "import schemas from another registry",
+     "Imports subjects, schema ids, compatibility levels and modes. Ids are preserved, so existing "
+     "records remain readable. The command can be repeated: what was already imported is left "
+     "unchanged. Subjects of topics that have a contract are skipped.\n\n"
+     "  writ registry import http://old-registry:8081\n"
+     "  writ registry import https://host/apis/ccompat/v7 --credentials-file login\n"},
+};
+
+const struct cli_section cli_contracts = CLI_SECTION("Contracts", commands, NULL);

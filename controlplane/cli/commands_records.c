@@ -1,0 +1,171 @@
+/* Commands for records and their signatures. */
+#include "cli/commands.h"
+
+/* clang-format off */
+#define RECORD_OPTIONS \
+    {"record-key", 0, "KEY", "key of the record (default: none)"}, \
+    {"header", 'H', "NAME=VALUE", "header of the record; repeat for several, in order"}
+/* clang-format on */
+
+static const struct cli_option explain_options[] = {
+    RECORD_OPTIONS,
+    {"principal", 0, "NAME",
+     "principal that would write the record, if it is unsigned (default: anonymous)"},
+    {"json", 0, NULL, "FILE contains the value as JSON, like the examples in a contract"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option key_new_options[] = {
+    {"out", 0, "FILE", "file for the secret key, which must not exist yet (default: writ.key)"},
+    {"kid", 0, "PRODUCER/KEY", "full name of the key, stored in the file"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option key_add_options[] = {
+    {"public", 0, "KEY", "the public key (43 characters), or a key file"},
+    {"not-before", 0, "TIME", "start of validity, such as 2026-12-01T00:00:00Z"},
+    {"not-after", 0, "TIME", "end of validity"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option key_revoke_options[] = {
+    {"reason", 0, "TEXT", "reason to record in the audit log"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option sign_options[] = {
+    {"key", 0, "FILE", "secret key file, as written by writ key new"},
+    {"kid", 0, "PRODUCER/KEY", "full name of the key (default: the name in the file)"},
+    {"topic", 't', "TOPIC", "topic that the record will be written to"},
+    RECORD_OPTIONS,
+    {"sign-header", 0, "NAME", "include this header in the signature; can be repeated"},
+    {"time", 0, "TIME",
+     "time of the signature, for testing a contract's time window (default: now)"},
+    {"id", 0, "TEXT",
+     "text from which the record id (jti) is derived, for a contract with once (default: random)"},
+    {"null", 0, NULL, "sign a null value; standard input is not read"},
+    {"line", 0, NULL, "sign the first line without its newline, as kcat reads it"},
+    {"batch", 0, NULL, "read one value per line and print one signature per line"},
+    {"null-separated", '0', NULL, "with --batch: values end with NUL instead of a newline"},
+    {"key-delimiter", 'K', "TEXT",
+     "with --batch: TEXT separates the key from the value, like -K in kcat"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option verify_options[] = {
+    {"public", 0, "KEY", "the public key (43 characters), or a key file"},
+    {"signature", 0, "VALUE", "value of the signature header, or the output of writ sign"},
+    {"kid", 0, "PRODUCER/KEY", "require the signature to name this key"},
+    {"topic", 't', "TOPIC", "topic that the record was read from"},
+    RECORD_OPTIONS,
+    {"null", 0, NULL, "verify a null value; standard input is not read"},
+    {"line", 0, NULL, "verify the first line without its newline"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option read_options[] = {
+    {"from", 0, "WHERE",
+     "where to start: a duration before now (10m), a time, a date, an offset, start, or end (new "
+     "records only)"},
+    {"to", 0, "WHERE", "where to stop (exclusive); takes the same values as --from"},
+    {"partition", 'p', "N", "only this partition (default: all, ordered by time)"},
+    {"key", 'k', "KEY", "only records with this key, given as displayed or as raw bytes"},
+    {"limit", 'n', "N",
+     "print the last N records, or the first N with --from (default: the last 10)"},
+    {"follow", 'f', NULL, "keep printing new records as they arrive"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option redrive_options[] = {
+    {"dry-run", 0, NULL, "validate the records but write nothing"},
+    {"group", 0, "GROUP",
+     "redrive the dead letters of this consumer group instead of the quarantine"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option rejection_options[] = {
+    {"follow", 0, NULL, "print the last 10 entries, then new ones as they arrive"},
+    {"topic", 't', "TOPIC", "only this topic"},
+    {"code", 0, "CODE", "only this verdict, such as payload.invalid"},
+    {"key-id", 0, "KID", "only records signed with this key"},
+    {"principal", 0, "NAME", "only records from this principal"},
+    {"correlation-id", 0, "ID", "only this request"},
+    {"since", 0, "TIME",
+     "earliest time: 2026-11-25T09:00:00Z, a date, yesterday, or a duration before now (1h)"},
+    {"until", 0, "TIME", "latest time; a date includes that whole day"},
+    {"limit", 0, "N", "print at most N entries (default: 100 in a table, otherwise all)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option compact_options[] = {
+    {"all", 0, NULL, "all such topics, as listed by writ status"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_command records[] = {
+    {"read", "TOPIC", 1, 1, read_options, true, true, NULL, "print the records of a topic",
+     "Prints the last 10 records and their signers, or with --from all records from that position "
+     "on. Values are shown as JSON in every format.\n\n"
+     "  writ read shop.orders\n"
+     "  writ read shop.orders --from 10m\n"
+     "  writ read shop.orders --from 2026-12-21T10:00:00Z --to 2026-12-21T10:05:00Z\n"
+     "  writ read shop.orders --partition 2 --from 1200 --limit 1\n"
+     "  writ read shop.orders --key o-1\n"
+     "  writ read shop.orders --follow\n\n"
+     "Avro and Protobuf values that carry no schema id (framing: none) are decoded with the "
+     "contract's current schema, even if they were written with an earlier one.\n\n"
+     "-o json prints one object per line with topic, partition, offset, time, key, headers and "
+     "value. Data that is neither JSON nor text appears as key_base64 or value_base64. A record "
+     "without a value has \"tombstone\": true. A signed record also has signed_by and signature "
+     "(valid, invalid or unknown-key).\n\n"
+     "  writ read shop.orders --from today -o json | jq -r .value.id\n"},
+    {"explain", "TOPIC FILE", 2, 2, explain_options, true, true, cli_explain,
+     "validate a record without writing it",
+     "Shows the result of each rule in the contract. FILE contains the exact bytes of the value; "
+     "use - for standard input. The exit code is 1 if the record would be rejected.\n\n"
+     "  writ explain shop.orders order.json --record-key o-1 -H traceparent=00-...\n"
+     "  writ explain shop.payments payment.json --json    # for an Avro topic\n"},
+    {"rejections", "", 0, 0, rejection_options, true, true, cli_rejections,
+     "list rejected records (the ledger)",
+     "  writ rejections --topic shop.orders --code payload.invalid\n"
+     "  writ rejections --since 1h -o json\n"
+     "  writ rejections --follow\n"},
+    {"redrive", "TOPIC", 1, 1, redrive_options, true, true, NULL,
+     "resubmit quarantined records to their topic",
+     "Validates the quarantined records against the current contract and writes those that pass to "
+     "the topic. Time rules use the time at which a record first arrived; the signer's key and "
+     "grants are checked as they are now. Records that still fail are appended to TOPIC.quarantine "
+     "with their new reasons.\n\n"
+     "An interrupted redrive resumes where it stopped, and no record is written to the topic "
+     "twice. With --group, the dead letters of that group are validated and written to its first "
+     "retry topic, so other groups do not receive them again.\n\n"
+     "  writ redrive shop.orders --dry-run    # count the records that would pass\n"
+     "  writ redrive shop.orders\n"
+     "  writ redrive shop.orders --group billing\n"},
+    {"topic compact", "[NAME]", 0, 1, compact_options, true, true, cli_topic_compact,
+     "start compaction on a topic from Writ 0.1.0",
+     "A topic that was created before Writ supported compaction keeps every value, regardless of "
+     "its cleanup.policy. This command starts compacting it and cannot be undone.\n\n"
+     "  writ topic compact connect-offsets\n"},
+    {"sign", "", 0, 0, sign_options, false, false, cli_sign, "sign a record and print the header",
+     "Reads the exact bytes of the value from standard input and prints a header that can be "
+     "passed to the -H option of kcat. kcat removes the newline from a line that it reads from "
+     "standard input; --line does the same.\n\n"
+     "  sig=$(writ sign --key shop.key -t shop.orders --record-key o-1 < order.json)\n"
+     "  kcat -P -b 127.0.0.1 -t shop.orders -k o-1 -H \"$sig\" order.json\n\n"
+     "To sign many records, --batch is much faster than one command for each:\n\n"
+     "  writ sign --key shop.key --topic shop.orders --batch < lines > signatures\n"},
+    {"verify", "", 0, 0, verify_options, false, false, cli_verify,
+     "verify the signature of a record",
+     "The exit code is 0 if the signature is correct. The command does not contact a node, so it "
+     "does not check whether the key was valid at the time.\n\n"
+     "  writ verify --public shop.key --topic shop.orders --record-key o-1 \\\n"
+     "      --signature \"$sig\" < order.json\n"},
+    {"key new", "", 0, 0, key_new_options, false, true, cli_key_new,
+     "create a key pair for signing records",
+     "Writes the secret key to a file that only you can read, as a JWK (RFC 8037) that any JOSE "
+     "library accepts. Prints the public key and a Producer document for it.\n\n"
+     "  writ key new --kid shop/k1 --out shop.key\n"},
+    {"key add", "PRODUCER ID", 2, 2, key_add_options, true, true, cli_key_add,
+     "add a public key to a producer", "  writ key add shop k2 --public shop-2.key\n"},
+    {"key list", "PRODUCER", 1, 1, NULL, true, true, cli_key_list, "list the keys of a producer",
+     "  writ key list shop\n"},
+    {"key revoke", "PRODUCER ID", 2, 2, key_revoke_options, true, true, cli_key_revoke,
+     "revoke a key",
+     "When the command returns, no node accepts signatures made with the key. Revocation is "
+     "permanent, so add a new key first.\n\n"
+     "  writ key revoke shop k1 --reason 'laptop stolen'\n"},
+};
+
+const struct cli_section cli_records = CLI_SECTION("Records", records, NULL);

@@ -1,0 +1,99 @@
+#include "cli/display.h"
+
+#include "base/codec.h"
+
+#include <locale.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include <wchar.h>
+
+enum { COLUMNS_MIN = 20, COLUMNS_DEFAULT = 80, COLUMNS_MAX = 10000 };
+
+size_t display_columns(void)
+{
+    struct winsize size = {0};
+    if (!isatty(STDOUT_FILENO))
+        return 0;
+    const char *given = getenv("COLUMNS");
+    long n = given != NULL ? strtol(given, NULL, 10) : 0;
+    if (n <= 0 || n > COLUMNS_MAX)
+        n = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
+                                                                            : COLUMNS_DEFAULT;
+    return n < COLUMNS_MIN ? COLUMNS_MIN : (size_t)n;
+}
+
+/* Output is always UTF-8, so widths come from that locale and not from the user's. */
+static size_t cells_of(uint32_t code)
+{
+    static locale_t utf8;
+    if (utf8 == NULL)
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+    if (utf8 == NULL)
+        return code >= 0x1100 ? 2 : 1;
+    locale_t before = uselocale(utf8);
+    int cells = wcwidth((wchar_t)code);
+    (void)uselocale(before);
+    return cells < 0 ? 1 : (size_t)cells;
+}
+
+/* Returns the length of the character at text.p[at]. terminal_guard escapes control characters and
+ * invalid bytes, so these count with the width of their escape sequence. */
+static size_t character(struct slice text, size_t at, size_t *cells)
+{
+    const uint8_t *p = text.p + at;
+    size_t n = utf8_sequence(p, text.p + text.n);
+    if (n <= 1) {
+        *cells = n == 0 || p[0] < 0x20 ? 4 : p[0] == 0x7F ? 6 : 1;
+        return 1;
+    }
+    uint32_t code = p[0] & (0xFFU >> (n + 1));
+    for (size_t i = 1; i < n; i++)
+        code = code << 6 | (p[i] & 0x3FU);
+    *cells = code < 0xA0 ? 6 : cells_of(code);
+    return n;
+}
+
+size_t display_width(struct slice text)
+{
+    size_t width = 0, cells = 0;
+    for (size_t at = 0; at < text.n; width += cells)
+        at += character(text, at, &cells);
+    return width;
+}
+
+struct slice display_line(struct slice *rest, size_t width)
+{
+    size_t end = 0, used = 0, space = 0, punctuation = 0;
+    while (end < rest->n && rest->p[end] != '\n') {
+        size_t cells, n = character(*rest, end, &cells);
+        if (rest->p[end] == ' ')
+            space = end;
+        if (used + cells > width && end > 0) {
+            end = space > 0 ? space : punctuation > end / 2 ? punctuation : end;
+            break;
+        }
+        if (rest->p[end] != '\0' && strchr(",./-_", rest->p[end]) != NULL)
+            punctuation = end + 1;
+        used += cells;
+        end += n;
+    }
+    struct slice line = slice_of(rest->p, end);
+    if (end < rest->n && (rest->p[end] == ' ' || rest->p[end] == '\n'))
+        end++;
+    if (end > 0)
+        *rest = slice_of(rest->p + end, rest->n - end);
+    return line;
+}
+
+void display_wrap(FILE *out, struct slice text, size_t indent, size_t width)
+{
+    size_t room = width > indent ? width - indent : 1;
+    int pad = 0;
+    do {
+        struct slice line = display_line(&text, room);
+        (void)fprintf(out, "%*s%.*s\n", pad, "", SLICE_FMT(line));
+        pad = (int)indent;
+    } while (text.n > 0);
+}
