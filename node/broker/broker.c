@@ -297,6 +297,7 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
     b->group_time.now_ms = ms;
     b->group_time.doubted = doubted;
     store_set_time(b->store, ms, doubted);
+    store_set_steady(b->store, now_ms);
     if (goes_back) {
         rebuild_replays(b);
         once_memory_reload(b);

@@ -17,6 +17,7 @@ bool fate_read_header(struct broker *b, struct partition *p, int64_t offset, str
     struct plog_range range;
     uint8_t h[WIRE_BATCH_HEADER_BYTES];
     if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) || range.size_bytes == 0 ||
+        (!range.verified && plog_verify(b->store, p->log, &range, NULL)) ||
         b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
         return false;
     be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* as if it ended here */

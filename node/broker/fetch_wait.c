@@ -138,7 +138,6 @@ void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
 void fetch_ask_read(struct broker *b, struct fetch_part *part)
 {
     part->read_id = ++b->next_read_id;
-    part->read_epoch = part->partition->leader_epoch;
     idmap_put(&b->reads, part->read_id, part);
     struct effect *e = broker_effect(b, EFFECT_READ);
     e->read_id = part->read_id;

@@ -1,7 +1,7 @@
 /* Fetch (1). A fetch is looked at when it is the head of its connection's line: it answers at once
  * when min_bytes are there, when something is wrong, or when max_wait_ms is 0; otherwise it waits
  * in the list of each of its partitions. Records go out as ranges of segment files. Ranges whose
- * CRCs were not checked since the start are brought in by a reader thread (EFFECT_READ) and checked
+ * CRCs were not checked recently are brought in by a reader thread (EFFECT_READ) and checked
  * here before they are served. A request of a session (KIP-227) is made whole first.
  *
  * Consumers see what is below visible_offset. Followers (on the replica port only) get all that
@@ -74,7 +74,8 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     struct err err = {0};
     if (p && plog_range_is_replaced(p->log, &part->range))
         part->range.size_bytes = 0; /* compacted meanwhile: the reader asks again */
-    if (!p || part->error || part->range.size_bytes == 0 || part->range.verified)
+    if (!p || part->error || part->range.size_bytes == 0 ||
+        store_range_is_verified(b->store, &part->range))
         return;
     if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
         /* The log may have been truncated since: what was read is nobody's any more. */
@@ -170,7 +171,10 @@ static bool fetch_read_first(struct broker *b, struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
-        if (part->range.size_bytes == 0 || part->range.verified)
+        if (part->range.size_bytes == 0)
+            continue;
+        part->read_epoch = part->partition->leader_epoch; /* its check may expire meanwhile */
+        if (part->range.verified)
             continue;
         fetch_ask_read(b, part);
         work->reads++;

@@ -27,7 +27,7 @@ static void check_plog(const struct store *s, const struct plog *p)
                (!active && g->generation > LOG_GENERATION_CLEANED));
         for (uint8_t k = 0; k < g->verified_n; k++) {
             ASSERT(g->verified[k].lo < g->verified[k].hi && g->verified[k].hi <= g->size);
-            ASSERT(!k || g->verified[k - 1].hi < g->verified[k].lo);
+            ASSERT(!k || g->verified[k - 1].hi <= g->verified[k].lo);
         }
         const struct log_index *x = g->index;
         for (uint32_t k = 0; x && k < x->n; k++) {

@@ -25,17 +25,30 @@ void log_epoch_add(struct plog *p, int32_t epoch, int64_t offset)
     p->epoch[p->epochs_n++] = (struct log_epoch){.epoch = epoch, .start_offset = offset};
 }
 
-int32_t log_epoch_find(const struct plog *p, int64_t offset, int64_t *until)
+/* How many epochs begin at or below the offset. */
+static uint32_t epochs_begun(const struct log_epoch *epoch, uint32_t n, int64_t offset)
 {
-    uint32_t lo = 0, hi = p->epochs_n;
+    uint32_t lo = 0, hi = n;
     while (lo < hi) {
         uint32_t mid = lo + (hi - lo) / 2;
-        if (p->epoch[mid].start_offset <= offset) {
+        if (epoch[mid].start_offset <= offset) {
             lo = mid + 1;
         } else {
             hi = mid;
         }
     }
+    return lo;
+}
+
+int32_t log_epoch_in(const struct log_epoch *epoch, uint32_t n, int64_t offset)
+{
+    uint32_t begun = epochs_begun(epoch, n, offset);
+    return begun ? epoch[begun - 1].epoch : -1;
+}
+
+int32_t log_epoch_find(const struct plog *p, int64_t offset, int64_t *until)
+{
+    uint32_t lo = epochs_begun(p->epoch, p->epochs_n, offset);
     *until = lo < p->epochs_n ? p->epoch[lo].start_offset : INT64_MAX;
     return lo ? p->epoch[lo - 1].epoch : -1;
 }

@@ -37,6 +37,7 @@ struct log_index {
 
 struct log_interval {
     uint32_t lo, hi;
+    int64_t at_ms; /* when its oldest part was written or checked */
 };
 
 struct log_segment {
@@ -51,7 +52,7 @@ struct log_segment {
     int64_t max_offset;            /* base offset of the batch that has it */
     int64_t horizon_ms;            /* a tombstone or marker of it may go from then on; 0: none */
     struct log_index *index;       /* owned; NULL: in its file, or to be rebuilt */
-    struct log_interval *verified; /* owned; sorted, apart from each other */
+    struct log_interval *verified; /* owned; sorted, not overlapping */
     uint8_t verified_n;
     bool dirty;     /* written to since the last checkpoint's snapshot */
     bool new_file;  /* its folder must be synced before the journal is recycled */
@@ -350,6 +351,7 @@ struct store {
     int64_t last_append_ms, last_tick_ms, watermarks_ms;
     int64_t time_ms; /* the clock of the day; 0: the calls' now_ms */
     bool time_doubted;
+    int64_t steady_ms; /* store_set_steady */
     struct store_stats stats;
 };
 
@@ -395,7 +397,7 @@ const struct log_index_entry *log_index_by_offset(const struct log_index *x, uin
 const struct log_index_entry *log_index_by_position(const struct log_index *x, uint32_t position);
 const struct log_index_entry *log_index_by_time(const struct log_index *x, int64_t ms);
 
-/* ---- segment.c: segments of a plog, verified ranges, indexes in memory ---- */
+/* ---- segment.c: segments of a plog, indexes in memory ---- */
 static inline struct log_segment *log_active(const struct plog *p)
 {
     return &p->segment[p->segments_n - 1];
@@ -416,8 +418,6 @@ void log_segment_untimed(struct store *s, struct log_segment *g); /* times.c wil
 const struct log_gone *log_gone_find(const struct plog *p, int64_t base, uint32_t generation);
 /* Bytes of a segment below a mark. */
 uint32_t log_readable(const struct plog *p, const struct log_segment *g, const struct log_mark *m);
-void log_verified_add(struct log_segment *g, uint32_t lo, uint32_t hi);
-bool log_verified_has(const struct log_segment *g, uint32_t lo, uint32_t hi);
 void log_cursors_drop(struct plog *p);
 /* Remembers that a rolled segment's index is in memory, and drops the one remembered longest. */
 void log_index_loaded(struct store *s, struct plog *p, const struct log_segment *g);
@@ -426,7 +426,16 @@ void log_index_put(struct store *s, struct plog *p, struct log_segment *g, struc
 /* Drops the loaded index of a segment that is not active; -1: of all. */
 void log_index_forget(struct store *s, struct plog *p, int64_t segment);
 
+/* ---- verified.c: what may be served without another check ---- */
+void log_verified_add(const struct store *s, struct log_segment *g, uint32_t lo, uint32_t hi);
+/* *checked_ms: the time of the oldest check within the range. */
+bool log_verified_has(const struct store *s, const struct log_segment *g, uint32_t lo, uint32_t hi,
+                      int64_t *checked_ms);
+bool log_check_is_recent(const struct store *s, int64_t checked_ms);
+
 /* ---- epoch.c ---- */
+/* The epoch of the batch at an offset by a table of n epochs; -1: the table begins later. */
+int32_t log_epoch_in(const struct log_epoch *epoch, uint32_t n, int64_t offset);
 void log_epoch_add(struct plog *p, int32_t epoch, int64_t offset);
 void log_epochs_cut(struct plog *p, int64_t offset); /* those that begin at it or later go */
 /* The epoch at an offset (-1: none) and where the next one begins (INT64_MAX: nowhere). */
@@ -507,6 +516,8 @@ struct log_reader {
     int64_t offset; /* the base offset that must come next: it is not under the CRC */
     int32_t epoch;  /* nor is the leader epoch: of batches below epoch_until */
     int64_t epoch_until;
+    const struct log_epoch *epochs; /* not NULL: of all batches, in place of the two above */
+    uint32_t epochs_n;
     uint8_t *bytes; /* owned */
     size_t cap, n;  /* n bytes from chunk_at on */
     uint64_t chunk_at;

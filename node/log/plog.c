@@ -95,7 +95,7 @@ void log_plog_account(struct store *s, struct plog *p, struct log_segment *g, in
     g->appended_ms = time_ms;
     uint32_t lo = g->size;
     g->size += size_bytes;
-    log_verified_add(g, lo, g->size);
+    log_verified_add(s, g, lo, g->size);
     if (max_timestamp > g->max_timestamp || g->max_offset < 0) {
         g->max_timestamp = max_timestamp;
         g->max_offset = base_offset;

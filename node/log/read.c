@@ -147,7 +147,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     out->first_batch_bytes = k.batch.size_bytes;
     out->first_offset = k.batch.base_offset;
     out->next_offset = next;
-    out->verified = log_verified_has(g, k.position, end);
+    out->verified = log_verified_has(s, g, k.position, end, &out->checked_ms);
     out->epoch = log_epoch_find(p, k.batch.base_offset, &out->epoch_until);
     cursor_put(p, next, next == limit_offset && end == g->size && g != log_active(p) ? -1 : g->base,
                end);
@@ -179,32 +179,52 @@ static struct log_reader reader_of(struct disk *disk, const struct plog_range *r
                                .epoch_until = range->epoch_until};
 }
 
-int plog_range_check(struct disk *disk, const struct plog_range *range, struct err *err)
+/* The same with the exact leader epoch of each batch. */
+static struct log_reader reader_in(const struct plog *p, const struct plog_range *range)
 {
-    struct log_reader r = reader_of(disk, range);
+    struct log_reader r = reader_of(p->store->disk, range);
+    r.epochs = p->epoch;
+    r.epochs_n = p->epochs_n;
+    return r;
+}
+
+static int check_all(struct log_reader *r, struct err *err)
+{
     struct slice batch;
     int e;
     do {
-        e = log_reader_next(&r, &batch, err);
+        e = log_reader_next(r, &batch, err);
     } while (e == 1);
-    mem_free(r.bytes);
+    mem_free(r->bytes);
     return e;
+}
+
+int plog_range_check(struct disk *disk, const struct plog_range *range, struct err *err)
+{
+    struct log_reader r = reader_of(disk, range);
+    return check_all(&r, err);
+}
+
+bool store_range_is_verified(const struct store *s, const struct plog_range *r)
+{
+    return r->verified && log_check_is_recent(s, r->checked_ms);
 }
 
 void plog_range_verified(struct plog *p, const struct plog_range *r)
 {
-    for (uint32_t i = 0; i < p->segments_n; i++) {
-        struct log_segment *g = &p->segment[i];
-        uint64_t end = r->position + r->size_bytes;
-        if (log_segment_handle(p, g) == r->segment && r->position < g->size) {
-            log_verified_add(g, (uint32_t)r->position, end < g->size ? (uint32_t)end : g->size);
-        }
+    struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
+    uint64_t end = r->position + r->size_bytes;
+    if (log_segment_handle(p, g) == r->segment && r->position < g->size) {
+        log_verified_add(p->store, g, (uint32_t)r->position,
+                         end < g->size ? (uint32_t)end : g->size);
     }
 }
 
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err)
 {
-    int e = plog_range_check(s->disk, r, err);
+    (void)s;
+    struct log_reader reader = reader_in(p, r);
+    int e = check_all(&reader, err);
     if (!e) {
         plog_range_verified(p, r);
     }
@@ -223,7 +243,7 @@ int plog_scan(struct store *s, struct plog *p, int64_t from,
         if (e) {
             return e;
         }
-        struct log_reader r = reader_of(s->disk, &range);
+        struct log_reader r = reader_in(p, &range);
         struct slice batch;
         while (more && (e = log_reader_next(&r, &batch, err)) == 1) {
             struct log_batch b;
@@ -255,7 +275,12 @@ struct by_time {
 static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
 {
     struct by_time *t = arg;
-    if ((b->max_timestamp < t->ms && !t->g->belied) || b->base_offset + b->last_delta < t->from) {
+    int64_t checked_ms;
+    bool passed =
+        (b->max_timestamp < t->ms && !t->g->belied) || b->base_offset + b->last_delta < t->from;
+    /* A damaged header would make the caller miss the records of its batch. */
+    if (passed && (t->by_header ||
+                   log_verified_has(t->s, t->g, position, position + b->size_bytes, &checked_ms))) {
         return true;
     }
     if (t->by_header) {
@@ -273,7 +298,8 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
                            .epoch_until = INT64_MAX};
     struct slice batch;
     int e = log_reader_next(&r, &batch, t->err);
-    bool found = e == 1 && log_batch_find_time(batch, t->from, t->ms, &t->offset, &t->timestamp_ms);
+    bool found = e == 1 && !passed &&
+                 log_batch_find_time(batch, t->from, t->ms, &t->offset, &t->timestamp_ms);
     t->error = e < 0 ? e : 0;
     mem_free(r.bytes);
     return !found && !t->error;

@@ -483,7 +483,7 @@ int store_open(struct store **out, struct disk *disk, const struct store_config 
     struct store *s = MEM_NEW(struct store);
     s->disk = disk;
     s->config = sane(config);
-    s->last_append_ms = s->last_tick_ms = now_ms;
+    s->last_append_ms = s->last_tick_ms = s->steady_ms = now_ms;
     s->snapshot = 1;
     map_init(&s->by_id, config->seed);
     map_init(&s->by_no, config->seed);

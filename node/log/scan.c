@@ -69,6 +69,15 @@ static int reader_fill(struct log_reader *r, size_t want, struct err *err)
     return 0;
 }
 
+static bool has_right_epoch(const struct log_reader *r, const struct log_batch *b)
+{
+    if (!r->epochs) {
+        return b->base_offset < r->epoch_until ? b->epoch == r->epoch : b->epoch > r->epoch;
+    }
+    int32_t epoch = log_epoch_in(r->epochs, r->epochs_n, b->base_offset);
+    return epoch < 0 || b->epoch == epoch;
+}
+
 int log_reader_next(struct log_reader *r, struct slice *batch, struct err *err)
 {
     size_t want = LOG_BATCH_HEADER_BYTES;
@@ -93,8 +102,7 @@ int log_reader_next(struct log_reader *r, struct slice *batch, struct err *err)
             continue;
         }
         *batch = slice_of(p, b.size_bytes);
-        if (!log_batch_intact(*batch) || b.base_offset != r->offset ||
-            (b.base_offset < r->epoch_until ? b.epoch != r->epoch : b.epoch <= r->epoch)) {
+        if (!log_batch_intact(*batch) || b.base_offset != r->offset || !has_right_epoch(r, &b)) {
             break;
         }
         r->offset += b.last_delta + 1;

@@ -80,68 +80,6 @@ uint64_t log_segment_handle(const struct plog *p, const struct log_segment *g)
     return ((uint64_t)p->no << 40 ^ (uint64_t)g->base) + g->generation * 0x9e3779b97f4a7c15u;
 }
 
-static void intervals_join(struct log_segment *g, uint8_t i)
-{
-    while (i + 1 < g->verified_n && g->verified[i + 1].lo <= g->verified[i].hi) {
-        if (g->verified[i + 1].hi > g->verified[i].hi) {
-            g->verified[i].hi = g->verified[i + 1].hi;
-        }
-        memmove(&g->verified[i + 1], &g->verified[i + 2],
-                (size_t)(g->verified_n - i - 2) * sizeof *g->verified);
-        g->verified_n--;
-    }
-}
-
-void log_verified_add(struct log_segment *g, uint32_t lo, uint32_t hi)
-{
-    if (lo == hi) {
-        return;
-    }
-    if (!g->verified) {
-        g->verified = mem_alloc(sizeof *g->verified); /* most have one only */
-        g->verified[0] = (struct log_interval){lo, hi};
-        g->verified_n = 1;
-        return;
-    }
-    uint8_t i = g->verified_n;
-    while (i && g->verified[i - 1].lo > lo) {
-        i--;
-    }
-    if (i && g->verified[i - 1].hi >= lo) {
-        if (hi > g->verified[i - 1].hi) {
-            g->verified[i - 1].hi = hi;
-        }
-        intervals_join(g, (uint8_t)(i - 1));
-        return;
-    }
-    if (i < g->verified_n && g->verified[i].lo <= hi) {
-        g->verified[i].lo = lo;
-        if (hi > g->verified[i].hi) {
-            g->verified[i].hi = hi;
-        }
-        intervals_join(g, i);
-        return;
-    }
-    if (g->verified_n == LOG_INTERVALS_MAX) {
-        return; /* forgetting costs a second check, never a missed one */
-    }
-    g->verified = mem_realloc(g->verified, LOG_INTERVALS_MAX * sizeof *g->verified);
-    memmove(&g->verified[i + 1], &g->verified[i],
-            (size_t)(g->verified_n - i) * sizeof *g->verified);
-    g->verified[i] = (struct log_interval){lo, hi};
-    g->verified_n++;
-}
-
-bool log_verified_has(const struct log_segment *g, uint32_t lo, uint32_t hi)
-{
-    for (uint8_t i = 0; i < g->verified_n; i++) {
-        if (g->verified[i].lo <= lo && hi <= g->verified[i].hi) {
-            return true;
-        }
-    }
-    return lo == hi;
-}
-
 void log_segment_untimed(struct store *s, struct log_segment *g)
 {
     g->timed = false;

@@ -16,6 +16,7 @@ struct store_config store_config_default(void)
         .group_max_bytes = 4u << 20,
         .stored_from_bytes = 60 << 10,
         .bypass_from_bytes = 128u << 20,
+        .recheck_ms = 5000,
         .seed = 1,
     };
 }
@@ -71,6 +72,11 @@ void store_set_time(struct store *s, int64_t time_ms, bool doubted)
 {
     s->time_ms = time_ms;
     s->time_doubted = doubted;
+}
+
+void store_set_steady(struct store *s, int64_t now_ms)
+{
+    s->steady_ms = now_ms;
 }
 
 /* ---- appends ---- */

@@ -28,6 +28,9 @@ struct store_config {
     /* While more than this a second is written so, what nobody reads goes past the page cache
      * (disk_op.unread). Default 128 MiB; 0: never. */
     uint64_t bypass_from_bytes;
+    /* A range that was written or checked longer ago is checked again before it is served. Default
+     * 5 s; 0: once after each start. */
+    int64_t recheck_ms;
     uint64_t seed; /* of salts */
 };
 struct store_config store_config_default(void);
@@ -46,6 +49,8 @@ int store_open(struct store **out, struct disk *disk, const struct store_config 
  * is a clock that only runs, and that of store_open is both. Say it before the calls of a step.
  * doubted: it may be wrong, so nothing goes because of its age. Never said: it is now_ms. */
 void store_set_time(struct store *s, int64_t time_ms, bool doubted);
+/* The clock that only runs, for the age of checks. Set it before the calls of a step. */
+void store_set_steady(struct store *s, int64_t now_ms);
 void store_close(struct store *s); /* frees memory; does no I/O (a stop is a crash with manners) */
 
 /* Was a journal found at open, whole? (A damaged one is refused by store_open.) False: the folder
@@ -177,7 +182,7 @@ int64_t plog_max_timestamp_ms(const struct plog *p, int64_t *offset);
 
 /* A contiguous range of whole batches in one segment file, starting with the batch that holds
  * `offset`. first_batch_bytes is the size of the first batch, so that the caller can return it even
- * when it is larger than max_bytes. verified: the CRCs in the range were checked since start. */
+ * when it is larger than max_bytes. verified: the range was written or checked recently. */
 struct plog_range {
     char path[DISK_PATH_MAX];
     uint64_t segment; /* handle: changes when the file is another one */
@@ -187,6 +192,7 @@ struct plog_range {
     int64_t first_offset; /* base offset of the first batch */
     int64_t next_offset;  /* behind the last batch, where there is one */
     bool verified;
+    int64_t checked_ms; /* if verified */
     /* For the check: leader epoch of the batches below epoch_until; beyond it is higher. */
     int32_t epoch;
     int64_t epoch_until;
@@ -200,6 +206,8 @@ int plog_read(struct store *s, struct plog *p, int64_t offset, uint64_t max_byte
  * written]. */
 int plog_read_written(struct store *s, struct plog *p, int64_t offset, uint64_t max_bytes,
                       struct plog_range *out, struct err *err);
+/* Was the range verified when it was looked up, and is that check still recent? */
+bool store_range_is_verified(const struct store *s, const struct plog_range *r);
 /* Checks the CRC of each batch of a range and marks it verified; ERR_CORRUPT: never serve it. */
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err);
 /* The same in two steps, for a thread of its own: the check uses nothing but the disk; the mark is

@@ -318,6 +318,7 @@ void node_start(struct cluster *c, struct sim_node *n)
     store.group_max_bytes = 16 << 10;
     store.segment_bytes = 16 << 10;
     store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
+    store.recheck_ms = 0;                           /* no bytes change in these histories */
     store.seed = cluster_random(c, 0);
     if (broker_new(&n->broker, &config, sim_disk_disk(n->disk), &store, node_steady_ms(c, n),
                    &err)) {

@@ -233,12 +233,85 @@ static void test_any_tail(void **state)
     damage_tail(once_from[1]);
 }
 
+static int64_t append_in_epoch(struct fixture *fx, struct plog *p, int32_t epoch)
+{
+    struct buf *b = fx_batch(1, 100, 1000, 0, 7);
+    struct store_batch in = {
+        .buf = b, .bytes = buf_bytes(b), .records_n = 1, .max_timestamp_ms = 1000};
+    store_set_steady(fx->s, fx->now_ms);
+    int64_t offset = store_append(fx->s, p, &in, epoch, fx->now_ms);
+    buf_unref(b);
+    fx_drain(fx);
+    return offset;
+}
+
+static struct plog_range range_from(struct fixture *fx, struct plog *p, int64_t offset)
+{
+    struct plog_range r;
+    store_set_steady(fx->s, fx->now_ms);
+    assert_int_equal(plog_read(fx->s, p, offset, 1 << 20, INT64_MAX, &r, &fx->err), 0);
+    return r;
+}
+
+static void test_a_check_expires(void **state)
+{
+    struct fixture fx;
+    struct plog_id id = fx_id(1, 0);
+    (void)state;
+    fx_init(&fx, 1);
+    fx.config.segment_bytes = 1 << 20;
+    assert_int_equal(fx_open(&fx), 0);
+    struct plog *p = store_create(fx.s, &id, fx.now_ms);
+    for (int i = 0; i < 300; i++) { /* a reader up to 3 s behind the end needs no check */
+        fx.now_ms += 100;
+        int64_t offset = append_in_epoch(&fx, p, 0);
+        assert_true(range_from(&fx, p, offset > 30 ? offset - 30 : 0).verified);
+        assert_true(offset <= 50 || !range_from(&fx, p, offset - 51).verified);
+        store_check_invariants(fx.s);
+    }
+    struct plog_range r = range_from(&fx, p, 0);
+    assert_int_equal(plog_verify(fx.s, p, &r, &fx.err), 0);
+    fx.now_ms += 5000;
+    r = range_from(&fx, p, 0);
+    assert_true(r.verified && store_range_is_verified(fx.s, &r));
+    assert_true(sim_disk_poke(fx.sd, r.path, 100, 8));
+    fx.now_ms++;
+    assert_false(range_from(&fx, p, 0).verified);
+    assert_false(store_range_is_verified(fx.s, &r));
+    assert_int_equal(plog_verify(fx.s, p, &r, &fx.err), ERR_CORRUPT);
+    fx_free(&fx);
+}
+
+/* The CRC covers neither the epoch nor, for a search that passes the batch, its timestamp. */
+static void test_headers_behind_the_first_batch(void **state)
+{
+    struct fixture fx;
+    struct plog_id id = fx_id(1, 0);
+    int64_t offset, ms;
+    (void)state;
+    fx_init(&fx, 1);
+    assert_int_equal(fx_open(&fx), 0);
+    struct plog *p = store_create(fx.s, &id, fx.now_ms);
+    append_in_epoch(&fx, p, 0);
+    append_in_epoch(&fx, p, 1);
+    fx.now_ms += 6000;
+    struct plog_range r = range_from(&fx, p, 0);
+    assert_true(sim_disk_poke(fx.sd, r.path, r.first_batch_bytes + 15, 2));
+    assert_int_equal(plog_verify(fx.s, p, &r, &fx.err), ERR_CORRUPT);
+    assert_true(sim_disk_poke(fx.sd, r.path, r.first_batch_bytes + 15, 2));
+    assert_true(sim_disk_poke(fx.sd, r.path, 41, 2));
+    assert_int_equal(plog_find_time(fx.s, p, 1000, &offset, &ms, &fx.err), ERR_CORRUPT);
+    fx_free(&fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_any_byte_after_a_checkpoint),
         cmocka_unit_test(test_any_byte_with_a_journal_to_replay),
         cmocka_unit_test(test_any_tail),
+        cmocka_unit_test(test_a_check_expires),
+        cmocka_unit_test(test_headers_behind_the_first_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
