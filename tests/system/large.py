@@ -9,6 +9,7 @@ import urllib.error
 from typing import Any
 
 from cluster import Cluster
+from upgrade import Upgraded
 
 import node
 
@@ -119,17 +120,11 @@ def test_the_controller_dies_in_the_middle() -> None:
 
 def test_a_node_of_the_first_release() -> None:
     """What it cannot take is refused, and names it; it goes on, and so does what fits."""
-    if not os.environ.get("WRIT_RELEASE"):
-        return
-    from upgrade import Upgraded  # pylint: disable=import-outside-toplevel
-
     with Upgraded(3) as c:
         older = next(n["id"] for n in c.status["nodes"] if n["id"] != c.status["controller"])
         for n in sorted(c.status["nodes"], key=lambda n: n["id"] == c.status["controller"]):
             if n["id"] != older:
-                c.call("term", str(n["id"]))
-                c.upgrade()
-                c.call("start", str(n["id"]), "--wait")
+                c.restart(n["id"])
         node.wait(lambda: c.settled(3))
         newer = older % 3 + 1  # whoever is the controller now, also the older one
         large = documents(MANY, "large")

@@ -55,17 +55,11 @@ def elect_another(c: Upgraded, last: int) -> None:
     node.wait(lambda: c.settled(3))
 
 
-def renew(c: Upgraded, number: int) -> None:
-    c.call("term", str(number))
-    c.upgrade()
-    c.call("start", str(number), "--wait")
-
-
 def test_refused_until_the_last_node_is_upgraded() -> None:
     with Upgraded(3) as c:
         c.fill()
-        renew(c, 1)
-        renew(c, 2)
+        c.restart(1)
+        c.restart(2)
         tried: set[bool] = set()
         for _ in range(ELECTIONS_MAX):
             now = controller(c, 1)
@@ -79,7 +73,7 @@ def test_refused_until_the_last_node_is_upgraded() -> None:
                 break
             elect_another(c, now)
         assert len(tried) == 2, "an old and a new node should have been the controller"
-        renew(c, OLD)
+        c.restart(OLD)
         node.wait(lambda: transact(c, 1, "in time").returncode == 0)
         node.wait(lambda: "in time" in c.consume("free.text"))
         assert "too early" not in c.consume("free.text")

@@ -1,40 +1,102 @@
-"""Folders that a release wrote open whole in this version: at once, and node by node under load.
+"""Data directories that earlier releases wrote open whole in this version: at once, and node by node under load.
 
-WRIT_RELEASE names the release's folder, as tests/system/release.sh makes it."""
+WRIT_RELEASES names a directory into which tests/system/release.sh has built each release."""
 import json
 import os
 import shutil
+import subprocess
 import sys
 import threading
-import time
 from typing import Any
 
 from backup import Place, backup, writ
 from cluster import Cluster
+from compaction import put
 from governing import PRODUCER, TEAM, TOPIC
 
 import node
 
-RELEASE = os.environ.get("WRIT_RELEASE", "")
+RELEASES = {"0.1.0": "bb47573", "0.2.0": "a6785ca"}
+MAIN = "main"
+AVRO = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 # What a record is, besides its bytes: partition, offset, time, key, headers.
 RECORD = "%p %o %T %k %h %s\n"
 
 
-class Upgraded(Cluster):
-    """Begins with the release's program and its dev-cluster; upgrade() puts this version in their place."""
+def files_of(release: str) -> tuple[str, str]:
+    """Its program and its dev-cluster."""
+    if release == MAIN:
+        return node.BINARY, Cluster.tool
+    releases = os.environ.get("WRIT_RELEASES") or os.path.join(os.path.dirname(node.BINARY), "releases")
+    root = os.path.abspath(os.path.join(releases, RELEASES[release]))
+    program = os.path.join(root, "build", "release", "writ")
+    assert os.path.exists(program), f"build {release} first: tests/system/release.sh {releases} {RELEASES[release]}"
+    return program, os.path.join(root, "deploy", "dev-cluster")
 
-    def __init__(self, nodes: int) -> None:
+
+class Upgraded(Cluster):
+    """Starts with a release's program and its dev-cluster; upgrade() installs a later one for the next start."""
+
+    def __init__(self, nodes: int, release: str = "0.1.0") -> None:
+        files_of(release)
         super(Cluster, self).__init__("--nodes", str(nodes), "--governance", "on")
-        self.tool = os.path.join(RELEASE, "deploy", "dev-cluster")
         self.program = os.path.join(self.base, "writ")
         self.env["WRIT_BINARY"] = self.program
-        shutil.copy2(os.path.join(RELEASE, "build", "release", "writ"), self.program)
+        self.topics = ["free.text", "shop.orders"]
+        self.lists: list[str] = []
+        self.upgrade(release)
 
-    def upgrade(self) -> None:
-        shutil.copy2(node.BINARY, self.program + ".new")
+    def upgrade(self, release: str = MAIN) -> None:
+        program, self.tool = files_of(release)
+        shutil.copy2(program, self.program + ".new")
         os.replace(self.program + ".new", self.program)
-        self.tool = Cluster.tool
+
+    def restart(self, number: int, release: str = MAIN, stop: str = "term") -> None:
+        self.call(stop, str(number))
+        self.upgrade(release)
+        self.call("start", str(number), "--wait")
+
+    def fill_as(self, release: str) -> None:
+        self.fill()
+        if release != "0.1.0":
+            self.fill_more()
+
+    def fill_more(self) -> None:
+        """What 0.2.0 added to a data directory."""
+        def topic(name: str, **more: Any) -> dict[str, Any]:
+            return {"kind": "Topic", "name": f"more.{name}", "team": "orders", "value": {"format": "bytes"},
+                    "partitions": 1, "replicas": len(self.status["nodes"]), **more}
+        documents = [
+            {"kind": "Producer", "name": "more", "team": "orders", "topics": ["more.*"], "principals": ["anonymous"]},
+            {"kind": "Grant", "name": "auditors", "principals": ["alice"], "role": "viewer"},
+            topic("avro", value={"format": "avro", "schema": AVRO}),
+            topic("table", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}),
+            topic("once", once={"header": "id", "window": "1d"}),
+            topic("checked", value=TOPIC["value"], mode="quarantine"),
+            topic("jobs", retry=["10s"]),
+            topic("paid")]
+        told: list[Any] = []
+
+        def is_applied() -> bool:  # the cluster level rises a moment after the last node is upgraded
+            told[:] = self.http("POST", "/v1/apply", {"documents": documents})[:2]
+            assert told[0] == 200 or "nodes.older" in str(told), told
+            return bool(told[0] == 200)
+        node.wait(is_applied, seen=told)
+        # The registry accepts schemas once it has imported those of the contracts.
+        node.wait(lambda: self.http("POST", "/subjects/loose-value/versions", {"schema": '"long"'})[0] == 200)
+        for method, path, body in (("PUT", "/v1/users/alice", {"password": "correct horse battery"}),
+                                   ("POST", "/v1/tokens", {"name": "reports", "role": "viewer"})):
+            status, answer, _ = self.http(method, path, body)
+            assert status in (200, 201), (path, answer)
+        put(self, "more.table", [1, 2, 1, 1], "v")
+        self.produce("more.avro", ["B"])  # the long 33
+        self.produce("more.once", ["first"], "-H", "id=1")
+        self.produce("more.checked", ['{"total": 1}', '{"total": -1}'])
+        self.kcat("-P", "-t", "more.paid", "-m", "60", "-X", "transactional.id=till", stdin="one\ntwo\n")
+        node.wait(lambda: len(self.consume("more.paid")) == len(self.consume("more.table")) == 2)
+        self.topics += [f"more.{name}" for name in ("avro", "table", "once", "checked", "checked.quarantine", "paid")]
+        self.lists += ["/v1/users", "/v1/tokens"]
 
     def fill(self) -> None:
         """A bit of everything that a release keeps."""
@@ -57,15 +119,18 @@ class Upgraded(Cluster):
         return self.kcat("-G", "readers", "-c", "300", "-q", "-X", "auto.offset.reset=earliest", "-f",
                          RECORD, "free.text").stdout.splitlines()
 
+    def records(self, topics: list[str]) -> dict[str, Any]:
+        return {topic: sorted(self.kcat("-C", "-t", topic, "-o", "beginning", "-e", "-q", "-X", "fetch.wait.max.ms=20",
+                                        "-f", RECORD).stdout.splitlines()) for topic in topics}
+
     def look(self) -> dict[str, Any]:
         """All that must stay."""
         def items(path: str) -> list[Any]:
             found: list[Any] = self.http("GET", path)[1]["items"]
             return found
-        seen: dict[str, Any] = {
-            topic: sorted(self.kcat("-C", "-t", topic, "-o", "beginning", "-e", "-q", "-f",
-                                    RECORD).stdout.splitlines())
-            for topic in ("free.text", "shop.orders")}
+        seen = self.records(self.topics)
+        for path in self.lists:
+            seen[path] = [item["name"] for item in items(path)]
         seen["documents"] = {(d["kind"], d["name"]): d
                              for d in self.http("GET", "/v1/catalogue")[1]["documents"]}
         seen["audit"] = items("/v1/audit?order=asc&limit=1000")
@@ -105,66 +170,138 @@ def go_on(c: Upgraded) -> None:
     node.wait(lambda: "shop.orders-value" in c.http("GET", "/subjects")[1])
     latest = c.http("GET", "/subjects/shop.orders-value/versions/latest")[1]
     assert latest["id"] == c.http("GET", "/v1/topics/shop.orders")[1]["schema_id"], latest
+    if "more.once" in c.topics:
+        go_on_with_more(c)
 
 
-def test_one_node_opens_a_folder_of_the_release() -> None:
-    for stop in ("term", "kill"):
-        with Upgraded(1) as c:
-            c.fill()
-            before = c.look()
-            c.call(stop, "1")
-            c.upgrade()
-            c.call("start", "1", "--wait")
-            compare(before, c.look())
-            go_on(c)
+def go_on_with_more(c: Upgraded) -> None:
+    """Stored ids, transactional ids, Avro contracts and registered schemas still count."""
+    c.produce("more.once", ["again"], "-H", "id=1")
+    c.produce("more.once", ["second"], "-H", "id=2")
+    assert c.consume("more.once") == ["first", "second"]
+    c.kcat("-P", "-t", "more.paid", "-m", "60", "-X", "transactional.id=till", stdin="three\n")
+    node.wait(lambda: c.consume("more.paid") == ["one", "two", "three"])
+    assert c.produce("more.avro", ["too long"], check=False).returncode != 0
+    assert c.http("GET", "/subjects/loose-value/versions/1")[1]["schema"] == '"long"'
 
 
-def test_three_nodes_are_upgraded_one_by_one() -> None:
-    with Upgraded(3) as c:
-        c.fill()
+def one_node_opens(release: str, stop: str) -> None:
+    with Upgraded(1, release) as c:
+        c.fill_as(release)
         before = c.look()
-        sent: list[str] = []
-        failed: list[str] = []
-        stop = threading.Event()
-
-        def produce() -> None:
-            while not stop.is_set():
-                lines = [f"load:{len(sent) + i}" for i in range(20)]
-                done = c.produce("free.text", lines, "-p", "1", "-X", "enable.idempotence=true", check=False)
-                if done.returncode:
-                    failed.append(done.stderr)
-                    return
-                sent.extend(lines)
-                time.sleep(0.02)
-
-        worker = threading.Thread(target=produce)
-        worker.start()
-        try:
-            for step, number in enumerate(sorted((n["id"] for n in c.status["nodes"]),
-                                                 key=lambda i: i == c.status["controller"])):
-                c.call("term", str(number))
-                c.upgrade()
-                c.call("start", str(number), "--wait")
-                for at in (1, 2, 3):  # old and new nodes side by side take changes
-                    team = {"kind": "Team", "name": f"mixed-{step}-{at}", "description": "Made meanwhile."}
-                    status, told, *_ = c.at(at, "POST", "/v1/apply", {"documents": [team]})
-                    assert status == 200, told
-        finally:
-            stop.set()
-            worker.join()
-        assert not failed, failed[0]
-        node.wait(lambda: c.settled(3))
-        after = c.look()
-        load = [line.split(" ")[-1] for line in after["free.text"] if "load:" in line]
-        assert sorted(load) == sorted(sent), f"{len(sent)} acknowledged, {len(load)} there"
-        after["free.text"] = [line for line in after["free.text"] if "load:" not in line]
-        compare(before, after)
+        c.restart(1, stop=stop)
+        compare(before, c.look())
         go_on(c)
 
 
-def test_writ_upgrade_leads_through() -> None:
+def test_one_node_after_0_1_0_stopped() -> None:
+    one_node_opens("0.1.0", "term")
+
+
+def test_one_node_after_0_1_0_was_killed() -> None:
+    one_node_opens("0.1.0", "kill")
+
+
+def test_one_node_after_0_2_0_stopped() -> None:
+    one_node_opens("0.2.0", "term")
+
+
+def test_one_node_after_0_2_0_was_killed() -> None:
+    one_node_opens("0.2.0", "kill")
+
+
+def test_a_backup_of_0_2_0_is_restored() -> None:
+    with Upgraded(1, "0.2.0") as old, Upgraded(1, MAIN) as new, Place() as place:
+        old.fill_as("0.2.0")
+        subprocess.run([old.program, "backup", place / "b", "--data", old.data], check=True, timeout=300,
+                       stdout=subprocess.DEVNULL)
+        writ("restore", place / "b", "--data", new.data)
+        assert new.records(old.topics) == old.records(old.topics)
+        assert len(new.read_some()) == 300
+
+
+def roll(c: Upgraded, release: str) -> None:
+    """Upgrades node by node under load; nothing acknowledged is lost or stored twice."""
+    before = c.look()
+    mark = f"load-{release}:"
+    sent: list[str] = []
+    failed: list[str] = []
+    stop = threading.Event()
+
+    def produce() -> None:
+        while not stop.wait(0.05):
+            lines = [f"{mark}{len(sent) + i}" for i in range(20)]
+            done = c.produce("free.text", lines, "-p", "1", "-X", "enable.idempotence=true", check=False)
+            if done.returncode:
+                failed.append(done.stderr)
+                return
+            sent.extend(lines)
+
+    worker = threading.Thread(target=produce)
+    worker.start()
+    try:
+        for number in sorted((n["id"] for n in c.status["nodes"]), key=lambda i: i == c.status["controller"]):
+            c.restart(number, release)
+            for at in (1, 2, 3):  # old and new nodes side by side take changes
+                team = {"kind": "Team", "name": f"mixed-{release.replace('.', '-')}-{number}-{at}",
+                        "description": "Made meanwhile."}
+                status, told, *_ = c.at(at, "POST", "/v1/apply", {"documents": [team]})
+                assert status == 200, told
+    finally:
+        stop.set()
+        worker.join()
+    assert not failed, failed[0]
+    node.wait(lambda: c.settled(3))
+    after = c.look()
+    load = [line.split(" ")[-1] for line in after["free.text"] if mark in line]
+    assert sent and sorted(load) == sorted(sent), f"{len(sent)} acknowledged, {len(load)} there"
+    after["free.text"] = [line for line in after["free.text"] if mark not in line]
+    compare(before, after)
+
+
+def test_three_nodes_go_from_0_1_0_one_by_one() -> None:
+    with Upgraded(3) as c:
+        c.fill()
+        roll(c, MAIN)
+        go_on(c)
+
+
+def test_three_nodes_go_through_every_release() -> None:
+    with Upgraded(3) as c:
+        c.fill()
+        roll(c, "0.2.0")
+        c.fill_more()
+        roll(c, MAIN)
+        go_on(c)
+
+
+def test_old_and_new_nodes_report_each_others_builds() -> None:
+    """Nodes of 0.2.0 report no build, and pass on that of a newer node."""
+    build = writ("version").stdout.split()[-1]
+    with Upgraded(3, "0.2.0") as c:
+        c.restart(1)
+        node.wait(lambda: c.settled(3))
+        for number in (1, 2):
+            told = c.at(number, "GET", "/v1/status")[1]["nodes"]
+            assert {n["node"]: n.get("build") for n in told} == {1: build, 2: None, 3: None}, told
+            shown = c.writ("status", "-o", "table", at=number).stdout
+            assert shown.count(build) == 1 and shown.count(" 0.2.0 ") == 2, shown
+        old = subprocess.run([files_of("0.2.0")[0], "node", "wait", "1", "--data", c.node(1)["data"]],
+                             capture_output=True, text=True, timeout=300, check=False)
+        assert old.returncode == 0, old
+
+
+def test_writ_upgrade_from_0_1_0() -> None:
+    writ_upgrade_leads_through("0.1.0")
+
+
+def test_writ_upgrade_from_0_2_0() -> None:
+    writ_upgrade_leads_through("0.2.0")
+
+
+def writ_upgrade_leads_through(release: str) -> None:
     """The controller, of the release, comes last: until then new nodes pass on to it what people do every day."""
-    with Upgraded(3) as c, Place() as place:
+    with Upgraded(3, release) as c, Place() as place:
         c.fill()
         team = {"kind": "Team", "name": "meanwhile", "description": "Made meanwhile."}
         with open(place / "documents.json", "w", encoding="utf-8") as f:
@@ -190,6 +327,7 @@ def test_writ_upgrade_leads_through() -> None:
         done = writ("upgrade", "--run", f"sh '{place / 'restart'}' {{id}}", "--data", c.me["data"],
                     env={"WRIT_BINARY": c.program})
         assert "all 3 nodes are in sync" in done.stdout, done
+        assert c.writ("status", "-o", "table").stdout.count(writ("version").stdout.split()[-1]) == 3
 
 
 def test_what_needs_every_node() -> None:
@@ -201,9 +339,7 @@ def test_what_needs_every_node() -> None:
             backup(other, place / "b")
         last = next(n["id"] for n in c.status["nodes"] if n["id"] != c.status["controller"])
         for number in (n["id"] for n in c.status["nodes"] if n["id"] != last):
-            c.call("term", str(number))
-            c.upgrade()
-            c.call("start", str(number), "--wait")
+            c.restart(number)
         if c.status["controller"] == last:  # it would answer for all; who stands still leads no more
             c.call("stop", str(last))
             node.wait(lambda: c.call("status") and c.status["controller"] not in (last, None))
@@ -212,8 +348,7 @@ def test_what_needs_every_node() -> None:
         refused = writ("restore", place / "b", "--data", asked["data"], "--beside", check=False)
         assert refused.returncode == 1 and "older release" in refused.stderr, refused
         assert c.at(asked["id"], "POST", "/v1/restore", {"backup": "x", "clients_stay": True})[1]["began"]
-        schema = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
-        topic = {**TOPIC, "value": {"format": "avro", "schema": schema}}
+        topic = {**TOPIC, "value": {"format": "avro", "schema": AVRO}}
         status, told, *_ = c.at(asked["id"], "POST", "/v1/apply", {"documents": [TEAM, topic]})
         assert status == 409 and told["code"] == "nodes.older" and f"node {last}" in told["detail"], told
         status, told, *_ = c.at(asked["id"], "POST", "/subjects/x-value/versions", {"schema": '"long"'})
