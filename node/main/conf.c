@@ -300,10 +300,14 @@ static bool is_any(const char *address)
     return *address && address_split(address, host, &port) && conf_is_any_host(host);
 }
 
-/* A listener for all addresses has none that others could be told. */
+/* A listener on all addresses has none to advertise. Release 0.1.0 recognised only the two usual
+ * spellings and ran with the others, so those get a warning. */
 static int check_told(const char *key, const char *listen, const char *advertise, struct err *err)
 {
-    if (!is_any(listen) || *advertise)
+    char host[256];
+    int port;
+    if (*advertise || !address_split(listen, host, &port) ||
+        (strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0))
         return 0;
     return err_set(err, ERR_INVALID,
                    "%s-listen: %s takes connections at all addresses; %s-advertise must name the "
@@ -363,14 +367,8 @@ static int check_lease(const struct config *c, struct err *err)
                          "catalogue-lease must be at least twice liveness-timeout");
 }
 
-/* Nodes of one machine reach each other at 0.0.0.0; clients may be anywhere. */
 static int check_kafka(const struct config *c, struct err *err)
 {
-    if (is_any(c->kafka_advertise))
-        return err_set(err, ERR_INVALID,
-                       "kafka-advertise: nobody can connect to %s; name the address at which "
-                       "clients reach this node",
-                       c->kafka_advertise);
     return check_told("kafka", c->kafka_listen, c->kafka_advertise, err);
 }
 
@@ -479,6 +477,25 @@ int conf_check(const struct config *c, struct err *err)
     return rc;
 }
 
+static void warn_advertised(const char *key, const char *listen, const char *advertise,
+                            const char *users, struct bytes *out)
+{
+    const char *address = *advertise ? advertise : listen;
+    if (is_any(address))
+        bytes_printf(out,
+                     "%s-%s: only %s on this machine can connect to %s; set %s-advertise to the "
+                     "address at which the others reach this node\n",
+                     key, *advertise ? "advertise" : "listen", users, address, key);
+}
+
+void conf_warnings(const struct config *c, struct bytes *out)
+{
+    warn_advertised("kafka", c->kafka_listen, c->kafka_advertise, "clients", out);
+    warn_advertised("peer", c->peer_listen, c->peer_advertise, "nodes", out);
+    warn_advertised("replica", c->replica_listen, c->replica_advertise, "nodes", out);
+    warn_advertised("admin", "", c->admin_advertise, "clients", out);
+}
+
 /* Is one of the words among the refused keys? */
 static bool any_refused(struct conf_problems *p, const char *words)
 {
@@ -492,7 +509,7 @@ static bool any_refused(struct conf_problems *p, const char *words)
     return false;
 }
 
-size_t conf_examine(const char *path, struct bytes *problems)
+size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warnings)
 {
     struct config c;
     struct err err;
@@ -505,6 +522,8 @@ size_t conf_examine(const char *path, struct bytes *problems)
         bytes_printf(&p.text, "%s: %s\n", path, err.msg);
         p.n++;
     }
+    if (!p.n)
+        conf_warnings(&c, warnings);
     bytes_add_slice(problems, bytes_slice(&p.text));
     bytes_free(&p.text);
     bytes_free(&p.keys);

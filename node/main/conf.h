@@ -1,6 +1,7 @@
 /* The one configuration table. From it come the flags of `writ serve` (each key is --key), the
- * file's keys (flat YAML, key: value), `--help`, docs/reference/configuration.md and deploy/writ.conf.sample;
- * the last two are checked by a test. A new key is one line in conf_table.h. */
+ * file's keys (flat YAML, key: value), `--help`, docs/reference/configuration.md and
+ * deploy/writ.conf.sample; the last two are checked by a test. A new key is one line in
+ * conf_table.h. */
 #ifndef MAIN_CONF_H
 #define MAIN_CONF_H
 
@@ -63,15 +64,18 @@ void conf_defaults(struct config *c);
 int conf_set(struct config *c, struct slice key, struct slice value, struct err *err);
 /* A file of flat YAML. Messages start with path:line. */
 int conf_load(struct config *c, const char *path, struct err *err);
-/* All that is wrong with a file, a line for each, appended to *problems; how many. */
-size_t conf_examine(const char *path, struct bytes *problems);
+/* All that is wrong with a file, a line for each, appended to *problems; how many. If nothing is,
+ * its conf_warnings are appended to *warnings. */
+size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warnings);
 /* `--config FILE` first, wherever it stands, then the other flags (--key value or --key=value; a
  * switch alone is on). argv[0] is the first argument. */
 int conf_args(struct config *c, int argc, char **argv, struct err *err);
 /* What must hold between keys. */
 int conf_check(const struct config *c, struct err *err);
+/* Appends a line for each setting that is valid but probably a mistake. */
+void conf_warnings(const struct config *c, struct bytes *out);
 
-/* To listen at all addresses of a machine, in whatever spelling: nobody can connect to it. */
+/* The wildcard address in any spelling: no other machine can connect to it. */
 bool conf_is_any_host(const char *host);
 
 void conf_help(struct bytes *out);     /* for --help */

@@ -68,7 +68,7 @@ static int print_config(const char *what)
 
 static int run_check_config(int argc, char **argv)
 {
-    struct bytes problems = {0};
+    struct bytes problems = {0}, warnings = {0};
     if (argc == 2 && !strcmp(argv[0], "--print"))
         return print_config(argv[1]);
     if (argc != 1 || wants_help(argc, argv)) {
@@ -78,7 +78,11 @@ static int run_check_config(int argc, char **argv)
                         "is.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
-    size_t n = conf_examine(argv[0], &problems);
+    size_t n = conf_examine(argv[0], &problems, &warnings);
+    for (const char *line = bytes_cstr(&warnings); *line; line += strcspn(line, "\n") + 1)
+        fprintf(stderr, "writ check-config: %s: warning: %.*s\n", argv[0], (int)strcspn(line, "\n"),
+                line);
+    bytes_free(&warnings);
     for (const char *line = bytes_cstr(&problems); *line; line += strcspn(line, "\n") + 1)
         fprintf(stderr, "writ check-config: %.*s\n", (int)strcspn(line, "\n"), line);
     bytes_free(&problems);

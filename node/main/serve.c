@@ -123,8 +123,19 @@ static void tell_ready(const struct node *n)
     log_event(LOG_INFO, "main", "ready", LOG_T("version", writ_version),
               LOG_T("cluster_id", n->folder.cluster_id), LOG_T("kafka", n->kafka_address),
               LOG_T("admin", n->admin_url), LOG_T("data", n->folder.path),
-              LOG_I("took_us", (thread_clock_ns() - n->started_ns) / 1000));
+              LOG_I("took_us", (thread_clock_ns() - n->started_ns) / 1000),
+              LOG_T("build", writ_build));
     tell_supervisor("READY=1");
+}
+
+static void log_warnings(const struct config *c)
+{
+    struct bytes text = {0};
+    conf_warnings(c, &text);
+    for (const char *line = bytes_cstr(&text); *line; line += strcspn(line, "\n") + 1)
+        log_event(LOG_WARN, "main", "configuration warning",
+                  LOG_S("why", slice_of(line, strcspn(line, "\n"))));
+    bytes_free(&text);
 }
 
 /* Until a signal, or until the node cannot go on. */
@@ -233,8 +244,10 @@ int serve(const struct config *config)
     logger_level(config->log_level, &level);
     log_place_make(config);
     int rc = logger_open(config->log_file, level, (int32_t)config->node, &err);
-    if (!rc)
+    if (!rc) {
+        log_warnings(config);
         rc = node_start(n, &err);
+    }
     if (!rc && !(rc = run(n, signal_fd, &err))) {
         n->stopping = true;
         tell_supervisor("STOPPING=1");

@@ -120,8 +120,8 @@ static void test_all_errors_at_once(void **state)
     int fd = mkstemp(path);
     assert_int_equal(write(fd, text, strlen(text)), (ssize_t)strlen(text));
     close(fd);
-    struct bytes problems = {0};
-    size_t n = conf_examine(path, &problems);
+    struct bytes problems = {0}, warnings = {0};
+    size_t n = conf_examine(path, &problems, &warnings);
     static const char *const want[] = {":1: unknown key memroy",    ":2: memory: \"lots\"",
                                        ":4: a value must be plain", ":6: this key stands twice",
                                        "data: a data folder",       "log-level: \"loud\"",
@@ -131,7 +131,8 @@ static void test_all_errors_at_once(void **state)
             fail_msg("%s is missing in\n%s", want[i], bytes_cstr(&problems));
     assert_int_equal(n, sizeof want / sizeof *want); /* nothing of request-max: memory is unknown */
     bytes_clear(&problems);
-    assert_int_equal(conf_examine("/nowhere/writ.conf", &problems), 1);
+    assert_int_equal(conf_examine("/nowhere/writ.conf", &problems, &warnings), 1);
+    assert_int_equal(warnings.n, 0);
     bytes_free(&problems);
     unlink(path);
 }
@@ -182,15 +183,6 @@ static void test_check(void **state)
         {"kafka-listen", "0.0.0.0:9092", "kafka-advertise must name"},
         {"peer-listen", "[::]:9292", "peer-advertise must name"},
         {"replica-listen", "0.0.0.0:9392", "replica-advertise must name"},
-        {"kafka-listen", "*:9092", "kafka-advertise must name"},
-        {"kafka-listen", "0:9092", "kafka-advertise must name"},
-        {"kafka-listen", "0x0.0:9092", "kafka-advertise must name"},
-        {"kafka-listen", "[::0]:9092", "kafka-advertise must name"},
-        {"kafka-listen", "[0:0::0.0.0.0]:9092", "kafka-advertise must name"},
-        {"kafka-listen", "[::ffff:0.0.0.0]:9092", "kafka-advertise must name"},
-        {"kafka-advertise", "*:9092", "nobody can connect"},
-        {"kafka-advertise", "0.0.0.0:9092", "nobody can connect"},
-        {"kafka-advertise", "[::]:9092", "nobody can connect"},
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         struct config c;
@@ -230,6 +222,44 @@ static void test_check(void **state)
     strcpy(c.bundle, "b");
     assert_true(conf_check(&c, &err) < 0);
     assert_non_null(strstr(err.msg, "one of them"));
+}
+
+/* Release 0.1.0 ran with all of these. */
+static void test_wildcard_addresses_get_a_warning(void **state)
+{
+    (void)state;
+    static const char *const keys[] = {"kafka-advertise", "peer-advertise", "replica-advertise",
+                                       "admin-advertise", "kafka-listen",   "peer-listen",
+                                       "replica-listen"};
+    static const char *const addresses[] = {"0.0.0.0:9092",
+                                            "[::]:9092",
+                                            "*:9092",
+                                            "0:9092",
+                                            "0x0.0:9092",
+                                            "[::0]:9092",
+                                            "[0:0::0.0.0.0]:9092",
+                                            "[::ffff:0.0.0.0]:9092",
+                                            "127.0.0.1:9092"};
+    enum { ADDRESSES = sizeof addresses / sizeof *addresses, USUAL_SPELLINGS = 2 };
+    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+        for (size_t i = strstr(keys[k], "listen") ? USUAL_SPELLINGS : 0; i < ADDRESSES; i++) {
+            struct config c;
+            struct err err;
+            struct bytes text = {0};
+            conf_defaults(&c);
+            strcpy(c.data, "/d");
+            assert_int_equal(conf_set(&c, slice_str(keys[k]), slice_str(addresses[i]), &err), 0);
+            assert_int_equal(conf_check(&c, &err), 0);
+            conf_warnings(&c, &text);
+            if (i == ADDRESSES - 1) {
+                assert_int_equal(text.n, 0);
+            } else {
+                assert_memory_equal(bytes_cstr(&text), keys[k], strlen(keys[k]));
+                assert_non_null(strstr(bytes_cstr(&text), addresses[i]));
+            }
+            bytes_free(&text);
+        }
+    }
 }
 
 static void set_all(struct config *c, const char *text)
@@ -358,10 +388,15 @@ int main(int argc, char **argv)
     if (argc > 1)
         source_dir = argv[1];
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_defaults),     cmocka_unit_test(test_file),
-        cmocka_unit_test(test_bad_files),    cmocka_unit_test(test_all_errors_at_once),
-        cmocka_unit_test(test_flags),        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_listeners),    cmocka_unit_test(test_documents_are_up_to_date),
+        cmocka_unit_test(test_defaults),
+        cmocka_unit_test(test_file),
+        cmocka_unit_test(test_bad_files),
+        cmocka_unit_test(test_all_errors_at_once),
+        cmocka_unit_test(test_flags),
+        cmocka_unit_test(test_check),
+        cmocka_unit_test(test_wildcard_addresses_get_a_warning),
+        cmocka_unit_test(test_listeners),
+        cmocka_unit_test(test_documents_are_up_to_date),
         cmocka_unit_test(test_sample_loads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
