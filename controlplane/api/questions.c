@@ -224,6 +224,7 @@ void api_healthz(struct api_ctx *x)
     json_put_int(&w, x->api->config.node_id);
     json_name(&w, "version");
     json_put_cstr(&w, writ_version);
+    json_member_cstr(&w, "build", writ_build);
     api_put_knowledge(&w);
     api_put_authorities(x, &w);
     json_end_object(&w);

@@ -7,14 +7,15 @@ static const struct cli_option elect_options[] = {
     END_OF_OPTIONS,
 };
 static const struct cli_option wait_options[] = {
-    {"version", 0, "VERSION", "also wait until the node runs this version"},
+    {"version", 0, "VERSION", "also wait until the node runs this version, or VERSION~BUILD"},
     {"timeout", 0, "TIME", "how long to wait (default: 10m)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option upgrade_options[] = {
     {"run", 0, "COMMAND",
      "shell command to run for each node; {host}, {id} and {version} are substituted"},
-    {"to", 0, "VERSION", "target version (default: the version of this program)"},
+    {"to", 0, "VERSION",
+     "target version, or VERSION~BUILD (default: the build of this program or a later one)"},
     {"restart", 0, NULL,
      "restart every node regardless of its version, for example to load a new configuration"},
     {"timeout", 0, "TIME",
@@ -147,8 +148,8 @@ static const struct cli_command commands[] = {
      "Tells you which node to upgrade next and waits until it is back in sync. With --run, it runs "
      "the given shell command for each node instead. The controller is upgraded last.\n\n"
      "The upgrade starts only if all nodes are in sync, and stops at the first problem. Run it "
-     "again to continue: nodes that already have the target version are skipped.\n\n"
-     "  writ upgrade --to 0.2.0\n"
+     "again to continue: nodes that already run the target version and build are skipped.\n\n"
+     "  writ upgrade --to 0.3.0\n"
      "  writ upgrade --run 'ssh {host} sudo apt-get install -y writ'\n"
      "  writ upgrade --restart --run 'ssh {host} sudo systemctl restart writ'\n"},
 };

@@ -85,7 +85,9 @@ static void tell_cluster(const cJSON *status)
                                             {"UPTIME", "uptime_s"},
                                             {"FREE", "free_bytes"},
                                             {"KAFKA", "kafka"},
-                                            {"ADMIN", "admin"}};
+                                            {"ADMIN", "admin"},
+                                            {"RELEASE", "version"},
+                                            {"BUILD", "build"}};
     cJSON *nodes = cJSON_GetObjectItemCaseSensitive(status, "nodes"), *node;
     struct bytes cell = {0};
     output_cell(status, "controller", &cell);

@@ -14,7 +14,8 @@ struct upgrade {
     struct cli *c;
     struct waiting_node node[WAITING_NODES_MAX];
     size_t n;
-    const char *version, *command;
+    struct release target;
+    const char *version, *command; /* version: as it was given, for {version} */
     bool restart;
     int64_t timeout_ms;
 };
@@ -138,7 +139,7 @@ static int rank(const struct waiting_node *n)
 
 static bool wants(const struct upgrade *u, const struct waiting_node *n)
 {
-    return !n->gone && (u->restart || strcmp(n->version, u->version) != 0);
+    return !n->gone && (u->restart || !release_satisfies(&n->runs, &u->target));
 }
 
 static const struct waiting_node *next(const struct upgrade *u, const bool *done)
@@ -150,10 +151,19 @@ static const struct waiting_node *next(const struct upgrade *u, const bool *done
     return best;
 }
 
+static void ask_to_install(const struct upgrade *u, const struct waiting_node *n)
+{
+    char wanted[RELEASE_NAME_BYTES], running[RELEASE_NAME_BYTES];
+    bool same = strcmp(n->runs.version, u->target.version) == 0;
+    (void)printf("Node %d: install %s on %s in place of %s, and restart the node.\n", n->id,
+                 same ? release_name(&u->target, wanted) : u->version, n->host,
+                 same ? release_name(&n->runs, running) : n->runs.version);
+}
+
 static int upgrade_one(struct upgrade *u, const struct waiting_node *n)
 {
     struct waiting_for w = {.node = n->id,
-                            .version = u->restart ? NULL : u->version,
+                            .release = u->restart ? NULL : &u->target,
                             .after_epoch = n->broker_epoch,
                             .timeout_ms = u->timeout_ms};
     struct waiting_node now;
@@ -165,14 +175,27 @@ static int upgrade_one(struct upgrade *u, const struct waiting_node *n)
     else if (u->restart)
         (void)printf("Node %d: restart it on %s.\n", n->id, n->host);
     else
-        (void)printf("Node %d: install %s on %s in place of %s, and restart the node.\n", n->id,
-                     u->version, n->host, n->version);
+        ask_to_install(u, n);
     (void)fflush(stdout);
     if (rc == 0)
         rc = waiting_until(u->c, &w, &now);
     if (rc == 0)
-        (void)printf("Node %d is back in sync with version %s.\n", n->id, now.version);
+        (void)printf("Node %d is back in sync with version %s.\n", n->id, now.runs.version);
+    if (rc == 0 && !u->restart && now.runs.build[0] != '\0')
+        (void)printf("Node %d runs build %s.\n", n->id, now.runs.build);
     return rc;
+}
+
+/* This program's version, named or not, stands for this program's build or a later one. */
+static bool choose_target(struct upgrade *u)
+{
+    if (u->version != NULL && strcmp(u->version, writ_version) != 0)
+        return waiting_release(u->c, "to", &u->target);
+    u->version = writ_version;
+    (void)snprintf(u->target.version, sizeof u->target.version, "%s", writ_version);
+    (void)snprintf(u->target.build, sizeof u->target.build, "%s", writ_build);
+    u->target.or_later = true;
+    return true;
 }
 
 int cli_upgrade(struct cli *c)
@@ -184,9 +207,7 @@ int cli_upgrade(struct cli *c)
     bool done[WAITING_NODES_MAX] = {false};
     int32_t ids[WAITING_NODES_MAX];
     size_t n = 0, all = 0;
-    if (u.version == NULL)
-        u.version = writ_version;
-    if (!waiting_timeout(c, &u.timeout_ms))
+    if (!choose_target(&u) || !waiting_timeout(c, &u.timeout_ms))
         return CLI_USAGE;
     int rc = context_target(c);
     if (rc == 0) {

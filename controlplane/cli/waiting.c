@@ -53,7 +53,9 @@ static void take_status(struct waiting_node *n, const cJSON *own, int64_t versio
     int64_t out = number_of(partitions, "out_of_sync");
     n->answers = true;
     n->applied = number_of(catalogue, "version");
-    (void)snprintf(n->version, sizeof n->version, "%s", answer_text(own, "version"));
+    (void)snprintf(n->runs.version, sizeof n->runs.version, "%s", answer_text(own, "version"));
+    if (cJSON_IsString(member(own, "build"))) /* 0.1.0 and 0.2.0 report none */
+        (void)snprintf(n->runs.build, sizeof n->runs.build, "%s", answer_text(own, "build"));
     if (n->why[0] != '\0')
         return;
     if (!cJSON_IsTrue(member(own, "ready")))
@@ -130,10 +132,15 @@ static bool is_there(const struct waiting_for *w, struct waiting_node *n)
 {
     if (n->answers && n->broker_epoch <= w->after_epoch)
         (void)snprintf(n->why, sizeof n->why, "it has not been started again");
-    else if (n->answers && w->version != NULL && strcmp(n->version, w->version) != 0)
-        (void)snprintf(n->why, sizeof n->why, "it runs version %s, not %s", n->version, w->version);
-    else
+    else if (!n->answers || w->release == NULL || release_satisfies(&n->runs, w->release))
         return n->in_sync;
+    else if (strcmp(n->runs.version, w->release->version) != 0)
+        (void)snprintf(n->why, sizeof n->why, "it runs version %s, not %s", n->runs.version,
+                       w->release->version);
+    else
+        (void)snprintf(n->why, sizeof n->why, "it runs build %s, not %s%s",
+                       n->runs.build[0] != '\0' ? n->runs.build : "(unknown)", w->release->build,
+                       w->release->or_later ? " or a later one" : "");
     return false;
 }
 
@@ -188,14 +195,25 @@ bool waiting_timeout(const struct cli *c, int64_t *ms)
     return false;
 }
 
+bool waiting_release(const struct cli *c, const char *option, struct release *out)
+{
+    const char *text = cli_value(c, option);
+    if (release_parse(text, out))
+        return true;
+    (void)cli_usage(c, "--%s takes VERSION or VERSION~BUILD, not \"%s\"", option, text);
+    return false;
+}
+
 int cli_node_wait(struct cli *c)
 {
-    struct waiting_for w = {.version = cli_value(c, "version")};
+    struct release release;
+    struct waiting_for w = {.release = cli_value(c, "version") != NULL ? &release : NULL};
     struct waiting_node node;
     const char *id = c->argument[0];
     if (!cli_is_number(id))
         return cli_usage(c, "a node has a number, not \"%s\"; writ node list shows them", id);
-    if (!waiting_timeout(c, &w.timeout_ms))
+    if (!waiting_timeout(c, &w.timeout_ms) ||
+        (w.release != NULL && !waiting_release(c, "version", &release)))
         return CLI_USAGE;
     w.node = (int32_t)strtol(id, NULL, 10);
     int rc = context_target(c);
@@ -205,6 +223,6 @@ int cli_node_wait(struct cli *c)
     rc = waiting_until(c, &w, &node);
     if (rc == 0)
         (void)printf("Node %d is in sync: %lld replicas, version %s.\n", w.node,
-                     (long long)node.replicas, node.version);
+                     (long long)node.replicas, node.runs.version);
     return rc;
 }

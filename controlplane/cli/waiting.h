@@ -3,6 +3,7 @@
 #define CLI_WAITING_H
 
 #include "cli/internal.h"
+#include "cli/release.h"
 
 enum { WAITING_WHY_BYTES = 256, WAITING_NODES_MAX = 128 };
 
@@ -14,7 +15,7 @@ struct waiting_node {
     bool in_sync; /* it serves, and all its replicas are in the ISRs; else `why` says what is
                      missing */
     char why[WAITING_WHY_BYTES];
-    char version[32];
+    struct release runs;
     char host[256]; /* at which its admin port is reached */
     bool voter, controller;
     int64_t broker_epoch; /* rises with each start */
@@ -27,8 +28,8 @@ struct waiting_node *waiting_find(struct waiting_node *list, size_t n, int32_t i
 
 struct waiting_for {
     int32_t node;
-    const char *version; /* NULL: whatever it runs */
-    int64_t after_epoch; /* it must have started since; 0: any */
+    const struct release *release; /* NULL: whatever it runs */
+    int64_t after_epoch;           /* it must have started since; 0: any */
     int64_t timeout_ms;
 };
 /* 0 when it is so; CLI_REFUSED after the time, CLI_UNREACHABLE when nobody answers for long; told.
@@ -39,6 +40,8 @@ void node_know_others(struct cli *c, const char *id);
 /* turn.c: the cluster's word that this node may restart now, waited for; a controller of a release
  * that gives none is no hindrance. */
 int turn_take(const struct cli *c, int32_t node, int64_t timeout_ms);
+/* The value of --to or --version. False: it is invalid, which has been reported. */
+bool waiting_release(const struct cli *c, const char *option, struct release *out);
 /* --timeout, 10 minutes without it; false: it has been told that it is none. */
 bool waiting_timeout(const struct cli *c, int64_t *ms);
 

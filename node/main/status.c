@@ -429,6 +429,7 @@ void status_write(struct node *n, struct bytes *out)
     json_begin_object(&w);
     put_int(&w, "node", (uint64_t)n->folder.node_id);
     json_member_cstr(&w, "version", writ_version);
+    json_member_cstr(&w, "build", writ_build);
     json_member_cstr(&w, "cluster_id", n->folder.cluster_id);
     json_name(&w, "ready");
     json_put_bool(&w, !reasons.n);
@@ -523,9 +524,10 @@ static void process_metrics(const struct node *n, struct bytes *out)
     struct timespec cpu;
     clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &cpu);
     bytes_printf(out,
-                 "# HELP writ_build_info Version of the program.\n# TYPE writ_build_info gauge\n"
-                 "writ_build_info{version=\"%s\",node=\"%d\"} 1\n",
-                 writ_version, n->folder.node_id);
+                 "# HELP writ_build_info Version and build of the program.\n"
+                 "# TYPE writ_build_info gauge\n"
+                 "writ_build_info{version=\"%s\",node=\"%d\",build=\"%s\"} 1\n",
+                 writ_version, n->folder.node_id, writ_build);
     counter(out, "process_cpu_seconds_total", "CPU time of the process.",
             (double)cpu.tv_sec + (double)cpu.tv_nsec / 1e9);
     gauge(out, "process_resident_memory_bytes", "Resident memory.", resident_bytes());

@@ -1,0 +1,69 @@
+/* Which nodes `writ upgrade` leaves alone. */
+#include "cli/release.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define EARLIER "0.3.0~20270101120000.gffffffff"
+#define LATER   "0.3.0~20270101120001.g00000000"
+
+static void test_satisfies(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *running, *wanted;
+        bool exactly, or_later;
+    } cases[] = {
+        {EARLIER, EARLIER, true, true},
+        {EARLIER, LATER, false, false},
+        {LATER, EARLIER, false, true},
+        {EARLIER, "0.3.0", true, true},
+        {"0.2.0", "0.2.0", true, true},
+        {"0.2.0", EARLIER, false, false},
+        {"0.3.0", EARLIER, false, false},
+        {"0.4.0~20280101120000.g00000000", EARLIER, false, false},
+        {EARLIER ".dirty12345678", EARLIER, false, false},
+        {EARLIER, EARLIER ".dirty12345678", false, false},
+        {"0.3.0~0.src0123456789ab", "0.3.0~0.src0123456789ab", true, true},
+        {"0.3.0~0.src0123456789ab", EARLIER, false, false},
+        {EARLIER, "0.3.0~0.src0123456789ab", false, false},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct release running, wanted;
+        char name[RELEASE_NAME_BYTES];
+        assert_true(release_parse(cases[i].running, &running));
+        assert_true(release_parse(cases[i].wanted, &wanted));
+        assert_string_equal(release_name(&running, name), cases[i].running);
+        bool exactly = release_satisfies(&running, &wanted);
+        wanted.or_later = true;
+        if (exactly != cases[i].exactly ||
+            release_satisfies(&running, &wanted) != cases[i].or_later)
+            fail_msg("%s runs and %s is wanted", cases[i].running, cases[i].wanted);
+    }
+}
+
+static void test_invalid_names(void **state)
+{
+    (void)state;
+    struct release r;
+    char text[RELEASE_PART_BYTES + 3] = {0};
+    assert_false(release_parse("", &r));
+    assert_false(release_parse("~1", &r));
+    assert_false(release_parse("0.3.0~", &r));
+    memset(text, '1', sizeof text - 1);
+    assert_false(release_parse(text, &r));
+    text[1] = '~';
+    assert_false(release_parse(text, &r));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_satisfies),
+                                       cmocka_unit_test(test_invalid_names)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
