@@ -12,7 +12,7 @@ writ_link(writ_world USES harness kafka broker catalogue policy sign LIBS libsod
 add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_client.c cluster_clock.c
                cluster_control.c cluster_group.c cluster_group_check.c cluster_ladder.c cluster_link.c cluster_member.c
                cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_ladder.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
-target_sources(cluster_sim PRIVATE cluster_consumer.c)
+target_sources(cluster_sim PRIVATE cluster_consumer.c cluster_invariants.c)
 writ_link(cluster_sim USES harness kafka broker member placement replica catalogue policy sign LIBS libsodium)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
         replica_leader_propose replica_leader_raise_start catalogue_decide_begin catalogue_decide_entry controller_enforced
@@ -22,24 +22,10 @@ foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica
         ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
         reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade holding_give
-        groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step)
+        groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step
+        broker_check_invariants member_check_invariants check_failed)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-# Histories that must hold, and bugs that must be found. How many seeds a bug needs was tried out;
-# each has some to spare.
-add_test(NAME cluster_sim COMMAND cluster_sim --count 6 --twice --quiet)
-set_tests_properties(cluster_sim PROPERTIES TIMEOUT 900 LABELS "unit") # with sanitizers, too
-add_test(NAME cluster_sim_ladder COMMAND cluster_sim --ladder --count 2 --quiet)
-set_tests_properties(cluster_sim_ladder PROPERTIES TIMEOUT 900 LABELS "unit")
-add_test(NAME cluster_sim_schemas COMMAND cluster_sim --schemas --count 4 --quiet)
-set_tests_properties(cluster_sim_schemas PROPERTIES TIMEOUT 900 LABELS "unit")
-add_test(NAME cluster_sim_long COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_long.sh
-         $<TARGET_FILE:cluster_sim> 500)
-add_test(NAME cluster_sim_plants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_plants.sh
-         $<TARGET_FILE:cluster_sim> 600)
-set_tests_properties(cluster_sim_long cluster_sim_plants
-                     PROPERTIES TIMEOUT 1200 LABELS "unit;slow")
-
 # Ids that are stored once, and transactions: clients of their own in the same cluster.
 target_sources(cluster_sim PRIVATE exact.c exact_ghost.c exact_ledger.c exact_once.c exact_plant_once.c
                exact_plant_txn.c exact_read.c exact_txn.c)
@@ -48,8 +34,6 @@ foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_a
         txn_init txn_end group_transaction_end group_offset_is_unstable)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-add_test(NAME cluster_sim_exact COMMAND cluster_sim --exact --count 4 --quiet)
-set_tests_properties(cluster_sim_exact PROPERTIES TIMEOUT 900 LABELS "unit")
 
 # A compacted topic, likewise.
 target_sources(cluster_sim PRIVATE table.c table_check.c table_plant.c table_txn.c)
@@ -57,5 +41,34 @@ foreach(name IN ITEMS cleaner_has_missed cleaner_segment_ms plog_clean_need plog
         clean_round_aborted wire_batch_rest plog_set_purged_offset)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-add_test(NAME cluster_sim_compact COMMAND cluster_sim --compact --count 3 --quiet)
-set_tests_properties(cluster_sim_compact PROPERTIES TIMEOUT 900 LABELS "unit")
+
+# writ_simulator_mode(NAME QUICK [ARGUMENT...]): the first QUICK seeds run in tests/run and the others
+# up to 50 in the gate. .ci/soak reads simulator-modes.txt and plays new seeds of each mode.
+function(writ_simulator_mode name quick)
+  math(EXPR next "${quick} + 1")
+  math(EXPR rest "50 - ${quick}")
+  add_test(NAME ${name} COMMAND cluster_sim ${ARGN} --count ${quick} --twice --quiet)
+  add_test(NAME ${name}_long COMMAND cluster_sim ${ARGN} --seed ${next} --count ${rest} --quiet)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "unit") # with sanitizers, too
+  set_tests_properties(${name}_long PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
+  file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "${ARGN}\n")
+endfunction()
+file(WRITE ${CMAKE_BINARY_DIR}/simulator-modes.txt "")
+writ_simulator_mode(cluster_sim 4)
+writ_simulator_mode(cluster_sim_exact 3 --exact)
+writ_simulator_mode(cluster_sim_compact 3 --compact)
+writ_simulator_mode(cluster_sim_ladder 2 --ladder)
+writ_simulator_mode(cluster_sim_schemas 2 --schemas)
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
+file(STRINGS found_seeds.txt found REGEX "^-")
+foreach(line IN LISTS found)
+  string(REGEX REPLACE "[- ]+" "_" name "cluster_sim${line}")
+  separate_arguments(arguments UNIX_COMMAND "${line}")
+  add_test(NAME ${name} COMMAND cluster_sim ${arguments} --quiet)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS "unit;slow")
+endforeach()
+
+add_test(NAME cluster_sim_plants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_plants.sh
+         $<TARGET_FILE:cluster_sim> 600)
+set_tests_properties(cluster_sim_plants PROPERTIES TIMEOUT 1800 LABELS "unit;slow" COST 100)

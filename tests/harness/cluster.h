@@ -7,9 +7,9 @@
  * Faults: delay, reordering between connections, lost heartbeats, one-way cuts, kills, power cuts
  * that keep only synced bytes, stalls (as by SIGSTOP), clocks that drift, clocks of the day that
  * jump by any amount and are set right, emptied data folders.
- * Checked after every event: docs/internals/invariants.md 1 to 11, 13, 15, 19 to 22, 27 to 31, 36 to 39; at
- * the end, when all faults have ended: 18 (every replica identical, everything sent is there) and
- * 29 (groups are stable, each partition has one owner). docs/internals/harness.md.
+ * Checked after every event: docs/internals/invariants.md 1 to 11, 13, 15, 19 to 22, 27 to 31, 36
+ * to 39; at the end, when all faults have ended: 18 (every replica identical, everything sent is
+ * there) and 29 (groups are stable, each partition has one owner). docs/internals/harness.md.
  */
 #ifndef HARNESS_CLUSTER_H
 #define HARNESS_CLUSTER_H
@@ -18,6 +18,8 @@
 #include <stdint.h>
 
 enum { CLUSTER_NODES_MAX = 5 };
+/* Exit status of a process whose history has broken a rule. Sanitizers exit with 1. */
+enum { CLUSTER_EXIT_VIOLATED = 10 };
 
 struct cluster_options {
     uint64_t seed;

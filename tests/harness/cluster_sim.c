@@ -3,10 +3,10 @@
  *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
  *               [--exact] [--compact] [--ladder] [--schemas]
  *
- * A history that breaks a rule is named with the command that plays it again; exit status 1. With
- * --plant one of the bugs of `--plants` is planted, and it is the histories that find nothing that
- * fail: exit status 0 when one of them finds it. --twice plays each history two times and compares
- * the hashes. */
+ * A history that breaks a rule or crashes is named with the command that plays it again; exit
+ * status 1. With --plant one of the bugs of `--plants` is planted, and the exit status is 0 only
+ * when an invariant reports it in one of the histories: a crash does not count. --twice plays each
+ * history two times and compares the hashes. */
 #include "harness/cluster.h"
 
 #include <inttypes.h>
@@ -15,6 +15,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+enum outcome { HOLDS, VIOLATED, CRASHED };
 
 struct arguments {
     uint64_t seed, count;
@@ -32,6 +34,14 @@ static int usage(const char *what)
             "[--plants] [--quiet]\n",
             what);
     return 2;
+}
+
+static bool is_plant(unsigned number)
+{
+    for (const struct cluster_plant *p = cluster_plants; p->rule; p++)
+        if (p->number == number)
+            return true;
+    return false;
 }
 
 static bool read_arguments(int argc, char **argv, struct arguments *a)
@@ -64,6 +74,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
             return false;
         i++;
     }
+    if (a->count == 0 || (a->plant && !is_plant(a->plant)))
+        return false;
     return a->nodes == 0 || (a->nodes >= 3 && a->nodes <= CLUSTER_NODES_MAX);
 }
 
@@ -112,21 +124,41 @@ static void tell(const struct cluster_result *r, uint64_t seed)
     fflush(stdout);
 }
 
-/* In a process of its own: an assertion that fails is a finding too. */
-static int play_apart(const struct arguments *a, uint64_t seed)
+/* In a process of its own, so that the next history is played after a crash too. */
+static enum outcome play_apart(const struct arguments *a, uint64_t seed)
 {
     fflush(stdout);
     pid_t pid = fork();
     if (pid == 0) {
         struct cluster_result r = play(a, seed);
-        if (!a->quiet || (r.violated && !a->plant))
+        if (r.violated && a->plant && a->quiet)
+            printf("plant %u: %s\n", a->plant, r.what);
+        else if (r.violated || !a->quiet)
             tell(&r, seed);
-        _exit(r.violated ? 1 : 0);
+        fflush(stdout);
+        _exit(r.violated ? CLUSTER_EXIT_VIOLATED : 0);
     }
     int status = 0;
-    if (pid < 0 || waitpid(pid, &status, 0) != pid)
-        return -1;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 3;
+    if (pid < 0 || waitpid(pid, &status, 0) != pid || !WIFEXITED(status))
+        return CRASHED;
+    int code = WEXITSTATUS(status);
+    return code == 0 ? HOLDS : code == CLUSTER_EXIT_VIOLATED ? VIOLATED : CRASHED;
+}
+
+static int find_plant(const struct arguments *a)
+{
+    uint64_t crashes = 0;
+    for (uint64_t seed = a->seed; seed < a->seed + a->count; seed++) {
+        enum outcome outcome = play_apart(a, seed);
+        if (outcome == VIOLATED) {
+            printf("plant %u: found by seed %" PRIu64 "\n", a->plant, seed);
+            return 0;
+        }
+        crashes += outcome == CRASHED;
+    }
+    printf("plant %u: NOT found by %" PRIu64 " seeds (%" PRIu64 " crashed)\n", a->plant, a->count,
+           crashes);
+    return 1;
 }
 
 static void tell_again(const struct arguments *a, uint64_t seed)
@@ -144,26 +176,20 @@ int main(int argc, char **argv)
     struct arguments a = {.seed = 1, .count = 1};
     uint64_t found = 0;
     if (!read_arguments(argc, argv, &a))
-        return usage("what is that?");
+        return usage("invalid arguments");
     if (a.plants) {
         for (const struct cluster_plant *p = cluster_plants; p->rule; p++)
             printf("%u\t%s\t%s\n", p->number, p->rule, p->what);
         return 0;
     }
+    if (a.plant)
+        return find_plant(&a);
     for (uint64_t seed = a.seed; seed < a.seed + a.count; seed++) {
-        int rc = play_apart(&a, seed);
-        if (rc == 0)
+        if (play_apart(&a, seed) == HOLDS)
             continue;
         found++;
-        if (a.plant) {
-            printf("plant %u: found by seed %" PRIu64 "\n", a.plant, seed);
-            return 0;
-        }
         tell_again(&a, seed);
     }
-    if (a.plant)
-        printf("plant %u: NOT found by %" PRIu64 " seeds\n", a.plant, a.count);
-    else
-        printf("%" PRIu64 " histories, %" PRIu64 " of them break a rule\n", a.count, found);
-    return a.plant ? 1 : found > 0;
+    printf("%" PRIu64 " histories, %" PRIu64 " of them break a rule\n", a.count, found);
+    return found > 0;
 }
