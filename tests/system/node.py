@@ -17,6 +17,7 @@ import urllib.request
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 BINARY = os.environ.get("WRIT_BINARY") or os.path.join(ROOT, "build", "release", "writ")
 os.environ["WRIT_BINARY"] = BINARY
+CHECK_SPEED = "WRIT_CHECK_SPEED" in os.environ  # see tests/lib/speed.h
 
 
 class Node:
@@ -141,12 +142,25 @@ def is_free(port):
 
 
 STEMS = iter(random.sample(range(1100, 2000), 900))
+RESERVED = []
+
+
+def reserve(stem):
+    """Keeps other test processes from the stem until this one ends, by an abstract socket of that name."""
+    s = socket.socket(socket.AF_UNIX)
+    try:
+        s.bind(f"\0writ-test-ports-{stem}")
+    except OSError:
+        s.close()
+        return False
+    RESERVED.append(s)
+    return True
 
 
 def port_stem():
     """With 1, 2 or 3 behind it a free port, and another one each time. They lie below those of deploy/dev-cluster,
     whose nodes may be down just now."""
-    return next(stem for stem in STEMS if all(is_free(stem * 10 + n) for n in (1, 2, 3)))
+    return next(stem for stem in STEMS if reserve(stem) and all(is_free(stem * 10 + n) for n in (1, 2, 3)))
 
 
 def parse(data):
@@ -221,20 +235,19 @@ def side_by_side(path, names, jobs):
 
 def main(module, jobs=1):
     """Runs every function test_* of a test file, or those whose name has the argument in it (=NAME: is
-    it)."""
+    it). It is an error if there is none."""
     failed = 0
     asked = sys.argv[1] if len(sys.argv) > 1 else ""
     names = [n for n in vars(module) if n.startswith("test_")]
+    chosen = [n for n in names if (n == asked[1:] if asked.startswith("=") else asked in n)]
+    if not chosen:
+        sys.exit(f"{module.__file__}: no test matches {asked!r}; it has: {' '.join(names) or 'none'}")
     if jobs > 1 and not asked:
         sys.exit(1 if side_by_side(module.__file__, names, jobs) else 0)
-    for name, test in list(vars(module).items()):
-        if name not in names:
-            continue
-        if name != asked[1:] if asked.startswith("=") else asked not in name:
-            continue
+    for name in chosen:
         start = time.monotonic()
         try:
-            test()
+            getattr(module, name)()
             print(f"ok   {name} ({time.monotonic() - start:.1f} s)", flush=True)
         except Exception as e:  # every failure of a test is told, the others still run
             import traceback

@@ -104,7 +104,7 @@ def test_revoked() -> None:
             wait(lambda: all(a.last_allowed > a.last_refused for a in askers))
             began = revoke(c)
             answered = time.monotonic()
-            time.sleep(0.05)
+            wait(lambda answered=answered: all(a.last_refused > answered for a in askers))
             assert all(a.last_refused > a.last_allowed for a in askers), "somebody is still let in"
             late = max(a.last_allowed for a in askers)
             assert late <= answered, "who revokes is answered when every node refuses"
@@ -114,8 +114,9 @@ def test_revoked() -> None:
 
         c.call("kill", "3")
         revoke(c)
-        time.sleep(0.1)
-        assert all(a.last_refused > a.last_allowed for a in askers[:2])
+        answered = time.monotonic()
+        wait(lambda: all(a.last_refused > answered for a in askers[:2]))
+        assert all(a.last_allowed <= answered for a in askers[:2])
         c.call("start", "3", "--wait")
         back = Asker(c.status["nodes"][2]["kafka"])
         wait(lambda: back.last_refused > 0)

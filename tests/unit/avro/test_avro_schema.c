@@ -2,6 +2,8 @@
 #include "avro/avro.h"
 #include "avro/limits.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -292,7 +294,7 @@ static void default_bomb(void **state)
     bytes_add_str(&b, "}]}");
     double start = cpu_s();
     assert_int_not_equal(avro_compile(bytes_slice(&b), NULL, 0, &s, &p, NULL), 0);
-    assert_true(cpu_s() - start < 2);
+    assert_speed(cpu_s() - start < 2);
     bytes_free(&b);
 }
 
@@ -313,7 +315,7 @@ static void name_bomb(void **state)
     bytes_add_str(&b, "]}");
     double start = cpu_s();
     assert_int_equal(avro_compile(bytes_slice(&b), NULL, 0, &s, &p, NULL), ERR_LIMIT);
-    assert_true(cpu_s() - start < 2);
+    assert_speed(cpu_s() - start < 2);
     assert_string_equal(p.path, "/name");
     bytes_free(&b);
 }
@@ -340,7 +342,7 @@ static void union_mesh(void **state)
     struct avro_schema *s = compile(bytes_cstr(&b));
     double start = cpu_s();
     assert_false(avro_reads(s, s, &found));
-    assert_true(cpu_s() - start < 0.5);
+    assert_speed(cpu_s() - start < 0.5);
     assert_true(found.unknown);
     avro_free(s);
     bytes_free(&b);

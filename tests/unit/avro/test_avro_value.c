@@ -3,6 +3,8 @@
 #include "avro/limits.h"
 #include "base/codec.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -264,7 +266,7 @@ static void bombs(void **state)
         assert_true(hex_get(slice_str(cases[i].hex), value, sizeof value, &n));
         double start = cpu_s();
         assert_int_not_equal(avro_judge(s, slice_of(value, n), scratch, &p), SCHEMA_VALID);
-        assert_true(cpu_s() - start < 1);
+        assert_speed(cpu_s() - start < 1);
         assert_string_equal(p.rule, cases[i].rule);
         avro_free(s);
     }

@@ -1,6 +1,8 @@
 /* What REQUEST_APPLY and REQUEST_DELETE accept, refuse and tell. */
 #include "help.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -249,7 +251,7 @@ static void test_topics_beside_many_producers(void **state)
     bytes_add_str(&set, "]");
     world_must(&w, bytes_cstr(&set), true);
     double among = plan_topics(&w);
-    if (among > 5 * alone)
+    if (among > 5 * alone && speed_is_checked())
         fail_msg("%.3f s, and %.3f s without producers", among, alone);
     bytes_free(&set);
     world_close(&w);

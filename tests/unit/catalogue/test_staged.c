@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "catalogue/limits.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -284,7 +286,7 @@ static void test_pause(void **state)
     tell(&cutting);
     tell(&applying);
     printf("state: %zu bytes\n", catalogue_size_bytes(w.a));
-    assert_true(decide.worst < PAUSE_MS && cutting.worst < PAUSE_MS && applying.worst < PAUSE_MS);
+    assert_speed(decide.worst < PAUSE_MS && cutting.worst < PAUSE_MS && applying.worst < PAUSE_MS);
     result_free(&out);
     bytes_free(&entry);
     request_free(r);

@@ -3,6 +3,8 @@
 #include "cli/internal.h"
 #include "cli_help.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -521,7 +523,7 @@ static void test_frozen_server(void **state)
     assert_int_equal(setenv("WRIT_SERVER", list, 1), 0);
     int64_t from_ms = clock_monotonic_ms();
     help_expect("get teams", 0, "orders", "");
-    assert_in_range(clock_monotonic_ms() - from_ms, 0, 2 * CLI_CONNECT_TIMEOUT_MS - 1);
+    assert_speed(clock_monotonic_ms() - from_ms < 2 * CLI_CONNECT_TIMEOUT_MS);
     stop();
     help_expect("get teams", 3, "", "is its process stopped?");
     (void)close(fd);

@@ -2,6 +2,8 @@
  * stand here with ' for ". */
 #include "json/program.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -216,7 +218,7 @@ static void it_ends(void **state)
         assert_true(found.n > 0 || found.unknown);
         assert_true(json_program_takes(newer, newer, true, NULL));
         print_message("%d: %d ms, %zu conflicts\n", shape, (int)(cpu_ms() - start), found.n);
-        assert_true(cpu_ms() - start < 5000); /* mostly below one second */
+        assert_speed(cpu_ms() - start < 5000); /* mostly below one second */
         json_program_free(older);
         json_program_free(newer);
     }

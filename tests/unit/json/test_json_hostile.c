@@ -5,6 +5,8 @@
 #include "json/limits.h"
 #include "json/program.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -38,7 +40,7 @@ static const char *judge(struct slice schema, struct slice payload)
     struct json_scratch_run *scratch = json_scratch_new();
     double start = cpu_s();
     enum schema_verdict verdict = json_program_run(program, payload, scratch, &p, 1, NULL);
-    assert_true(cpu_s() - start < 2);
+    assert_speed(cpu_s() - start < 2);
     assert_true((verdict == SCHEMA_VALID) == (p.rule[0] == '\0'));
     json_program_free(program);
     json_scratch_free(scratch);

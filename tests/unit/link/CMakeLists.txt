@@ -7,7 +7,7 @@ writ_test(NAME link_messages SOURCES test_messages.c USES link base LABELS threa
 target_link_libraries(test_link_messages PRIVATE link_ring)
 writ_test(NAME link_calls SOURCES test_calls.c USES link base LABELS threads)
 target_link_libraries(test_link_calls PRIVATE link_ring)
-writ_test(NAME link_cut SOURCES test_cut.c USES link base LABELS slow)
+writ_test(NAME link_cut SOURCES test_cut.c USES link base LABELS soak) # it times real outages
 writ_test(NAME link_doors SOURCES test_doors.c USES link base LABELS slow)
 target_link_libraries(test_link_doors PRIVATE link_ring)
 writ_test(NAME link_churn SOURCES test_churn.c USES link base LABELS threads)

@@ -4,6 +4,8 @@
 
 #include "link/link.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -57,7 +59,7 @@ void ring_close(struct ring *r);
 /* Runs the loop until the condition holds; false after so many ms. */
 #define RING_UNTIL(r, ms, condition)                                                               \
     do {                                                                                           \
-        uint64_t ring_end_ = uv_hrtime() / 1000000 + (uint64_t)(ms);                               \
+        uint64_t ring_end_ = uv_hrtime() / 1000000 + speed_deadline_ms((uint64_t)(ms));            \
         while (!(condition)) {                                                                     \
             if (uv_hrtime() / 1000000 > ring_end_)                                                 \
                 fail_msg("not within %d ms: %s", (int)(ms), #condition);                           \

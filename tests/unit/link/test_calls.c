@@ -82,7 +82,8 @@ static void test_deadline(void **state)
     RING_UNTIL(&ring, 2000, done.calls == 1);
     assert_int_equal(done.code, ERR_UNAVAILABLE);
     assert_non_null(strstr(done.text, "150 ms"));
-    assert_in_range(done.at_ms - start, 140, 400); /* libuv's clock is coarse */
+    assert_true(done.at_ms - start >= 140); /* libuv's clock is coarse */
+    assert_speed(done.at_ms - start <= 400);
     link_answer(n->link, n->held[0], ERR_OK, SLICE_LIT("too late"));
     ring_rest(&ring, 100);
     assert_int_equal(done.calls, 1);
@@ -107,10 +108,12 @@ static void test_not_connected(void **state)
     assert_int_equal(unknown.calls, 0);
     RING_UNTIL(&ring, 2000, nobody.calls == 1);
     assert_int_equal(nobody.code, ERR_UNAVAILABLE);
-    assert_in_range(nobody.at_ms - start, 300, 800);
+    assert_true(nobody.at_ms - start >= 300);
+    assert_speed(nobody.at_ms - start <= 800);
+    assert_true(nobody.at_ms - start < 10000); /* the grace ended it, not the deadline */
     assert_int_equal(unknown.calls, 1);
     assert_int_equal(unknown.code, ERR_UNAVAILABLE);
-    assert_in_range(unknown.at_ms - start, 0, 100);
+    assert_speed(unknown.at_ms - start <= 100);
 
     ring_introduce(&ring, 0, 1);
     ring_introduce(&ring, 1, 0);

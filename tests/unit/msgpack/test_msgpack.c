@@ -2,6 +2,8 @@
 #include "base/codec.h"
 #include "schema/schema.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -223,7 +225,7 @@ static void bombs(void **state)
         assert_int_equal(schema_validate(s, bytes_slice(&value), scratch, NULL),
                          depth > 128 ? SCHEMA_MALFORMED : SCHEMA_VALID);
     }
-    assert_true(clock() - start < 5 * CLOCKS_PER_SEC);
+    assert_speed(clock() - start < 5 * CLOCKS_PER_SEC);
     bytes_free(&value);
     schema_scratch_free(scratch);
     schema_unref(s);

@@ -5,6 +5,8 @@
 #include "protobuf/protobuf.h"
 #include "protobuf/text.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -195,7 +197,7 @@ static void bomb(const char *before, const char *part, const char *after, size_t
     struct err err = {0};
     (void)proto_compile(bytes_slice(&text), NULL, 0, NULL, &m, NULL, &err);
     double seconds = (double)(clock() - from) / CLOCKS_PER_SEC;
-    if (seconds > 10) /* mostly 0.05; sanitizers and busy machines take longer */
+    if (seconds > 10 && speed_is_checked()) /* mostly 0.05 */
         fail_msg("%.20s... takes %.1f s", part, seconds);
     proto_free(m);
     bytes_free(&text);

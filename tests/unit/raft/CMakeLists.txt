@@ -11,7 +11,7 @@ target_link_libraries(raft_sim_main PRIVATE harness_raft)
 
 writ_test(NAME raft_node SOURCES test_node.c faulty.c USES raft)
 writ_test(NAME raft_cluster SOURCES test_cluster.c USES raft)
-writ_test(NAME raft_cluster_times SOURCES test_cluster.c USES raft LABELS slow)
+writ_test(NAME raft_cluster_times SOURCES test_cluster.c USES raft LABELS soak)
 target_compile_definitions(test_raft_cluster_times PRIVATE RAFT_CLUSTER_TIMES)
 writ_test(NAME raft_guard SOURCES test_guard.c lens.c USES raft)
 target_link_libraries(test_raft_guard PRIVATE harness_raft)

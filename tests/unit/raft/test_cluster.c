@@ -4,6 +4,8 @@
 
 #include "raft/wire.h"
 
+#include "../../lib/speed.h"
+
 enum { NODES = 5 };
 
 static const char *const address[NODES] = {"1@a:1", "2@b:1", "3@c:1", "4@d:1", "5@e:1"};
@@ -175,7 +177,7 @@ static void cluster_free(struct cluster *c)
 
 static struct world *cluster_leader(struct cluster *c, int without)
 {
-    uint64_t limit = uv_hrtime() + UINT64_C(10000000000);
+    uint64_t limit = uv_hrtime() + speed_deadline_ms(10000) * 1000000;
 
     while (uv_hrtime() < limit) {
         for (int i = 0; i < NODES; i++)
@@ -204,7 +206,7 @@ static void cluster_propose(struct cluster *c, struct world *leader, int n)
 
 static void cluster_until_equal(struct cluster *c)
 {
-    uint64_t limit = uv_hrtime() + UINT64_C(10000000000);
+    uint64_t limit = uv_hrtime() + speed_deadline_ms(10000) * 1000000;
 
     for (;;) {
         const struct bytes *some = NULL;
@@ -246,7 +248,7 @@ static void on_changed(void *arg, enum raft_node_outcome outcome, const char *te
 
 static enum raft_node_outcome cluster_await_change(struct cluster *c)
 {
-    uint64_t limit = uv_hrtime() + UINT64_C(10000000000);
+    uint64_t limit = uv_hrtime() + speed_deadline_ms(10000) * 1000000;
 
     while (c->changed == 0) {
         assert_true(uv_hrtime() < limit);
@@ -344,7 +346,7 @@ static void test_dormant_node_is_added(void **state)
     assert_int_equal(raft_node_role(fresh->node), RAFT_NODE_VOTER);
     assert_int_equal(fresh->restored, 1);
     assert_true(find_member(leader, 4)->match_index > 100);
-    assert_true(find_member(leader, 4)->contact_age_ms < 300);
+    assert_speed(find_member(leader, 4)->contact_age_ms < 300);
     cluster_until_equal(c);
 
     uint64_t gone = leader == &c->member[0].world ? 2 : 1;
@@ -479,7 +481,8 @@ static void test_a_hint_saves_the_wait(void **state)
                           id % 3 + 1); /* nor this its leader */
     assert_true(raft_node_ready(leader->node));
     /* The best of some: the machine may be busy. */
-    for (int round = 0; round < 3 || (round < 40 && least >= QUICK_NS); round++) {
+    for (int round = 0; round < 3 || (speed_is_checked() && round < 40 && least >= QUICK_NS);
+         round++) {
         uint64_t t0 = uv_hrtime();
 
         c->cut[lost] = true;
@@ -496,7 +499,7 @@ static void test_a_hint_saves_the_wait(void **state)
         id = (uint64_t)lost + 1;
     }
     print_message("told that the leader has ended: the next after %.0f ms\n", (double)least / 1e6);
-    assert_true(least < QUICK_NS);
+    assert_speed(least < QUICK_NS);
     cluster_free(c);
 }
 
@@ -565,8 +568,8 @@ static void test_times(void **state)
         snprintf(command, sizeof command, "rm -rf %s/[0-9]", home->folder);
         assert_int_equal(system(command), 0);
     }
-    assert_true(told("three fresh nodes to a ready leader", start_ms, STARTS) < 1200);
-    assert_true(told("silent leader to the next", failover_ms, FAILOVERS) < 1000);
+    assert_speed(told("three fresh nodes to a ready leader", start_ms, STARTS) < 1200);
+    assert_speed(told("silent leader to the next", failover_ms, FAILOVERS) < 1000);
 }
 #endif
 

@@ -345,7 +345,7 @@ static uint64_t snapshots_of(struct world *w)
 
 static void until_snapshots(struct world *w, uint64_t n)
 {
-    uint64_t limit = uv_hrtime() + UINT64_C(5000000000);
+    uint64_t limit = uv_hrtime() + speed_deadline_ms(5000) * 1000000;
 
     while (snapshots_of(w) < n) {
         assert_true(uv_hrtime() < limit);

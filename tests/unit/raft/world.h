@@ -6,6 +6,8 @@
 
 #include "base/mem.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -106,7 +108,7 @@ static inline void start(struct world *w, const struct raft_node_config *c)
 
 static inline void until_ready(struct world *w)
 {
-    uint64_t limit = uv_hrtime() + UINT64_C(5000000000);
+    uint64_t limit = uv_hrtime() + speed_deadline_ms(5000) * 1000000;
 
     while (!raft_node_ready(w->node)) {
         assert_true(uv_hrtime() < limit);

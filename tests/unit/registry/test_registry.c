@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "catalogue/subject.h"
 
+#include "../../lib/speed.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -542,7 +544,7 @@ static void test_costs(void **state)
     }
     begin = clock();
     expect(*state, "POST /subjects/m", bytes_cstr(&body), 404, "40403");
-    assert_true(clock() - begin < 60 * once);
+    assert_speed(clock() - begin < 60 * once);
     bytes_clear(&body);
     bytes_add_str(&body,
                   "{\"schema\":\"\\\"int\\\"\",\"ruleSet\":{\"domainRules\":[{\"name\":\"a\"}");

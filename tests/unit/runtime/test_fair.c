@@ -7,6 +7,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
+#include "../../lib/speed.h"
+
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -376,7 +378,8 @@ static void test_joins_beside_records(void **state)
         took_ns += round_ns;
         joins += w.served[0] - before;
     }
-    assert_in_range(joins, 2, took_ns / MS / (FAIR_RARE_REST_TIMES + 1) + 2 + breaks);
+    assert_true(joins >= 2);
+    assert_speed((uint64_t)joins <= took_ns / MS / (FAIR_RARE_REST_TIMES + 1) + 2 + breaks);
     SPIN_UNTIL(&w, w.served[0] == sent && w.served[2] == rounds);
     assert_int_equal(w.served[0], sent);
     assert_int_equal(w.served[2], rounds);
@@ -405,7 +408,7 @@ static void test_joins_wake_the_loop(void **state)
         uint64_t took_ms = (thread_clock_ns() - began_ns) / MS;
         best_ms = took_ms < best_ms ? took_ms : best_ms;
     }
-    assert_in_range(best_ms, 0, 900); /* the sweep comes after 1,000 */
+    assert_speed(best_ms <= 900); /* the sweep comes after 1,000 */
     tear_down(&w);
 }
 

@@ -2,6 +2,8 @@
  * changed addresses, time limits, and what clients must not take from nodes. */
 #include "pair.h"
 
+#include "../../lib/speed.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -164,7 +166,7 @@ static void test_connect_time_limit(void **state)
     SPIN_UNTIL(&w, w.a.peer_closed, PAIR_WAIT_MS);
     assert_int_equal(w.a.peer_closed, 1);
     assert_true(uv_now(&w.loop) - began >= PEER_CONNECT_MS - 100);
-    assert_true(uv_now(&w.loop) - began < PEER_CONNECT_MS + 1000);
+    assert_speed(uv_now(&w.loop) - began < PEER_CONNECT_MS + 1000);
     for (int i = 0; i < 4; i++)
         close(filler[i]);
     close(full);

@@ -5,6 +5,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 
+#include "../../lib/speed.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -242,7 +244,7 @@ static void test_half_a_handshake_is_ended(void **state)
     SPIN_UNTIL(&w, closed_by_other(silent), PAIR_WAIT_MS);
     assert_true(closed_by_other(silent) && closed_by_other(slow));
     assert_true(uv_now(&w.loop) - began >= NET_PROOF_MS - 10);
-    assert_true(uv_now(&w.loop) - began < NET_PROOF_MS + 1500);
+    assert_speed(uv_now(&w.loop) - began < NET_PROOF_MS + 1500);
     assert_int_equal(w.b.opened, 0);
     assert_int_equal(net_stats(w.b.net)->handshakes_failed, 2);
     assert_int_equal(refusals, 1); /* one line, not two */

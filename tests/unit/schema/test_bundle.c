@@ -1,6 +1,8 @@
 /* What a schema refers to comes into its text, and the text compiles alone. */
 #include "schema/bundle.h"
 
+#include "../../lib/speed.h"
+
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -149,7 +151,7 @@ static void test_many_names(void **state)
     clock_t from = clock();
     assert_true(schema_bundle(SCHEMA_AVRO, bytes_slice(&text), &ref, 1, &out));
     double seconds = (double)(clock() - from) / CLOCKS_PER_SEC;
-    if (seconds > 3) /* mostly 0.05 */
+    if (seconds > 3 && speed_is_checked()) /* mostly 0.05 */
         fail_msg("takes %.1f s", seconds);
     bytes_free(&large);
     bytes_free(&text);
