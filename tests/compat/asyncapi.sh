@@ -6,8 +6,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-npm install --silent --no-audit --no-fund --ignore-scripts @asyncapi/parser@3 @asyncapi/avro-schema-parser@3 \
-    @asyncapi/protobuf-schema-parser@3 >/dev/null
+npm install --silent --no-audit --no-fund --ignore-scripts @asyncapi/parser@3.6.6 @asyncapi/avro-schema-parser@3.1.0 \
+    @asyncapi/protobuf-schema-parser@3.6.0 >/dev/null
 mkdir made
 /usr/bin/python3 "$here/catalogues.py" made
 node "$here/asyncapi.mjs" made/*

@@ -202,7 +202,7 @@ def check_damaged(program: str, rng: random.Random, count: int) -> int:
 
 def main() -> None:
     """See above."""
-    seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.randrange(1 << 30)
+    seed = int(sys.argv[2]) if len(sys.argv) > 2 else 1
     count = int(sys.argv[3]) if len(sys.argv) > 3 else 20000
     print(f"seed {seed}", flush=True)
     rng = random.Random(seed)

@@ -10,5 +10,5 @@ cd "$work"
 npm install --silent --no-audit --no-fund --no-save @redocly/cli@2.77.0 >/dev/null
 npx redocly lint --format=stylish openapi.json 2>&1 | tee lint.txt
 grep -q 'Your API description is valid' lint.txt
-! grep -q 'You have [0-9]* warning' lint.txt
+if grep -q 'You have [0-9]* warning' lint.txt; then exit 1; fi
 echo "1 passed, 0 failed"

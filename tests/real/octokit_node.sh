@@ -8,7 +8,7 @@ work=${2:-$(mktemp -d)}
 mkdir -p "$work"
 if [ ! -d "$work/node_modules/ajv" ]; then
     (cd "$work" && npm install --silent --no-audit --no-fund --no-save --prefix "$work" \
-        ajv@8 @octokit/webhooks-schemas@7.6.1 @octokit/webhooks-examples@7.6.1)
+        ajv@8.20.0 @octokit/webhooks-schemas@7.6.1 @octokit/webhooks-examples@7.6.1)
 fi
 python3 "$here/octokit_extract.py" "$work/node_modules" "$work/events"
 NODE_PATH="$work/node_modules" node "$here/ajv_judge.js" "$work/events" >"$work/verdicts"

@@ -10,7 +10,7 @@ work=${2:-$(mktemp -d)}
 mkdir -p "$work"
 if [ ! -d "$work/node_modules/ajv-formats" ]; then
     (cd "$work" && npm install --silent --no-audit --no-fund --no-save --prefix "$work" \
-        ajv@8 ajv-formats@3 @octokit/webhooks-schemas@7.6.1 @octokit/webhooks-examples@7.6.1)
+        ajv@8.20.0 ajv-formats@3.0.1 @octokit/webhooks-schemas@7.6.1 @octokit/webhooks-examples@7.6.1)
 fi
 python3 "$here/octokit_extract.py" "$work/node_modules" "$work/events"
 NODE_PATH="$work/node_modules" node "$here/octokit_verdicts.js" \

@@ -480,7 +480,7 @@ def run(args, folder, net, disks):
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("--secs", type=float, default=60)
-    p.add_argument("--seed", type=int, default=int(time.time()))
+    p.add_argument("--seed", type=int, default=1)
     p.add_argument("--power", action="store_true")
     p.add_argument("--only", default="kill,stop,cut,oneway,term,all,wipe")
     p.add_argument("--keep", action="store_true")

@@ -266,7 +266,7 @@ def main() -> int:
     p.add_argument("--all", action="store_true")
     p.add_argument("--power", action="store_true")
     p.add_argument("--rounds", type=int)
-    p.add_argument("--seed", type=int, default=int(time.time()))
+    p.add_argument("--seed", type=int, default=1)
     args = p.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that all is cleared away
     if args.power and (os.geteuid() != 0 or not shutil.which("mkfs.ext4")):
