@@ -14,6 +14,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(WRIT_SANITIZE "" CACHE STRING "Sanitizers for the whole build, as in -fsanitize=")
 option(WRIT_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
+option(WRIT_FUZZ_COVERAGE "Instrument for fuzzing; without it the targets only replay inputs" ON)
 
 find_package(PkgConfig REQUIRED)
 # deploy/fetch-libraft has brought it where the system's is another version.
@@ -36,7 +37,7 @@ if(WRIT_SANITIZE)
   add_compile_options(-fsanitize=${WRIT_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${WRIT_SANITIZE})
 endif()
-if(WRIT_FUZZ)
+if(WRIT_FUZZ AND WRIT_FUZZ_COVERAGE)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 

@@ -31,10 +31,10 @@ add_test(NAME json_suite_2020_12
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jsonschema_2020_12.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(json_suite_2020_12 PROPERTIES TIMEOUT 300 LABELS "ci")
 
-# A refusal as a client with record_errors shows it. Needs npm: .ci/run.
+# A refusal as a client with record_errors shows it. Needs npm: .ci/soak.
 add_test(NAME record_errors
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/record_errors.sh ${CMAKE_BINARY_DIR} $<TARGET_FILE:writ>)
-set_tests_properties(record_errors PROPERTIES TIMEOUT 900 LABELS "ci"
+set_tests_properties(record_errors PROPERTIES TIMEOUT 900 LABELS soak
                      FIXTURES_REQUIRED clients_packages)
 
 # Avro beside fastavro and Apache's package. Needs PyPI: .ci/run.
@@ -50,7 +50,8 @@ add_test(NAME protobuf_values
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_values.sh ${CMAKE_BINARY_DIR})
 add_test(NAME protobuf_standard
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_standard.sh ${CMAKE_BINARY_DIR})
-set_tests_properties(protobuf_values protobuf_standard PROPERTIES TIMEOUT 600 LABELS "ci")
+set_tests_properties(protobuf_values PROPERTIES TIMEOUT 600 LABELS "ci")
+set_tests_properties(protobuf_standard PROPERTIES TIMEOUT 600 LABELS soak)
 
 # Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.
 add_executable(json_changes json_changes.c)

@@ -1,4 +1,4 @@
-# Sourced by the tests of packages, inside their namespaces.
+# Sourced by the tests of packages.
 # shellcheck shell=bash
 fail() { echo "FAIL: $*" >&2; exit 1; }
 
@@ -17,15 +17,38 @@ machine_folder() {
     mount -t tmpfs tmpfs "$2"
     mkdir "$2/new" "$2/work" "$2/root"
     mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/new,workdir=$2/work" "$2/root"
-    mount -t proc proc "$2/root/proc"
-    mount -t tmpfs -o mode=755 tmpfs "$2/root/dev"
+    mount_system "$2/root"
+}
+
+# mount_system ROOT: /proc and /dev.
+mount_system() {
+    mount -t proc proc "$1/proc"
+    mount -t tmpfs -o mode=755 tmpfs "$1/dev"
     for device in null zero full random urandom tty; do
-        touch "$2/root/dev/$device"
-        mount --bind "/dev/$device" "$2/root/dev/$device"
+        touch "$1/dev/$device"
+        mount --bind "/dev/$device" "$1/dev/$device"
     done
-    mkdir "$2/root/dev/shm" "$2/root/dev/pts"
-    mount -t devpts -o newinstance,ptmxmode=0666 devpts "$2/root/dev/pts"
-    ln -s pts/ptmx "$2/root/dev/ptmx"
-    ln -s /proc/self/fd "$2/root/dev/fd"
-    ln -s fd/0 "$2/root/dev/stdin"
+    mkdir "$1/dev/shm" "$1/dev/pts"
+    mount -t devpts -o newinstance,ptmxmode=0666 devpts "$1/dev/pts"
+    ln -s pts/ptmx "$1/dev/ptmx"
+    ln -s /proc/self/fd "$1/dev/fd"
+    ln -s fd/0 "$1/dev/stdin"
+}
+
+# make_root SUITE NAME PACKAGES: in $roots/NAME, a minimal Debian with these packages besides. It is kept.
+roots=${XDG_CACHE_HOME:-$HOME/.cache}/writ/roots
+make_root() {
+    [ ! -e "$roots/$2/.whole" ] || return 0
+    echo "== debootstrap $1"
+    rm -rf "${roots:?}/$2"
+    mkdir -p "$roots/$2"
+    # In memory first: dpkg syncs each file.
+    # shellcheck disable=SC2016 # for the inner shell
+    timeout 900 unshare --mount sh -ec 'mount -t tmpfs -o mode=755 tmpfs /mnt
+        debootstrap --variant=minbase ${3:+--include=$3} "$1" /mnt/root ||
+            { tail -n 5 /mnt/root/debootstrap/debootstrap.log; exit 1; }
+        rm -f /mnt/root/var/cache/apt/archives/*.deb
+        cp -a /mnt/root/. "$2"' sh "$1" "$roots/$2" "$3" >"$roots/$2.log" 2>&1 ||
+        { tail -n 8 "$roots/$2.log"; exit 1; }
+    touch "$roots/$2/.whole"
 }

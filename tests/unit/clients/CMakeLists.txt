@@ -44,12 +44,12 @@ if(WRIT_GO)
                        ENVIRONMENT "GOFLAGS=-buildvcs=false;GOPROXY=off;GOTOOLCHAIN=local")
 endif()
 
-# Needs crates.io: .ci/run.
+# Needs crates.io: .ci/soak.
 find_program(WRIT_CARGO NAMES cargo)
 if(WRIT_CARGO)
   add_test(NAME clients_rust COMMAND ${WRIT_CARGO} run --locked --target-dir ${CMAKE_CURRENT_BINARY_DIR}/rust
            -- ${clients} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/rust)
-  set_tests_properties(clients_rust PROPERTIES TIMEOUT 600 LABELS "ci")
+  set_tests_properties(clients_rust PROPERTIES TIMEOUT 600 LABELS soak)
 endif()
 
 # Needs npm: .ci/run.

@@ -1,0 +1,38 @@
+# Sourced by .ci/run and .ci/soak: runs named steps, keeps their logs and reports their times.
+# shellcheck shell=bash
+passed=0 failed=0 summary=""
+export PIP_CONSTRAINT=$PWD/tests/pins/python.txt
+
+step() { # step NAME SECONDS COMMAND...: a step that fails or exceeds its time does not stop the others
+    local name=$1 limit=$2 log=${logs:?}/$1.log status word=ok from=$SECONDS
+    shift 2
+    mkdir -p "$logs"
+    echo "== $name"
+    timeout -k 30 "$limit" "$@" >"$log" 2>&1 </dev/null
+    status=$?
+    if [ $status = 0 ]; then
+        passed=$((passed + 1))
+    elif [ $status = 77 ]; then
+        word=skip
+    else
+        failed=$((failed + 1)) word=FAIL
+        grep -E 'FAIL|Error|error|assert|\*\*\*|(again|repeat) with' "$log" | head -n 60 | cut -c1-300
+    fi
+    tail -n 15 "$log" | cut -c1-300
+    [ $status != 124 ] || echo "$name exceeded its limit of $limit s"
+    [ $word != FAIL ] || echo "$name exited with status $status; log: $log; repeat with: ${*@Q}"
+    note "$word" "$name" "$((SECONDS - from)) s"
+}
+
+note() { # note RESULT NAME TIME: a line of the summary
+    local line
+    printf -v line '%-4s %-22s %8s\n' "$@"
+    summary+=$line
+    printf %s "$line"
+}
+
+finish() {
+    printf '\n== summary\n%s     %-22s %8s\n' "$summary" total "$SECONDS s"
+    echo "$passed passed, $failed failed"
+    [ $failed = 0 ]
+}

@@ -1,0 +1,84 @@
+"""test_runners.py CLUSTER_SIM: the scripts that run tests fail when nothing was tested."""
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import reach
+
+ROOT = Path(__file__).resolve().parents[2]
+SIMULATOR = sys.argv.pop(1)
+
+
+def status(*command):
+    return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode
+
+
+class Runners(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name, text):
+        path = self.directory / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755 if text.startswith("#!") else 0o644)
+        return path
+
+    def test_a_name_that_matches_no_system_test(self):
+        script = self.write("cases.py", f"import sys\nsys.path.insert(0, '{ROOT}/tests/system')\nimport node\n"
+                                        "def test_one(): pass\nnode.main(sys.modules[__name__])\n")
+        got = [status(sys.executable, "-B", script, name) for name in ("one", "=test_one", "two", "=test_on")]
+        self.assertEqual(got, [0, 0, 1, 1])
+
+    def test_plants_need_a_report(self):
+        def simulator(answer):
+            return self.write("sim", f"#!/bin/sh\n[ $1 != --plants ] || exec printf '1\\trule\\tbug\\n'\n{answer}\n")
+        plants = ROOT / "tests/harness/cluster_plants.sh"
+        self.assertEqual(status(plants, simulator("echo 'plant 1: found by seed 1'"), "1"), 0)
+        for answer in ("exit 0", "exit 1", "kill -SEGV $$"):
+            self.assertEqual(status(plants, simulator(answer), "1"), 1, answer)
+        for program in ("/bin/false", "/bin/true"):
+            self.assertEqual(status(plants, program, "1"), 1, program)
+
+    def test_a_crash_finds_no_plant(self):
+        """With 2 MB of heap every history runs out of memory."""
+        done = subprocess.run(["sh", "-c", f"ulimit -c 0; ulimit -d 2000; exec {SIMULATOR} --plant 1 --quiet"],
+                              capture_output=True, text=True, check=False)
+        if "Sanitizer" in done.stderr:
+            self.skipTest("a sanitizer needs more memory than the limit")
+        self.assertEqual((done.returncode, done.stdout), (1, "plant 1: NOT found by 1 seeds (1 crashed)\n"))
+
+    def test_simulator_rejects_an_empty_run(self):
+        self.assertEqual([status(SIMULATOR, "--count", "0"), status(SIMULATOR, "--plant", "9999")], [2, 2])
+
+    def test_an_empty_selection_fails(self):
+        self.write("CTestTestfile.cmake", "add_test(one true)\n")
+        suite = ROOT / "tests/suite"
+        self.assertEqual(status(suite, "quick", self.directory), 0)
+        self.assertNotEqual(status(suite, "quick", self.directory, "-R", "two"), 0)
+
+    def test_a_fuzzer_that_runs_nothing_fails(self):
+        self.write("corpus/input", "x")
+        self.write("fuzzers.txt", f"silent /bin/true {self.directory}/corpus\n")
+        self.assertEqual(status(ROOT / "tests/fuzz/run", "--replay", self.directory), 1)
+
+    def test_reach_finds_what_never_runs(self):
+        root = self.directory
+        for name in (*reach.ENTRY_POINTS, "tests/run"):
+            self.write(name, "# tests/forgotten.sh\n")
+        cases = self.write("tests/system/cases.py", "def test_listed(): pass\ndef test_forgotten(): pass\nif 1:\n    main()\n")
+        self.write("tests/forgotten.sh", "")
+        self.write("tests/unit/test_forgotten.c", "")
+        tests = {"listed": ["python3", str(cases), "=test_listed"]}
+        self.assertEqual(list(reach.check_cases(root, tests)), ["cases.py: test_forgotten never runs"])
+        self.assertEqual(list(reach.check_scripts(root, tests)), ["tests/forgotten.sh never runs"])
+        self.assertEqual(len(list(reach.check_programs(root, tests, {}))), 1)
+        found = list(reach.check_suites(root, tests, {"quick": {}}))
+        self.assertIn("listed is in 0 suites", found)
+        self.assertIn(".ci/soak does not run the suite soak", found)
+
+
+if __name__ == "__main__":
+    unittest.main()

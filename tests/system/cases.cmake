@@ -1,0 +1,60 @@
+# Each function test_CASE of a file FILE.py here is the test system_FILE.CASE. Nothing is listed: a new
+# case runs in tests/run unless one of these patterns gives it another place.
+set(slow_cases # too long for tests/run
+    "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
+set(quick_cases # exceptions to the above
+    "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"
+    "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
+set(release_cases # need the programs of earlier releases
+    "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
+set(confluent_cases # need confluent-kafka from PyPI
+    "^new_groups[.]" "^pages_application[.]")
+set(own_runner backup_s3) # files that a script of the same name runs as a whole
+
+function(matches_any result text)
+  list(JOIN ARGN "|" pattern)
+  if(text MATCHES "${pattern}")
+    set(${result} TRUE PARENT_SCOPE)
+  else()
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+
+function(add_case file case)
+  foreach(kind slow quick release confluent)
+    matches_any(${kind} ${file}.${case} ${${kind}_cases})
+  endforeach()
+  set(name system_${file}.${case})
+  set(command ${WRIT_PYTHON})
+  if(confluent)
+    set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 && exec $0/venv/bin/python $2 $3"
+                ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
+  endif()
+  add_test(NAME ${name} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =test_${case})
+  set(labels system)
+  if(release OR confluent)
+    list(APPEND labels ci)
+  elseif(slow AND NOT quick)
+    list(APPEND labels slow)
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 ENVIRONMENT "${environment}" COST 20)
+  if(release)
+    set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED releases)
+  endif()
+endfunction()
+
+file(GLOB scripts CONFIGURE_DEPENDS *.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scripts})
+set(files_with_cases "")
+foreach(script IN LISTS scripts)
+  get_filename_component(file ${script} NAME_WE)
+  file(READ ${script} text)
+  string(REGEX MATCHALL "\ndef test_[A-Za-z0-9_]+" definitions "${text}")
+  if(definitions AND NOT file IN_LIST own_runner)
+    list(APPEND files_with_cases ${file})
+    foreach(definition IN LISTS definitions)
+      string(REPLACE "\ndef test_" "" case "${definition}")
+      add_case(${file} ${case})
+    endforeach()
+  endif()
+endforeach()
