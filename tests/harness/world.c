@@ -386,9 +386,10 @@ int world_start(struct world *w, struct err *err)
         .tokens = w->options.tokens,
     };
     struct store_config store = store_config_default();
-    store.journal_file_bytes = 256 << 10;
-    store.journal_total_bytes = 2 << 20;
-    store.group_max_bytes = 64 << 10;
+    uint64_t scale = w->options.large_journal ? 16 : 1;
+    store.journal_file_bytes = scale * (256 << 10);
+    store.journal_total_bytes = scale * (2 << 20);
+    store.group_max_bytes = scale * (64 << 10);
     store.segment_bytes = w->options.segment_bytes ? w->options.segment_bytes : 256 << 10;
     store.seed = world_random(w, 0);
     assert_null(w->broker);

@@ -25,7 +25,7 @@ static size_t proposals, carried;
 static struct {
     int times;
     enum err_code code;
-    char reason[48];
+    char reason[48], message[256];
 } answer[ANSWERS_MAX];
 
 /* ---- the stage ---- */
@@ -96,6 +96,7 @@ static void carry_one(struct member_effect *e)
         answer[i].times++;
         answer[i].code = e->result->code;
         snprintf(answer[i].reason, sizeof answer[i].reason, "%s", e->result->reason);
+        snprintf(answer[i].message, sizeof answer[i].message, "%s", e->result->message);
         break;
     case MEMBER_DO_REGISTERED:
         step(&(struct member_event){.kind = MEMBER_ON_RUNS});
@@ -321,6 +322,20 @@ static void test_a_call_comes_back_to_the_next_controller(void **state)
     is_answered(1, ERR_OK, "");
 }
 
+/* A controller of an older release cannot read the request to raise the cluster level. */
+static void test_an_older_controller_is_named(void **state)
+{
+    (void)state;
+    leads(false);
+    now.raft.leader_id = 72;
+    now.raft.leader = 2;
+    ask(request_new(REQUEST_LEVEL), 1);
+    assert_true(call);
+    happens(&(struct member_event){.kind = MEMBER_ON_RETURN, .id = call, .code = ERR_INVALID});
+    is_answered(1, ERR_CONFLICT, "nodes.older");
+    assert_non_null(strstr(answer[1].message, "node 2"));
+}
+
 /* A change in parts has no end, and Raft takes nothing: it is asked again later, not at once. */
 static void test_parts_that_cannot_be_dropped_yet(void **state)
 {
@@ -466,6 +481,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_repeated_request_waits_as_the_first_one, close_stage),
         cmocka_unit_test_setup_teardown(test_a_call_comes_back_to_the_next_controller, open_stage,
                                         close_stage),
+        cmocka_unit_test_setup_teardown(test_an_older_controller_is_named, open_stage, close_stage),
         cmocka_unit_test_setup_teardown(test_parts_that_cannot_be_dropped_yet, open_stage,
                                         close_stage),
         cmocka_unit_test_teardown(test_a_cluster_that_cannot_be_made_yet, close_stage),

@@ -1,6 +1,7 @@
 /* The coordinator alone, for what a broker's tests cannot bring about: stale leaders, a log that
  * stores nothing, epochs that run out. */
 #include "txn/coordinator.h"
+#include "txn/limits.h"
 
 #include "wire/error.h"
 
@@ -159,6 +160,37 @@ static void test_a_replaced_one_fences_nobody(void **state)
     finish(&p);
 }
 
+static void test_a_replaced_one_fences_nobody_at_init_or_end(void **state)
+{
+    struct play p;
+    struct txn_init again = {.timeout_ms = 1000, .unused_id = -1};
+    (void)state;
+    begin(&p);
+    p.call.epoch++;
+    for (int round = 0; round < 2; round++, p.call.now.now_ms += TXN_CONFIRMED_MS) {
+        assert_int_equal(txn_init(p.c, &p.call, &again), TXN_WAIT);
+        assert_int_equal(txn_end(p.c, &p.call, true), TXN_WAIT);
+        store(&p);
+        assert_int_equal(txn_init(p.c, &p.call, &again), WIRE_E_PRODUCER_FENCED);
+        assert_int_equal(txn_end(p.c, &p.call, true), WIRE_E_PRODUCER_FENCED);
+    }
+    finish(&p);
+}
+
+static void test_requests_in_doubt_are_bounded_and_woken_on_resignation(void **state)
+{
+    struct play p;
+    (void)state;
+    begin(&p);
+    p.call.epoch++;
+    for (p.call.request = 1; p.call.request <= TXN_DOUBTERS_MAX; p.call.request++)
+        assert_int_equal(add(&p), TXN_WAIT);
+    assert_int_equal(add(&p), WIRE_E_COORDINATOR_NOT_AVAILABLE);
+    txn_coordinator_free(p.c);
+    assert_int_equal(p.out.woken_n, TXN_DOUBTERS_MAX);
+    txn_out_free(&p.out);
+}
+
 static void test_epochs_run_out(void **state)
 {
     struct play p;
@@ -200,6 +232,8 @@ int main(void)
         cmocka_unit_test(test_the_next_begins_when_the_marker_is_appended),
         cmocka_unit_test(test_a_partition_that_is_away_holds_up_no_other),
         cmocka_unit_test(test_a_replaced_one_fences_nobody),
+        cmocka_unit_test(test_a_replaced_one_fences_nobody_at_init_or_end),
+        cmocka_unit_test(test_requests_in_doubt_are_bounded_and_woken_on_resignation),
         cmocka_unit_test(test_epochs_run_out),
         cmocka_unit_test(test_a_deleted_topic_holds_nothing_up_and_ids_expire),
     };

@@ -239,6 +239,38 @@ static void test_a_note_keeps_who_is_asked_for(void **state)
     bytes_free(&note);
 }
 
+/* First the older producers lose all but their last batch, then the oldest are left out. */
+static void test_a_note_keeps_to_its_budget(void **state)
+{
+    (void)state;
+    static const struct {
+        size_t bytes, producers;
+    } budgets[] = {{6000, 100}, {2300, 52}};
+    struct txn_producers *t = table(0);
+    for (int32_t i = 0; i < 500; i++) {
+        txn_record(t, &(struct txn_batch){i / 5, 0, i % 5, 1}, i, -1, 0);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct bytes note = {0};
+        struct txn_producers *loaded = table(0);
+        txn_encode_keeping(t, NULL, NULL, budgets[i].bytes, &note);
+        assert_in_range(note.n, 1, budgets[i].bytes);
+        assert_int_equal(txn_decode(loaded, bytes_slice(&note), 0, NULL), 0);
+        assert_int_equal(txn_producers_count(loaded), budgets[i].producers);
+        for (int64_t pid = 100 - (int64_t)budgets[i].producers; pid < 100; pid++) {
+            assert_int_equal(txn_check(loaded, &(struct txn_batch){pid, 0, 4, 1}, 0, NULL),
+                             TXN_DUPLICATE);
+        }
+        if (i == 0) {
+            assert_int_equal(txn_check(loaded, &(struct txn_batch){99, 0, 0, 1}, 0, NULL),
+                             TXN_DUPLICATE);
+        }
+        txn_producers_free(loaded);
+        bytes_free(&note);
+    }
+    txn_producers_free(t);
+}
+
 static void test_malformed_note(void **state)
 {
     (void)state;
@@ -498,6 +530,7 @@ int main(void)
         cmocka_unit_test(test_expiry_and_bound),
         cmocka_unit_test(test_producers_that_come_once),
         cmocka_unit_test(test_a_note_keeps_who_is_asked_for),
+        cmocka_unit_test(test_a_note_keeps_to_its_budget),
         cmocka_unit_test(test_malformed_note),
         cmocka_unit_test(test_random_against_model),
         cmocka_unit_test(test_truncation),
