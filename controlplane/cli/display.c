@@ -97,3 +97,36 @@ void display_wrap(FILE *out, struct slice text, size_t indent, size_t width)
         pad = (int)indent;
     } while (text.n > 0);
 }
+
+void display_size(double size_bytes, struct bytes *out)
+{
+    static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+    size_t unit = 0;
+    for (; size_bytes >= 1023.95 && unit + 1 < sizeof units / sizeof units[0]; unit++)
+        size_bytes /= 1024;
+    bytes_printf(out, "%.*f %s", unit > 0, size_bytes, units[unit]);
+}
+
+void display_duration(double ms, struct bytes *out)
+{
+    static const struct {
+        long long seconds;
+        char name;
+    } units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
+    long long whole = ms < 1e18 ? (long long)ms : 1000000000000000000LL, s = whole / 1000;
+    size_t i = 0;
+    if (whole > 0 && whole < 1000) {
+        bytes_printf(out, "%lldms", whole);
+        return;
+    }
+    if (s < 10 && whole % 1000 >= 100) {
+        bytes_printf(out, "%lld.%llds", s, whole % 1000 / 100);
+        return;
+    }
+    while (units[i].seconds > 1 && s < units[i].seconds)
+        i++;
+    bytes_printf(out, "%lld%c", s / units[i].seconds, units[i].name);
+    long long rest = units[i].seconds > 1 ? s % units[i].seconds / units[i + 1].seconds : 0;
+    if (rest > 0)
+        bytes_printf(out, " %lld%c", rest, units[i + 1].name);
+}

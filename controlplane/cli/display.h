@@ -17,5 +17,8 @@ size_t display_width(struct slice text);
 struct slice display_line(struct slice *rest, size_t width);
 /* Prints wrapped text and a newline. The cursor is at column `indent`, where all lines start. */
 void display_wrap(FILE *out, struct slice text, size_t indent, size_t width);
+/* Appends a rounded value with its unit: "77.1 GiB", "250ms", "1.9s", "3h 12m". */
+void display_size(double size_bytes, struct bytes *out);
+void display_duration(double ms, struct bytes *out);
 
 #endif

@@ -2,6 +2,8 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
+#include "cli/display.h"
+#include "cli/table.h"
 
 #include <strings.h>
 
@@ -250,7 +252,7 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(a.json, "items");
     if (rc == 0) {
-        (void)printf("\n%s\n", title);
+        table_note("\n%s", title);
         if (cJSON_GetArraySize(items) == 0)
             (void)printf("none\n");
         else
@@ -300,6 +302,31 @@ static int describe_mode(struct cli *c, const char *name)
     return rc;
 }
 
+/* The first part of describe. A pipe gets YAML; a terminal gets a summary of a topic or node. */
+static int describe_object(struct cli *c, const struct kind *k, const char *name)
+{
+    bool topic = strcmp(k->one, "topic") == 0;
+    if (c->format != CLI_TABLE || strcmp(k->one, "group") == 0)
+        return get_one(c, k, name);
+    if (display_columns() == 0 || (!topic && strcmp(k->one, "node") != 0)) {
+        c->format = CLI_YAML;
+        int rc = get_one(c, k, name);
+        c->format = CLI_TABLE;
+        return rc == 0 && topic ? describe_mode(c, name) : rc;
+    }
+    struct bytes path = {0};
+    struct answer a;
+    path_of(&path, k, name);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && topic)
+        summary_topic(a.json, mode_note(a.json));
+    else if (rc == 0)
+        summary_node(a.json);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
 int cli_describe(struct cli *c)
 {
     static const struct column partitions[] = {{"PARTITION", "partition"},
@@ -323,14 +350,8 @@ int cli_describe(struct cli *c)
     const struct kind *k = kind_find(c, c->argument[0]);
     if (k == NULL)
         return CLI_USAGE;
-    enum cli_format asked = c->format;
-    if (asked == CLI_TABLE && strcmp(k->one, "group") != 0)
-        c->format = CLI_YAML;
-    int rc = get_one(c, k, name);
-    c->format = asked;
-    if (rc == 0 && asked == CLI_TABLE && strcmp(k->one, "topic") == 0)
-        rc = describe_mode(c, name);
-    if (rc != 0 || asked != CLI_TABLE || strcmp(k->one, "topic") != 0)
+    int rc = describe_object(c, k, name);
+    if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
     rc = describe_list(
         c, "Partitions (lag: records that each replica lacks, in the order of replicas)", name,

@@ -1,10 +1,17 @@
 /* describe group: who is in it, and how far it is behind. */
+#include "cli/display.h"
 #include "cli/kinds.h"
+#include "cli/table.h"
 
 static void put_line(const cJSON *group, const char *title, const char *path, const char *unit)
 {
     struct bytes cell = {0};
-    output_cell(group, path, &cell);
+    if (display_columns() > 0 && strcmp(unit, " s") == 0) {
+        table_cell(group, path, &cell);
+        unit = "";
+    } else {
+        output_cell(group, path, &cell);
+    }
     (void)printf("%-13s%s%s\n", title, bytes_cstr(&cell),
                  slice_eq_str(bytes_slice(&cell), "-") ? "" : unit);
     bytes_free(&cell);

@@ -126,7 +126,9 @@ struct column {
     const char *title;
     const char *path;
 };
+const cJSON *output_member(const cJSON *item, const char *path); /* NULL: there is none */
 void output_cell(const cJSON *item, const char *path, struct bytes *out);
+/* On a terminal the table has units and fits the width (table.h). */
 void output_table(const cJSON *items, const struct column *columns, size_t n);
 /* Prints text as json or yaml, whichever c wants (not CLI_TABLE). */
 int output_value(const struct cli *c, struct slice json);
@@ -201,6 +203,9 @@ int cli_node_turn(struct cli *c);
 int cli_node_wait(struct cli *c);
 int cli_upgrade(struct cli *c);
 int cli_status(struct cli *c);
+/* Prints what a node reports on its status socket as tables. Returns false, and prints nothing, if
+ * standard output is not a terminal or the text is not a status. */
+bool cli_status_local(struct slice json);
 int cli_topic_elect(struct cli *c);
 int cli_access_on(struct cli *c);
 int cli_access_off(struct cli *c);

@@ -13,6 +13,9 @@ struct kind {
 };
 
 int group_print(const cJSON *group); /* group.c */
+/* summary.c: for a terminal. mode_note may be NULL. */
+void summary_topic(const cJSON *topic, const char *mode_note);
+void summary_node(const cJSON *node);
 
 /* Any of one, many, title; NULL after a message that names the nearest. */
 const struct kind *kind_find(const struct cli *c, const char *word);

@@ -1,6 +1,8 @@
 #include "cli/internal.h"
 
 #include "base/codec.h"
+#include "cli/display.h"
+#include "cli/table.h"
 
 static void put_number(const cJSON *v, struct bytes *out)
 {
@@ -44,7 +46,7 @@ static void put_cell(const cJSON *v, struct bytes *out)
         bytes_add_u8(out, '-');
 }
 
-void output_cell(const cJSON *item, const char *path, struct bytes *out)
+const cJSON *output_member(const cJSON *item, const char *path)
 {
     char name[64];
     while (*path != '\0') {
@@ -53,7 +55,12 @@ void output_cell(const cJSON *item, const char *path, struct bytes *out)
         item = cJSON_GetObjectItemCaseSensitive(item, name);
         path += n + (path[n] == '.');
     }
-    put_cell(item, out);
+    return item;
+}
+
+void output_cell(const cJSON *item, const char *path, struct bytes *out)
+{
+    put_cell(output_member(item, path), out);
 }
 
 static size_t width_of(const struct bytes *cell)
@@ -79,6 +86,10 @@ void output_table(const cJSON *items, const struct column *columns, size_t n)
     size_t width[16];
     struct bytes cell = {0};
     const cJSON *item;
+    if (display_columns() > 0) {
+        table_print(stdout, items, columns, n, display_columns());
+        return;
+    }
     for (size_t k = 0; k < n; k++) {
         width[k] = strlen(columns[k].title);
         cJSON_ArrayForEach(item, items)

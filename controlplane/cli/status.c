@@ -1,5 +1,7 @@
 /* status: every node at a glance. */
-#include "cli/internal.h"
+#include "cli/display.h"
+#include "cli/table.h"
+#include "cli/terminal.h"
 
 static const char *text_of(const cJSON *object, const char *name)
 {
@@ -32,7 +34,7 @@ static void tell_alarm(const cJSON *nodes, const cJSON *teller, const char *text
         bytes_add_str(&ids, ids.n ? ", " : "");
         output_cell(node, "node", &ids);
     }
-    (void)printf("ALARM on node %s: %s\n", bytes_cstr(&ids), text);
+    table_note("ALARM on node %s: %s", bytes_cstr(&ids), text);
     bytes_free(&ids);
 }
 
@@ -46,11 +48,11 @@ static void tell_alarms(const cJSON *nodes, const cJSON *node)
         if (cJSON_IsString(item))
             tell_alarm(nodes, node, item->valuestring);
     }
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(node, "reasons"))(void)
-        printf("Node %s is not ready: %s\n", bytes_cstr(&id),
-               cJSON_IsString(item) ? item->valuestring : "?");
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(node, "reasons"))
+        table_note("Node %s is not ready: %s", bytes_cstr(&id),
+                   cJSON_IsString(item) ? item->valuestring : "?");
     if (cJSON_HasObjectItem(node, "note"))
-        (void)printf("Node %s: %s\n", bytes_cstr(&id), text_of(node, "note"));
+        table_note("Node %s: %s", bytes_cstr(&id), text_of(node, "note"));
     bytes_free(&id);
 }
 
@@ -91,10 +93,9 @@ static void tell_cluster(const cJSON *status)
     cJSON *nodes = cJSON_GetObjectItemCaseSensitive(status, "nodes"), *node;
     struct bytes cell = {0};
     output_cell(status, "controller", &cell);
-    (void)printf("Cluster %s, controller: node %s\n", text_of(status, "cluster_id"),
-                 bytes_cstr(&cell));
+    table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))
-        (void)printf("ALARM: nodes at the same version of the catalogue do not agree on it\n");
+        table_note("ALARM: nodes at the same version of the catalogue do not agree on it");
     bytes_clear(&cell);
     if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(status, "missing")) > 0) {
         output_cell(status, "missing", &cell);
@@ -104,7 +105,7 @@ static void tell_cluster(const cJSON *status)
     cJSON_ArrayForEach(alarm, cJSON_GetObjectItemCaseSensitive(status, "cluster_alarms"))
     {
         if (cJSON_IsString(alarm))
-            (void)printf("ALARM: %s\n", alarm->valuestring);
+            table_note("ALARM: %s", alarm->valuestring);
     }
     if (cJSON_GetNumberValue(idle) > 0)
         (void)printf("%.0f contracts are idle: governance is off for their names (writ get topics "
@@ -119,6 +120,75 @@ static void tell_cluster(const cJSON *status)
     (void)printf("\n");
     output_table(nodes, columns, sizeof columns / sizeof columns[0]);
     bytes_free(&cell);
+}
+
+static void print_section(const char *title, const cJSON *value, const struct column *columns,
+                          size_t n)
+{
+    if (value == NULL || value->child == NULL)
+        return;
+    cJSON *one = cJSON_CreateArray();
+    cJSON_AddItemToArray(one, cJSON_Duplicate(value, true));
+    (void)printf("\n%s", title);
+    output_table(cJSON_IsArray(value) ? value : one, columns, n);
+    cJSON_Delete(one);
+}
+
+static void tell_node(const cJSON *nodes, const cJSON *node)
+{
+    static const struct column own[] = {{"NODE", "node"},       {"READY", "ready"},
+                                        {"ROLE", "role"},       {"CONTROLLER", "controller"},
+                                        {"RELEASE", "version"}, {"UPTIME", "uptime_s"},
+                                        {"FREE", "free_bytes"}, {"LEASE", "lease_left_ms"},
+                                        {"PID", "pid"}};
+    static const struct column catalogue[] = {{"VERSION", "catalogue.version"},
+                                              {"ENFORCED", "catalogue.enforced_version"},
+                                              {"APPLIED", "catalogue.applied_index"},
+                                              {"COMMITTED", "raft.commit_index"},
+                                              {"TERM", "raft.term"},
+                                              {"SIZE", "catalogue.state_bytes"}};
+    static const struct column partitions[] = {{"TOTAL", "total"},
+                                               {"LEADERLESS", "leaderless"},
+                                               {"UNDER_REPLICATED", "under_replicated"},
+                                               {"UNDER_MIN_ISR", "under_min_isr"},
+                                               {"HELD", "held"},
+                                               {"LED", "led"},
+                                               {"OUT_OF_SYNC", "out_of_sync"}};
+    static const struct column peers[] = {{"NODE", "node"},
+                                          {"ALIVE", "alive"},
+                                          {"FENCED", "fenced"},
+                                          {"SLOW", "slow"},
+                                          {"DISK_FULL", "disk_full"},
+                                          {"LAST_HEARD", "heard_ago_ms"},
+                                          {"ENFORCED", "enforced_version"}};
+    table_fact("Cluster", answer_text(node, "cluster_id"));
+    table_fact("Data", answer_text(node, "data"));
+    table_fact("Kafka", answer_text(node, "kafka"));
+    table_fact("Admin", answer_text(node, "admin"));
+    table_fact("Peer", answer_text(node, "peer"));
+    tell_alarms(nodes, node);
+    print_section("", node, own, sizeof own / sizeof own[0]);
+    print_section("Catalogue\n", node, catalogue, sizeof catalogue / sizeof catalogue[0]);
+    print_section("Partitions\n", output_member(node, "partitions"), partitions,
+                  sizeof partitions / sizeof partitions[0]);
+    print_section("Heartbeats\n", output_member(node, "heard"), peers,
+                  sizeof peers / sizeof peers[0]);
+}
+
+bool cli_status_local(struct slice json)
+{
+    cJSON *node =
+        display_columns() > 0 ? cJSON_ParseWithLength((const char *)json.p, json.n) : NULL;
+    if (!cJSON_IsObject(node)) {
+        cJSON_Delete(node);
+        return false;
+    }
+    cJSON *nodes = cJSON_CreateArray();
+    cJSON_AddItemToArray(nodes, node);
+    terminal_guard();
+    tell_node(nodes, node);
+    cJSON_Delete(nodes);
+    return true;
 }
 
 int cli_status(struct cli *c)

@@ -98,10 +98,10 @@ static int run_local_status(const char *data)
     struct bytes text = {0};
     struct err err;
     int rc = sock_ask(data, &text, &err);
-    if (!rc)
+    if (!rc && !cli_status_local(bytes_slice(&text)))
         return print(&text);
     bytes_free(&text);
-    return complain("status", &err, EXIT_UNREACHABLE);
+    return !rc ? 0 : complain("status", &err, EXIT_UNREACHABLE);
 }
 
 int main(int argc, char **argv)

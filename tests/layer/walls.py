@@ -29,7 +29,7 @@ ROOMS = {
     "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue"]),
     "registry": ("controlplane", True, ["base", "protobuf", "schema", "policy", "catalogue"]),
     "api": ("controlplane", True, ["base", "access", "schema", "sign", "policy", "audit", "catalogue", "asyncapi", "registry"]),
-    "cli": ("controlplane", False, ["base", "schema", "sign", "policy", "audit", "asyncapi", "generate", "web"]),
+    "cli": ("controlplane", False, ["base", "protobuf", "schema", "sign", "policy", "audit", "asyncapi", "generate", "web"]),
     "wire": ("node", True, ["base"]),
     "log": ("node", True, ["base", "wire"]),
     "txn": ("node", True, ["base", "timer", "wire"]),

@@ -1,0 +1,26 @@
+/* The fields of a compiled message, for programs that display a schema. */
+#ifndef PROTOBUF_OUTLINE_H
+#define PROTOBUF_OUTLINE_H
+
+#include "base/arena.h"
+#include "protobuf/protobuf.h"
+
+struct proto_outline {
+    const char *name;
+    const char *type;    /* as in a .proto file: "repeated Line", "map<string, int32>" */
+    const char *oneof;   /* "" if the field is in none */
+    const char *symbols; /* of an enum, separated by commas; otherwise "" */
+    uint32_t number;
+    bool required, repeated, map;
+    /* The message type of the field, or of the values of a map. NULL for other types and for
+     * well-known ones such as Timestamp. */
+    const struct proto_message *message;
+};
+
+struct slice proto_message_name(const struct proto_message *m);
+/* Describes the i-th field in the order of field numbers, with texts in the arena. Returns false
+ * past the last field. */
+bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
+                   struct proto_outline *out);
+
+#endif
