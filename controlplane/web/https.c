@@ -20,7 +20,8 @@ struct https {
     void *arg;
     int64_t deadline_ms;   /* of the call under way; INT64_MAX: none */
     struct stream *stream; /* NULL: not connected */
-    struct bytes input;    /* read and not used yet */
+    char etag[HTTPS_ETAG_BYTES];
+    struct bytes input; /* read and not used yet */
 };
 
 /* ---- the connection ---- */
@@ -114,6 +115,10 @@ static int read_head(struct https *h, struct head *out, struct err *err)
     out->status = (int)strtol(text + strcspn(text, " "), NULL, 10);
     const char *length = field(text, "content-length:"), *how = field(text, "transfer-encoding:"),
                *after = field(text, "connection:");
+    const char *etag = field(text, "etag:");
+    size_t etag_n = etag != NULL ? strcspn(etag, "\r\n") : 0;
+    (void)snprintf(h->etag, sizeof h->etag, "%.*s", etag_n < sizeof h->etag ? (int)etag_n : 0,
+                   etag != NULL ? etag : "");
     out->has_length = length != NULL;
     out->length = length != NULL ? strtoull(length, NULL, 10) : 0;
     out->chunked = how != NULL && strncasecmp(how, "chunked", 7) == 0;
@@ -232,6 +237,11 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
         return rc;
     rc = open_connection(h, err);
     return rc != 0 ? rc : call_once(h, method, path, fields, body, most, status, answer, err);
+}
+
+const char *https_etag(const struct https *h)
+{
+    return h->etag;
 }
 
 const char *https_host(const struct https *h)

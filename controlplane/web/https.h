@@ -9,6 +9,8 @@
 
 #include <stdbool.h>
 
+enum { HTTPS_ETAG_BYTES = 200 };
+
 struct https;
 
 /* url: "https://host", "http://host:port"; nothing behind it. authorities: a file in PEM; NULL: the
@@ -21,6 +23,7 @@ void https_patience(struct https *h, int call_ms, int step_ms);
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
 void https_free(struct https *h);              /* NULL is allowed */
 const char *https_host(const struct https *h); /* as in the Host field */
+const char *https_etag(const struct https *h); /* of the last response; "": it had none */
 
 /* fields: lines of the head, each with its end. The answer's body goes into *answer (cleared
  * first). ERR_UNAVAILABLE: no whole answer, perhaps after the server has done it; ERR_LIMIT: it is

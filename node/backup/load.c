@@ -2,76 +2,66 @@
  * (node/broker/restore.c). */
 #include "backup/load.h"
 
-#include "base/codec.h"
-#include "wire/batch.h"
-
 enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000 };
 
-struct place_in {
-    struct slice topic;
-    int32_t partition;
-};
+/* The first batches of `records` that fit into one request; at least one. */
+static struct slice next_run(const struct load *l, struct slice records, uint64_t *count,
+                             size_t *batches)
+{
+    struct wire_batch b;
+    size_t n = 0;
+    *count = *batches = 0;
+    while (n < records.n &&
+           wire_batch_parse(slice_of(records.p + n, records.n - n), &b, NULL) == 0 &&
+           (n == 0 || n + b.bytes.n <= l->send_bytes)) {
+        n += b.bytes.n;
+        *count += (uint64_t)b.records_count;
+        ++*batches;
+    }
+    return slice_of(records.p, n);
+}
 
-static int produce_surely(struct load *l, const struct place_in *at, struct slice records,
-                          struct err *err)
+static int send_batches(struct load *l, const struct bound *at, struct slice records,
+                        struct err *err)
 {
     int64_t since_ms = 0;
-    int rc;
-    do
-        rc = records_produce(&l->k, at->topic, at->partition, records, NULL, err);
-    while (kafka_again(&l->k, rc, &since_ms));
-    return rc;
-}
-
-/* Sends the batches of a file from the offset `next` on, several at a time. Producers' numbers
- * belong to the old cluster: the new one gives the same ones to others. */
-static int send_batches(struct load *l, const struct place_in *at, int64_t next, struct err *err)
-{
-    uint8_t *run = l->data.p, *p = run, *end = run + l->data.n;
-    int rc = 0;
-    while (p < end && rc == 0) {
-        struct wire_batch b;
-        rc = wire_batch_parse(slice_of(p, (size_t)(end - p)), &b, err);
-        if (rc != 0)
-            break;
-        uint8_t *after = p + b.bytes.n;
-        if (wire_batch_last_offset(&b) < next) { /* it is there */
-            run = p = after;
-            continue;
+    l->send_bytes = l->send_bytes > 0 ? l->send_bytes : SEND_BYTES;
+    while (records.n > 0) {
+        const struct wire_produce_response_partition *response = NULL;
+        uint64_t count;
+        size_t batches;
+        struct slice run = next_run(l, records, &count, &batches);
+        int rc = records_produce(&l->k, at->topic, at->partition, run, &response, err);
+        bool too_large = response != NULL && response->error_code == WIRE_E_MESSAGE_TOO_LARGE;
+        if (rc == 0) {
+            records = slice_of(records.p + run.n, records.n - run.n);
+            l->sent += count;
+            since_ms = 0;
+        } else if (too_large && batches > 1) {
+            l->send_bytes = run.n / 2;
+        } else if (too_large) {
+            return err_set(err, rc,
+                           "%.*s/%d: a batch of %zu bytes does not fit into the node's journal; "
+                           "raise the setting journal-file",
+                           SLICE_FMT(at->topic), at->partition, run.n);
+        } else if (!kafka_again(&l->k, rc, &since_ms)) {
+            return rc;
         }
-        if (b.producer_id >= 0)
-            wire_batch_forget_producer(p, b.bytes.n);
-        if (p > run && after - run > SEND_BYTES) {
-            rc = produce_surely(l, at, slice_of(run, (size_t)(p - run)), err);
-            run = p;
-        }
-        p = after;
-        l->done += (uint64_t)b.records_count;
-        l->sent += (uint64_t)b.records_count;
-        progress_step(&l->progress, l->done, l->total);
     }
-    return rc == 0 && p > run ? produce_surely(l, at, slice_of(run, (size_t)(p - run)), err) : rc;
+    return 0;
 }
 
-/* A log that is empty and begins at `offset`: a record is put before that, and deleted. */
-static int send_filler(struct load *l, const struct place_in *at, int64_t offset, struct err *err)
+/* Without the batches that end before `offset`. */
+static struct slice skip_before(struct slice records, int64_t offset)
 {
-    struct wire_batch_builder bb;
-    struct bytes batch = {0};
-    wire_batch_builder_init(&bb, 0);
-    wire_batch_builder_add(&bb, clock_now_ms(), SLICE_NULL, SLICE_NULL, NULL, 0);
-    int rc = wire_batch_builder_finish(&bb, &batch, err);
-    if (rc == 0) {
-        wire_batch_set_base_offset(batch.p, offset - 1);
-        rc = produce_surely(l, at, bytes_slice(&batch), err);
-    }
-    wire_batch_builder_free(&bb);
-    bytes_free(&batch);
-    return rc;
+    struct wire_batch b;
+    while (records.n > 0 && wire_batch_parse(records, &b, NULL) == 0 &&
+           wire_batch_last_offset(&b) < offset)
+        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
+    return records;
 }
 
-static int delete_before(struct kafka *k, const struct place_in *at, int64_t offset,
-                         struct err *err)
+static int delete_before(struct kafka *k, const struct bound *at, int64_t offset, struct err *err)
 {
     enum { VERSION = 1 };
     struct wire_delete_records_request_partition p = wire_delete_records_request_partition_default;
@@ -92,45 +82,68 @@ static int delete_before(struct kafka *k, const struct place_in *at, int64_t off
         rc = kafka_call(k, node, WIRE_DELETE_RECORDS, VERSION, &req, &response, err);
     const struct wire_delete_records_response *r = response;
     if (rc != 0 || r->topics_n != 1 || r->topics[0].partitions_n != 1)
-        return rc != 0 ? rc : err_set(err, ERR_CORRUPT, "node %d answers another question", node);
+        return rc != 0 ? rc
+                       : err_set(err, ERR_CORRUPT,
+                                 "the response of node %d does not match the request", node);
     return kafka_error(r->topics[0].partitions[0].error_code, "topic", at->topic, at->partition,
                        err);
 }
 
-static int set_start(struct load *l, const struct place_in *at, int64_t start, struct err *err)
+/* The log may begin with a batch that straddles the saved start. The records before the start are
+ * deleted only if that batch is exactly the backup's own, so never a record of a client. */
+static int set_start(struct load *l, const struct bound *at, struct slice first, int64_t start,
+                     struct err *err)
 {
-    int64_t since_ms = 0;
+    struct slice found = SLICE_NULL;
+    struct wire_batch ours, theirs;
+    int64_t now = 0, end = 0, since_ms = 0;
     int rc;
-    do
-        rc = delete_before(&l->k, at, start, err);
-    while (kafka_again(&l->k, rc, &since_ms));
-    return rc;
+    if (wire_batch_parse(first, &ours, NULL) != 0 || ours.base_offset >= start)
+        return 0;
+    do {
+        rc = kafka_offsets(&l->k, at->topic, at->partition, &now, &end, err);
+        if (rc != 0 || now != ours.base_offset)
+            continue;
+        rc = records_fetch(&l->k, at->topic, at->partition, now, &found, err);
+        if (rc == 0 && wire_batch_parse(found, &theirs, NULL) == 0 &&
+            theirs.base_offset == ours.base_offset && theirs.crc == ours.crc &&
+            slice_eq(theirs.records, ours.records))
+            rc = delete_before(&l->k, at, start, err);
+    } while (kafka_again(&l->k, rc, &since_ms));
+    return rc == ERR_LIMIT ? 0 : rc; /* retention was faster */
 }
 
-int load_partition(struct load *l, const struct manifest_topic *t, size_t number, struct err *err)
+/* An empty log that begins above 0 is created by a batch without records before its start. */
+static int load_empty(struct load *l, const struct manifest_partition *p, const struct bound *now,
+                      struct err *err)
 {
-    const struct manifest_partition *p = &t->partition[number];
-    struct place_in at = {slice_str(t->name), (int32_t)number};
-    int64_t start = 0, end = 0, since_ms = 0;
-    int rc;
-    do
-        rc = kafka_offsets(&l->k, at.topic, at.partition, &start, &end, err);
-    while (kafka_again(&l->k, rc, &since_ms));
-    int64_t first = p->chunks_n > 0 ? p->chunk[0].first : p->end - 1;
+    uint8_t filler[WIRE_BATCH_HEADER_BYTES];
+    struct slice batch = slice_of(filler, sizeof filler);
+    if (p->end == 0 || now->offset[BOUND_START] >= p->end)
+        return 0;
+    wire_batch_put_empty(filler, p->end - 1, p->end - 1, 0);
+    int rc = now->offset[BOUND_END] == 0 ? send_batches(l, now, batch, err) : 0;
+    return rc != 0 ? rc : set_start(l, now, batch, p->end, err);
+}
+
+int load_partition(struct load *l, const struct manifest_partition *p, const struct bound *now,
+                   struct err *err)
+{
+    int64_t end = now->offset[BOUND_END];
+    int rc = p->chunks_n == 0 ? load_empty(l, p, now, err) : 0;
     for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
         const struct manifest_chunk *c = &p->chunk[i];
-        if (c->end <= end) {
-            l->done += (uint64_t)(c->end - c->first);
-            continue;
-        }
+        bool has_start = c->first < p->start && now->offset[BOUND_START] < p->start;
         bytes_clear(&l->data);
-        rc = manifest_get(l->place, &c->file, &l->data, err);
+        if (c->end > end || has_start)
+            rc = parts_batches(l->place, p, c, &l->data, err);
+        struct slice records = skip_before(bytes_slice(&l->data), p->start);
         if (rc == 0)
-            rc = send_batches(l, &at, end, err);
+            rc = send_batches(l, now, skip_before(records, end), err);
+        if (rc == 0 && has_start)
+            rc = set_start(l, now, records, p->start, err);
+        l->done += (uint64_t)(c->end - c->first);
+        progress_step(&l->progress, l->done, l->total);
     }
-    if (rc == 0 && p->chunks_n == 0 && p->end > 0 && end < p->end)
-        rc = send_filler(l, &at, p->end, err);
-    if (rc == 0 && p->start > first && p->start > start)
-        rc = set_start(l, &at, p->start, err);
     return rc;
 }

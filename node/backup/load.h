@@ -1,4 +1,4 @@
-/* Records on their way back into a cluster: load.c. */
+/* Writes the records of a backup into a cluster, and the offsets of its groups. */
 #ifndef BACKUP_LOAD_H
 #define BACKUP_LOAD_H
 
@@ -8,13 +8,20 @@ struct load {
     struct place *place;
     struct kafka k;
     struct bytes data; /* of one file */
+    size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */
     struct progress progress;
-    uint64_t done, total; /* records */
-    uint64_t sent;        /* those that were not there */
+    uint64_t done, total; /* offsets */
+    uint64_t sent;        /* records that were not there */
 };
 
-/* One partition as it was: its records at their offsets, with their times, and where its log
- * begins. What is there already is passed over. */
-int load_partition(struct load *l, const struct manifest_topic *t, size_t number, struct err *err);
+/* load.c: appends what the partition lacks, at the old offsets, and sets the start of its log. The
+ * caller has made sure that it holds no other records. `now` has its start and end. */
+int load_partition(struct load *l, const struct manifest_partition *p, const struct bound *now,
+                   struct err *err);
+
+/* load_offsets.c: commits those of these offsets, all of one group and sorted, for which the group
+ * has none. *added: how many. With dry_run they are only counted. */
+int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
+                 struct err *err);
 
 #endif

@@ -12,11 +12,13 @@ void manifest_init(struct manifest *m)
 {
     *m = (struct manifest){0};
     arena_init(&m->arena, 0);
+    map_init(&m->by_name, 0);
 }
 
 static void free_partition(struct manifest_partition *p)
 {
     mem_free(p->chunk);
+    mem_free(p->withheld);
     *p = (struct manifest_partition){0};
 }
 
@@ -34,16 +36,19 @@ void manifest_free(struct manifest *m)
     free_partition(&m->audit);
     mem_free(m->topic);
     mem_free(m->garbage);
+    mem_free(m->missing);
+    map_free(&m->by_name);
     arena_free(&m->arena);
     *m = (struct manifest){0};
 }
 
 struct manifest_topic *manifest_topic(struct manifest *m, const char *name)
 {
-    for (size_t i = 0; i < m->topics_n; i++)
-        if (strcmp(m->topic[i].name, name) == 0)
-            return &m->topic[i];
-    return NULL;
+    for (; m->indexed_n < m->topics_n; m->indexed_n++)
+        map_put(&m->by_name, slice_str(m->topic[m->indexed_n].name),
+                (void *)(uintptr_t)(m->indexed_n + 1));
+    uintptr_t at = (uintptr_t)map_get(&m->by_name, slice_str(name));
+    return at > 0 ? &m->topic[at - 1] : NULL;
 }
 
 struct manifest_topic *manifest_add_topic(struct manifest *m)
@@ -70,20 +75,79 @@ void manifest_throw(struct manifest *m, const char *file)
     m->garbage[m->garbage_n++] = arena_strdup(&m->arena, slice_str(file));
 }
 
-void manifest_throw_topic(struct manifest *m, struct manifest_topic *t)
+void manifest_add_missing(struct manifest *m, const char *sentence)
+{
+    MEM_ROOM(m->missing, m->missing_n, m->missing_cap, 16);
+    m->missing[m->missing_n++] = arena_strdup(&m->arena, slice_str(sentence));
+}
+
+void manifest_clear_topic(struct manifest *m, struct manifest_topic *t)
 {
     for (size_t i = 0; i < t->partitions_n; i++)
         for (size_t k = 0; k < t->partition[i].chunks_n; k++)
             manifest_throw(m, t->partition[i].chunk[k].file.name);
+    manifest_throw(m, t->definition.name);
     free_topic(t);
-    size_t at = (size_t)(t - m->topic);
-    memmove(t, t + 1, (m->topics_n - at - 1) * sizeof *t);
-    m->topics_n--;
+    *t = (struct manifest_topic){.name = t->name, .id = t->id};
+}
+
+void manifest_sweep(struct manifest *m)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < m->topics_n; i++)
+        if (m->topic[i].forgotten)
+            manifest_clear_topic(m, &m->topic[i]);
+        else
+            m->topic[n++] = m->topic[i];
+    m->topics_n = n;
+    m->indexed_n = 0;
+    map_free(&m->by_name);
+    map_init(&m->by_name, 0);
+}
+
+static void visit_own(const struct manifest_file *f, manifest_visit *visit, void *arg)
+{
+    if (f->name[0] != '\0')
+        visit(arg, f, NULL);
+}
+
+void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *arg)
+{
+    visit_own(&m->catalogue, visit, arg);
+    visit_own(&m->groups, visit, arg);
+    visit_own(&m->secrets, visit, arg);
+    for (size_t i = 0; i < m->audit.chunks_n; i++)
+        visit_own(&m->audit.chunk[i].file, visit, arg);
+    for (const struct manifest_topic *t = m->topic; t != NULL && t < m->topic + m->topics_n; t++) {
+        visit_own(&t->definition, visit, arg);
+        for (size_t k = 0; k < t->partitions_n; k++)
+            for (size_t c = 0; c < t->partition[k].chunks_n; c++)
+                visit(arg, &t->partition[k].chunk[c].file, &t->partition[k].chunk[c]);
+    }
+}
+
+static void note_used(void *used, const struct manifest_file *f, const struct manifest_chunk *chunk)
+{
+    (void)chunk;
+    map_put(used, slice_str(f->name), used);
+}
+
+void manifest_spare_used(struct manifest *m)
+{
+    struct map used;
+    size_t n = 0;
+    map_init(&used, 0);
+    manifest_each_file(m, note_used, &used);
+    for (size_t i = 0; i < m->garbage_n; i++)
+        if (map_get(&used, slice_str(m->garbage[i])) == NULL)
+            m->garbage[n++] = m->garbage[i];
+    m->garbage_n = n;
+    map_free(&used);
 }
 
 /* ---- files ---- */
 
-static void digest_text(struct slice data, char out[DIGEST_TEXT_BYTES])
+void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES])
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
     struct bytes hex = {0};
@@ -96,7 +160,7 @@ static void digest_text(struct slice data, char out[DIGEST_TEXT_BYTES])
 int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err)
 {
     f->size_bytes = data.n;
-    digest_text(data, f->sha256);
+    manifest_digest(data, f->sha256);
     return p->put(p, f->name, data, err);
 }
 
@@ -117,14 +181,18 @@ int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *
     struct bytes hex = {0};
     (void)crypto_generichash(digest, sizeof digest, text.p, text.n, NULL, 0);
     hex_add(&hex, slice_of(digest, sizeof digest));
-    (void)snprintf(now.name, sizeof now.name, "%s-%s.json", what, bytes_cstr(&hex));
+    /* The run is part of the name: an earlier run may still be deleting the same content. */
+    (void)snprintf(now.name, sizeof now.name, "%s-%s%s.json", what, bytes_cstr(&hex),
+                   m->run != NULL ? m->run : "");
     bytes_free(&hex);
-    if (strcmp(now.name, f->name) == 0)
+    manifest_digest(text, now.sha256);
+    if (f->name[0] != '\0' && strcmp(now.sha256, f->sha256) == 0)
         return 0;
     int rc = manifest_put(p, &now, text, err);
     if (rc == 0) {
         manifest_throw(m, f->name);
-        take_back(m, now.name); /* it was thrown away, and the run killed before it was gone */
+        if (m->run == NULL) /* the name may be garbage that a killed run did not delete */
+            take_back(m, now.name);
         *f = now;
     }
     return rc;
@@ -137,13 +205,13 @@ int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *o
     int rc = p->get(p, f->name, (size_t)f->size_bytes, out, err);
     if (rc == ERR_NOT_FOUND || rc == ERR_LIMIT)
         return err_set(err, ERR_CORRUPT, "%s is %s", f->name,
-                       rc == ERR_LIMIT ? "larger than it was written" : "missing");
+                       rc == ERR_LIMIT ? "larger than the manifest says" : "missing");
     if (rc != 0)
         return rc;
-    digest_text(slice_of(out->p + from, out->n - from), digest);
+    manifest_digest(slice_of(out->p + from, out->n - from), digest);
     if (out->n - from != f->size_bytes || strcmp(digest, f->sha256) != 0)
-        return err_set(err, ERR_CORRUPT,
-                       "%s is damaged: its digest is not the one that was written", f->name);
+        return err_set(err, ERR_CORRUPT, "%s is damaged: its digest does not match the manifest",
+                       f->name);
     return 0;
 }
 
@@ -175,6 +243,28 @@ static void put_own_file(struct json_writer *w, const char *name, const struct m
     json_end_object(w);
 }
 
+static void put_withheld(struct json_writer *w, const struct manifest_partition *p)
+{
+    json_name(w, "withheld");
+    json_begin_array(w);
+    for (size_t i = 0; i < p->withheld_n; i++) {
+        json_begin_object(w);
+        json_member_int(w, "producer_id", p->withheld[i].producer_id);
+        json_member_int(w, "first", p->withheld[i].first);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+static void put_texts(struct json_writer *w, const char *name, const char *const *text, size_t n)
+{
+    json_name(w, name);
+    json_begin_array(w);
+    for (size_t i = 0; i < n; i++)
+        json_put_cstr(w, text[i]);
+    json_end_array(w);
+}
+
 static void put_partition(struct json_writer *w, const struct manifest_partition *p)
 {
     json_begin_object(w);
@@ -186,10 +276,14 @@ static void put_partition(struct json_writer *w, const struct manifest_partition
         json_begin_object(w);
         json_member_int(w, "first", p->chunk[i].first);
         json_member_int(w, "end", p->chunk[i].end);
+        if (p->chunk[i].oldest_ms > 0)
+            json_member_int(w, "oldest_ms", p->chunk[i].oldest_ms);
         put_file(w, &p->chunk[i].file);
         json_end_object(w);
     }
     json_end_array(w);
+    if (p->withheld_n > 0)
+        put_withheld(w, p);
     json_end_object(w);
 }
 
@@ -200,6 +294,10 @@ static void put_topic(struct json_writer *w, const struct manifest_topic *t)
     json_member_cstr(w, "id", t->id);
     json_member_bool(w, "governed", t->governed);
     json_member_int(w, "replicas", t->replicas);
+    if (t->deleted) {
+        json_member_bool(w, "deleted", true);
+        put_own_file(w, "definition", &t->definition);
+    }
     json_name(w, "settings");
     json_begin_object(w);
     for (size_t i = 0; i < t->settings_n; i++)
@@ -222,6 +320,8 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     json_member_int(&w, "writ_backup", MANIFEST_FORMAT);
     json_member_cstr(&w, "id", m->id);
     json_member_cstr(&w, "cluster_id", m->cluster_id);
+    json_member_cstr(&w, "run", m->run);
+    json_member_cstr(&w, "base", m->base);
     put_time(&w, "began_at", m->began_ms);
     put_time(&w, "finished_at", m->finished_ms);
     put_own_file(&w, "catalogue", &m->catalogue);
@@ -234,11 +334,8 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     for (size_t i = 0; i < m->topics_n; i++)
         put_topic(&w, &m->topic[i]);
     json_end_array(&w);
-    json_name(&w, "garbage");
-    json_begin_array(&w);
-    for (size_t i = 0; i < m->garbage_n; i++)
-        json_put_cstr(&w, m->garbage[i]);
-    json_end_array(&w);
+    put_texts(&w, "missing", m->missing, m->missing_n);
+    put_texts(&w, "garbage", m->garbage, m->garbage_n);
     json_end_object(&w);
     bytes_add_u8(&text, '\n');
     int rc = p->put(p, name, bytes_slice(&text), err);
@@ -264,6 +361,19 @@ static const char *get_text(struct reader *r, uint32_t object, const char *name)
     uint32_t i = member(r, object, name);
     r->bad |= json_type(&r->doc, i) != JSON_STRING;
     return json_type(&r->doc, i) == JSON_STRING ? json_cstr(&r->doc, i, &r->m->arena) : "";
+}
+
+static const char *get_optional_text(struct reader *r, uint32_t object, const char *name)
+{
+    return json_type(&r->doc, member(r, object, name)) == JSON_NULL ? ""
+                                                                    : get_text(r, object, name);
+}
+
+/* The first element of a list that release 0.2.0 did not write. */
+static uint32_t optional_first(struct reader *r, uint32_t list)
+{
+    r->bad |= list != JSON_NONE && json_type(&r->doc, list) != JSON_ARRAY;
+    return r->bad || list == JSON_NONE ? JSON_NONE : json_first(&r->doc, list);
 }
 
 static int64_t get_int(struct reader *r, uint32_t object, const char *name)
@@ -318,8 +428,15 @@ static void get_partition(struct reader *r, uint32_t object, struct manifest_par
         struct manifest_chunk *c = manifest_add_chunk(p);
         c->first = get_int(r, i, "first");
         c->end = get_int(r, i, "end");
+        c->oldest_ms = member(r, i, "oldest_ms") != JSON_NONE ? get_int(r, i, "oldest_ms") : 0;
         get_file(r, i, &c->file);
         r->bad |= c->end <= c->first || (p->chunks_n > 1 && c[-1].end != c->first);
+    }
+    list = member(r, object, "withheld");
+    for (uint32_t i = optional_first(r, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        MEM_ROOM(p->withheld, p->withheld_n, p->withheld_cap, 4);
+        p->withheld[p->withheld_n++] =
+            (struct manifest_withheld){get_int(r, i, "producer_id"), get_int(r, i, "first")};
     }
 }
 
@@ -353,6 +470,8 @@ static void get_topic(struct reader *r, uint32_t object)
     t->id = get_text(r, object, "id");
     t->governed = json_type(d, member(r, object, "governed")) == JSON_TRUE;
     t->replicas = (int32_t)get_int(r, object, "replicas");
+    t->deleted = json_type(d, member(r, object, "deleted")) == JSON_TRUE;
+    get_file(r, member(r, object, "definition"), &t->definition);
     get_settings(r, member(r, object, "settings"), t);
     r->bad |= json_type(d, list) != JSON_ARRAY;
     if (r->bad)
@@ -368,11 +487,13 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     struct manifest *m = r->m;
     int64_t format = get_int(r, 0, "writ_backup");
     if (r->bad)
-        return err_set(err, ERR_CORRUPT, "%s is not of a backup", name);
+        return err_set(err, ERR_CORRUPT, "%s is not the manifest of a backup", name);
     if (format != MANIFEST_FORMAT)
         return err_set(err, ERR_UNSUPPORTED, "%s was written by a later release", name);
     m->id = get_text(r, 0, "id");
     m->cluster_id = get_text(r, 0, "cluster_id");
+    m->run = get_optional_text(r, 0, "run");
+    m->base = get_optional_text(r, 0, "base");
     m->began_ms = get_time(r, 0, "began_at");
     m->finished_ms = get_time(r, 0, "finished_at");
     get_file(r, member(r, 0, "catalogue"), &m->catalogue);
@@ -390,6 +511,9 @@ static int read_all(struct reader *r, const char *name, struct err *err)
         r->bad |= !name_ok(file);
         manifest_throw(m, file);
     }
+    uint32_t missing = member(r, 0, "missing");
+    for (uint32_t i = optional_first(r, missing); i != JSON_NONE; i = json_sibling(d, missing, i))
+        manifest_add_missing(m, json_type(d, i) == JSON_STRING ? json_cstr(d, i, &m->arena) : "");
     return r->bad ? err_set(err, ERR_CORRUPT, "%s is damaged", name) : 0;
 }
 

@@ -1,10 +1,11 @@
-/* What a backup holds: one JSON document with the digest of every other file. docs/how-to/backup.md shows
- * it to people. */
+/* What a backup holds: one JSON document with the digest of every other file. docs/how-to/backup.md
+ * shows it to people. */
 #ifndef BACKUP_MANIFEST_H
 #define BACKUP_MANIFEST_H
 
 #include "backup/place.h"
 #include "base/arena.h"
+#include "base/map.h"
 
 enum {
     MANIFEST_FORMAT = 1,
@@ -26,13 +27,22 @@ struct manifest_file {
  * to `end`; or entries of the audit log by their numbers. */
 struct manifest_chunk {
     int64_t first, end;
+    int64_t oldest_ms; /* the smallest of its batches' largest timestamps; 0: unknown */
     struct manifest_file file;
+};
+
+/* Transactions that committed after the backup's cut (cut.h). Their batches are in the files, for
+ * the next run, but a restore omits every batch of this producer from `first` on. */
+struct manifest_withheld {
+    int64_t producer_id, first;
 };
 
 struct manifest_partition {
     int64_t start, end; /* the log's; its first batch may begin before the start */
     struct manifest_chunk *chunk;
     size_t chunks_n, chunks_cap;
+    struct manifest_withheld *withheld;
+    size_t withheld_n, withheld_cap;
 };
 
 #define MANIFEST_COMPACTION "writ.compaction" /* without it `compact` keeps every value */
@@ -50,15 +60,20 @@ struct manifest_topic {
     size_t settings_n;
     struct manifest_partition *partition;
     size_t partitions_n;
+    /* The topic was deleted in the cluster, or replaced by another one of the same name. */
+    bool deleted;
+    struct manifest_file definition; /* of a deleted topic: its part of the last catalogue */
     /* Not written: */
-    bool seen;          /* the cluster has one of this name, and it is wanted */
-    bool compacted;     /* as the cluster says now */
-    const char *now_id; /* what is called so in the cluster */
+    bool seen;      /* this run saves it */
+    bool forgotten; /* manifest_sweep removes it */
 };
 
 struct manifest {
     const char *id; /* of this backup, for all its runs */
     const char *cluster_id;
+    /* Of the run that wrote this manifest, and of the finished one that it started from. NULL or
+     * "": none, or written by release 0.2.0. */
+    const char *run, *base;
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
     struct manifest_partition audit;
@@ -66,6 +81,10 @@ struct manifest {
     size_t topics_n, topics_cap;
     const char **garbage; /* files that the next finished manifest does not need any more */
     size_t garbage_n, garbage_cap;
+    const char **missing; /* what the last run could not save, a sentence each */
+    size_t missing_n, missing_cap;
+    struct map by_name; /* topic name -> its index + 1; see manifest_topic */
+    size_t indexed_n;
     struct arena arena; /* owns every text */
 };
 
@@ -79,7 +98,18 @@ struct manifest_topic *manifest_topic(struct manifest *m, const char *name); /* 
 struct manifest_topic *manifest_add_topic(struct manifest *m);
 struct manifest_chunk *manifest_add_chunk(struct manifest_partition *p);
 void manifest_throw(struct manifest *m, const char *file);
-void manifest_throw_topic(struct manifest *m, struct manifest_topic *t); /* and its files */
+/* Empties the topic and marks its files as garbage. */
+void manifest_clear_topic(struct manifest *m, struct manifest_topic *t);
+/* Removes the forgotten topics, with their files. Pointers to topics become invalid. */
+void manifest_sweep(struct manifest *m);
+/* Takes the files that the manifest names off the list of garbage. */
+void manifest_spare_used(struct manifest *m);
+void manifest_add_missing(struct manifest *m, const char *sentence);
+/* Calls `visit` for every file; chunk is NULL unless the file holds record batches. */
+typedef void manifest_visit(void *arg, const struct manifest_file *f,
+                            const struct manifest_chunk *chunk);
+void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *arg);
+void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES]);
 
 /* Writes a file, and what is to be known of it. */
 int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err);

@@ -1,41 +1,49 @@
-/* What the files of the room share. */
+/* What the files of this module share. */
 #ifndef BACKUP_PARTS_H
 #define BACKUP_PARTS_H
 
+#include "backup/bounds.h"
 #include "backup/manifest.h"
+#include "backup/offsets.h"
 #include "operator/records.h"
 
 enum {
     CHUNK_BYTES = 32 << 20,      /* of records in one file, and in memory */
-    CHUNK_SMALL_BYTES = 4 << 20, /* the next run writes one like that anew, with what has come */
+    CHUNK_SMALL_BYTES = 4 << 20, /* the next run rewrites a smaller file, with the new records */
     SAVE_EVERY_MS = 10000,       /* how much work a kill costs at most */
 };
 
-/* An error as the command's end. */
+/* parts.c */
+/* Prints the error, and returns the exit code for it. */
 int parts_fail(const struct err *err);
+/* Whether the options --topic select this topic; all are selected if there is none. */
+bool parts_selected(const struct cli *c, const char *topic);
+/* Adds the offsets of the manifest's groups to *out. */
+int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err);
+/* Appends the batches of a file as they are restored: without producer ids, and with the withheld
+ * transactions replaced by batches without records. */
+int parts_batches(struct place *place, const struct manifest_partition *p,
+                  const struct manifest_chunk *c, struct bytes *out, struct err *err);
 
-/* One of the manifest's own files, as JSON. */
-int parts_json(struct place *p, const struct manifest_file *f, struct bytes *text,
-               struct json_doc *doc, struct err *err);
+/* same.c */
+enum likeness {
+    LIKE_UNKNOWN, /* no offset has a record in both */
+    LIKE_SAME,
+    LIKE_OTHER,
+};
+/* Compares the last records that the partition and the backup have at the same offsets. `now` has
+ * the start and the end of the partition. */
+int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
+                    const struct bound *now, enum likeness *out, struct err *err);
+/* Whether the cluster's topic demonstrably has all that the backup has, and perhaps more. */
+int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t,
+                  const struct bound *now, size_t partitions_n, bool *yes, struct err *err);
 
-/* same.c: not where the partition holds other records than the backup. */
-int records_compare(struct kafka *k, struct place *place, const struct manifest_topic *t,
-                    size_t number, bool *same, struct err *err);
-/* Has the cluster's topic all that the backup has, and perhaps more? */
-int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t, bool *yes,
-                  struct err *err);
-
-/* groups.c: what consumer groups have committed, as a JSON array into *out. */
-int groups_save(struct kafka *k, struct bytes *out, struct err *err);
-/* And back, for the topics of the manifest and no further than its records. *n: groups. */
-int groups_restore(struct kafka *k, const struct manifest *m, struct slice json, size_t *n,
-                   struct err *err);
-
-/* secrets.c: the operators' token, sealed with a passphrase from a file or the terminal. */
+/* secrets.c: the admin token, encrypted with a passphrase from a file or the terminal. */
 int secrets_save(struct place *p, struct manifest *m, const struct cli *c);
 int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c);
 
-/* verify.c: reads every file and compares. An exit code. */
+/* verify.c: reads and validates every file. Returns an exit code. */
 int verify_run(struct place *p, const struct cli *c);
 
 #endif

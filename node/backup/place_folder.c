@@ -134,19 +134,19 @@ static void folder_close(struct place *p)
 int place_open_folder(const char *path, bool make, struct place **out, struct err *err)
 {
     if (strlen(path) >= PATH_BYTES)
-        return err_set(err, ERR_LIMIT, "the folder's path is too long");
+        return err_set(err, ERR_LIMIT, "the directory's path is too long");
     if (make && mkdir(path, 0700) < 0 && errno != EEXIST)
-        return err_set(err, ERR_IO, "%s cannot be made: %s", path, strerror(errno));
+        return err_set(err, ERR_IO, "%s cannot be created: %s", path, strerror(errno));
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return err_set(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "%s cannot be opened: %s",
                        path, strerror(errno));
     if (flock(fd, (make ? LOCK_EX : LOCK_SH) | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
         (void)close(fd);
-        return err_set(err, ERR_CONFLICT, "another program works with the backup in %s", path);
+        return err_set(err, ERR_CONFLICT, "another process is using the backup in %s", path);
     }
     struct folder *f = MEM_NEW(struct folder);
-    f->place = (struct place){folder_put, folder_get, folder_remove, folder_close};
+    f->place = (struct place){folder_put, folder_get, folder_remove, NULL, folder_close};
     f->dir_fd = fd;
     (void)snprintf(f->path, sizeof f->path, "%s", path);
     *out = &f->place;
@@ -156,6 +156,6 @@ int place_open_folder(const char *path, bool make, struct place **out, struct er
 int place_open(const char *where, bool make, struct place **out, struct err *err)
 {
     if (strncmp(where, "s3://", 5) == 0)
-        return place_open_s3(where + 5, out, err);
+        return place_open_s3(where + 5, make, out, err);
     return place_open_folder(where, make, out, err);
 }

@@ -1,178 +1,223 @@
-/* A backup in a bucket: objects are replaced whole by the store itself. */
-#include "backup/place.h"
-#include "backup/sigv4.h"
-#include "base/codec.h"
+/* A backup in a bucket. The store replaces objects atomically. There is no lock that a killed run
+ * could leave behind: writers are kept apart by conditional writes of the guarded objects. */
+#include "backup/manifest.h"
+#include "backup/s3.h"
+#include "base/check.h"
 #include "base/mem.h"
-#include "cli/tool.h"
-#include "web/https.h"
 
-#include <openssl/sha.h>
+#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <time.h>
 
-enum { TRIES = 6, FIRST_PAUSE_MS = 200, REFUSAL_MAX_BYTES = 1 << 20, NAME_BYTES = 1100 };
+/* What this process last read or wrote under a name. */
+struct guard {
+    const char *name;
+    char sha256[DIGEST_TEXT_BYTES]; /* "": the object does not exist */
+    char etag[HTTPS_ETAG_BYTES];
+};
 
 struct bucket {
     struct place place;
-    struct https *https;
-    const char *access_key, *secret_key, *session_token, *region; /* of the environment */
-    char name[NAME_BYTES];   /* "bucket/prefix", for messages */
-    char before[NAME_BYTES]; /* what stands before each file's name in the path */
+    struct s3 s3;
+    bool writes;
+    bool probed;
+    bool conditional; /* the store honours If-Match */
+    bool readable;    /* these credentials can read objects, so 403 means "no such object" */
+    struct guard guard[PLACE_GUARDS_MAX];
+    size_t guards_n;
 };
 
-static const char *either(const char *a, const char *b)
+static struct guard *guard_of(struct bucket *b, const char *name)
 {
-    const char *v = getenv(a);
-    return v != NULL && v[0] != '\0' ? v : getenv(b);
+    for (size_t i = 0; i < b->guards_n; i++)
+        if (strcmp(b->guard[i].name, name) == 0)
+            return &b->guard[i];
+    return NULL;
 }
 
-/* What the store says of a refusal: <Code>...</Code><Message>...</Message>. */
-static const char *element(struct bytes *answer, const char *name, char *out, size_t cap)
+static int send_object(struct bucket *b, const char *method, const char *name, struct slice body,
+                       const char *condition, struct err *err)
 {
-    char open[32];
-    (void)snprintf(open, sizeof open, "<%s>", name);
-    const char *at = strstr(bytes_cstr(answer), open);
-    at = at != NULL ? at + strlen(open) : "";
-    (void)snprintf(out, cap, "%.*s", (int)strcspn(at, "<"), at);
-    return out;
-}
-
-static int refusal(const struct bucket *b, int status, const char *name, struct bytes *answer,
-                   struct err *err)
-{
-    char code[64], message[200];
-    (void)element(answer, "Code", code, sizeof code);
-    (void)element(answer, "Message", message, sizeof message);
-    if (status == 404 && strcmp(code, "NoSuchBucket") != 0)
-        return err_set(err, ERR_NOT_FOUND, "s3://%s/%s is not there", b->name, name);
-    return err_set(err, status >= 500 || status == 429 ? ERR_UNAVAILABLE : ERR_DENIED,
-                   "s3://%s/%s: the store answers %d %s: %s", b->name, name, status, code, message);
-}
-
-static int ask_once(struct bucket *b, const char *method, const char *name, struct slice body,
-                    size_t most, struct bytes *answer, struct err *err)
-{
-    struct bytes path = {0}, fields = {0}, hex = {0};
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    int status = 0;
-    SHA256(body.p != NULL ? body.p : (const uint8_t *)"", body.n, digest);
-    hex_add(&hex, slice_of(digest, sizeof digest));
-    sigv4_path(&path, b->before);
-    sigv4_path(&path, name);
-    struct sigv4 s = {.access_key = b->access_key,
-                      .secret_key = b->secret_key,
-                      .session_token = b->session_token,
-                      .region = b->region,
-                      .method = method,
-                      .host = https_host(b->https),
-                      .path = bytes_cstr(&path),
-                      .payload = bytes_cstr(&hex),
-                      .time_s = time(NULL)};
-    sigv4_sign(&s, &fields);
-    int rc = https_call(b->https, method, s.path, bytes_slice(&fields), body,
-                        most > REFUSAL_MAX_BYTES ? most : REFUSAL_MAX_BYTES, &status, answer, err);
-    if (rc == 0 && status / 100 != 2)
-        rc = refusal(b, status, name, answer, err);
-    bytes_free(&path);
-    bytes_free(&fields);
-    bytes_free(&hex);
+    struct bytes response = {0};
+    struct s3_request r = {.method = method, .name = name, .body = body, .condition = condition};
+    int rc = s3_call(&b->s3, &r, &response, err);
+    bytes_free(&response);
     return rc;
 }
 
-/* All requests may be sent twice. */
-static int ask(struct bucket *b, const char *method, const char *name, struct slice body,
-               size_t most, struct bytes *answer, struct err *err)
+/* Finds out, with an object of its own, what the store and the credentials can do. A store may
+ * ignore a condition without a word, so it is given one that must fail. */
+static int probe(struct bucket *b, struct err *err)
 {
-    int rc = ask_once(b, method, name, body, most, answer, err);
-    for (int i = 1; i < TRIES && rc == ERR_UNAVAILABLE; i++) {
-        clock_pause_ms((int64_t)FIRST_PAUSE_MS << (i - 1));
-        rc = ask_once(b, method, name, body, most, answer, err);
+    struct bytes response = {0};
+    struct err ignored;
+    char name[32];
+    if (b->probed)
+        return 0;
+    b->probed = true;
+    (void)snprintf(name, sizeof name, "probe-%08x", randombytes_random());
+    int rc = send_object(b, "PUT", name, SLICE_LIT("probe\n"), NULL, err);
+    if (rc != 0)
+        return rc == ERR_NOT_FOUND ? err_set(err, ERR_IO, "s3://%s does not exist", b->s3.name)
+                                   : rc;
+    bool tagged = https_etag(b->s3.https)[0] != '\0';
+    rc = s3_call(&b->s3, &(struct s3_request){.method = "GET", .name = name}, &response, err);
+    b->readable = rc == 0;
+    b->conditional =
+        rc == 0 && tagged && https_etag(b->s3.https)[0] != '\0' &&
+        send_object(b, "PUT", name, SLICE_LIT("probe\n"),
+                    "If-Match: \"00000000000000000000000000000000\"", &ignored) == ERR_CONFLICT;
+    /* Some stores reject every condition, or compare the ETag in a form of their own. */
+    if (b->conditional && s3_call(&b->s3, &(struct s3_request){.method = "GET", .name = name},
+                                  &response, &ignored) == 0) {
+        char condition[HTTPS_ETAG_BYTES + 16];
+        (void)snprintf(condition, sizeof condition, "If-Match: %s", https_etag(b->s3.https));
+        b->conditional =
+            send_object(b, "PUT", name, SLICE_LIT("probe\n"), condition, &ignored) == 0;
     }
-    return rc;
+    (void)send_object(b, "DELETE", name, SLICE_NULL, NULL, &ignored);
+    if (rc == 0 && !b->conditional)
+        (void)fprintf(stderr,
+                      "Warning: s3://%s does not support conditional writes or sends no ETag. "
+                      "Make sure that two runs of writ backup never overlap there.\n",
+                      b->s3.name);
+    bytes_free(&response);
+    return rc == ERR_NOT_FOUND ? err_set(err, ERR_IO, "s3://%s loses what is written", b->s3.name)
+                               : rc;
+}
+
+/* Without the permission s3:ListBucket, Amazon reports a missing object as 403 AccessDenied. */
+static int fetch(struct bucket *b, const char *name, size_t most, struct bytes *out,
+                 struct err *err)
+{
+    struct s3_request r = {.method = "GET", .name = name, .most = most};
+    int rc = s3_call(&b->s3, &r, out, err);
+    b->readable |= rc == 0;
+    if (rc != ERR_DENIED || b->s3.status != 403 ||
+        (b->s3.code[0] != '\0' && strcmp(b->s3.code, "AccessDenied") != 0))
+        return rc;
+    if (b->readable)
+        return err_set(err, ERR_NOT_FOUND, "s3://%s/%s does not exist", b->s3.name, name);
+    return err_set(err, ERR_DENIED,
+                   "s3://%s/%s: the store responded with 403 AccessDenied: either the permission "
+                   "s3:GetObject is missing, or the object does not exist and s3:ListBucket is "
+                   "missing",
+                   b->s3.name, name);
+}
+
+static void note_version(struct bucket *b, struct guard *g, struct slice content)
+{
+    manifest_digest(content, g->sha256);
+    (void)snprintf(g->etag, sizeof g->etag, "%s", https_etag(b->s3.https));
+}
+
+/* The guarded object as it is in the store now. */
+static int read_version(struct bucket *b, const char *name, struct guard *now, struct err *err)
+{
+    struct bytes content = {0};
+    *now = (struct guard){.name = name};
+    int rc = fetch(b, name, MANIFEST_MAX_BYTES, &content, err);
+    if (rc == 0)
+        note_version(b, now, bytes_slice(&content));
+    bytes_free(&content);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static int overtaken(const struct bucket *b, struct err *err)
+{
+    return err_set(err, ERR_CONFLICT,
+                   "another run of writ backup has written to s3://%s in the meantime; this run "
+                   "stops, and the backup is intact",
+                   b->s3.name);
+}
+
+static int put_guarded(struct bucket *b, struct guard *g, struct slice data, struct err *err)
+{
+    char condition[HTTPS_ETAG_BYTES + 16] = "If-None-Match: *", sha256[DIGEST_TEXT_BYTES];
+    bool conditional = b->conditional && (g->sha256[0] == '\0' || g->etag[0] != '\0');
+    struct guard now;
+    int rc = conditional ? 0 : read_version(b, g->name, &now, err); /* the next best check */
+    if (rc == 0 && !conditional && strcmp(now.sha256, g->sha256) != 0)
+        return overtaken(b, err);
+    if (g->sha256[0] != '\0')
+        (void)snprintf(condition, sizeof condition, "If-Match: %s", g->etag);
+    if (rc == 0)
+        rc = send_object(b, "PUT", g->name, data, conditional ? condition : NULL, err);
+    if (rc == ERR_UNSUPPORTED && conditional)
+        rc = send_object(b, "PUT", g->name, data, NULL, err);
+    if (rc == 0)
+        note_version(b, g, data);
+    if (rc != ERR_CONFLICT && rc != ERR_NOT_FOUND)
+        return rc;
+    /* A request that is repeated after a lost response conflicts with its own first attempt. */
+    manifest_digest(data, sha256);
+    rc = read_version(b, g->name, &now, err);
+    if (rc != 0 || strcmp(now.sha256, sha256) != 0)
+        return rc != 0 ? rc : overtaken(b, err);
+    *g = now;
+    return 0;
 }
 
 static int bucket_put(struct place *p, const char *name, struct slice data, struct err *err)
 {
-    struct bytes answer = {0};
-    int rc = ask((struct bucket *)p, "PUT", name, data, 0, &answer, err);
-    bytes_free(&answer);
+    struct bucket *b = (struct bucket *)p;
+    struct guard *g = guard_of(b, name);
+    int rc =
+        g != NULL ? put_guarded(b, g, data, err) : send_object(b, "PUT", name, data, NULL, err);
     return rc == ERR_NOT_FOUND ? ERR_IO : rc;
 }
 
 static int bucket_get(struct place *p, const char *name, size_t most, struct bytes *out,
                       struct err *err)
 {
-    struct bytes answer = {0};
-    int rc = ask((struct bucket *)p, "GET", name, SLICE_NULL, most, &answer, err);
-    if (rc == 0 && answer.n > most)
-        rc = err_set(err, ERR_LIMIT, "%s has %zu bytes", name, answer.n);
+    struct bucket *b = (struct bucket *)p;
+    struct guard *g = guard_of(b, name);
+    struct bytes content = {0};
+    int rc = b->writes ? probe(b, err) : 0;
     if (rc == 0)
-        bytes_add_slice(out, bytes_slice(&answer));
-    bytes_free(&answer);
+        rc = fetch(b, name, most, &content, err);
+    if (rc == 0 && content.n > most)
+        rc = err_set(err, ERR_LIMIT, "%s has %zu bytes", name, content.n);
+    if (rc == 0)
+        bytes_add_slice(out, bytes_slice(&content));
+    if (rc == 0 && g != NULL)
+        note_version(b, g, bytes_slice(&content));
+    bytes_free(&content);
     return rc;
 }
 
 static int bucket_remove(struct place *p, const char *name, struct err *err)
 {
-    struct bytes answer = {0};
-    int rc = ask((struct bucket *)p, "DELETE", name, SLICE_NULL, 0, &answer, err);
-    bytes_free(&answer);
+    struct bucket *b = (struct bucket *)p;
+    struct guard *g = guard_of(b, name), now;
+    int rc = g != NULL ? read_version(b, name, &now, err) : 0;
+    if (rc != 0 || (g != NULL && strcmp(now.sha256, g->sha256) != 0))
+        return rc;
+    rc = send_object(b, "DELETE", name, SLICE_NULL, NULL, err);
+    if (rc == 0 && g != NULL)
+        *g = (struct guard){.name = g->name};
     return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+static void bucket_guard(struct place *p, const char *name)
+{
+    struct bucket *b = (struct bucket *)p;
+    ASSERT(b->guards_n < PLACE_GUARDS_MAX);
+    b->guard[b->guards_n++] = (struct guard){.name = name};
 }
 
 static void bucket_close(struct place *p)
 {
     struct bucket *b = (struct bucket *)p;
-    https_free(b->https);
+    s3_close(&b->s3);
     mem_free(b);
 }
 
-/* Where the store is. Without an address of its own: AWS, by the bucket's name and region. */
-static int find_store(struct bucket *b, const char *bucket, const char *prefix, struct err *err)
+int place_open_s3(const char *where, bool writes, struct place **out, struct err *err)
 {
-    const char *url = either("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-    const char *slash = prefix[0] != '\0' ? "/" : "";
-    char own[400];
-    if (url != NULL && url[0] != '\0') {
-        (void)snprintf(b->before, sizeof b->before, "/%s%s%s/", bucket, slash, prefix);
-        return https_new(url, NULL, &b->https, err);
-    }
-    bool dots = strchr(bucket, '.') != NULL; /* no certificate is of such a host */
-    (void)snprintf(own, sizeof own, "https://%.63s%ss3.%.60s.amazonaws.com", dots ? "" : bucket,
-                   dots ? "" : ".", b->region);
-    (void)snprintf(b->before, sizeof b->before, "/%s%s%s%s", dots ? bucket : "", dots ? "/" : "",
-                   prefix, slash);
-    return https_new(own, NULL, &b->https, err);
-}
-
-int place_open_s3(const char *where, struct place **out, struct err *err)
-{
-    char bucket[64], prefix[900];
-    size_t n = strcspn(where, "/");
-    const char *rest = where[n] == '/' ? where + n + 1 : "";
-    size_t rest_n = strlen(rest);
-    while (rest_n > 0 && rest[rest_n - 1] == '/')
-        rest_n--;
-    if (n == 0 || n >= sizeof bucket || rest_n >= sizeof prefix)
-        return err_set(err, ERR_INVALID, "s3://%s is not s3://BUCKET or s3://BUCKET/FOLDER", where);
-    (void)snprintf(bucket, sizeof bucket, "%.*s", (int)n, where);
-    (void)snprintf(prefix, sizeof prefix, "%.*s", (int)rest_n, rest);
     struct bucket *b = MEM_NEW(struct bucket);
-    b->place = (struct place){bucket_put, bucket_get, bucket_remove, bucket_close};
-    b->access_key = getenv("AWS_ACCESS_KEY_ID");
-    b->secret_key = getenv("AWS_SECRET_ACCESS_KEY");
-    b->session_token = getenv("AWS_SESSION_TOKEN");
-    b->region = either("AWS_REGION", "AWS_DEFAULT_REGION");
-    if (b->region == NULL || b->region[0] == '\0')
-        b->region = "us-east-1";
-    (void)snprintf(b->name, sizeof b->name, "%s%s%s", bucket, prefix[0] != '\0' ? "/" : "", prefix);
-    int rc = 0;
-    if (b->access_key == NULL || b->secret_key == NULL)
-        rc = err_set(err, ERR_INVALID,
-                     "s3:// needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment");
-    if (rc == 0)
-        rc = find_store(b, bucket, prefix, err);
+    b->place = (struct place){bucket_put, bucket_get, bucket_remove, bucket_guard, bucket_close};
+    b->writes = writes;
+    int rc = s3_open(&b->s3, where, err);
     if (rc != 0) {
         bucket_close(&b->place);
         return rc;

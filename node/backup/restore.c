@@ -2,26 +2,15 @@
  * restore that was killed is simply run again. Clients are let in at the end. */
 #include "backup/backup.h"
 
-#include "backup/load.h"
+#include "backup/restore.h"
 #include "base/codec.h"
+#include "base/mem.h"
 
 #include "base/json.h"
 
 enum {
     APPLY_DOCUMENTS_MAX = 1000, /* in one change */
     APPLY_BYTES = 4 << 20,
-};
-
-struct restore {
-    struct cli *c;
-    struct load l;
-    struct manifest m;
-    struct bytes text; /* the catalogue of the backup */
-    struct json_doc doc;
-    struct bytes now_text; /* the catalogue as it is */
-    struct json_doc now;
-    size_t documents, topics, groups;
-    size_t left; /* subjects that are not restored */
 };
 
 /* ---- documents ---- */
@@ -316,49 +305,24 @@ static int make_topic(struct restore *r, const struct manifest_topic *t, struct 
                          now->partitions_n, t->partitions_n);
 }
 
-/* One whose records are others is left alone, with a word. */
-static int restore_records(struct restore *r, const struct manifest_topic *t, struct err *err)
-{
-    bool same = true;
-    int rc = 0;
-    for (size_t k = 0; k < t->partitions_n && rc == 0 && same; k++)
-        rc = records_compare(&r->l.k, r->l.place, t, k, &same, err);
-    if (rc == 0 && !same) {
-        (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
-                      t->name);
-        return 0;
-    }
-    for (size_t k = 0; k < t->partitions_n && rc == 0; k++)
-        rc = load_partition(&r->l, t, k, err);
-    r->topics += rc == 0;
-    return rc;
-}
-
 static int restore_topics(struct restore *r, struct err *err)
 {
     int64_t since_ms = 0;
     int rc;
-    for (size_t i = 0; i < r->m.topics_n; i++)
-        for (size_t k = 0; k < r->m.topic[i].partitions_n; k++)
-            for (size_t c = 0; c < r->m.topic[i].partition[k].chunks_n; c++)
-                r->l.total += (uint64_t)(r->m.topic[i].partition[k].chunk[c].end -
-                                         r->m.topic[i].partition[k].chunk[c].first);
+    r->state = mem_zalloc(r->m.topics_n + 1, sizeof *r->state);
+    r->reach.k = &r->l.k;
     do
         rc = kafka_metadata(&r->l.k, true, err);
     while (kafka_again(&r->l.k, rc, &since_ms));
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
         const struct manifest_topic *t = &r->m.topic[i];
-        rc = make_topic(r, t, err);
-        if (rc == ERR_NOT_FOUND) {
-            (void)fprintf(stderr, "Left out: %s, which had been deleted, with its contract.\n",
-                          t->name);
-            rc = 0;
-            continue;
-        }
-        if (rc == 0)
-            rc = restore_records(r, t, err);
+        struct err why = {.msg = "it had been deleted, with its contract"};
+        if (make_topic(r, t, &why) == 0)
+            r->state[i] = TOPIC_FOREIGN;
+        else
+            restore_failed(r, "the topic", slice_str(t->name), &why);
     }
-    return rc;
+    return rc != 0 ? rc : restore_records(r, err);
 }
 
 /* ---- the run ---- */
@@ -398,16 +362,6 @@ static int read_catalogue(struct restore *r, struct err *err)
     return rc != 0 ? rc : json_parse(&r->doc, bytes_slice(&r->text), NULL, err);
 }
 
-static int restore_groups(struct restore *r, struct err *err)
-{
-    struct bytes text = {0};
-    int rc = manifest_get(r->l.place, &r->m.groups, &text, err);
-    if (rc == 0)
-        rc = groups_restore(&r->l.k, &r->m, bytes_slice(&text), &r->groups, err);
-    bytes_free(&text);
-    return rc;
-}
-
 static int restore_all(struct restore *r)
 {
     struct err err = {0};
@@ -428,14 +382,12 @@ static int restore_all(struct restore *r)
         exit = restore_rights(r);
     if (exit != 0)
         return exit;
-    progress_start(&r->l.progress, "restoring records");
     int rc = restore_topics(r, &err);
-    if (rc == 0)
-        rc = restore_groups(r, &err);
-    progress_end(&r->l.progress);
     if (rc != 0)
         return parts_fail(&err);
-    exit = end(r);
+    exit = r->failures == 0 || cli_flag(r->c, "beside") ? end(r) : 0;
+    if (exit == 0 && r->failures > 0)
+        return cli_fail(CLI_REFUSED, "the restore is incomplete");
     if (exit == 0)
         (void)printf(
             "Restored: %zu documents, %zu topics with %llu new records, the offsets of %zu "
@@ -473,6 +425,7 @@ int restore_run(struct cli *c)
     r.l.place->close(r.l.place);
     kafka_close(&r.l.k);
     manifest_free(&r.m);
+    mem_free(r.state);
     json_free(&r.doc);
     json_free(&r.now);
     bytes_free(&r.text);

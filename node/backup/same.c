@@ -1,81 +1,82 @@
-/* Is what a partition holds already what the backup has there? A restore goes on where it was
- * interrupted, and never behind the records of others. */
+/* Does a partition hold the records that the backup has? A restore continues where it was
+ * interrupted, and never after other records. Having nothing to compare proves nothing. */
 #include "backup/parts.h"
 
-#include "wire/batch.h"
-
-/* The batch of these whole ones that holds `offset`. */
-static bool find_batch(struct slice records, int64_t offset, struct wire_batch *out)
+/* The last batch with records that lies within [start, end) and is not withheld. */
+static bool find_last(struct slice records, int64_t start, int64_t end, struct wire_batch *out)
 {
-    while (records.n > 0 && wire_batch_parse(records, out, NULL) == 0) {
-        if (out->base_offset <= offset && offset <= wire_batch_last_offset(out))
-            return true;
-        records = slice_of(records.p + out->bytes.n, records.n - out->bytes.n);
+    struct wire_batch b;
+    bool found = false;
+    while (records.n > 0 && wire_batch_parse(records, &b, NULL) == 0 && b.base_offset < end) {
+        if (b.records_count > 0 && wire_batch_last_offset(&b) >= start) {
+            *out = b;
+            found = true;
+        }
+        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
     }
-    return false;
+    return found;
 }
 
-static const struct manifest_chunk *find_chunk(const struct manifest_partition *p, int64_t offset)
-{
-    for (size_t i = 0; i < p->chunks_n; i++)
-        if (p->chunk[i].first <= offset && offset < p->chunk[i].end)
-            return &p->chunk[i];
-    return NULL;
-}
-
-/* But for leader epoch and producer, which are the cluster's. */
+/* Leader epoch and producer belong to the cluster. */
 static bool are_same(const struct wire_batch *a, const struct wire_batch *b)
 {
     return a->base_offset == b->base_offset && a->records_count == b->records_count &&
            a->base_timestamp == b->base_timestamp && slice_eq(a->records, b->records);
 }
 
-int records_compare(struct kafka *k, struct place *place, const struct manifest_topic *t,
-                    size_t number, bool *same, struct err *err)
+static int compare_batch(struct kafka *k, const struct bound *now, const struct wire_batch *ours,
+                         enum likeness *out, struct err *err)
 {
-    const struct manifest_partition *p = &t->partition[number];
-    struct slice name = slice_str(t->name), found = SLICE_NULL;
-    struct wire_batch ours, theirs;
-    struct bytes data = {0};
-    int64_t start = 0, end = 0, since_ms = 0;
+    int64_t start = now->offset[BOUND_START], since_ms = 0;
+    struct slice found = SLICE_NULL;
+    struct wire_batch theirs;
     int rc;
-    *same = true;
     do
-        rc = kafka_offsets(k, name, (int32_t)number, &start, &end, err);
+        rc = records_fetch(k, now->topic, now->partition,
+                           ours->base_offset > start ? ours->base_offset : start, &found, err);
     while (kafka_again(k, rc, &since_ms));
-    int64_t at = (end < p->end ? end : p->end) - 1;
-    const struct manifest_chunk *c = find_chunk(p, at);
-    if (rc != 0 || at < start || c == NULL)
-        return rc; /* nothing is there, or nothing of it is in both */
-    rc = manifest_get(place, &c->file, &data, err);
-    since_ms = 0;
     if (rc == 0)
-        do
-            rc = records_fetch(k, name, (int32_t)number, at, &found, err);
-        while (kafka_again(k, rc, &since_ms));
-    if (rc == 0)
-        *same = find_batch(found, at, &theirs) && find_batch(bytes_slice(&data), at, &ours) &&
-                are_same(&ours, &theirs);
+        *out = wire_batch_parse(found, &theirs, NULL) == 0 && are_same(ours, &theirs) ? LIKE_SAME
+                                                                                      : LIKE_OTHER;
+    return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted it */
+}
+
+int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
+                    const struct bound *now, enum likeness *out, struct err *err)
+{
+    int64_t start = now->offset[BOUND_START], end = now->offset[BOUND_END];
+    struct bytes data = {0};
+    struct wire_batch ours;
+    bool found = false;
+    int rc = 0;
+    *out = LIKE_UNKNOWN;
+    for (size_t i = p->chunks_n; i-- > 0 && start < end && !found && rc == 0;) {
+        if (p->chunk[i].first >= end || p->chunk[i].end <= start)
+            continue;
+        bytes_clear(&data);
+        rc = parts_batches(place, p, &p->chunk[i], &data, err);
+        found = rc == 0 && find_last(bytes_slice(&data), start, end, &ours);
+    }
+    if (found)
+        rc = compare_batch(k, now, &ours, out, err);
     bytes_free(&data);
     return rc;
 }
 
-int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t, bool *yes,
-                  struct err *err)
+int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t,
+                  const struct bound *now, size_t partitions_n, bool *yes, struct err *err)
 {
+    bool proven = false, possible = partitions_n >= t->partitions_n;
     int rc = 0;
-    *yes = true;
-    for (size_t i = 0; i < t->partitions_n && rc == 0 && *yes; i++) {
+    for (size_t i = 0; i < t->partitions_n && rc == 0 && possible; i++) {
         const struct manifest_partition *p = &t->partition[i];
-        int64_t start = 0, end = 0, since_ms = 0;
-        if (p->chunks_n == 0)
-            continue;
-        do
-            rc = kafka_offsets(k, slice_str(t->name), (int32_t)i, &start, &end, err);
-        while (kafka_again(k, rc, &since_ms));
-        *yes = rc == 0 && start < p->end && p->end <= end;
-        if (*yes)
-            rc = records_compare(k, place, t, i, yes, err);
+        enum likeness like = LIKE_UNKNOWN;
+        possible = p->chunks_n == 0 || p->end <= now[i].offset[BOUND_END];
+        if (possible)
+            rc = records_compare(k, place, p, &now[i], &like, err);
+        possible &= like != LIKE_OTHER;
+        proven |= like == LIKE_SAME;
     }
-    return rc == ERR_NOT_FOUND ? 0 : rc; /* it has fewer partitions, or is gone again */
+    *yes = possible && proven;
+    return rc;
 }

@@ -5,6 +5,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
+#include <stdio.h>
 #include <time.h>
 
 enum { DIGEST = SHA256_DIGEST_LENGTH };
@@ -37,12 +38,19 @@ void sigv4_sign(const struct sigv4 *s, struct bytes *out)
     (void)strftime(when, sizeof when, "%Y%m%dT%H%M%SZ", &tm);
     (void)strftime(day, sizeof day, "%Y%m%d", &tm);
     bool session = s->session_token != NULL && s->session_token[0] != '\0';
-    const char *names = session ? "host;x-amz-content-sha256;x-amz-date;x-amz-security-token"
-                                : "host;x-amz-content-sha256;x-amz-date";
+    char names[96];
+    (void)snprintf(names, sizeof names, "%shost;x-amz-content-sha256;x-amz-date%s",
+                   s->content_md5 != NULL ? "content-md5;" : "",
+                   session ? ";x-amz-security-token" : "");
 
     struct bytes text = {0}, hex = {0};
-    bytes_printf(&text, "%s\n%s\n\nhost:%s\nx-amz-content-sha256:%s\nx-amz-date:%s\n", s->method,
-                 s->path, s->host, s->payload, when);
+    bytes_printf(&text, "%s\n%s\n\n", s->method, s->path);
+    if (s->content_md5 != NULL) {
+        bytes_printf(&text, "content-md5:%s\n", s->content_md5);
+        bytes_printf(out, "Content-MD5: %s\r\n", s->content_md5);
+    }
+    bytes_printf(&text, "host:%s\nx-amz-content-sha256:%s\nx-amz-date:%s\n", s->host, s->payload,
+                 when);
     if (session)
         bytes_printf(&text, "x-amz-security-token:%s\n", s->session_token);
     bytes_printf(&text, "\n%s\n%s", names, s->payload);

@@ -10,6 +10,7 @@ struct sigv4 {
     const char *method, *host; /* host as in the request's Host field */
     const char *path;          /* encoded, as in the request line; without a query */
     const char *payload;       /* SHA-256 of the body, in hex */
+    const char *content_md5;   /* of the body, in base64; NULL: none */
     int64_t time_s;            /* since the epoch */
 };
 

@@ -12,11 +12,6 @@ struct verify {
     uint64_t bytes, total, files, records, damaged;
 };
 
-int parts_fail(const struct err *err)
-{
-    return cli_fail(err->code == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err->msg);
-}
-
 /* The batches of a file are those that its name says. */
 static int check_batches(struct verify *v, const struct manifest_chunk *c, struct err *err)
 {
@@ -41,12 +36,11 @@ static int check_batches(struct verify *v, const struct manifest_chunk *c, struc
                                     (long long)next, (long long)c->end);
 }
 
-static void check_file(struct verify *v, const struct manifest_file *f,
+static void check_file(void *arg, const struct manifest_file *f,
                        const struct manifest_chunk *batches)
 {
+    struct verify *v = arg;
     struct err err;
-    if (f->name[0] == '\0')
-        return;
     bytes_clear(&v->data);
     int rc = manifest_get(v->place, f, &v->data, &err);
     if (rc == 0 && batches != NULL)
@@ -60,31 +54,10 @@ static void check_file(struct verify *v, const struct manifest_file *f,
     }
 }
 
-static uint64_t size_of(const struct manifest *m)
+static void add_size(void *total, const struct manifest_file *f, const struct manifest_chunk *chunk)
 {
-    uint64_t n = m->catalogue.size_bytes + m->groups.size_bytes + m->secrets.size_bytes;
-    for (size_t i = 0; i < m->audit.chunks_n; i++)
-        n += m->audit.chunk[i].file.size_bytes;
-    for (size_t i = 0; i < m->topics_n; i++)
-        for (size_t k = 0; k < m->topic[i].partitions_n; k++)
-            for (size_t c = 0; c < m->topic[i].partition[k].chunks_n; c++)
-                n += m->topic[i].partition[k].chunk[c].file.size_bytes;
-    return n;
-}
-
-static void check_all(struct verify *v, const struct manifest *m)
-{
-    v->total = size_of(m);
-    check_file(v, &m->catalogue, NULL);
-    check_file(v, &m->groups, NULL);
-    check_file(v, &m->secrets, NULL);
-    for (size_t i = 0; i < m->audit.chunks_n; i++)
-        check_file(v, &m->audit.chunk[i].file, NULL);
-    for (size_t i = 0; i < m->topics_n; i++)
-        for (size_t k = 0; k < m->topic[i].partitions_n; k++)
-            for (size_t c = 0; c < m->topic[i].partition[k].chunks_n; c++)
-                check_file(v, &m->topic[i].partition[k].chunk[c].file,
-                           &m->topic[i].partition[k].chunk[c]);
+    (void)chunk;
+    *(uint64_t *)total += f->size_bytes;
 }
 
 int verify_run(struct place *p, const struct cli *c)
@@ -102,7 +75,8 @@ int verify_run(struct place *p, const struct cli *c)
                    : parts_fail(&err);
     }
     progress_start(&v.progress, "reading the backup");
-    check_all(&v, &m);
+    manifest_each_file(&m, add_size, &v.total);
+    manifest_each_file(&m, check_file, &v);
     progress_end(&v.progress);
     time_text(m.finished_ms, when);
     if (v.damaged == 0)

@@ -27,6 +27,7 @@
 #include "base/slice.h"
 #include "wire/message.h"
 
+#include "group/kinds.h"
 #include "group/limits.h"
 
 struct group_shard;
@@ -197,6 +198,7 @@ struct group_commit {
     int64_t retention_ms; /* as old clients wish (versions 2 to 4); 0 or less: by the setting */
     struct group_commit_item *item;
     size_t items_n;
+    bool restores; /* by writ restore: accepted although the group has members */
     /* Within a transaction: they wait for group_transaction_end. */
     bool transactional;
     int64_t producer_id, number;
@@ -238,7 +240,10 @@ bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct 
 /* ---- entries: values by key, of others, in the same log ---- */
 
 /* In front of their keys, far from those that Kafka uses. */
-enum group_entry_kind { GROUP_ENTRY_TRANSACTION = 1000, GROUP_ENTRY_OFFSETS = 1001 };
+enum group_entry_kind {
+    GROUP_ENTRY_TRANSACTION = RECORD_TRANSACTION,
+    GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS
+};
 /* value NULL: it goes. Returns the number of its record. */
 uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,
                          struct slice value);

@@ -440,11 +440,8 @@ void group_free(struct group *g);
 void group_drop_if_unused(struct group *g);
 
 /* ---- record.c: the bytes of records ---- */
-/* Kinds of keys, versions of values: as written, and the last that is read. */
+/* Versions of values (kinds.h has the kinds of keys): as written, and the last that is read. */
 enum {
-    KEY_OFFSET = 1, /* 0 is the same, older */
-    KEY_GROUP = 2,
-    KEY_MEMBER = 848, /* of a group of the new protocol; not one of Kafka's */
     MEMBER_VERSION = 0,
     OFFSET_VERSION = 3,
     OFFSET_VERSION_EXPIRES = 1, /* the only one that can say when it expires */

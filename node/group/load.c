@@ -111,7 +111,7 @@ static int load_offset_record(struct group_shard *s, const struct wire_record *r
     struct slice body = slice_of(r->key.p + 2, r->key.n - 2);
     void *key, *value;
     int16_t version;
-    int rv = wire_decode_data(WIRE_DATA_offset_commit_key, KEY_OFFSET, body, a, &key, err);
+    int rv = wire_decode_data(WIRE_DATA_offset_commit_key, RECORD_OFFSET, body, a, &key, err);
     if (rv != 0)
         return rv;
     const struct wire_offset_commit_key *k = key;
@@ -137,7 +137,7 @@ static int load_group_record(struct group_shard *s, const struct wire_record *r,
     struct slice body = slice_of(r->key.p + 2, r->key.n - 2);
     void *key, *value;
     int16_t version;
-    int rv = wire_decode_data(WIRE_DATA_group_metadata_key, KEY_GROUP, body, a, &key, err);
+    int rv = wire_decode_data(WIRE_DATA_group_metadata_key, RECORD_GROUP, body, a, &key, err);
     if (rv != 0)
         return rv;
     const struct wire_group_metadata_key *k = key;
@@ -158,11 +158,11 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
 {
     int kind = r->key.n >= 2 ? (int16_t)be16_get(r->key.p) : -1;
     arena_reset(&s->store->arena);
-    if (kind == 0 || kind == KEY_OFFSET)
+    if (kind == RECORD_OFFSET_FIRST || kind == RECORD_OFFSET)
         return load_offset_record(s, r, err);
-    if (kind == KEY_GROUP)
+    if (kind == RECORD_GROUP)
         return load_group_record(s, r, err);
-    if (kind == KEY_MEMBER)
+    if (kind == RECORD_MEMBER)
         return modern_load_record(s, r, err);
     if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS)
         return entry_load(s, r->key, r->value, err);

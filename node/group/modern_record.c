@@ -10,7 +10,7 @@ static void member_key(const struct member *m)
     struct wire_group_member_key key = {
         .group = m->group->id, .is_static = is_static, .name = is_static ? m->instance_id : m->id};
     bytes_clear(out);
-    bytes_add_be16(out, KEY_MEMBER);
+    bytes_add_be16(out, RECORD_MEMBER);
     int rv = wire_encode_data(WIRE_DATA_group_member_key, 0, &key, out);
     ASSERT(rv == 0); /* all names are bounded */
 }

@@ -16,7 +16,7 @@ static int16_t commit_refusal(struct group_shard *s, int16_t version, const stru
         return version < 9 ? WIRE_E_ILLEGAL_GENERATION : WIRE_E_GROUP_ID_NOT_FOUND;
     if (g == NULL) /* as Kafka does: without a generation a client keeps its offsets here */
         return 0;
-    if (c->generation < 0 && g->state == GROUP_EMPTY)
+    if (c->generation < 0 && (g->state == GROUP_EMPTY || c->restores))
         return 0;
     if (c->generation < 0 && c->member_id.n == 0 && c->group_instance_id.p == NULL)
         return c->transactional ? 0 : WIRE_E_UNKNOWN_MEMBER_ID; /* a producer from before KIP-447 */

@@ -9,18 +9,18 @@ enum { RECORD_OVERHEAD_BYTES = 32 }; /* lengths, attributes, deltas */
 void record_offset_key(struct bytes *out, struct slice group, struct slice topic, int32_t partition)
 {
     bytes_clear(out);
-    bytes_add_be16(out, KEY_OFFSET);
+    bytes_add_be16(out, RECORD_OFFSET);
     struct wire_offset_commit_key key = {.group = group, .topic = topic, .partition = partition};
-    int rv = wire_encode_data(WIRE_DATA_offset_commit_key, KEY_OFFSET, &key, out);
+    int rv = wire_encode_data(WIRE_DATA_offset_commit_key, RECORD_OFFSET, &key, out);
     ASSERT(rv == 0); /* all names are bounded */
 }
 
 void record_group_key(struct bytes *out, struct slice group)
 {
     bytes_clear(out);
-    bytes_add_be16(out, KEY_GROUP);
+    bytes_add_be16(out, RECORD_GROUP);
     struct wire_group_metadata_key key = {.group = group};
-    int rv = wire_encode_data(WIRE_DATA_group_metadata_key, KEY_GROUP, &key, out);
+    int rv = wire_encode_data(WIRE_DATA_group_metadata_key, RECORD_GROUP, &key, out);
     ASSERT(rv == 0);
 }
 

@@ -1,6 +1,7 @@
 /* OffsetCommit (8): answered when the offsets stand on all in-sync replicas. A partition that does
  * not exist is refused alone (3). */
 #include "broker/groups.h"
+#include "broker/restore.h"
 #include "kafka/handlers.h"
 
 struct commit_work {
@@ -84,6 +85,8 @@ static void commit_begin(struct broker *b, struct request_row *row)
         .retention_ms = req->retention_time_ms,
         .item = work->item,
         .items_n = work->n,
+        .restores =
+            req->generation_id_or_member_epoch == GROUP_GENERATION_RESTORE && restore_by(b, row),
     };
     struct group_call call = groups_call(row, 0);
     group_offset_commit(c->shard, &call, &commit, b->now_ms, &b->group_out);

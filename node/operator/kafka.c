@@ -5,6 +5,7 @@
 #include "wire/header.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 enum {
     CALL_TIMEOUT_MS = 60000,
@@ -186,6 +187,12 @@ int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *re
     return rc;
 }
 
+static int by_name(const void *a, const void *b)
+{
+    const struct wire_metadata_response_topic *x = a, *y = b;
+    return slice_cmp(x->name, y->name);
+}
+
 int kafka_metadata(struct kafka *k, bool again, struct err *err)
 {
     struct wire_metadata_request req = wire_metadata_request_default;
@@ -207,16 +214,19 @@ int kafka_metadata(struct kafka *k, bool again, struct err *err)
     struct slice own = arena_copy(&k->places, bytes_slice(&text));
     rc = wire_decode_response(WIRE_METADATA, METADATA_VERSION, own, &k->places, &kept, err);
     k->metadata = rc == 0 ? kept : NULL;
+    if (rc == 0 && k->metadata->topics_n > 0) /* for kafka_topic */
+        qsort((void *)k->metadata->topics, (size_t)k->metadata->topics_n,
+              sizeof *k->metadata->topics, by_name);
     bytes_free(&text);
     return rc;
 }
 
 const struct wire_metadata_response_topic *kafka_topic(const struct kafka *k, struct slice name)
 {
-    for (int32_t i = 0; k->metadata != NULL && i < k->metadata->topics_n; i++)
-        if (slice_eq(k->metadata->topics[i].name, name))
-            return &k->metadata->topics[i];
-    return NULL;
+    const struct wire_metadata_response_topic key = {.name = name};
+    if (k->metadata == NULL || k->metadata->topics_n <= 0)
+        return NULL;
+    return bsearch(&key, k->metadata->topics, (size_t)k->metadata->topics_n, sizeof key, by_name);
 }
 
 int kafka_leader(struct kafka *k, struct slice topic, int32_t partition, int32_t *node,

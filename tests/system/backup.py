@@ -364,7 +364,7 @@ def test_a_topic_made_anew_leaves_the_old_records():
         n.produce("orders", ["new"])
         n.produce("other", ["four"])
         told = backup(n, place / "b", check=False)
-        assert told.returncode == 1 and "orders, which was deleted and made anew" in told.stderr, told
+        assert told.returncode == 1 and "orders, which was deleted and created again" in told.stderr, told
         assert "4 records" in writ("backup", place / "b", "--verify").stdout
         admin.delete_topics(["orders"])
         admin.close()

@@ -1,0 +1,38 @@
+/* The committed offsets of consumer groups, and their form in a backup's groups-*.json. Leader
+ * epochs are not kept: those of another cluster would make consumers assume a truncated log. */
+#ifndef BACKUP_OFFSETS_H
+#define BACKUP_OFFSETS_H
+
+#include "base/arena.h"
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/map.h"
+
+struct offset {
+    struct slice group, topic;
+    int32_t partition;
+    int64_t offset; /* below 0: none */
+    struct bytes metadata;
+};
+
+struct offsets {
+    struct offset **item;
+    size_t n, cap;
+    struct map by_key;
+    struct bytes key;
+    struct arena arena;
+};
+
+void offsets_init(struct offsets *o);
+void offsets_free(struct offsets *o);
+/* Copies its arguments. An offset below 0 deletes. */
+void offsets_set(struct offsets *o, struct slice group, struct slice topic, int32_t partition,
+                 int64_t offset, struct slice metadata);
+const struct offset *offsets_get(struct offsets *o, struct slice group, struct slice topic,
+                                 int32_t partition); /* or NULL */
+/* Orders `item` by group, topic and partition. */
+void offsets_sort(struct offsets *o);
+void offsets_write(struct offsets *o, struct bytes *json);
+int offsets_read(struct offsets *o, struct slice json, struct err *err); /* ERR_CORRUPT */
+
+#endif

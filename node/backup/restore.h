@@ -1,0 +1,40 @@
+/* One run of writ restore; shared by the files restore*.c. */
+#ifndef BACKUP_RESTORE_H
+#define BACKUP_RESTORE_H
+
+#include "backup/load.h"
+
+/* What has become of a topic of the manifest. */
+enum restore_topic {
+    TOPIC_SKIPPED, /* not selected, or left as it is */
+    TOPIC_CREATED, /* by this run; in a dry run it does not exist */
+    TOPIC_RELATED, /* the cluster has it: the saved topic itself, or one restored from it */
+    TOPIC_FOREIGN, /* the cluster has another topic of this name */
+    TOPIC_LOADED,  /* it has the records of the backup */
+    TOPIC_FAILED,
+};
+
+struct restore {
+    struct cli *c;
+    bool beside, dry_run;
+    struct load l;
+    struct reach reach;
+    struct manifest m;
+    enum restore_topic *state;   /* of each topic of m */
+    struct bytes text, now_text; /* the catalogue of the backup, and of the cluster */
+    struct json_doc doc, now;
+    size_t left; /* subjects that are not restored */
+    size_t documents, topics, groups;
+    size_t failures;    /* things that could not be restored; each has been reported */
+    size_t unreachable; /* of these, because a node or the backup could not be reached */
+    size_t tolerable;   /* of these, such that clients are let in all the same */
+};
+
+/* restore_records.c */
+/* Reports something that could not be restored. The run continues, and ends with an error. */
+void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);
+/* The records of the topics that are CREATED, RELATED or FOREIGN, then the offsets of their groups.
+ * Fails only if nothing can continue. */
+int restore_records(struct restore *r, struct err *err);
+
+#endif

@@ -1,0 +1,194 @@
+/* Records and offsets return topic by topic. Nothing that the cluster has is deleted or replaced,
+ * and a topic that fails does not stop the others. */
+#include "backup/restore.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+
+void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why)
+{
+    (void)fprintf(stderr, "Not restored: %s %.*s: %s.\n", kind, SLICE_FMT(name), why->msg);
+    r->failures++;
+    r->unreachable += why->code == ERR_UNAVAILABLE;
+}
+
+/* The partitions of one topic in the cluster. */
+struct target {
+    struct bound *bound;
+    size_t n;
+};
+
+static bool has_id(const struct wire_metadata_response_topic *now, const char *id)
+{
+    uint8_t bytes[sizeof now->topic_id];
+    size_t n = 0;
+    return base64url_get(slice_str(id), bytes, sizeof bytes, &n) && n == sizeof bytes &&
+           memcmp(bytes, now->topic_id, n) == 0;
+}
+
+static bool is_wanted(const struct restore *r, size_t i)
+{
+    return r->state[i] == TOPIC_CREATED || r->state[i] == TOPIC_RELATED ||
+           r->state[i] == TOPIC_FOREIGN;
+}
+
+/* Fills a target for each topic of the manifest. *all owns their bounds. */
+static int find_targets(struct restore *r, struct target *target, struct bound **all,
+                        struct err *err)
+{
+    struct kafka *k = &r->l.k;
+    int64_t since_ms = 0;
+    size_t n = 0;
+    int rc;
+    do
+        rc = kafka_metadata(k, true, err);
+    while (kafka_again(k, rc, &since_ms));
+    for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
+        const struct manifest_topic *t = &r->m.topic[i];
+        const struct wire_metadata_response_topic *now = kafka_topic(k, slice_str(t->name));
+        if (now == NULL || !is_wanted(r, i))
+            continue;
+        if (has_id(now, t->id))
+            r->state[i] = TOPIC_RELATED;
+        n += target[i].n = (size_t)now->partitions_n;
+    }
+    struct bound *b = *all = mem_zalloc(n + 1, sizeof *b);
+    for (size_t i = 0; i < r->m.topics_n; i++) {
+        target[i].bound = b;
+        for (size_t p = 0; p < target[i].n; p++)
+            *b++ = (struct bound){.topic = slice_str(r->m.topic[i].name), .partition = (int32_t)p};
+    }
+    if (rc == 0)
+        rc = bounds_ask(&r->reach, *all, n, BOUND_START, err);
+    return rc != 0 ? rc : bounds_ask(&r->reach, *all, n, BOUND_END, err);
+}
+
+/* Records are added only to a topic that has never had any, or that demonstrably has the backup's.
+ */
+static int may_continue(struct restore *r, size_t i, const struct target *to, bool *yes,
+                        struct err *err)
+{
+    const struct manifest_topic *t = &r->m.topic[i];
+    bool related = r->state[i] != TOPIC_FOREIGN, used = false, proven = false, other = false;
+    int rc = 0;
+    for (size_t k = 0; k < to->n && rc == 0 && !other; k++) {
+        const struct bound *b = &to->bound[k];
+        enum likeness like = LIKE_UNKNOWN;
+        if (b->unreachable != NULL)
+            return err_set(err, ERR_UNAVAILABLE, "partition %zu: %s", k, b->unreachable);
+        used |= b->offset[BOUND_END] > 0;
+        if (k < t->partitions_n && !(related && b->offset[BOUND_END] >= t->partition[k].end))
+            rc = records_compare(&r->l.k, r->l.place, &t->partition[k], b, &like, err);
+        proven |= like == LIKE_SAME;
+        other |= like == LIKE_OTHER;
+    }
+    *yes = !other && (related || proven || !used);
+    return rc;
+}
+
+static void count_lacking(struct restore *r, const struct manifest_topic *t,
+                          const struct target *to)
+{
+    uint64_t n = 0;
+    for (size_t k = 0; k < t->partitions_n; k++) {
+        const struct manifest_partition *p = &t->partition[k];
+        int64_t has = k < to->n ? to->bound[k].offset[BOUND_END] : 0;
+        int64_t from = has > p->start ? has : p->start;
+        n += p->end > from ? (uint64_t)(p->end - from) : 0;
+    }
+    if (n > 0)
+        (void)printf("Would add up to %llu records to %s.\n", (unsigned long long)n, t->name);
+    r->l.sent += n;
+}
+
+static int restore_topic(struct restore *r, size_t i, const struct target *to, struct err *err)
+{
+    const struct manifest_topic *t = &r->m.topic[i];
+    bool imagined = r->dry_run && r->state[i] == TOPIC_CREATED, yes = true;
+    int rc = imagined ? 0 : may_continue(r, i, to, &yes, err);
+    if (rc == 0 && !imagined && to->n < t->partitions_n)
+        rc = err_set(err, ERR_CONFLICT,
+                     "it has %zu partitions in the cluster and %zu in the backup; to get the saved "
+                     "topic back, delete the other one first",
+                     to->n, t->partitions_n);
+    if (rc == 0 && !yes) {
+        (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
+                      t->name);
+        r->state[i] = TOPIC_SKIPPED;
+        return 0;
+    }
+    if (rc == 0 && r->dry_run)
+        count_lacking(r, t, to);
+    for (size_t k = 0; k < t->partitions_n && rc == 0 && !r->dry_run; k++)
+        rc = load_partition(&r->l, &t->partition[k], &to->bound[k], err);
+    r->state[i] = rc == 0 ? TOPIC_LOADED : TOPIC_FAILED;
+    r->topics += rc == 0;
+    return rc;
+}
+
+/* Only for records that are there, and no further than these go. */
+static void fit_offset(struct restore *r, struct offset *o)
+{
+    const struct manifest_topic *t = manifest_topic(&r->m, (const char *)o->topic.p);
+    if (t == NULL || r->state[t - r->m.topic] != TOPIC_LOADED ||
+        (size_t)o->partition >= t->partitions_n)
+        o->offset = -1;
+    else if (o->offset > t->partition[o->partition].end)
+        o->offset = t->partition[o->partition].end;
+}
+
+static int restore_groups(struct restore *r, struct err *err)
+{
+    struct offsets all;
+    offsets_init(&all);
+    int rc = parts_offsets(r->l.place, &r->m, &all, err);
+    offsets_sort(&all);
+    for (size_t from = 0, to = 0; from < all.n && rc == 0; from = to) {
+        struct slice group = all.item[from]->group;
+        struct err why;
+        size_t added = 0;
+        bool any = false;
+        for (; to < all.n && slice_eq(all.item[to]->group, group); to++) {
+            fit_offset(r, all.item[to]);
+            any |= all.item[to]->offset >= 0;
+        }
+        int its =
+            any ? load_offsets(&r->l.k, all.item + from, to - from, r->dry_run, &added, &why) : 0;
+        if (its != 0)
+            restore_failed(r, "the offsets of the group", group, &why);
+        if (its == ERR_UNAVAILABLE) /* do not wait as long again for each other group */
+            r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
+        if (r->dry_run && added > 0)
+            (void)printf("Would add %zu offsets to the group %.*s.\n", added, SLICE_FMT(group));
+        r->groups += any && its == 0;
+    }
+    offsets_free(&all);
+    return rc;
+}
+
+int restore_records(struct restore *r, struct err *err)
+{
+    struct target *target = mem_zalloc(r->m.topics_n + 1, sizeof *target);
+    struct bound *bounds = NULL;
+    for (size_t i = 0; i < r->m.topics_n; i++)
+        for (size_t k = 0; k < r->m.topic[i].partitions_n && is_wanted(r, i); k++) {
+            const struct manifest_partition *p = &r->m.topic[i].partition[k];
+            r->l.total += p->chunks_n > 0 ? (uint64_t)(p->end - p->chunk[0].first) : 0;
+        }
+    progress_start(&r->l.progress, "restoring records");
+    int rc = find_targets(r, target, &bounds, err);
+    for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
+        struct err why;
+        if (!is_wanted(r, i) || restore_topic(r, i, &target[i], &why) == 0)
+            continue;
+        restore_failed(r, "the topic", slice_str(r->m.topic[i].name), &why);
+        if (why.code == ERR_UNAVAILABLE)
+            r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
+    }
+    progress_end(&r->l.progress);
+    if (rc == 0)
+        rc = restore_groups(r, err);
+    mem_free(bounds);
+    mem_free(target);
+    return rc;
+}

@@ -1,0 +1,67 @@
+/* One run of writ backup; shared by the files save*.c. */
+#ifndef BACKUP_SAVE_H
+#define BACKUP_SAVE_H
+
+#include "backup/cut.h"
+#include "backup/parts.h"
+
+struct save {
+    struct cli *c;
+    struct place *place;
+    struct kafka k;
+    struct reach reach;
+    struct manifest m;
+    struct cut cut;
+    struct bytes catalogue; /* as JSON */
+    struct json_doc doc;    /* of it */
+    struct bound *bound;    /* the partitions of the selected topics, topic by topic */
+    size_t bounds_n;
+    struct save_topic *topic; /* the selected topics, as the cluster has them */
+    size_t topics_n;
+    struct map present; /* name -> anything: every topic of the cluster */
+    struct arena arena; /* of the two lists */
+    struct progress progress;
+    uint64_t done, total; /* offsets; some have no record */
+    uint64_t saved;       /* records */
+    uint64_t bytes;       /* written */
+    int64_t checkpoint_ms;
+    size_t refused; /* of m.missing, those that will not go away when nodes return */
+};
+
+struct save_topic {
+    const char *name, *id;
+    int32_t replicas;
+    struct bound *bound;
+    size_t partitions_n;
+};
+
+/* save_state.c */
+/* Reads the manifest to continue from, and claims the backup for this run. */
+int save_claim(struct save *s, const char *cluster_id, struct err *err);
+/* Writes unfinished.json: now, or if the last time was long enough ago. */
+int save_checkpoint(struct save *s, bool now, struct err *err);
+/* Makes the run's manifest the backup's, and deletes the files that it does not need. */
+int save_commit(struct save *s, struct err *err);
+/* Records, and tells, that the backup lacks something. */
+void save_missing(struct save *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Moves the last file of the partition into *data if it is small, to be written again with more. */
+int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
+                    struct manifest_chunk *chunk, struct err *err);
+/* Drops the files that end at or before `start`. */
+void save_drop_before(struct save *s, struct manifest_partition *p, int64_t start);
+
+/* save_topics.c */
+/* Lists the selected topics from fresh metadata. */
+int save_list_topics(struct save *s, struct err *err);
+/* Updates the manifest's topics, and writes the catalogue and the offsets of the groups. */
+int save_definitions(struct save *s, struct err *err);
+
+/* save_records.c */
+/* Waits until the transactions that are open now have ended, so that the cut has them. */
+int save_await_transactions(struct save *s, struct err *err);
+int save_records(struct save *s, struct err *err);
+
+/* save_audit.c */
+int save_audit(struct save *s, struct err *err);
+
+#endif

@@ -1,0 +1,364 @@
+/* Copies what is new in each partition into files. Aborted records and markers become batches
+ * without records; transactions outside the cut are copied and noted as withheld. */
+#include "backup/save.h"
+
+#include "base/mem.h"
+#include "txn/marker.h"
+
+enum {
+    RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
+    RESTARTS_MAX = 5,
+    UNDECIDED = 1000,          /* a result of read_on: a transaction is open at the next offset */
+    OPEN_WAIT_MS = 20 * 60000, /* longer than transactions may take by default */
+    OPEN_PAUSE_MS = 200,
+    OPEN_TOLD_MS = 400,
+};
+
+struct copy {
+    struct save *s;
+    const struct manifest_topic *t;
+    struct manifest_partition *p;
+    struct bound *bound;
+    struct bytes records;        /* of the file being filled */
+    struct manifest_chunk chunk; /* of it; chunk.end is the offset to read next */
+    /* Tombstones below this offset were missing when the first records were read; -1: not yet. */
+    int64_t purged;
+    int restarts;
+    struct records_aborted aborted;
+    struct manifest_withheld *open; /* transactions whose marker has not been seen yet */
+    size_t open_n, open_cap;
+    int64_t open_since_ms; /* since when it waits for a transaction; 0: it does not */
+};
+
+/* ---- open transactions ---- */
+
+static void tell_waiting(const struct bound *b, int64_t offset)
+{
+    (void)fprintf(stderr, "%.*s/%d: waiting for the transaction that is open at offset %lld.\n",
+                  SLICE_FMT(b->topic), b->partition, (long long)offset);
+}
+
+int save_await_transactions(struct save *s, struct err *err)
+{
+    struct bound *b = mem_zalloc(s->bounds_n + 1, sizeof *b);
+    int64_t since_ms = clock_monotonic_ms();
+    size_t n = s->bounds_n;
+    bool told = false;
+    if (n > 0)
+        memcpy(b, s->bound, n * sizeof *b);
+    int rc = bounds_ask(&s->reach, b, n, BOUND_END, err);
+    while (rc == 0 && n > 0 && (rc = bounds_ask(&s->reach, b, n, BOUND_STABLE, err)) == 0) {
+        int64_t waited_ms = clock_monotonic_ms() - since_ms;
+        size_t open = 0;
+        for (size_t i = 0; i < n; i++)
+            if (b[i].unreachable == NULL && b[i].offset[BOUND_STABLE] < b[i].offset[BOUND_END])
+                b[open++] = b[i];
+        /* With nodes missing, the coordinator that could end it may be among them. */
+        bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
+        n = waited_ms < OPEN_WAIT_MS && !degraded ? open : 0;
+        for (size_t i = 0; i < n && !told && waited_ms >= OPEN_TOLD_MS; i++)
+            tell_waiting(&b[i], b[i].offset[BOUND_STABLE]);
+        told |= waited_ms >= OPEN_TOLD_MS;
+        if (n > 0)
+            clock_pause_ms(OPEN_PAUSE_MS);
+    }
+    mem_free(b);
+    return rc;
+}
+
+static int await_transaction(struct copy *c, struct err *err)
+{
+    const struct save *s = c->s;
+    bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
+    if (c->open_since_ms == 0) {
+        c->open_since_ms = clock_monotonic_ms();
+        tell_waiting(c->bound, c->chunk.end);
+    }
+    if (clock_monotonic_ms() - c->open_since_ms < OPEN_WAIT_MS &&
+        clock_now_ms() - s->m.began_ms < (degraded ? BOUNDS_FAILOVER_MS : INT64_MAX))
+        return 0;
+    return err_set(err, ERR_UNAVAILABLE, "the transaction at offset %lld does not end",
+                   (long long)c->chunk.end);
+}
+
+/* ---- transactions outside the cut ---- */
+
+static struct manifest_withheld *find_producer(struct manifest_withheld *list, size_t n, int64_t id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (list[i].producer_id == id)
+            return &list[i];
+    return NULL;
+}
+
+static void note_committed(struct copy *c, const struct wire_batch *b)
+{
+    if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0 ||
+        !cut_log_knows(&c->s->cut.log, b->producer_id) ||
+        find_producer(c->open, c->open_n, b->producer_id) != NULL)
+        return;
+    MEM_ROOM(c->open, c->open_n, c->open_cap, 16);
+    c->open[c->open_n++] = (struct manifest_withheld){b->producer_id, b->base_offset};
+}
+
+static void note_marker(struct copy *c, const struct wire_batch *b)
+{
+    struct manifest_partition *p = c->p;
+    struct txn_marker m;
+    struct manifest_withheld *open =
+        txn_marker_read(b, &m) ? find_producer(c->open, c->open_n, m.producer_id) : NULL;
+    if (open == NULL)
+        return;
+    if (!cut_log_has(&c->s->cut.log, m.producer_id, m.number) &&
+        find_producer(p->withheld, p->withheld_n, m.producer_id) == NULL) {
+        MEM_ROOM(p->withheld, p->withheld_n, p->withheld_cap, 4);
+        p->withheld[p->withheld_n++] = *open;
+    }
+    *open = c->open[--c->open_n];
+}
+
+/* The markers of the last transactions may lie after the end of what is saved. */
+static int find_markers(struct copy *c, struct err *err)
+{
+    int64_t next = c->chunk.end, since_ms = 0;
+    struct bound now = *c->bound;
+    int rc = c->open_n > 0 ? bounds_ask(&c->s->reach, &now, 1, BOUND_END, err) : 0;
+    if (rc == 0 && now.unreachable != NULL)
+        rc = err_set(err, now.gone ? ERR_NOT_FOUND : ERR_UNAVAILABLE, "%s", now.unreachable);
+    while (rc == 0 && c->open_n > 0 && next < now.offset[BOUND_END]) {
+        struct slice records = SLICE_NULL;
+        struct wire_batch b;
+        int64_t before = next;
+        rc = records_fetch(&c->s->k, now.topic, now.partition, next, &records, err);
+        for (; rc == 0 && records.n > 0 && (rc = wire_batch_parse(records, &b, err)) == 0;
+             records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n)) {
+            note_marker(c, &b);
+            next = wire_batch_last_offset(&b) + 1;
+        }
+        if (rc == 0 && next == before)
+            rc = err_set(err, ERR_UNAVAILABLE, "no records arrive after offset %lld",
+                         (long long)next);
+        if (rc == 0)
+            since_ms = 0;
+        else if (kafka_again(&c->s->k, rc, &since_ms))
+            rc = 0;
+    }
+    return rc == ERR_LIMIT ? 0 : rc; /* retention has deleted the records in question too */
+}
+
+/* ---- files ---- */
+
+static int write_chunk(struct copy *c, struct err *err)
+{
+    struct manifest_chunk *k = &c->chunk;
+    /* The digest is part of the name, so that no file is ever replaced by other content. */
+    manifest_digest(bytes_slice(&c->records), k->file.sha256);
+    k->file.size_bytes = c->records.n;
+    int n = snprintf(k->file.name, sizeof k->file.name, "topics/%s/%s/%d/%020lld-%lld-%.8s.batches",
+                     c->t->name, c->t->id, c->bound->partition, (long long)k->first,
+                     (long long)k->end, k->file.sha256);
+    if (n < 0 || (size_t)n >= sizeof k->file.name)
+        return err_set(err, ERR_LIMIT, "the name of the topic %s is too long", c->t->name);
+    int rc = c->s->place->put(c->s->place, k->file.name, bytes_slice(&c->records), err);
+    if (rc != 0)
+        return rc;
+    *manifest_add_chunk(c->p) = *k;
+    c->p->end = k->end;
+    c->s->bytes += c->records.n;
+    bytes_clear(&c->records);
+    return save_checkpoint(c->s, false, err);
+}
+
+static void add_batch(struct copy *c, const struct wire_batch *b)
+{
+    struct manifest_chunk *k = &c->chunk;
+    if (c->records.n == 0)
+        *k = (struct manifest_chunk){.first = b->base_offset};
+    if (b->records_count > 0 && b->max_timestamp > 0 &&
+        (k->oldest_ms == 0 || b->max_timestamp < k->oldest_ms))
+        k->oldest_ms = b->max_timestamp;
+    bytes_add_slice(&c->records, b->bytes);
+    k->end = wire_batch_last_offset(b) + 1;
+    c->s->saved += (uint64_t)b->records_count;
+}
+
+/* The batches of a response up to the end of the cut, each validated. */
+static int take_batches(struct copy *c, const struct wire_fetch_response_partition *got,
+                        struct err *err)
+{
+    struct slice records = got->records;
+    records_aborted_take(&c->aborted, got);
+    while (records.n > 0 && c->chunk.end < c->bound->offset[BOUND_END]) {
+        struct wire_batch b;
+        uint8_t rest[WIRE_BATCH_HEADER_BYTES];
+        int64_t next = c->chunk.end;
+        int rc = wire_batch_parse(records, &b, err);
+        if (rc != 0 || wire_batch_check(&b, err) != 0)
+            return err_wrap(err, "offset %lld", (long long)next);
+        records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
+        bool follows = c->records.n > 0 || c->p->chunks_n > 0;
+        bool is_void = records_are_void(&c->aborted, &b);
+        if (is_void) {
+            note_marker(c, &b);
+            wire_batch_put_empty(rest, follows ? next : b.base_offset, wire_batch_last_offset(&b),
+                                 b.partition_leader_epoch);
+        } else {
+            note_committed(c, &b);
+        }
+        /* Compaction may have extended a batch over the end of what is saved. */
+        if (is_void || (follows && wire_batch_rest(&b, next, RECORDS_MAX_BYTES, rest)))
+            wire_batch_parse(slice_of(rest, sizeof rest), &b, NULL);
+        add_batch(c, &b);
+    }
+    return 0;
+}
+
+/* Discards what is saved of the partition, and continues at `start`. */
+static void restart_at(struct copy *c, int64_t start)
+{
+    bytes_clear(&c->records);
+    save_drop_before(c->s, c->p, INT64_MAX);
+    c->p->start = c->p->end = c->chunk.end = start;
+    c->open_n = c->p->withheld_n = 0;
+}
+
+/* Retention has passed the offset that was to be read next. */
+static int skip_deleted(struct copy *c, struct err *err)
+{
+    int64_t start, end, next = c->chunk.end;
+    int rc = kafka_offsets(&c->s->k, c->bound->topic, c->bound->partition, &start, &end, err);
+    if (rc != 0 || start <= next)
+        return rc != 0 ? rc : err_set(err, ERR_UNAVAILABLE, "the start of its log is moving");
+    restart_at(c, start);
+    c->s->done += (uint64_t)(start - next);
+    return 0;
+}
+
+static int read_on(struct copy *c, struct err *err)
+{
+    const struct wire_fetch_response_partition *got = NULL;
+    struct kafka *k = &c->s->k;
+    int64_t next = c->chunk.end;
+    int rc = records_fetch_committed(k, c->bound->topic, c->bound->partition, next, &got, err);
+    if (rc != 0)
+        return rc == ERR_LIMIT ? skip_deleted(c, err) : rc;
+    if (records_are_undecided(got, next))
+        return UNDECIDED;
+    c->open_since_ms = 0;
+    if (k->purged_offset != c->purged && (k->purged_offset > next || c->purged > next)) {
+        /* Compaction has removed tombstones or markers that were not read yet. What is saved would
+         * bring deleted keys back, so the partition is saved again (as broker/cleaner.c does). */
+        if (c->records.n > 0 || c->p->chunks_n > 0) {
+            if (++c->restarts > RESTARTS_MAX)
+                return err_set(err, ERR_CONFLICT,
+                               "its tombstones are removed faster than it can be saved; raise "
+                               "delete.retention.ms");
+            c->s->total += (uint64_t)(next - c->p->start);
+            restart_at(c, c->p->start);
+            return 0;
+        }
+        c->purged = k->purged_offset;
+    }
+    rc = take_batches(c, got, err);
+    c->s->done += (uint64_t)(c->chunk.end - next);
+    return rc == 0 && c->chunk.end == next
+               ? err_set(err, ERR_UNAVAILABLE, "no records arrive after offset %lld",
+                         (long long)next)
+               : rc;
+}
+
+/* Returns errors of the backup's location. *failure is an error of the cluster: what was read
+ * before it is saved. */
+static int copy_records(struct copy *c, struct err *failure, struct err *err)
+{
+    int64_t since_ms = 0;
+    int read = 0, rc = save_take_small(c->s, c->p, &c->records, &c->chunk, err);
+    while (rc == 0 && read == 0 && c->chunk.end < c->bound->offset[BOUND_END]) {
+        read = read_on(c, failure);
+        if (read == UNDECIDED)
+            read = await_transaction(c, failure);
+        else if (read == 0)
+            since_ms = 0;
+        else if (kafka_again(&c->s->k, read, &since_ms))
+            read = 0;
+        progress_step(&c->s->progress, c->s->done, c->s->total);
+        if (c->records.n >= CHUNK_BYTES)
+            rc = write_chunk(c, err);
+    }
+    if (rc == 0 && read == 0)
+        read = find_markers(c, failure);
+    failure->code = read;
+    return rc == 0 && c->records.n > 0 ? write_chunk(c, err) : rc;
+}
+
+static int save_partition(struct save *s, const struct manifest_topic *t, struct bound *b,
+                          struct err *err)
+{
+    struct manifest_partition *p = &t->partition[b->partition];
+    struct copy c = {.s = s, .t = t, .p = p, .bound = b, .chunk.end = p->end, .purged = -1};
+    struct err failure = {0};
+    int rc = 0;
+    if (reach_is_lost(&s->reach, b->topic, b->partition))
+        (void)err_set(&failure, ERR_UNAVAILABLE, "its leader cannot be reached");
+    else
+        rc = copy_records(&c, &failure, err);
+    if (failure.code == ERR_NOT_FOUND) {
+        (void)fprintf(stderr, "%s was deleted while it was being saved.\n", t->name);
+    } else if (failure.code != ERR_OK && rc == 0) {
+        save_missing(s, "%s/%d from offset %lld on: %s", t->name, b->partition, (long long)p->end,
+                     failure.msg);
+        s->refused += failure.code != ERR_UNAVAILABLE;
+        reach_suspect(&s->reach, b->topic, b->partition);
+    }
+    bytes_free(&c.records);
+    records_aborted_free(&c.aborted);
+    mem_free(c.open);
+    return rc;
+}
+
+/* Brings the partition's entry up to the start of its log. Sets b->unreachable if it is not to be
+ * read. */
+static void prepare(struct save *s, const struct manifest_topic *t, struct bound *b)
+{
+    struct manifest_partition *p = &t->partition[b->partition];
+    int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
+    if (b->unreachable != NULL) {
+        if (!b->gone)
+            save_missing(s, "%s/%d from offset %lld on: %s", t->name, b->partition,
+                         (long long)p->end, b->unreachable);
+        return;
+    }
+    if (p->chunks_n > 0 && p->end > end) {
+        save_missing(s,
+                     "%s/%d, which ends at offset %lld in the cluster but at %lld in the backup: "
+                     "acknowledged records were lost. Keep this backup, and start another one in a "
+                     "new location",
+                     t->name, b->partition, (long long)end, (long long)p->end);
+        s->refused++;
+        b->unreachable = "it is shorter than the backup";
+        return;
+    }
+    save_drop_before(s, p, start);
+    p->start = start;
+    p->end = p->chunks_n > 0 ? p->end : start;
+    p->withheld_n = 0; /* they had committed when the last run saw them, so this cut has them */
+    s->total += (uint64_t)(end > p->end ? end - p->end : 0);
+}
+
+int save_records(struct save *s, struct err *err)
+{
+    int rc = 0;
+    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+        const struct manifest_topic *t = manifest_topic(&s->m, now->name);
+        for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
+            prepare(s, t, &now->bound[k]);
+    }
+    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+        const struct manifest_topic *t = manifest_topic(&s->m, now->name);
+        for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++)
+            if (now->bound[k].unreachable == NULL &&
+                t->partition[k].end < now->bound[k].offset[BOUND_END])
+                rc = save_partition(s, t, &now->bound[k], err);
+    }
+    return rc;
+}

@@ -1,0 +1,140 @@
+/* The manifest of a run, from its claim to its commit. No file that the finished manifest names is
+ * changed or deleted before the next one is in place, so a run may be killed at any moment.
+ *
+ * In a bucket, runs may overlap. Both manifests are written conditionally there: the run that
+ * claimed unfinished.json last continues, and any other fails at its next checkpoint. */
+#include "backup/save.h"
+
+#include "base/codec.h"
+
+#include <sodium.h>
+#include <stdarg.h>
+
+enum { MISSING_TOLD_MAX = 200, MISSING_BYTES = 1024 };
+
+/* An unfinished manifest that another run's commit has overtaken may name deleted files. */
+static bool continues(const struct manifest *work, const struct manifest *done)
+{
+    return strcmp(work->base, done->run) == 0 ||
+           (work->run[0] != '\0' && strcmp(work->run, done->run) == 0);
+}
+
+static int read_manifests(struct save *s, struct err *err)
+{
+    struct manifest work;
+    manifest_init(&work);
+    if (s->place->guard != NULL) {
+        s->place->guard(s->place, MANIFEST_DONE);
+        s->place->guard(s->place, MANIFEST_WORK);
+    }
+    s->m.run = "";
+    int rc = manifest_read(s->place, MANIFEST_DONE, &s->m, err);
+    if (rc == 0 || rc == ERR_NOT_FOUND)
+        rc = manifest_read(s->place, MANIFEST_WORK, &work, err);
+    const char *base = s->m.run;
+    if (rc == 0 && continues(&work, &s->m)) {
+        struct manifest done = s->m;
+        base = arena_strdup(&work.arena, slice_str(base));
+        s->m = work;
+        work = done;
+    }
+    s->m.base = base;
+    manifest_free(&work);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
+int save_claim(struct save *s, const char *cluster_id, struct err *err)
+{
+    struct manifest *m = &s->m;
+    int rc = read_manifests(s, err);
+    if (rc != 0)
+        return rc;
+    if (m->id != NULL && strcmp(m->cluster_id, cluster_id) != 0)
+        return err_set(err, ERR_CONFLICT,
+                       "this is the backup of another cluster (%s): keep it, and back up this "
+                       "cluster to a new location",
+                       m->cluster_id);
+    if (m->id == NULL) {
+        uint8_t id[12];
+        struct bytes text = {0};
+        randombytes_buf(id, sizeof id);
+        base64url_add(&text, slice_of(id, sizeof id));
+        m->id = arena_strdup(&m->arena, bytes_slice(&text));
+        m->cluster_id = arena_strdup(&m->arena, slice_str(cluster_id));
+        bytes_free(&text);
+    }
+    m->run = arena_printf(&m->arena, "%08x%08x", randombytes_random(), randombytes_random());
+    m->began_ms = clock_now_ms();
+    m->finished_ms = 0;
+    m->missing_n = 0;
+    return save_checkpoint(s, true, err);
+}
+
+int save_checkpoint(struct save *s, bool now, struct err *err)
+{
+    if (!now && clock_monotonic_ms() - s->checkpoint_ms < SAVE_EVERY_MS)
+        return 0;
+    int rc = manifest_write(s->place, MANIFEST_WORK, &s->m, err);
+    s->checkpoint_ms = clock_monotonic_ms();
+    return rc;
+}
+
+int save_commit(struct save *s, struct err *err)
+{
+    struct manifest *m = &s->m;
+    manifest_spare_used(m);
+    size_t garbage_n = m->garbage_n;
+    /* A run that claims the backup from now on starts from a manifest without this garbage. */
+    int rc = save_checkpoint(s, true, err);
+    m->finished_ms = clock_now_ms();
+    if (rc == 0)
+        rc = manifest_write(s->place, MANIFEST_DONE, m, err);
+    if (rc == 0)
+        rc = s->place->remove(s->place, MANIFEST_WORK, err);
+    for (size_t i = 0; i < garbage_n && rc == 0; i++)
+        rc = s->place->remove(s->place, m->garbage[i], err);
+    m->garbage_n = 0;
+    if (rc != 0 || garbage_n == 0)
+        return rc;
+    rc = manifest_write(s->place, MANIFEST_DONE, m, err);
+    return rc == ERR_CONFLICT ? 0 : rc; /* a later run has finished already */
+}
+
+void save_missing(struct save *s, const char *fmt, ...)
+{
+    char text[MISSING_BYTES];
+    va_list ap;
+    va_start(ap, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    manifest_add_missing(&s->m, text);
+    if (s->m.missing_n <= MISSING_TOLD_MAX)
+        (void)fprintf(stderr, "Not saved: %s.\n", text);
+    else if (s->m.missing_n == MISSING_TOLD_MAX + 1)
+        (void)fprintf(stderr, "More was not saved; \"missing\" in " MANIFEST_DONE " lists all.\n");
+}
+
+int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
+                    struct manifest_chunk *chunk, struct err *err)
+{
+    struct manifest_chunk *last = p->chunks_n > 0 ? &p->chunk[p->chunks_n - 1] : NULL;
+    if (last == NULL || last->file.size_bytes >= CHUNK_SMALL_BYTES)
+        return 0;
+    int rc = manifest_get(s->place, &last->file, data, err);
+    if (rc != 0)
+        return rc;
+    *chunk = *last;
+    manifest_throw(&s->m, last->file.name);
+    p->chunks_n--;
+    return 0;
+}
+
+void save_drop_before(struct save *s, struct manifest_partition *p, int64_t start)
+{
+    size_t n = 0;
+    while (n < p->chunks_n && p->chunk[n].end <= start)
+        manifest_throw(&s->m, p->chunk[n++].file.name);
+    p->chunks_n -= n;
+    if (n > 0)
+        memmove(p->chunk, p->chunk + n, p->chunks_n * sizeof *p->chunk);
+}

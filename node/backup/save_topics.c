@@ -1,0 +1,214 @@
+/* Which topics a run saves, and what it keeps of those that were deleted since the last run: their
+ * records, their definition and the offsets of their groups. */
+#include "backup/save.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+
+int save_list_topics(struct save *s, struct err *err)
+{
+    struct bytes id = {0};
+    int64_t since_ms = 0;
+    size_t partitions_n = 0;
+    int rc;
+    do
+        rc = kafka_metadata(&s->k, true, err);
+    while (kafka_again(&s->k, rc, &since_ms));
+    if (rc != 0)
+        return rc;
+    const struct wire_metadata_response *r = s->k.metadata;
+    for (int32_t i = 0; i < r->topics_n; i++)
+        partitions_n += (size_t)r->topics[i].partitions_n;
+    arena_reset(&s->arena);
+    map_free(&s->present);
+    map_init(&s->present, 0);
+    s->topic = arena_zalloc(&s->arena, (size_t)r->topics_n + 1, sizeof *s->topic);
+    s->bound = arena_zalloc(&s->arena, partitions_n + 1, sizeof *s->bound);
+    s->topics_n = s->bounds_n = 0;
+    for (int32_t i = 0; i < r->topics_n; i++) {
+        const struct wire_metadata_response_topic *t = &r->topics[i];
+        const char *name = arena_strdup(&s->arena, t->name);
+        map_put(&s->present, t->name, s);
+        if (t->is_internal || t->partitions_n == 0 || !parts_selected(s->c, name))
+            continue;
+        bytes_clear(&id);
+        base64url_add(&id, slice_of(t->topic_id, sizeof t->topic_id));
+        s->topic[s->topics_n++] =
+            (struct save_topic){.name = name,
+                                .id = arena_strdup(&s->arena, bytes_slice(&id)),
+                                .replicas = t->partitions[0].replica_nodes_n,
+                                .bound = &s->bound[s->bounds_n],
+                                .partitions_n = (size_t)t->partitions_n};
+        for (int32_t k = 0; k < t->partitions_n; k++)
+            s->bound[s->bounds_n++] = (struct bound){.topic = slice_str(name), .partition = k};
+    }
+    bytes_free(&id);
+    return 0;
+}
+
+/* ---- topics that the cluster has ---- */
+
+static bool has_records(const struct manifest_topic *t)
+{
+    for (size_t i = 0; i < t->partitions_n; i++)
+        if (t->partition[i].chunks_n > 0)
+            return true;
+    return false;
+}
+
+/* The cluster's topic has another id than the one in the backup. It continues that one only if it
+ * was restored from it; otherwise the backup has the only copy of the old records. */
+static int adopt(struct save *s, struct manifest_topic *t, const struct save_topic *now, bool *yes,
+                 struct err *err)
+{
+    *yes = cli_flag(s->c, "forget-deleted") || !has_records(t);
+    if (*yes) {
+        manifest_clear_topic(&s->m, t);
+        return 0;
+    }
+    for (size_t k = 0; k < now->partitions_n; k++)
+        if (now->bound[k].unreachable != NULL) {
+            save_missing(s, "%s: partition %zu cannot be compared with the backup: %s", t->name, k,
+                         now->bound[k].unreachable);
+            return 0;
+        }
+    int rc = records_go_on(&s->k, s->place, t, now->bound, now->partitions_n, yes, err);
+    for (size_t k = 0; rc == 0 && *yes && k < t->partitions_n; k++)
+        if (t->partition[k].withheld_n > 0) /* the files have records that the cluster has not */
+            save_drop_before(s, &t->partition[k], INT64_MAX);
+    if (rc != 0 || *yes)
+        return rc;
+    t->deleted = true;
+    s->refused++;
+    save_missing(s,
+                 "%s, which was deleted and created again. The backup keeps the old topic; "
+                 "--forget-deleted replaces it with the new one",
+                 t->name);
+    return 0;
+}
+
+static int take_topic(struct save *s, const struct save_topic *now, struct err *err)
+{
+    struct manifest_topic *t = manifest_topic(&s->m, now->name);
+    bool same = true;
+    if (t == NULL) {
+        t = manifest_add_topic(&s->m);
+        t->name = arena_strdup(&s->m.arena, slice_str(now->name));
+    }
+    int rc = t->id != NULL && strcmp(t->id, now->id) != 0 ? adopt(s, t, now, &same, err) : 0;
+    if (rc != 0 || !same)
+        return rc;
+    manifest_throw(&s->m, t->definition.name);
+    t->definition = (struct manifest_file){0};
+    t->id = arena_strdup(&s->m.arena, slice_str(now->id));
+    t->seen = true;
+    t->deleted = false;
+    t->governed = true; /* unless take_settings finds it */
+    t->settings_n = 0;
+    t->replicas = now->replicas;
+    if (t->partitions_n < now->partitions_n)
+        t->partition = mem_realloc(t->partition, now->partitions_n * sizeof *t->partition);
+    for (; t->partitions_n < now->partitions_n; t->partitions_n++)
+        t->partition[t->partitions_n] = (struct manifest_partition){0};
+    return 0;
+}
+
+/* The manifest has the settings of topics without a contract, as in release 0.2.0. */
+static void take_settings(struct save *s)
+{
+    const struct json_doc *d = &s->doc;
+    struct arena *a = &s->m.arena;
+    uint32_t list = json_get(d, 0, "ungoverned_topics");
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        struct manifest_topic *t = manifest_topic(&s->m, json_cstr(d, json_get(d, i, "name"), a));
+        uint32_t configs = json_get(d, i, "configs");
+        if (t == NULL || !t->seen)
+            continue;
+        struct manifest_setting *setting =
+            arena_zalloc(a, d->node[configs].count + 1, sizeof *setting);
+        t->governed = false;
+        t->setting = setting;
+        for (uint32_t k = json_first(d, configs); k != JSON_NONE;
+             k = json_sibling(d, configs, k + 1))
+            setting[t->settings_n++] =
+                (struct manifest_setting){json_cstr(d, k, a), json_cstr(d, k + 1, a)};
+    }
+}
+
+/* ---- topics that it has no longer ---- */
+
+static void mark_deleted(struct save *s)
+{
+    bool forget = cli_flag(s->c, "forget-deleted");
+    size_t kept = 0;
+    for (size_t i = 0; i < s->m.topics_n; i++) {
+        struct manifest_topic *t = &s->m.topic[i];
+        if (map_get(&s->present, slice_str(t->name)) != NULL)
+            continue;
+        t->deleted = true;
+        t->forgotten = forget;
+        if (!forget)
+            (void)fprintf(stderr, "%s %s", kept++ == 0 ? "Deleted in the cluster, kept here:" : ",",
+                          t->name);
+    }
+    if (kept > 0)
+        (void)fprintf(stderr, " (--forget-deleted removes them from the backup).\n");
+    manifest_sweep(&s->m);
+}
+
+/* ---- groups ---- */
+
+/* Whether the backup keeps the records that an earlier run saved, and none of this run. */
+static bool is_frozen(struct save *s, struct slice topic)
+{
+    const struct manifest_topic *t = manifest_topic(&s->m, (const char *)topic.p);
+    return t != NULL && !t->seen;
+}
+
+/* Offsets belong to records: those of a topic that this run does not save stay as they were. So do
+ * those that a coordinator which cannot be reached may have. */
+static int write_groups(struct save *s, struct err *err)
+{
+    struct offsets *now = &s->cut.log.offsets, before;
+    struct bytes text = {0};
+    bool incomplete = false;
+    for (const struct bound *b = s->cut.shard; b < s->cut.shard + s->cut.shards_n; b++) {
+        if (b->unreachable != NULL)
+            save_missing(s, "the offsets of the groups in %.*s/%d: %s", SLICE_FMT(b->topic),
+                         b->partition, b->unreachable);
+        incomplete |= b->unreachable != NULL;
+    }
+    offsets_init(&before);
+    int rc = s->m.groups.name[0] != '\0' ? parts_offsets(s->place, &s->m, &before, err) : 0;
+    for (size_t i = 0; i < now->n; i++)
+        if (is_frozen(s, now->item[i]->topic))
+            now->item[i]->offset = -1;
+    for (size_t i = 0; i < before.n; i++) {
+        const struct offset *o = before.item[i];
+        if (is_frozen(s, o->topic) ||
+            (incomplete && offsets_get(now, o->group, o->topic, o->partition) == NULL))
+            offsets_set(now, o->group, o->topic, o->partition, o->offset,
+                        bytes_slice(&o->metadata));
+    }
+    offsets_write(now, &text);
+    if (rc == 0)
+        rc = manifest_put_own(s->place, &s->m, &s->m.groups, "groups", bytes_slice(&text), err);
+    offsets_free(&before);
+    bytes_free(&text);
+    return rc;
+}
+
+int save_definitions(struct save *s, struct err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < s->topics_n && rc == 0; i++)
+        rc = take_topic(s, &s->topic[i], err);
+    if (rc != 0)
+        return rc;
+    take_settings(s);
+    mark_deleted(s);
+    rc = write_groups(s, err);
+    return rc != 0 ? rc
+                   : manifest_put_own(s->place, &s->m, &s->m.catalogue, "catalogue",
+                                      bytes_slice(&s->catalogue), err);
+}

@@ -1,0 +1,31 @@
+/* Every kind of record in __consumer_offsets, with what a backup does with it. The number that
+ * begins a record's key exists only here, so no kind can be added without that decision.
+ *
+ *   SAVED(name, number, reader)     backup/cut_log.c must define the function `reader`
+ *   LEFT_OUT(name, number, reason)
+ *
+ * What a partition remembers besides is derived from its records, and rebuilt as they are restored:
+ * signatures that were seen, and ids that were stored once. The sequence numbers of producers are
+ * left out: a restore removes producer ids from the batches, and never reuses those ids. */
+#ifndef GROUP_KINDS_H
+#define GROUP_KINDS_H
+
+#define GROUP_RECORD_KINDS(SAVED, LEFT_OUT)                                                        \
+    SAVED(RECORD_OFFSET_FIRST, 0, read_offset) /* as RECORD_OFFSET; only read */                   \
+    SAVED(RECORD_OFFSET, 1, read_offset)                                                           \
+    LEFT_OUT(RECORD_GROUP, 2, "members and their assignments: consumers join again")               \
+    LEFT_OUT(RECORD_MEMBER, 848, "a member of a group of the new protocol: it joins again")        \
+    /* A transactional id: decides which transactions are saved. Producers initialise again. */    \
+    SAVED(RECORD_TRANSACTION, 1000, read_transaction)                                              \
+    /* Offsets in an open transaction: saved if the transaction is. */                             \
+    SAVED(RECORD_TRANSACTION_OFFSETS, 1001, read_transaction_offsets)
+
+#define GROUP_KIND_NUMBER(name, number, what) name = (number),
+enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };
+#undef GROUP_KIND_NUMBER
+
+/* The generation in an OffsetCommit of writ restore: while a restore is open, an operator may add
+ * offsets to a group that has members. */
+enum { GROUP_GENERATION_RESTORE = -2 };
+
+#endif
