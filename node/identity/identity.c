@@ -223,11 +223,13 @@ int identity_open(const struct identity_wants *c, struct folder *folder, struct 
 {
     bool found = false, given = false;
     int rc = peek(c, bundle, &found, err);
-    if (!rc && !found && *c->bundle) {
+    /* A join takes precedence: the configuration of a replaced voter still names its bundle, which
+     * must never be used twice. */
+    if (!rc && !found && *c->bundle && !*c->join) {
         given = true;
         rc = read_bundle(c, bundle, err);
     }
-    bool joins = !found && !given && *c->join;
+    bool joins = !found && *c->join;
     if (!rc && found)
         rc = check_bundle(c, bundle, err);
     if (!rc && (found || given))

@@ -278,8 +278,6 @@ static int check_join(const struct config *c, struct err *err)
     int port = 0;
     if (!*c->join != !*c->join_token)
         return err_set(err, ERR_INVALID, "join and join-token belong together");
-    if (*c->join && *c->bundle)
-        return err_set(err, ERR_INVALID, "bundle and join: a node begins with one of them");
     if (c->new_cluster && (*c->join || *c->bundle))
         return err_set(err, ERR_INVALID,
                        "new-cluster and %s: a node begins a cluster alone, or with others",
