@@ -1,4 +1,4 @@
-"""The guide "Open Writ to your company", step by step as it stands: three nodes, a producer and a consumer that go
+"""The guide "Secure a cluster", step by step as it stands: three nodes, a producer and a consumer that go
 on through all of it."""
 import contextlib
 import os
@@ -13,7 +13,7 @@ import threading
 import time
 from collections.abc import Iterator
 
-from pages import code
+from pages_operations import blocks
 
 from node import BINARY, ROOT
 
@@ -41,6 +41,7 @@ class Company:
         self.port = {name: dict(zip(NODES, ports[i::5], strict=True))
                      for i, name in enumerate(("kafka", "admin", "peer", "replica", "company"))}
         self.process: dict[int, subprocess.Popen[bytes]] = {}
+        self.exports = ""  # what the reader has exported so far
         voters = ",".join(f"{n}@127.0.0.1:{self.port['peer'][n]}" for n in NODES)
         subprocess.run([BINARY, "init", "--voters", voters, "--governance", "off", "--out", folder], check=True,
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=60)
@@ -78,16 +79,17 @@ class Company:
         env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"],
                    WRIT_SERVER=",".join(f"http://127.0.0.1:{p}" for p in self.port["admin"].values()),
                    WRIT_TOKEN=(self.folder / "data-1" / "token").read_text().strip())
-        done = subprocess.run(["bash", "-ec", lines], cwd=self.folder, env=env, text=True, timeout=60,
+        done = subprocess.run(["bash", "-ec", self.exports + lines], cwd=self.folder, env=env, text=True, timeout=60,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         assert bool(done.returncode) == refused, (lines, done.stdout)
+        self.exports += "".join(re.findall(r"^export .*\n", lines, re.MULTILINE))
         return done.stdout
 
     def kcat(self, user: str | None, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         door, how = "kafka", []
         if user:
             door = "company"
-            settings = dict(re.findall(r"^(s[\w.]+)=(.*)$", code(GUIDE, "## 3. Clients move", ""), re.MULTILINE))
+            settings = dict(re.findall(r"^(s[\w.]+)=(.*)$", guide("3. Move the clients", "properties"), re.MULTILINE))
             settings["sasl.username"] = user
             settings["sasl.password"] = (self.folder / f"{user}.password").read_text().strip()
             how = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
@@ -148,35 +150,33 @@ def running(folder: pathlib.Path) -> Iterator[tuple[Company, Writer]]:
 
 
 def guide(heading: str, language: str, which: int = 0) -> str:
-    text = pathlib.Path(ROOT, GUIDE).read_text(encoding="utf-8").split(f"\n## {heading}\n", 1)[1].split("\n## ", 1)[0]
-    return re.findall(rf"^```{language}\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)[which]
+    return blocks(GUIDE, language, heading)[which]
 
 
 def main() -> int:
     with tempfile.TemporaryDirectory(prefix="writ-opening-") as name, running(pathlib.Path(name)) as (company, writer):
         folder = company.folder
         certificates.make(folder)
-        for user in ("shop", "reports"):
-            (folder / f"{user}.password").write_text(f"{user}'s own password\n")
 
         for n in NODES:
-            lines = guide("1. A second door", "yaml").replace("/etc/writ/tls", str(folder / "server"))
+            lines = guide("1. Add a secure listener", "yaml").replace("/etc/writ/tls", str(folder / "server"))
             lines = lines.replace("0.0.0.0:9093", f"127.0.0.1:{company.port['company'][n]}")
+            lines = lines.replace("broker-1.example.com:9192", f"localhost:{company.port['admin'][n]}")
             company.configure(n, lines.replace("broker-1.example.com:9093", f"localhost:{company.port['company'][n]}"))
         company.restart_in_turn()
 
-        company.typed(guide("2. A name for each application", "sh"))
-        (folder / "rights.yaml").write_text(guide("2. A name for each application", "yaml"))
-        told = company.typed(guide("2. A name for each application", "sh", 1))
+        company.typed(guide("2. Create users and permissions", "sh"))
+        (folder / "permissions.yaml").write_text(guide("2. Create users and permissions", "yaml"))
+        told = company.typed(guide("2. Create users and permissions", "sh", 1))
         assert "create Grant administrators" in told, told
 
-        told = company.typed(guide("3. Clients move", "sh"))
+        told = company.typed(guide("3. Move the clients", "sh"))
         assert "anonymous" in told and "shop.orders" in told, (told, len(writer.written), writer.failed)
         writer.user = "shop"
         time.sleep(3)
         assert len(writer.written) > 10 and not writer.failed, writer.failed
 
-        told = company.typed(guide("4. Rights count", "sh"), refused=True)  # by the last of its questions
+        told = company.typed(guide("4. Enforce the permissions", "sh"), refused=True)  # by the last of its questions
         assert "yes: the grant shop-writes" in told and "\nno: " in told, told
         refused = company.kcat("reports", "-P", "-t", "shop.orders", "-X", "message.timeout.ms=5000", stdin="x\n")
         assert "authorization" in refused.stderr.lower(), refused.stderr
@@ -184,11 +184,21 @@ def main() -> int:
         assert "authorization" in refused.stderr.lower(), refused.stderr
 
         for n in NODES:
-            company.configure(n, guide("5. The old door closes", "yaml"))
+            company.configure(n, guide("5. Close the plaintext listener", "yaml"))
         company.restart_in_turn()
         assert company.kcat(None, "-L", "-m", "3").returncode
 
-        company.typed(guide("6. People and programs at the admin API", "sh"))
+        company.typed(guide("6. Create tokens for the admin API", "sh"))
+
+        lines = guide("7. Require HTTPS on the admin API", "sh")
+        for n in NODES:
+            lines = lines.replace(f"broker-{n}.example.com:9192", f"localhost:{company.port['admin'][n]}")
+            company.configure(n, guide("7. Require HTTPS on the admin API", "yaml"))
+        company.typed(lines)
+        company.restart_in_turn()
+        company.typed(lines)
+        company.typed("unset WRIT_CA WRIT_SERVER; SSL_CERT_FILE=ca.crt writ node list --data data-1")
+        company.typed(f"curl -fsS http://localhost:{company.port['admin'][1]}/readyz", refused=True)
 
         writer.ends = True
         writer.join()

@@ -1,0 +1,157 @@
+"""The commands of the operator's pages work as they stand, and the pages cover what the product has."""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import textwrap
+
+from node import BINARY, ROOT, Node, main, port_stem, wait
+
+FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
+
+
+def text_of(page):
+    return pathlib.Path(ROOT, page).read_text(encoding="utf-8")
+
+
+def blocks(page, language, heading=None):
+    """The code blocks in one language, of a whole page or of one of its sections."""
+    text = text_of(page)
+    if heading:
+        text = text.split(f"\n## {heading}\n", 1)[1].split("\n## ", 1)[0]
+    return [textwrap.dedent(m[2]) for m in FENCED.finditer(text) if m[1] == language]
+
+
+def typed(lines, directory, **variables):
+    """Runs lines in Bash until one fails, and returns their output. Nothing that they start outlives them."""
+    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], **variables)
+    with tempfile.TemporaryFile("w+") as out, subprocess.Popen(
+            ["bash", "-ec", lines], cwd=directory, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+            start_new_session=True) as shell:
+        try:
+            shell.wait(timeout=240)
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(shell.pid, signal.SIGKILL)
+        out.seek(0)
+        output = out.read()
+    assert shell.returncode == 0, output
+    return output
+
+
+def environment(node):
+    return {"WRIT_SERVER": node.me["admin"], "WRIT_TOKEN": node.status["token"]}
+
+
+def test_three_nodes():
+    lines = "".join(blocks("docs/start/three-nodes.md", "sh"))
+    for stem in ("909", "919", "929", "939"):
+        lines = re.sub(rf"(?<=:){stem}(?=[1-3]\b|\$[i1])", str(port_stem()), lines)
+    lines = lines.replace("wait ${pid[1]}", "wait ${pid[1]} || true")  # it reports the signal
+    with tempfile.TemporaryDirectory() as directory:
+        output = typed(lines.replace("/tmp/", directory + "/"), directory)
+        assert not os.listdir(directory)
+    for expected in ("3 created", "min_insync_replicas: 2", '\n{"total": 9.8}\n', '\n{"total": 25}\n'):
+        assert expected in output, (expected, output)
+
+
+def test_replace_a_node():
+    """The node keeps the configuration that `writ init` wrote, whether or not its bundle was deleted."""
+    page = "docs/how-to/add-and-replace-nodes.md"
+    replace, wait_for_it = blocks(page, "sh", "Replace a node")
+    hosts = {n: f"127.77.{os.getpid() % 250}.{n}" for n in (1, 2, 3)}  # writ init assigns fixed ports
+    with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as running:
+        directory = pathlib.Path(name)
+        typed(f"writ init --hosts {','.join(hosts.values())} --out .", name)
+
+        def start(node, added=""):
+            text = (directory / f"node-{node}.conf").read_text()
+            conf = directory / f"writ-{node}.conf"
+            conf.write_text(text.replace("/etc/writ", name).replace("/var/lib/writ", f"{name}/data-{node}") + added)
+            process = running.enter_context(subprocess.Popen([BINARY, "serve", "--config", conf, "--log-level", "error"]))
+            running.callback(process.kill)
+            return process
+
+        def state():
+            output = subprocess.run([BINARY, "node", "list", "-o", "json", "--data", f"{name}/data-1"],
+                                    capture_output=True, timeout=60, check=False).stdout
+            return {n["id"]: n for n in json.loads(output or "[]")}
+
+        third = [start(n) for n in hosts][2]
+        wait(lambda: [n["state"] for n in state().values()] == ["active"] * 3, seen=state)
+        server = {"WRIT_SERVER": f"http://{hosts[1]}:9192", "WRIT_TOKEN": (directory / "data-1/token").read_text().strip()}
+        for _ in ("with its bundle", "without"):
+            old = state()[3]["raft_id"]
+            third.kill()
+            third.wait()
+            shutil.rmtree(directory / "data-3")
+            wait(lambda: state()[3]["fenced"], seen=state)
+            token = typed(replace.strip() + " 2>/dev/null", name, **server).strip()
+            added = blocks(page, "yaml", "Replace a node")[0].replace("10.0.0.1", hosts[1]).replace("TOKEN", token)
+            third = start(3, added)
+            wait(lambda old=old, third=third: third.poll() is not None or state()[3]["raft_id"] != old, seen=state)
+            assert third.poll() is None
+            typed(wait_for_it, name, **server)
+            wait(lambda: state()[3]["raft_role"] == "voter", seen=state)
+            (directory / "node-3.bundle").unlink(missing_ok=True)
+
+
+def test_runbook():
+    """Every alarm has one entry, and every entry an alarm."""
+    entries = re.findall(r"^### (\w+)$", text_of("docs/how-to/runbook.md"), re.MULTILINE)
+    alarms = re.findall(r"- alert: (\w+)", text_of("deploy/alarms.yaml"))
+    assert sorted(entries) == sorted(alarms), set(entries) ^ set(alarms)
+
+
+def test_http_api():
+    page = "docs/reference/http-api.md"
+    with Node() as n:
+        lines = "".join(blocks(page, "sh")).replace("curl -sS $WRIT_SERVER", "curl -sS -w '\\n' $WRIT_SERVER")
+        output = typed(lines, n.base, **environment(n))
+        paths = n.http("GET", "/openapi.json")[1]["paths"]
+    cluster, ready, denied, team, plan, applied, explained, invalid, first, second, audit = map(json.loads, output.splitlines())
+    assert cluster["controller"] == 1 and ready["ready"] and denied["code"] == "token.required", output
+    assert team["document"]["description"] == "The order service", team
+    assert plan["dry_run"] and not applied["dry_run"] and applied["summary"]["created"] == 3, output
+    assert "payload.invalid" in json.dumps(explained), explained
+    shown = json.loads(blocks(page, "json")[0])
+    assert invalid.keys() == shown.keys() and invalid["code"] == shown["code"], invalid
+    assert [(e["code"], e["pointer"]) for e in invalid["errors"]] == [(e["code"], e["pointer"]) for e in shown["errors"]]
+    assert (first["next"], second["items"][0]["name"], second["next"]) == ("billing", "orders", None), output
+    assert "ticket 4711" in json.dumps(audit), audit
+
+    named = set(re.findall(r"/[\w.-]+", text_of(page).split("\n## Routes\n")[1]))
+    missing = [p for p in paths if p.startswith("/v1/") and not named >= set(re.findall(r"/[\w.-]+", p))]
+    assert not missing, missing
+
+
+def test_access_pages():
+    """Users, permissions, quotas, tokens and rotations, in the order of their pages."""
+    with Node() as n:
+        def run(lines):
+            return typed(lines, n.base, **environment(n))
+
+        pathlib.Path(n.base, "bob.password").write_text("a password of bob's own\n")
+        assert "bob" in run(blocks("docs/how-to/logins.md", "sh", "Users and passwords")[0])
+
+        pathlib.Path(n.base, "quotas.yaml").write_text(blocks("docs/how-to/quotas.md", "yaml")[0])
+        assert "everybody" in run("writ apply -f quotas.yaml >/dev/null; writ get quotas")
+
+        page = "docs/how-to/permissions.md"
+        assert n.http("PUT", "/v1/teams/shop", {"members": ["ada"]})[0] == 201
+        pathlib.Path(n.base, "permissions.yaml").write_text("---\n".join(blocks(page, "yaml")))
+        run("".join(blocks(page, "sh", "Enable access control on a running cluster")))
+        assert "shop-readers" in run(blocks(page, "sh", "Check a permission")[0])
+
+        assert "shop-team" in run(blocks("docs/how-to/tokens.md", "sh")[0])
+        run(blocks("docs/how-to/rotate-certificates.md", "sh", "Rotate the cluster's CA")[0])
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
