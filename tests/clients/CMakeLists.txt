@@ -26,10 +26,10 @@ add_test(NAME registry_import
 set_tests_properties(registry_import PROPERTIES TIMEOUT 600 LABELS soak SKIP_RETURN_CODE 77)
 
 # What the recorded runs showed.
-writ_document(docs/reference/conformance.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/report.py)
+writ_document(docs/reference/clients.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/report.py)
 writ_document(docs/reference/client-errors.md ${CMAKE_CURRENT_SOURCE_DIR}/lib/entering.py)
 
-# Applications on governed topics (docs/how-to/applications.md): needs npm, PyPI and Maven.
+# Applications on governed topics (docs/how-to/sign-records.md): needs npm, PyPI and Maven.
 add_test(NAME governed_clients
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/governed/run $<TARGET_FILE:writ>)
 set_tests_properties(governed_clients PROPERTIES TIMEOUT 900 LABELS soak

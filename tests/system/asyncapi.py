@@ -66,9 +66,9 @@ def test_document():
 def test_page():
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         os.environ["DATA"] = n.data
-        told = typed(code("docs/how-to/asyncapi.md", "# AsyncAPI", "sh"), folder)
+        told = typed(code("docs/how-to/asyncapi.md", "## Export contracts", "sh"), folder)
         assert "Nothing to change" in told, told
-        told = typed(code("docs/how-to/asyncapi.md", "## Typed Python", "sh"), folder)
+        told = typed(code("docs/how-to/generate-python.md", "## Generate the package", "sh"), folder)
         assert "2 topics" in told and os.path.exists(folder + "/contracts/contracts/shop_orders.py"), told
 
 

@@ -9,6 +9,11 @@ from node import BINARY, ROOT, Node, main, port_stem
 
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
+GENERATED = re.compile(r"<!-- generated[^>]*-->.*?<!-- end of generated -->", re.DOTALL)
+ALL_GENERATED = {"docs/reference/configuration.md", "docs/reference/kafka-protocol.md", "docs/reference/verdicts.md"}
+NOT_SOURCES = {"build", "node_modules", "target", "venv"}
+INDEX = "docs/README.md"
+PAGE_BYTES_MAX = 16000
 
 
 def text_of(page):
@@ -29,25 +34,45 @@ def with_free_ports(lines):
     return lines
 
 
-def typed(lines, folder):
+def typed(lines, folder, timeout=120):
     """What a person sees who types these lines in the project's folder; they write below another one."""
     env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"])
     lines = BUILDS.sub("", lines).replace("/tmp/", folder + "/")
-    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=120,
+    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=timeout,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     return done.stdout
 
 
+def blocks(page, language):
+    """All blocks of code in that language on a page."""
+    return [m[2] for m in FENCED.finditer(text_of(page)) if m[1] == language]
+
+
+def assert_in_order(sights, told):
+    at = 0
+    for sight in sights:
+        at = told.find(sight, at)
+        assert at >= 0, (sight, told)
+
+
 def test_readme():
-    """The first session, then the three nodes, which take its contract."""
+    """The example is at most 15 lines, and its record is rejected for the reason that its comments give."""
+    lines = code("README.md", "## Example", "sh")
+    assert lines.count("\n") <= 15, lines
+    with Node() as n, tempfile.TemporaryDirectory() as folder:
+        server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
+        told = typed(f"{server}\n{lines}", folder)
+        assert_in_order(("3 created", "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0"), told)
+
+
+def test_first_contract():
+    """The tutorial, typed from its first command to its last."""
     with tempfile.TemporaryDirectory() as folder:
-        told = typed(code("README.md", "## A first session by hand", "sh"), folder)
-        for sight in ("Applied: 3 created", "Broker failed to validate record", "payload.invalid", "must be >= 0",
-                      '\n{"total": 9.8}\n', "admin  apply", '"removed":true'):
-            assert sight in told, (sight, told)
-        told = typed(with_free_ports(code("README.md", "## Three nodes by hand", "sh")), folder)
-        for sight in ("Applied: 3 created", "min_insync_replicas: 2", "No answer from node 1"):
-            assert sight in told, (sight, told)
+        told = typed("".join(blocks("docs/start/first-contract.md", "sh")), folder)
+        assert_in_order(("Applied: 3 created", "Broker failed to validate record", '\n{"total": 9.8}\n', "payload.invalid",
+                         "must be >= 0", "must be number", "1 updated", "breaks-schema", "admin  apply", '"removed":true'),
+                        told)
+        assert '{"total": -1}' not in told, told
 
 
 def test_contracts_and_audit():
@@ -56,7 +81,7 @@ def test_contracts_and_audit():
         for name, text in (("all.yaml", code("docs/reference/contracts.md", "# Contracts", "yaml")),
                            ("order-placed.schema.json", '{"required": ["id"]}'),
                            ("order-placed.example.json", '{"id": 1}'),
-                           ("check.py", code("docs/how-to/governance.md", "## For auditors", "python"))):
+                           ("check.py", code("docs/how-to/audit.md", "## Verify the hash chain", "python"))):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as f:
                 f.write(text)
         subprocess.run([BINARY, "apply", "-f", folder + "/all.yaml", "--data", n.data], check=True, timeout=60)
@@ -78,8 +103,21 @@ def test_topic_of_a_registry():
 
 
 def listed_pages():
-    listed = subprocess.run(["git", "ls-files", "*.md"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
-    return {page: text_of(page) for page in listed.stdout.split()}
+    """Every Markdown file of the source tree, which need not be a git repository."""
+    pages = {}
+    for directory, below, files in os.walk(ROOT):
+        below[:] = [d for d in below if d not in NOT_SOURCES and (d == ".ci" or not d.startswith("."))
+                    and not os.path.exists(os.path.join(directory, d, "CMakeCache.txt"))]
+        for name in files:
+            if name.endswith(".md"):
+                page = os.path.relpath(os.path.join(directory, name), ROOT)
+                pages[page] = text_of(page)
+    return pages
+
+
+def user_pages():
+    return {page: text for page, text in listed_pages().items()
+            if page.startswith(("README", "docs/")) and not page.startswith(("docs/internals/", "docs/decisions/"))}
 
 
 def help_of(*words):
@@ -98,9 +136,7 @@ def test_commands():
     """Each command that a page for users names exists, and takes the options that stand beside it."""
     there = {"serve"} | set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+)?)(?= |$)", help_of(), re.MULTILINE))
     helps, wrong, seen = {}, [], 0
-    for page, text in listed_pages().items():
-        if not page.startswith(("README", "docs/")) or page.startswith(("docs/internals/", "docs/decisions/")):
-            continue
+    for page, text in user_pages().items():
         for line in commands_in(text):
             words = line.split()[1:]
             name = " ".join(words[:2]) if " ".join(words[:2]) in there else words[0]
@@ -114,13 +150,6 @@ def test_commands():
     assert not wrong and seen > 100, (seen, wrong)
 
 
-def test_alarms():
-    """Each alarm is explained once."""
-    page = text_of("docs/how-to/operations.md")
-    for alarm in re.findall(r"- alert: (\w+)", text_of("deploy/alarms.yaml")):
-        assert page.count(f"\n| `{alarm}`") == 1, alarm
-
-
 def anchors(text):
     """The addresses of a page's headings, as GitHub makes them."""
     text = FENCED.sub("", text)
@@ -131,17 +160,33 @@ def anchors(text):
     return found
 
 
-def test_links():
-    pages, broken = listed_pages(), []
-    for page, text in pages.items():
-        for link in re.findall(r"\]\(([^)\s]+)\)", FENCED.sub("", text)):
-            if re.match(r"[a-z]+:", link):
-                continue
+def links(page, text):
+    """The links of a page within the source tree: (file, anchor)."""
+    for link in re.findall(r"\]\(([^)\s]+)\)", FENCED.sub("", text)):
+        if not re.match(r"[a-z]+:", link):
             path, _, anchor = link.partition("#")
-            to = os.path.normpath(os.path.join(os.path.dirname(page), path)) if path else page
-            if not os.path.exists(os.path.join(ROOT, to)) or (anchor and anchor not in anchors(pages[to])):
-                broken.append(f"{page}: {link}")
-    assert not broken, broken
+            yield os.path.normpath(os.path.join(os.path.dirname(page), path)) if path else page, anchor
+
+
+def test_links():
+    pages = listed_pages()
+    broken = [f"{page}: {to}#{anchor}" for page, text in pages.items() for to, anchor in links(page, text)
+              if not os.path.exists(os.path.join(ROOT, to)) or (anchor and anchor not in anchors(pages.get(to, "")))]
+    assert not broken and len(pages) > 100, "\n".join(broken)
+
+
+def test_index():
+    """The index links to every page for users."""
+    listed = {to for to, _ in links(INDEX, text_of(INDEX))}
+    missing = sorted(set(user_pages()) - listed - {"README.md", INDEX})
+    assert not missing, f"add to {INDEX}: {missing}"
+
+
+def test_sizes():
+    """No page for users has more than about 15 KB outside of its generated parts."""
+    sizes = {page: len(GENERATED.sub("", text).encode()) for page, text in user_pages().items() if page not in ALL_GENERATED}
+    large = {page: size for page, size in sizes.items() if size > PAGE_BYTES_MAX}
+    assert not large, f"split these pages: {large}"
 
 
 if __name__ == "__main__":

@@ -52,7 +52,7 @@ class Application:
     def __init__(self, n: Any) -> None:
         self.path = os.path.join(n.base, "processed")
         with open(self.path, "a", encoding="utf-8") as out:
-            program = code("docs/how-to/retries.md", "## The consumer", "python") + APPLICATION
+            program = code("docs/how-to/retries.md", "## Write the consumer", "python") + APPLICATION
             self.process = subprocess.Popen([sys.executable, "-c", program, n.kafka], stdout=out)
 
     def __enter__(self) -> Self:

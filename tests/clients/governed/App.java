@@ -1,6 +1,6 @@
 /* An application that writes GitHub's push events to a governed topic, with Kafka's own Java client: what it
  * is shown of an accepted record and of each refusal. Snippets between "// guide:" and "// end" stand in
- * docs/how-to/applications.md. Run by ./run. */
+ * docs/how-to/sign-records.md. Run by ./run. */
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,14 +43,14 @@ public final class App {
 
     private static KafkaProducer<byte[], byte[]> producer(Map<String, Object> more) {
         // guide: producer
-        // acks=all and idempotence are this client's defaults; leave them so.
+        // acks=all and idempotence are this client's defaults; keep them.
         Properties settings = settings(more); // bootstrap.servers
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
         // end
     }
 
     // guide: send
-    /** Signs a record and gives it to the client. The future's get() throws what came of a refusal. */
+    /** Signs and sends a record. The future's get() throws if the record is rejected. */
     static Future<RecordMetadata> publish(KafkaProducer<byte[], byte[]> producer, WritSign.Signer signer, String topic,
                                           byte[] key, byte[] value, String correlationId) throws Exception {
         byte[] id = correlationId.getBytes(StandardCharsets.UTF_8);
@@ -63,7 +63,7 @@ public final class App {
     // end
 
     // guide: react
-    /** How a record went, and what to do about it. */
+    /** Returns the result of a send and the action to take. */
     static List<String> outcome(Future<RecordMetadata> sent) throws Exception {
         try {
             sent.get(30, TimeUnit.SECONDS);
@@ -95,7 +95,7 @@ public final class App {
     }
 
     // guide: verify
-    /** Reads what is there, and checks again who wrote it: the broker need not be trusted. */
+    /** Reads the topic and verifies each record's signature. */
     static void readVerified(WritSign.Keys keys, Consumer<byte[]> on) throws Exception {
         Properties settings = settings(Map.of("group.id", NAME, "auto.offset.reset", "earliest"));
         try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {

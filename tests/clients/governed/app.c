@@ -1,6 +1,6 @@
 /* An application that writes GitHub's push events to a governed topic, with librdkafka: what it is
  * shown of an accepted record and of each refusal. Snippets between "// guide:" and "// end" stand
- * in docs/how-to/applications.md. Run by ./run. */
+ * in docs/how-to/sign-records.md. Run by ./run. */
 #include "writ_keys.h"
 #include "writ_refusal.h"
 
@@ -65,7 +65,7 @@ static struct signer signer_of(const char *file)
 }
 
 // guide: send
-/* Signs a record and gives it to the client; the outcome comes to the delivery report callback. */
+/* Signs and sends a record. The result arrives in the delivery report callback. */
 static rd_kafka_resp_err_t publish(rd_kafka_t *producer, const struct signer *by, const char *to,
                                    struct writ_bytes value, const char *correlation_id,
                                    void *opaque)
@@ -87,8 +87,8 @@ static rd_kafka_resp_err_t publish(rd_kafka_t *producer, const struct signer *by
 // end
 
 // guide: react
-/* What to do about a record whose delivery report has this error, one of so many that were sent
- * together. The words are in the ledger (writ rejections --correlation-id ID). */
+/* Returns the action for a record that failed with this error; `together` is the size of its
+ * batch. The ledger has the reason (writ rejections --correlation-id ID). */
 static const char *react(rd_kafka_resp_err_t err, int together)
 {
     struct writ_refusal why;
@@ -221,7 +221,7 @@ static void unsigned_and_replayed(struct writ_bytes value)
 // guide: verify
 enum { HEADERS_MAX = 16 };
 
-/* Checks again who wrote a record that was read: the broker need not be trusted. */
+/* Verifies the signature of a consumed record. */
 static enum writ_status verified(const rd_kafka_message_t *m, struct writ_keys *keys)
 {
     struct writ_header h[HEADERS_MAX];

@@ -1,6 +1,6 @@
 // An application that writes GitHub's push events to a governed topic, with kafkajs: what it is shown of an
 // accepted record and of each refusal. Snippets between "// guide:" and "// end" stand in
-// docs/how-to/applications.md. Run by ./run.
+// docs/how-to/sign-records.md. Run by ./run.
 import fs from 'node:fs';
 import path from 'node:path';
 import {createRequire} from 'node:module';
@@ -21,7 +21,7 @@ const kafka = new Kafka({clientId: 'github-app', brokers: bootstrap.split(','), 
 const signer = Signer.fromFile(path.join(folder, 'k1.key'));
 const producer = kafka.producer({idempotent: true, createPartitioner: Partitioners.DefaultPartitioner});
 
-// A message for producer.send, signed.
+// Returns a signed message for producer.send.
 function signed(key, value, correlationId, {of = topic, by = signer} = {}) {
   const signature = by.sign({topic: of, key, value, headers: [['correlation-id', correlationId]]},
     ['correlation-id']);
@@ -30,17 +30,17 @@ function signed(key, value, correlationId, {of = topic, by = signer} = {}) {
 // end
 
 // guide: react
-// What to do about messages that were rejected together with this error. kafkajs shows the code and not the words: the
-// ledger has them (writ rejections --correlation-id ID).
+// Returns the action for messages that failed together with this error. kafkajs shows only the error code; the
+// ledger has the reason (writ rejections --correlation-id ID).
 const react = (error, count = 1) => refusal(error, null, count).action;
 
-// What was sent together is refused together, and this client does not say for whose fault: one by one.
+// kafkajs does not say which message of a rejected batch is invalid, so resend them one at a time.
 async function sendAll(messages) {
   const error = await producer.send({topic, messages}).then(() => null, (e) => e);
   if (error === null || react(error, messages.length) !== 'one by one') return messages.map(() => error);
   const each = [];
   for (const message of messages) each.push(...await sendAll([message]));
-  return each; // for each message null, or its own error
+  return each; // null or an error for each message
 }
 // end
 
@@ -76,7 +76,7 @@ async function replayed(what) {
 }
 
 // guide: verify
-// Reads what is there, and checks again who wrote it: the broker need not be trusted.
+// Reads the topic and verifies each record's signature.
 async function readVerified(keys, onRecord) {
   const consumer = kafka.consumer({groupId: name});
   await consumer.connect();

@@ -1,6 +1,6 @@
 """An application that writes GitHub's push events to a governed topic, with kafka-python: what it is shown
 of an accepted record and of each refusal. Snippets between "# guide:" and "# end" stand in
-docs/how-to/applications.md. Run by ./run."""
+docs/how-to/sign-records.md. Run by ./run."""
 import json
 import os
 import re
@@ -11,14 +11,14 @@ from kafka import KafkaProducer
 from writ_sign import SIGNATURE_HEADER, Signer
 
 signer = Signer.from_file(os.path.join(FOLDER, "k1.key"))
-# Not idempotent: this client's idempotent producer sends nothing more after a refusal. On a signed topic a
-# retry is recognised by its signature, so nothing is stored twice; one request at a time keeps the order.
+# Idempotence is off because this client's idempotent producer stops after a rejection. The broker recognizes
+# a retry by its signature, so nothing is stored twice. One request in flight preserves the order.
 producer = KafkaProducer(bootstrap_servers=SERVERS, acks="all", enable_idempotence=False,
                          max_in_flight_requests_per_connection=1)
 
 
 def publish(key, value, correlation_id, topic=TOPIC, producer=producer, signer=signer):
-    """Signs a record and gives it to the client. The future's get() raises what came of a refusal."""
+    """Signs and sends a record. The future's get() raises an error if the record is rejected."""
     headers = [("correlation-id", correlation_id.encode())]
     signature = signer.sign(topic, key, value, headers, cover=["correlation-id"])
     return producer.send(topic, key=key, value=value, headers=headers + [(SIGNATURE_HEADER, signature)])
@@ -37,7 +37,7 @@ from writ_sign import refusal
 
 
 def outcome(future):
-    """How a record went, and what to do about it."""
+    """Returns the result of a send and the action to take."""
     try:
         future.get(30)
         return "accepted", ""
@@ -48,7 +48,7 @@ def outcome(future):
 
 # guide: dead-letter
 def dead_letter(value, correlation_id, reason, topic="github.push.refused"):
-    """Puts a record that will never be valid where people look at it; that topic has a contract, too."""
+    """Sends an invalid record to the dead-letter topic, which has its own contract."""
     headers = [("correlation-id", correlation_id.encode()), ("reason", str(reason).encode())]
     signature = signer.sign(topic, None, value, headers, cover=["reason"])
     return producer.send(topic, value=value, headers=headers + [(SIGNATURE_HEADER, signature)])
@@ -98,7 +98,7 @@ from writ_sign import Keys, Refused
 
 
 def read_verified(keys):
-    """Reads what is there, and checks again who wrote it: the broker need not be trusted."""
+    """Reads the topic and verifies each record's signature."""
     consumer = KafkaConsumer(TOPIC, bootstrap_servers=SERVERS, group_id=NAME, auto_offset_reset="earliest",
                              consumer_timeout_ms=8000)
     for record in consumer:

@@ -12,7 +12,7 @@ limits: { record: 64KiB }
 kind: Topic
 name: github.push.refused
 team: github
-description: Push events that their application could not deliver, for people to look at.
+description: Push events that were rejected, kept for inspection.
 type: com.github.push.refused
 value: { format: bytes }
 signing: { required: true, window: 5m }

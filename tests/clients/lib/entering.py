@@ -15,16 +15,16 @@ LIMIT_S = 120
 GAP = "…"
 # name: the way, what is wrong with it, and what the page says of it
 WRONG: dict[str, tuple[str, dict[str, str], str, str]] = {
-    "password": ("scram-sha-512", {"password": "wrong"}, "The user or the password is wrong",
-                 "Also when the user does not exist. `writ user passwd NAME` makes a new password."),
-    "certificate": ("certificate", {"certificate": "alice-old"}, "The client's certificate has ended",
-                    "Get a new one. Long-lived programs read theirs once: start them anew."),
-    "stranger": ("certificate", {"certificate": "stranger"}, "The cluster does not know the authority of the client's certificate",
-                 "Its authority must be in the nodes' `tls-client-ca`."),
-    "authority": ("scram-sha-512", {"ca": "stranger-ca"}, "The client does not know the authority of the node's certificate",
-                  "Give the client the file of the authority, [as here](../how-to/tls.md#a-listener-with-tls)."),
-    "right": ("scram-sha-512", {}, "The right is missing",
-              "`writ can NAME write TOPIC` tells which [rule](../how-to/permissions.md) decides."),
+    "password": ("scram-sha-512", {"password": "wrong"}, "Wrong user name or password",
+                 "The error is the same if the user does not exist. `writ user passwd NAME` sets a new password."),
+    "certificate": ("certificate", {"certificate": "alice-old"}, "Expired client certificate",
+                    "Issue a new certificate. Restart long-running programs, because they read their certificate only once."),
+    "stranger": ("certificate", {"certificate": "stranger"}, "The cluster does not trust the client's certificate",
+                 "Add the certificate authority that issued it to `tls-client-ca` on the nodes."),
+    "authority": ("scram-sha-512", {"ca": "stranger-ca"}, "The client does not trust the node's certificate",
+                  "Give the client the certificate of the issuing authority; see [TLS](../how-to/tls.md)."),
+    "right": ("scram-sha-512", {}, "Permission denied",
+              "`writ can NAME write TOPIC` shows which [rule](../how-to/permissions.md) applies."),
 }
 
 
@@ -108,11 +108,14 @@ def record(results):
 def page():
     clients = sorted(json.loads(SHOWS.read_text(encoding="utf-8")).values(), key=lambda c: c["order"])
     for name, (_, _, title, advice) in WRONG.items():
-        print(f"\n## {title}\n{advice}\n\n| client | says |\n|---|---|")
+        print(f"\n## {title}\n{advice}\n\n| Client | Message |\n|---|---|")
+        messages: dict[str, list[str]] = {}  # clients with the same message share a row
         for client in clients:
             if name in client["shows"]:
-                said = client["shows"][name].replace("|", "\\|").replace("<", "&lt;")
-                print(f"| {client['version']} | {said} |")
+                messages.setdefault(client["shows"][name], []).append(client["version"])
+        for message, versions in messages.items():
+            text = message.replace("|", "\\|").replace("<", "&lt;").replace("its log:", "client log:")
+            print(f"| {', '.join(versions)} | {text} |")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The steps of every program, and the page made of a recorded run.
+"""The steps of every client program, and the tables that are generated from recorded runs.
 
-  report.py             the clients in docs/reference/conformance.md
+  report.py             prints the generated part of docs/reference/clients.md
 """
 import datetime
 import json
@@ -9,44 +9,40 @@ import os
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
-STEPS = {
-    "admin-topics": "topics created, listed, described, altered, deleted",
-    **{"codec-" + c: f"produced and read back with codec {c}" for c in CODECS},
-    "idempotent": "an idempotent producer: each record once and in order",
-    "seek-time": "an offset found by time",
-    "signed": "signed with our helper, accepted, verified; unsigned refused",
-    "refusal": "a record that breaks its contract is refused, the others accepted alone",
-    "quarantine": "a record that breaks its contract goes to quarantine: no error, the others are read in order",
-    "transactions": "records and a group's offset in transactions: committed, aborted, and of a producer that is fenced; "
-                    "read_committed shows the committed ones",
-    "group-join": "a member of a group gets all partitions",
-    "group-rebalance": "a second member joins and gets its share",
-    "group-consume": "both read all that is sent",
-    "group-node-killed": "the coordinator's node is killed while records are sent: all are read",
-    "group-leave": "a member leaves, the other takes over",
-    "group-commits": "committed offsets are the ends",
-    "admin-groups": "the group listed, described, deleted",
-    "new-protocol": "a group of the new protocol (KIP-848): members join, share, read, leave and commit",
-}
-REGISTRY_STEPS = {
-    "avro": "records written by the Avro serializer, which registers their schema, and read through another node",
-    "json": "the same with JSON Schema",
-    "protobuf": "the same with Protobuf",
-    "latest": "written with the latest version, registering nothing",
-    "evolve": "a compatible version is taken, one that breaks readers is refused at once, with the reason",
-    "contract": "a topic with a contract: its schema is found, another one becomes a proposal, told at once",
-    "files": "a contract's Protobuf schema that imports others: written with the latest version, registering nothing",
-    "administration": "a level set, a subject deleted softly and for good, with the token as the password",
-    "node-killed": "one of three nodes is killed: schemas are read and registered through the others",
-}
-KINDS = {"kafka": STEPS, "registry": REGISTRY_STEPS}
+# Each column of a table: its title, the steps that it summarizes, and what they test.
 COLUMNS = (
-    ("codecs", ["codec-" + c for c in CODECS]), ("idempotent", ["idempotent"]), ("signed", ["signed"]),
-    ("shows of a refusal", ["refusal"]),
-    ("quarantine", ["quarantine"]), ("by time", ["seek-time"]), ("transactions", ["transactions"]),
-    ("groups", ["group-join", "group-rebalance", "group-consume", "group-leave", "group-commits"]),
-    ("new groups", ["new-protocol"]), ("node killed", ["group-node-killed"]), ("administration", ["admin-topics", "admin-groups"]),
+    ("Codecs", ["codec-" + c for c in CODECS],
+     "Records are produced and read back uncompressed and with gzip, snappy, lz4 and zstd."),
+    ("Idempotence", ["idempotent"], "An idempotent producer stores each record once and in order."),
+    ("Signing", ["signed"], "Records signed with the helper are accepted and verify, and an unsigned one is rejected."),
+    ("Rejection shows", ["refusal"], "An invalid record is rejected, and the others of its batch are accepted when resent."),
+    ("Quarantine", ["quarantine"], "An invalid record is quarantined without an error, and the others are read in order."),
+    ("Seek by time", ["seek-time"], "An offset is found by timestamp."),
+    ("Transactions", ["transactions"],
+     "Transactions with records and offsets are committed, aborted and fenced. `read_committed` sees only the committed ones."),
+    ("Groups", ["group-join", "group-rebalance", "group-consume", "group-leave", "group-commits"],
+     "Two members join a group, share the partitions, consume, leave and commit."),
+    ("New group protocol", ["new-protocol"], "The same, with `group.protocol=consumer` (KIP-848)."),
+    ("Failover", ["group-node-killed"], "The coordinator's node is killed while records are sent, and all records are read."),
+    ("Admin", ["admin-topics", "admin-groups"],
+     "Topics are created, listed, described, altered and deleted. A group is listed, described and deleted."),
 )
+REGISTRY_COLUMNS = (
+    ("Avro", ["avro"], "The serializer registers its schema, and the records are read through another node."),
+    ("JSON Schema", ["json"], "The same, with JSON Schema."),
+    ("Protobuf", ["protobuf"], "The same, with Protobuf."),
+    ("Latest version", ["latest"], "Records are written with the latest version, without registering a schema."),
+    ("Evolution", ["evolve"], "A compatible version is accepted, and an incompatible one is rejected at once with the reason."),
+    ("Contract", ["contract"], "The contract's schema is found, and another schema becomes a proposal at once."),
+    ("Imports", ["files"], "Records are written with a contract's Protobuf schema that imports other files."),
+    ("Admin", ["administration"], "A compatibility level is set, and a subject is deleted softly and permanently."),
+    ("Failover", ["node-killed"], "One of three nodes is killed, and schemas are read and registered through the others."),
+)
+# The steps in the order in which a program performs them.
+STEPS = ("admin-topics", *("codec-" + c for c in CODECS), "idempotent", "seek-time", "signed", "refusal", "quarantine",
+         "transactions", "group-join", "group-rebalance", "group-consume", "group-node-killed", "group-leave",
+         "group-commits", "admin-groups", "new-protocol")
+KINDS = {"kafka": STEPS, "registry": tuple(step for _, steps, _ in REGISTRY_COLUMNS for step in steps)}
 
 
 def record(path, results, args):
@@ -77,7 +73,7 @@ def record(path, results, args):
 
 def load(kind="kafka"):
     with open(os.path.join(os.path.dirname(HERE), "results.json"), encoding="utf-8") as f:
-        found = [r for r in json.load(f).values() if r.get("kind", "kafka") == kind]
+        found = [dict(r, name=name) for name, r in json.load(f).items() if r.get("kind", "kafka") == kind]
     return sorted(found, key=lambda r: r["order"])
 
 
@@ -86,7 +82,7 @@ def shown(detail):
     if "payload.invalid" in detail:
         return "the reason"
     code = ("INVALID_RECORD", "InvalidRecord", "ailed to validate record", "failed the validation", "87")
-    return "the code" if any(word in detail for word in code) else "only that it failed"
+    return "the code" if any(word in detail for word in code) else "a generic error"
 
 
 def cell(result, steps):
@@ -104,7 +100,7 @@ def cell(result, steps):
         return "all five" if len(good) == len(steps) else ", ".join(good)
     if bad:
         return "**no**" if len(steps) == 1 or len(bad) == len(steps) else "all but " + ", ".join(short)
-    return "yes" if not lacks else "yes, but for " + ", ".join(s.split("-", 1)[-1] for s in lacks)
+    return "yes" if not lacks else "yes, except " + ", ".join(s.split("-", 1)[-1] for s in lacks)
 
 
 def extra(result):
@@ -119,67 +115,36 @@ def logins(result):
     return ", ".join(name for way, name in LOGINS.items() if way in result.get("logins", {}))
 
 
-def table():
-    print("| client | " + " | ".join(c for c, _ in COLUMNS) + " | by TLS with |")
-    print("|---" * (len(COLUMNS) + 2) + "|")
-    for r in load():
-        print(f"| {r['version']} | " + " | ".join(
-            cell(r, steps + extra(r) if c == "administration" else steps) for c, steps in COLUMNS)
-            + f" | {logins(r) or 'not tried'} |")
+def table(clients, columns):
+    """One row for each client, followed by what each column tests."""
+    print("| Client | Language | " + " | ".join(title for title, _, _ in columns) + " | Authentication over TLS |")
+    print("|---" * (len(columns) + 3) + "|")
+    for r in clients:
+        cells = [cell(r, steps + extra(r) if "admin-topics" in steps else steps) for _, steps, _ in columns]
+        print(f"| {r['version']} | {r['language']} | {' | '.join(cells)} | {logins(r) or 'not tested'} |")
+    print("\n| Column | Test |\n|---|---|")
+    for title, _, tests in columns:
+        print(f"| {title} | {tests} |")
 
 
-def plain(text):
-    return " ".join(text.replace("|", "\\|").replace("<", "&lt;").split())
+def failures(clients, columns):
+    """Why a cell says "no". The client's client.json has the explanation."""
+    rows = [f"| {r['version']} | {title} | {explanation(r, step)} |" for r in clients for title, steps, _ in columns
+            for step in steps if r["steps"].get(step, {}).get("ok") is False]
+    if rows:
+        print("\nThese tests fail:\n\n| Client | Test | Cause |\n|---|---|---|\n" + "\n".join(rows))
 
 
-def steps(known=STEPS):
-    print("\n| step | means |\n|---|---|")
-    for step, means in known.items():
-        print(f"| `{step}` | {means} |")
-
-
-def registry():
-    """The clients of the schema registry: one column for each step, then what they tell."""
-    print("\n## Clients of the registry\n"
-          "Serializers and tools, as their users run them, against three nodes of which one is killed "
-          "([registry.md](registry.md)).\n")
-    print("| client | " + " | ".join(REGISTRY_STEPS) + " |\n" + "|---" * (len(REGISTRY_STEPS) + 1) + "|")
-    for r in load("registry"):
-        print(f"| {r['version']} | " + " | ".join(cell(r, [s]) for s in REGISTRY_STEPS) + " |")
-    steps(REGISTRY_STEPS)
-    for r in load("registry"):
-        print(f"\n### {r['version']}\n{r['language']}." + (f" Also by TLS with {logins(r)}, with access on." if logins(r) else "") + "\n")
-        for step in REGISTRY_STEPS:
-            line = r["steps"].get(step, {"ok": False, "detail": "not run"})
-            told = line.get("skip") or r["known"].get(step) or line["detail"]
-            word = "is not there" if "skip" in line else "" if line["ok"] else "**fails**"
-            print(f"- `{step}`{' ' + word if word else ''}: {plain(told)}")
-
-
-def section():
-    for r in load():
-        passed = sum(1 for line in r["steps"].values() if line.get("ok"))
-        print(f"\n### {r['version']}\n{r['language']}. {passed} of {len(STEPS) + len(extra(r))} steps.\n")
-        refused = r["steps"].get("refusal", {})
-        if refused.get("ok"):
-            print(f"- Shows of a refusal: {plain(refused['detail'])}")
-        killed = r["steps"].get("group-node-killed", {})
-        if killed.get("ok"):
-            print(f"- {plain(killed['detail'][0].upper() + killed['detail'][1:])}")
-        for step in extra(r):
-            if r["steps"][step].get("ok"):
-                print(f"- `{step}`: {plain(r['steps'][step]['detail'])}")
-        for step in [*STEPS, *extra(r)]:
-            line = r["steps"].get(step, {"ok": False, "detail": "not run"})
-            if "skip" in line:
-                print(f"- `{step}` is not there: {plain(line['skip'])}")
-            elif not line["ok"]:
-                why = r["known"].get(step)
-                print(f"- **`{step}` fails**: {plain(why or line['detail'])}")
+def explanation(result, step):
+    with open(os.path.join(os.path.dirname(HERE), result["name"], "client.json"), encoding="utf-8") as f:
+        client = json.load(f)
+    return {**client.get("unsteady", {}), **client.get("known", {})}.get(step, "The cause is not known.")
 
 
 if __name__ == "__main__":
-    table()
-    steps()
-    section()
-    registry()
+    table(load(), COLUMNS)
+    failures(load(), COLUMNS)
+    print("\n## Schema registry clients\nThese serializers and tools are tested against the [registry](registry.md) in the "
+          "same way. A dash means that the\nclient lacks the feature or that the test does not use it.\n")
+    table(load("registry"), REGISTRY_COLUMNS)
+    failures(load("registry"), REGISTRY_COLUMNS)

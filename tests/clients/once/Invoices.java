@@ -18,7 +18,7 @@ public class Invoices {
         Map<String, Object> writing = Map.of("bootstrap.servers", servers, "transactional.id", "billing-1");
         try (var consumer = new KafkaConsumer<>(reading, new StringDeserializer(), new StringDeserializer());
              var producer = new KafkaProducer<>(writing, new StringSerializer(), new StringSerializer())) {
-            producer.initTransactions(); // ends what the last billing-1 has left open
+            producer.initTransactions(); // aborts the previous instance's open transaction
             consumer.subscribe(List.of("orders"));
             while (true) {
                 var orders = consumer.poll(Duration.ofSeconds(1));

@@ -6,7 +6,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 servers = sys.argv[1]
 # guide: loop
 producer = Producer({"bootstrap.servers": servers, "transactional.id": "billing-1"})
-producer.init_transactions()  # ends what the last billing-1 has left open
+producer.init_transactions()  # aborts the previous instance's open transaction
 consumer = Consumer({"bootstrap.servers": servers,
                      "group.id": "billing", "group.instance.id": "billing-1", "isolation.level": "read_committed",
                      "enable.auto.commit": False, "auto.offset.reset": "earliest"})

@@ -23,7 +23,7 @@ func bill(ctx context.Context, servers []string) error {
 		return err
 	}
 	defer session.Close()
-	// Ends what the last billing-1 has left open.
+	// Aborts the previous instance's open transaction.
 	if _, _, err := session.Client().ProducerID(ctx); err != nil {
 		return err
 	}
