@@ -376,13 +376,13 @@ static const struct field policy_fields[] = {
 
      .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
      .about = "How long a deleted topic can be brought back, with all that it held "
-              "([deleting](../how-to/governance.md#a-deletion-that-can-be-undone)). `0s`, also "
+              "([deleting](../how-to/delete-a-topic.md)). `0s`, also "
               "when unset: "
               "it is gone at once."},
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
      .later = true,
      .about = "true: what may lose records waits until a second person agrees "
-              "([a second person](../how-to/governance.md#a-second-person))."},
+              "([a second person](../how-to/approve-changes.md))."},
 };
 
 static const struct field_table tables[] = {
