@@ -129,18 +129,20 @@ def commands_in(text):
     """What a page writes as code and begins with "writ"."""
     yield from re.findall(r"`(writ [^`]+)`", FENCED.sub("", text))
     for block in FENCED.finditer(text):
-        yield from re.findall(r"(?:^|\$ |\(|&& ) *(writ [^\n|#)]+)", block[2].replace("\\\n", " "), re.MULTILINE)
+        start = r"\$ " if block[1] == "console" else r"^|\$ |\(|&& "  # a console's other lines are output
+        yield from re.findall(rf"(?:{start}) *(writ [^\n|#)]+)", block[2].replace("\\\n", " "), re.MULTILINE)
 
 
 def test_commands():
     """Each command that a page for users names exists, and takes the options that stand beside it."""
     there = {"serve"} | set(re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+)?)(?= |$)", help_of(), re.MULTILINE))
+    families = {name.split()[0] for name in there}
     helps, wrong, seen = {}, [], 0
     for page, text in user_pages().items():
         for line in commands_in(text):
             words = line.split()[1:]
             name = " ".join(words[:2]) if " ".join(words[:2]) in there else words[0]
-            if name.isupper():  # writ COMMAND --help
+            if name.isupper() or (words == [name] and name in families):  # writ COMMAND --help; writ rotate
                 continue
             if name in there and name not in helps:
                 helps[name] = help_of(*name.split()) + "--help"

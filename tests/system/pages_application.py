@@ -4,8 +4,9 @@ import shutil
 import sys
 import tempfile
 
-from node import ROOT, main
 from pages import assert_in_order, blocks, typed
+
+from node import ROOT, main
 
 PAGE = "docs/start/first-application.md"
 HELPER = "governance/clients/python"
