@@ -40,12 +40,17 @@ class Upgraded(Cluster):
 
     def __init__(self, nodes: int, release: str = "0.1.0") -> None:
         files_of(release)
-        super(Cluster, self).__init__("--nodes", str(nodes), "--governance", "on")
+        super(Cluster, self).__init__("--nodes", str(nodes), "--governance", "on",
+                                      "--set", "group-initial-rebalance-delay=0s")
         self.program = os.path.join(self.base, "writ")
         self.env["WRIT_BINARY"] = self.program
         self.topics = ["free.text", "shop.orders"]
         self.lists: list[str] = []
         self.upgrade(release)
+
+    def kcat(self, *args: str, **options: Any) -> Any:
+        """Finds the end of a partition sooner than with the default of half a second."""
+        return super().kcat(*(("-X", "fetch.wait.max.ms=10") if "-P" not in args else ()), *args, **options)
 
     def upgrade(self, release: str = MAIN) -> None:
         program, self.tool = files_of(release)
@@ -120,7 +125,7 @@ class Upgraded(Cluster):
                          RECORD, "free.text").stdout.splitlines()
 
     def records(self, topics: list[str]) -> dict[str, Any]:
-        return {topic: sorted(self.kcat("-C", "-t", topic, "-o", "beginning", "-e", "-q", "-X", "fetch.wait.max.ms=20",
+        return {topic: sorted(self.kcat("-C", "-t", topic, "-o", "beginning", "-e", "-q",
                                         "-f", RECORD).stdout.splitlines()) for topic in topics}
 
     def look(self) -> dict[str, Any]:
@@ -371,4 +376,4 @@ def test_what_needs_every_node() -> None:
 
 
 if __name__ == "__main__":
-    node.main(sys.modules[__name__])
+    node.main(sys.modules[__name__], jobs=3)
