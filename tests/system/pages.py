@@ -34,11 +34,11 @@ def with_free_ports(lines):
     return lines
 
 
-def typed(lines, folder, timeout=120):
+def typed(lines, folder):
     """What a person sees who types these lines in the project's folder; they write below another one."""
     env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"])
     lines = BUILDS.sub("", lines).replace("/tmp/", folder + "/")
-    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=timeout,
+    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=120,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     return done.stdout
 

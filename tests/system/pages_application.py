@@ -1,6 +1,6 @@
-"""The tutorial "Your first application" works as written. It installs packages from PyPI."""
+"""The tutorial "Your first application" works as written. Run it with a Python that has confluent-kafka."""
+import importlib.metadata
 import os
-import shutil
 import sys
 import tempfile
 
@@ -13,12 +13,16 @@ HELPER = "governance/clients/python"
 
 
 def test_first_application() -> None:
-    """Every command is typed, and every output that the page shows appears, in order."""
+    """The commands are typed, and every output that the page shows appears, in order."""
+    lines = "".join(blocks(PAGE, "sh"))
+    # This program's environment takes the place of a new one. tests/clients/installed tests the helper's package.
+    install = ("python3 -m venv venv\n"
+               f'venv/bin/pip install confluent-kafka=={importlib.metadata.version("confluent-kafka")} "$WRIT_SOURCE/{HELPER}"\n')
+    assert install in lines, "the page installs other packages than the test has"
+    lines = lines.replace(install, "").replace("venv/bin/python", 'PYTHONPATH="$HELPER" "$PYTHON" -B')
+    os.environ.update(HELPER=os.path.join(ROOT, HELPER), PYTHON=sys.executable)
     with tempfile.TemporaryDirectory() as directory:
-        # pip builds the helper in place, so it gets a copy. The helper's own dependency is pinned.
-        shutil.copytree(os.path.join(ROOT, HELPER), directory + "/helper")
-        lines = "".join(blocks(PAGE, "sh")).replace(f'"$WRIT_SOURCE/{HELPER}"', "/tmp/helper cryptography==43.0.3")
-        told = typed(lines, directory, timeout=600)
+        told = typed(lines, directory)
     produced, consumed, revoked = blocks(PAGE, "text")
     assert_in_order((produced, "payload.invalid", "/total", "must be >= 0", consumed, "billing", revoked,
                      "signature.key-revoked", '"removed":true'), told)
