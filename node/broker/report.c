@@ -406,6 +406,7 @@ static void check_role(const struct broker *b, const struct partition *p)
 static void check_partition(const struct broker *b, const struct partition *p)
 {
     ASSERT(plog_user(p->log) == p);
+    ASSERT(!p->once || txn_once_last_offset(p->once->ids) < plog_end_offset(p->log));
     txn_check_invariants(p->producers);
     if (p->outcomes)
         txn_outcomes_check_invariants(p->outcomes);

@@ -106,12 +106,17 @@ bool txn_once_reserve(struct txn_once *m, size_t n)
 
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms)
 {
-    ASSERT(m->n < m->cap && (m->n == 0 || entry_at(m, m->n - 1)->offset < offset));
+    ASSERT(m->n < m->cap && txn_once_last_offset(m) < offset);
     struct entry e = {.offset = offset,
                       .stored_s = stored_ms > 0 ? (uint32_t)((stored_ms + 999) / 1000) : 0};
     memcpy(e.id, id, sizeof e.id);
     push(m, &e);
     m->budget->entries++;
+}
+
+int64_t txn_once_last_offset(const struct txn_once *m)
+{
+    return m->n ? entry_at(m, m->n - 1)->offset : -1;
 }
 
 static bool has_expired(const struct entry *e, int64_t since_ms)

@@ -32,5 +32,7 @@ void txn_once_truncate(struct txn_once *m, int64_t end_offset);
 /* Forgets those that were stored before since_ms, and gives back room that is not needed. */
 void txn_once_expire(struct txn_once *m, int64_t since_ms);
 size_t txn_once_count(const struct txn_once *m);
+/* The highest offset that it remembers; -1 if it is empty. */
+int64_t txn_once_last_offset(const struct txn_once *m);
 
 #endif
