@@ -37,6 +37,7 @@ namespace
 {
 
 // libprotobuf tells standard error of warnings that nobody asked for. Before main: no thread runs.
+// NOLINTNEXTLINE(cert-err58-cpp): it only exchanges a pointer
 const auto former_log_handler = pb::SetLogHandler(nullptr);
 
 const char own_name[] = "schema.proto";
