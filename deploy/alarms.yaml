@@ -8,7 +8,7 @@ groups:
         expr: up{job="writ"} == 0
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} does not answer"}
+        annotations: {summary: "{{ $labels.instance }} is not responding"}
       - alert: WritPartitionsOffline
         expr: max by (job) (writ_partitions_offline) > 0
         for: 10s
@@ -17,17 +17,17 @@ groups:
       - alert: WritTransactionHoldsReaders
         expr: max by (job) (writ_transaction_oldest_open_seconds) > 1200
         labels: {severity: page}
-        annotations: {summary: "a transaction has been open for {{ $value }} s, and readers of committed records wait"}
+        annotations: {summary: "a transaction has been open for {{ $value }} s and is blocking read_committed consumers"}
       - alert: WritNoController
         expr: writ_controller == -1
         for: 15s
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} knows no controller: no majority of the voters is reachable"}
+        annotations: {summary: "{{ $labels.instance }} has no controller: a majority of the voters is unreachable"}
       - alert: WritPartitionsUnderMinIsr
         expr: sum by (job) (writ_partitions_under_min_isr) > 0
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $value }} partitions refuse acks=all"}
+        annotations: {summary: "{{ $value }} partitions have too few in-sync replicas and reject acks=all"}
       - alert: WritCataloguesDiffer
         expr: writ_catalogue_digests_differ == 1
         labels: {severity: page}
@@ -35,19 +35,19 @@ groups:
       - alert: WritAcknowledgedRecordsTakenBack
         expr: increase(writ_truncations_committed_total[10m]) > 0
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} took acknowledged records back"}
+        annotations: {summary: "{{ $labels.instance }} truncated acknowledged records"}
       - alert: WritAuditDamaged
         expr: writ_audit_damaged == 1
         labels: {severity: ticket}
-        annotations: {summary: "the audit file of {{ $labels.instance }} does not continue the chain"}
+        annotations: {summary: "the audit file of {{ $labels.instance }} does not continue the hash chain"}
       - alert: WritCertificateEnds
         expr: (writ_certificate_expiry_seconds > 0) - time() < 90 * 86400
         labels: {severity: ticket}
-        annotations: {summary: "the certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"}
+        annotations: {summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"}
       - alert: WritAuthorityEnds
         expr: (writ_authority_expiry_seconds > 0) - time() < 365 * 86400
         labels: {severity: ticket}
-        annotations: {summary: "the cluster's authority ends in {{ $value | humanizeDuration }}"}
+        annotations: {summary: "the cluster's certificate authority expires in {{ $value | humanizeDuration }}"}
       - alert: WritPartitionsUnderReplicated
         expr: sum by (job) (writ_partitions_under_replicated) > 0
         for: 1m
@@ -57,36 +57,36 @@ groups:
         expr: writ_nodes_fenced > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} nodes are down, cut off or not caught up"}
+        annotations: {summary: "{{ $value }} nodes are down, unreachable or not caught up"}
       - alert: WritRulesNotConfirmed
         expr: writ_lease_seconds < 0 or rate(writ_lease_refusals_total[1m]) > 0
         for: 15s
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} refuses governed writes: its rules are not confirmed"}
+        annotations: {summary: "{{ $labels.instance }} rejects writes to governed topics: its catalogue lease has expired"}
       - alert: WritClockDoubted
         expr: writ_clock_doubted == 1
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} does not know what time it is, and deletes nothing by time"}
+        annotations: {summary: "{{ $labels.instance }} does not trust its clock and has suspended time-based deletion"}
       - alert: WritClockOff
         expr: abs(writ_clock_off_seconds) > 60 or abs(writ_clock_ahead_seconds) > 10
         for: 15s
         labels: {severity: ticket}
-        annotations: {summary: "the clock of {{ $labels.instance }}, or the controller's, is {{ $value }} s off"}
+        annotations: {summary: "the clock of {{ $labels.instance }}, or the controller's, is off by {{ $value }} s"}
       - alert: WritNodeNotReachable
         expr: writ_link_connected < writ_link_peers
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} does not reach every other node"}
+        annotations: {summary: "{{ $labels.instance }} cannot reach all other nodes"}
       - alert: WritStrangersKnock
         expr: rate(writ_link_refused_total[5m]) > 0 or rate(writ_replica_handshakes_failed_total[5m]) > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "somebody without a right certificate or key comes to {{ $labels.instance }}"}
+        annotations: {summary: "{{ $labels.instance }} is rejecting peer connections with an invalid certificate or key"}
       - alert: WritOtherDataFolder
         expr: increase(writ_link_strangers_total[10m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "a node came to {{ $labels.instance }} with another data folder than the cluster knows"}
+        annotations: {summary: "a node connected to {{ $labels.instance }} with a data directory other than its registered one"}
       - alert: WritControllerChanges
         expr: sum by (job) (increase(writ_raft_elections_total[10m])) > 3
         labels: {severity: ticket}
@@ -103,44 +103,44 @@ groups:
         expr: writ_log_append_room_bytes < writ_disk_free_bytes / 2
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "the disk of {{ $labels.instance }} will soon take no records"}
+        annotations: {summary: "the disk of {{ $labels.instance }} is nearly full"}
       - alert: WritWritesRefused
         expr: writ_log_append_room_bytes == 0
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} refuses writes: its disk has no room"}
+        annotations: {summary: "{{ $labels.instance }} rejects writes: its disk is full"}
       - alert: WritDamagedRecords
         expr: increase(writ_corrupt_ranges_total[10m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} found damaged records, and does not serve them"}
+        annotations: {summary: "{{ $labels.instance }} found damaged records and does not serve them"}
       - alert: WritRulesBehind
         expr: writ_catalogue_enforced_version < writ_catalogue_version
         for: 15s
         labels: {severity: ticket}
-        annotations: {summary: "changes wait for the data thread of {{ $labels.instance }}"}
+        annotations: {summary: "the data thread of {{ $labels.instance }} is behind in applying catalogue changes"}
       - alert: WritDiskSlow
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(writ_journal_sync_seconds_bucket[5m]))) > 0.25
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "one sync in a hundred takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"}
+        annotations: {summary: "p99 journal sync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}"}
       - alert: WritHeavyRequests
         expr: writ_connections_resting > 0
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "clients of {{ $labels.instance }} send heavy requests one after the other"}
+        annotations: {summary: "clients of {{ $labels.instance }} keep sending expensive requests"}
       - alert: WritMemoryUsedUp
         expr: writ_connections_stalled > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $value }} connections of {{ $labels.instance }} wait for memory"}
+        annotations: {summary: "{{ $value }} connections of {{ $labels.instance }} are waiting for memory"}
       - alert: WritCatalogueNearlyFull
         expr: writ_catalogue_state_bytes > 120 * 1024 * 1024
         labels: {severity: ticket}
-        annotations: {summary: "the catalogue has {{ $value | humanize1024 }}B of 160 MiB"}
+        annotations: {summary: "the catalogue uses {{ $value | humanize1024 }}B of 160 MiB"}
       - alert: WritRefusalsNotWritten
         expr: increase(writ_ledger_dropped_total[5m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "refusals on {{ $labels.instance }} come faster than they can be written down"}
+        annotations: {summary: "the ledger on {{ $labels.instance }} cannot keep up and is dropping rejections"}
 
   - name: writ-consumers
     rules:
@@ -148,29 +148,29 @@ groups:
         expr: max by (group, topic) (writ_group_lag_seconds) > 300
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.group }} has not read {{ $labels.topic }} for more than five minutes"}
+        annotations: {summary: "{{ $labels.group }} is more than five minutes behind on {{ $labels.topic }}"}
       - alert: GroupNeverCommits
         expr: max by (group, topic) (delta(writ_group_uncommitted_records[10m])) > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.group }} gets new records of {{ $labels.topic }} and has never committed one"}
+        annotations: {summary: "{{ $labels.group }} receives new records from {{ $labels.topic }} but has never committed an offset"}
       - alert: GroupNeverCatchesUp
         expr: sum by (group) (writ_group_lag_records) > 1000 and sum by (group) (deriv(writ_group_lag_records[15m])) > 0
         for: 30m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.group }} reads more slowly than is written"}
+        annotations: {summary: "{{ $labels.group }} consumes more slowly than records are produced"}
       - alert: GroupHasNobody
         expr: max by (group) (writ_group_size) == 0 and sum by (group) (writ_group_lag_records) > 0
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "nobody reads for {{ $labels.group }}, and records wait"}
+        annotations: {summary: "{{ $labels.group }} has unread records and no members"}
       - alert: GroupRebalances
         expr: max by (group) (writ_group_size{state=~"PreparingRebalance|CompletingRebalance"}) > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.group }} does not settle: its members are slow, or come and go"}
+        annotations: {summary: "{{ $labels.group }} keeps rebalancing: its members are slow, or keep joining and leaving"}
       - alert: GroupLagUnknown
         expr: max by (job) (writ_group_lag_unknown) > 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "leaders do not say how far partitions of consumer groups are"}
+        annotations: {summary: "consumer lag is unknown because partition leaders are not reporting offsets"}

@@ -111,7 +111,7 @@ static void put_responses(struct api_ctx *x, struct json_writer *w, const struct
         json_name(w, "503");
         json_begin_object(w);
         json_name(w, "description");
-        json_put_cstr(w, "Not ready; the reasons are listed");
+        json_put_cstr(w, "Not ready; the response lists the reasons");
         put_content(x, w, "application/json", r->response);
         json_end_object(w);
     }
@@ -295,23 +295,24 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
     json_put_raw(&w, SLICE_LIT("[{\"token\":[]}]"));
     json_name(&w, "tags");
     json_put_raw(
-        &w, SLICE_LIT("[{\"name\":\"topics\",\"description\":\"Topics and their contracts\"},"
-                      "{\"name\":\"groups\",\"description\":\"Consumer groups and their lag\"},"
-                      "{\"name\":\"teams\",\"description\":\"Who answers for what\"},"
-                      "{\"name\":\"producers\",\"description\":\"Who may write, with which keys\"},"
-                      "{\"name\":\"users\",\"description\":\"Who logs in with a password\"},"
-                      "{\"name\":\"policies\",\"description\":\"Rules over contracts\"},"
-                      "{\"name\":\"access\",\"description\":\"Who may do what, and how much\"},"
-                      "{\"name\":\"changes\",\"description\":\"Several documents as one change\"},"
-                      "{\"name\":\"schemas\",\"description\":\"Payloads against schemas\"},"
-                      "{\"name\":\"proposals\",\"description\":\"Schemas that somebody wants for a "
-                      "contract\"},"
-                      "{\"name\":\"registry\",\"description\":\"The schema registry; below "
-                      "/contexts/{context} the same for another context\"},"
-                      "{\"name\":\"nodes\",\"description\":\"The cluster's nodes\"},"
-                      "{\"name\":\"backup\",\"description\":\"What writ backup and restore use\"},"
-                      "{\"name\":\"audit\",\"description\":\"What was changed, what was refused\"},"
-                      "{\"name\":\"node\",\"description\":\"The node that answers\"}]"));
+        &w,
+        SLICE_LIT("[{\"name\":\"topics\",\"description\":\"Topics and their "
+                  "contracts\"},{\"name\":\"groups\",\"description\":\"Consumer groups and their "
+                  "lag\"},{\"name\":\"teams\",\"description\":\"Teams that own topics and "
+                  "producers\"},{\"name\":\"producers\",\"description\":\"Applications that write, "
+                  "and their keys\"},{\"name\":\"users\",\"description\":\"Users with "
+                  "passwords\"},{\"name\":\"policies\",\"description\":\"Rules that contracts must "
+                  "satisfy\"},{\"name\":\"access\",\"description\":\"Permissions and "
+                  "quotas\"},{\"name\":\"changes\",\"description\":\"Atomic changes of several "
+                  "documents\"},{\"name\":\"schemas\",\"description\":\"Validation of payloads "
+                  "against schemas\"},{\"name\":\"proposals\",\"description\":\"Schemas proposed "
+                  "for contracts\"},{\"name\":\"registry\",\"description\":\"The schema registry; "
+                  "other contexts have the same routes under "
+                  "/contexts/{context}\"},{\"name\":\"nodes\",\"description\":\"The cluster's "
+                  "nodes\"},{\"name\":\"backup\",\"description\":\"Routes used by writ backup and "
+                  "writ restore\"},{\"name\":\"audit\",\"description\":\"The audit log and "
+                  "rejections\"},{\"name\":\"node\",\"description\":\"The node that receives the "
+                  "request\"}]"));
     put_paths(x, &w, routes, n);
     put_components(x, &w);
     json_end_object(&w);

@@ -23,55 +23,54 @@ struct known {
 #define PASSING(name, type, fallback, about)                                                       \
     .is = {name, SETTING_##type, fallback, NULL, about, true}
 
-#define FOREVER   "9223372036854775807"
-#define NO_REMOTE "There is no remote storage: all stays on the nodes' disks."
-#define NO_LEVEL  "Batches are stored as the producer compressed them."
-#define SYNCED    "Everything is synced before it is acknowledged, whatever this says."
-#define NO_THROTTLE                                                                                \
-    "Taken and not kept: replicas are moved at the pace of move-rate, a setting of each node."
-#define NO_PAST "records are not refused for being old"
+#define FOREVER     "9223372036854775807"
+#define NO_REMOTE   "Remote storage is not supported; all data stays on the nodes' disks."
+#define NO_LEVEL    "Batches are stored as the producer compressed them."
+#define SYNCED      "Ignored: every record is synced before it is acknowledged."
+#define NO_THROTTLE "Accepted but not stored: the node setting move-rate limits replica moves."
+#define NO_PAST     "records are not refused for being old"
 
 /* Kafka 4's (org.apache.kafka.storage.internals.log.LogConfig), and those of 3 that clients still
  * send; sorted by name. Every one is taken at its default. Another value is taken where what it
  * promises is kept, if only because more is done than it asks for. */
 static const struct known settings[] = {
-    {SETTING(
-        "cleanup.policy", LIST, "delete", "log.cleanup.policy",
-        "delete: what is older or more than retention says goes. compact: of the records of one "
-        "key the newest stays.")},
+    {SETTING("cleanup.policy", LIST, "delete", "log.cleanup.policy",
+             "delete: records past the retention limits are deleted. compact: the newest record of "
+             "each key is kept.")},
     {SETTING("compression.gzip.level", INT, "-1", "compression.gzip.level", NO_LEVEL), -1, 9},
     {SETTING("compression.lz4.level", INT, "9", "compression.lz4.level", NO_LEVEL), 1, 17},
     {SETTING("compression.type", STRING, "producer", "compression.type", NO_LEVEL),
      .word = {"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"}},
     {SETTING("compression.zstd.level", INT, "3", "compression.zstd.level", NO_LEVEL), -131072, 22},
-    {SETTING("delete.retention.ms", LONG, "86400000", "log.cleaner.delete.retention.ms",
-             "How long a tombstone or a transaction's marker stays after compaction has met it."),
+    {SETTING(
+         "delete.retention.ms", LONG, "86400000", "log.cleaner.delete.retention.ms",
+         "How long a tombstone or transaction marker is kept after compaction first processes it."),
      0, INT64_MAX, .offset = AT(compaction.delete_retention_ms)},
     {SETTING("file.delete.delay.ms", LONG, "60000", "log.segment.delete.delay.ms",
-             "Files go as soon as nobody reads them."),
+             "Files are deleted as soon as they are no longer being read."),
      0, INT64_MAX},
     {SETTING("flush.messages", LONG, FOREVER, "log.flush.interval.messages", SYNCED), 1, INT64_MAX},
     {SETTING("flush.ms", LONG, FOREVER, "log.flush.interval.ms", SYNCED), 0, INT64_MAX},
     {SETTING("follower.replication.throttled.replicas", LIST, "", NULL, NO_THROTTLE)},
     {SETTING("index.interval.bytes", INT, "4096", "log.index.interval.bytes",
-             "The index has its own density."),
+             "The index interval is not configurable."),
      0, INT32_MAX},
     {SETTING("leader.replication.throttled.replicas", LIST, "", NULL, NO_THROTTLE)},
     {SETTING("local.retention.bytes", LONG, "-2", "log.local.retention.bytes", NO_REMOTE), -2,
      INT64_MAX},
     {SETTING("local.retention.ms", LONG, "-2", "log.local.retention.ms", NO_REMOTE), -2, INT64_MAX},
     {SETTING("max.compaction.lag.ms", LONG, FOREVER, "log.cleaner.max.compaction.lag.ms",
-             "What was replaced or deleted goes within this time, also on a quiet topic."),
+             "Replaced and deleted records are removed within this time, even on an idle topic."),
      1, INT64_MAX, .offset = AT(compaction.max_lag_ms)},
     {SETTING("max.message.bytes", INT, "1048588", "message.max.bytes",
              "Largest record batch that is accepted."),
      0, INT32_MAX, .offset = AT(max_message_bytes)},
     {PASSING("message.downconversion.enable", BOOLEAN, "true",
              "Records are served as they are stored.")},
-    {PASSING("message.format.version", STRING, "3.0-IV1", "Records have format 2.")},
+    {PASSING("message.format.version", STRING, "3.0-IV1", "Records use message format 2.")},
     {SETTING("message.timestamp.after.max.ms", LONG, "3600000",
              "log.message.timestamp.after.max.ms",
-             "How far a record's time may be ahead of the leader's."),
+             "How far a record's timestamp may be ahead of the leader's clock."),
      0, INT64_MAX, .offset = AT(timestamp_after_max_ms)},
     {SETTING("message.timestamp.before.max.ms", LONG, FOREVER,
              "log.message.timestamp.before.max.ms", "Records are not refused for being old."),
@@ -83,10 +82,11 @@ static const struct known settings[] = {
              "CreateTime: the producer's time; LogAppendTime: the leader's."),
      .word = {"CreateTime", "LogAppendTime"}},
     {SETTING("min.cleanable.dirty.ratio", DOUBLE, "0.5", "log.cleaner.min.cleanable.ratio",
-             "A partition is compacted when more than this part of its closed segments is not."),
+             "A partition is compacted when more than this fraction of its closed segments is "
+             "uncompacted."),
      0, 1},
     {SETTING("min.compaction.lag.ms", LONG, "0", "log.cleaner.min.compaction.lag.ms",
-             "Younger records are not compacted."),
+             "Records younger than this are not compacted."),
      0, INT64_MAX, .offset = AT(compaction.min_lag_ms)},
     {SETTING("min.insync.replicas", INT, "1", "min.insync.replicas",
              "Replicas that must be in sync for acks=all."),
@@ -100,13 +100,13 @@ static const struct known settings[] = {
     {SETTING("remote.storage.enable", BOOLEAN, "false", NULL, NO_REMOTE),
      .only = "there is no remote storage, all stays on the nodes' disks"},
     {SETTING("retention.bytes", LONG, "-1", "log.retention.bytes",
-             "Size of a partition beyond which its oldest records go; -1: no limit."),
+             "Partition size above which the oldest records are deleted; -1: no limit."),
      INT64_MIN, INT64_MAX, .offset = AT(retention_bytes)},
     {SETTING("retention.ms", LONG, "604800000", "log.retention.ms",
-             "Age beyond which records go; -1: no limit."),
+             "Age after which records are deleted; -1: no limit."),
      -1, INT64_MAX, .offset = AT(retention_ms)},
     {SETTING("segment.bytes", INT, "1073741824", "log.segment.bytes",
-             "Largest size of a segment file; less where retention needs it."),
+             "Maximum size of a segment file; reduced if retention requires it."),
      1 << 14, INT32_MAX, .offset = AT(segment_bytes)},
     {SETTING("segment.index.bytes", INT, "10485760", "log.index.size.max.bytes",
              "Indexes are as large as their segments need."),
@@ -115,7 +115,7 @@ static const struct known settings[] = {
              "Segments are closed when they are due."),
      0, INT64_MAX},
     {SETTING("segment.ms", LONG, "604800000", "log.roll.ms",
-             "Age at which a segment file is closed; earlier where retention needs it."),
+             "Age at which a segment file is closed; reduced if retention requires it."),
      1, INT64_MAX},
     {SETTING("unclean.leader.election.enable", BOOLEAN, "false", "unclean.leader.election.enable",
              "Only replicas that are in sync may lead."),

@@ -12,11 +12,11 @@ writ.conf \\- configuration of a Writ node
 .SH DESCRIPTION
 .B writ serve \\-\\-config
 .I FILE
-reads \"key: value\" lines (YAML). Each key is also a flag, and flags win. Sizes are bytes or carry a
-unit (64KiB, 1GiB), durations carry one (500ms, 30s, 5m, 7d).
+reads \"key: value\" lines (YAML). Each key is also a flag, and flags take precedence. Sizes are in bytes
+or have a unit (64KiB, 1GiB). Durations always have a unit (500ms, 30s, 5m, 7d).
 .B writ check\\-config
 .I FILE
-says what is wrong with a file. All keys with their defaults:
+validates a file. The following sample lists all keys with their defaults:
 .PP
 .nf
 ${text}.fi

@@ -13,13 +13,15 @@
 static const struct field_choice roles[] = {
     {"administrator", ACCESS_ROLE_ADMINISTRATOR, true, "everything"},
     {"operator", ACCESS_ROLE_OPERATOR, true,
-     "runs the nodes, sets quotas, and looks at everything else"},
+     "manages nodes and quotas, and can view everything else"},
     {"owner", ACCESS_ROLE_OWNER, true,
-     "everything with these topics, groups and transactional ids"},
-    {"producer", ACCESS_ROLE_PRODUCER, true, "writes these topics"},
-    {"consumer", ACCESS_ROLE_CONSUMER, true, "reads these topics as a member of these groups"},
-    {"auditor", ACCESS_ROLE_AUDITOR, true, "looks at everything, the audit log included"},
-    {"viewer", ACCESS_ROLE_VIEWER, true, "looks at everything but the audit log; reads no records"},
+     "all operations on the listed topics, groups and transactional ids"},
+    {"producer", ACCESS_ROLE_PRODUCER, true, "writes to the listed topics"},
+    {"consumer", ACCESS_ROLE_CONSUMER, true,
+     "reads the listed topics as a member of the listed groups"},
+    {"auditor", ACCESS_ROLE_AUDITOR, true, "can view everything, including the audit log"},
+    {"viewer", ACCESS_ROLE_VIEWER, true,
+     "can view everything except the audit log; cannot read records"},
     END_OF_CHOICES,
 };
 
@@ -40,7 +42,7 @@ static const struct field_choice operations[] = {
 
 static const struct field_choice effects[] = {
     {"allow", false, true, "they may"},
-    {"deny", true, true, "they may not, whatever other documents allow"},
+    {"deny", true, true, "denies the operations, regardless of what other documents allow"},
     END_OF_CHOICES,
 };
 
@@ -49,57 +51,57 @@ enum { PATTERN_MAX = POLICY_TOPIC_NAME_MAX + 1 };
 
 static const struct field grant_fields[] = {
     {"name", FIELD_NAME, AT(grant, name), .least = 1, .most = POLICY_NAME_MAX,
-     .about = "The grant's name. Names that begin with `acl.` are given to Kafka's ACLs."},
+     .about = "The grant's name. Names that begin with `acl.` are used for Kafka ACLs."},
     {"description", FIELD_TEXT, AT(grant, description), .most = POLICY_TEXT_MAX, .standard = "",
-     .about = "What it is for."},
+     .about = "The purpose of the document."},
     {"principals", FIELD_LIST, AT(grant, principals), NAMES, .item_most = POLICY_PRINCIPAL_MAX,
-     .about = "To whom: principals, `team:NAME` for the members of a Team, `*` for everybody, "
-              "`anonymous` for connections without a login."},
+     .about = "Who the grant applies to: principals, `team:NAME` for the members of a Team, `*` "
+              "for everyone, or `anonymous` for unauthenticated connections."},
     {"role", FIELD_CHOICE, AT(grant, role), .choices = roles, .standard = "null",
-     .about = "What they may do. Either this or `operations`."},
+     .about = "The role to grant. Set either this or `operations`."},
     {"operations", FIELD_CHOICES, AT(grant, operation_names), .choices = operations, NAMES,
-     .about = "The same in Kafka's words."},
+     .about = "The Kafka ACL operations to grant, instead of a role."},
     {"topics", FIELD_LIST, AT(grant, topics), NAMES, .item_most = PATTERN_MAX,
      .form = "^(?!\\.{1,2}\\*?$)[A-Za-z0-9._-]*\\*?$",
-     .about = "With which topics, and their subjects in the schema registry: exact names, or "
-              "beginnings that end in `*`."},
+     .about = "The topics covered, including their schema registry subjects: exact names, or "
+              "prefixes that end in `*`."},
     {"groups", FIELD_LIST, AT(grant, groups), NAMES, .item_most = PATTERN_MAX,
-     .about = "With which consumer groups, likewise."},
+     .about = "The consumer groups covered, as names or prefixes."},
     {"transactional_ids", FIELD_LIST, AT(grant, transactional_ids), NAMES, .item_most = PATTERN_MAX,
-     .about = "With which transactional ids, likewise."},
+     .about = "The transactional ids covered, as names or prefixes."},
     {"cluster", FIELD_BOOL, AT(grant, cluster), .standard = "false",
-     .about = "Whether `operations` are also about the cluster itself."},
+     .about = "Whether `operations` also apply to the cluster resource."},
     {"hosts", FIELD_LIST, AT(grant, hosts), NAMES, .item_most = POLICY_HOST_MAX,
-     .about = "Only from these addresses. Empty: from any."},
+     .about = "The client addresses that the grant applies to. Empty: all."},
     {"effect", FIELD_CHOICE_BOOL, AT(grant, deny), .choices = effects, .standard = "allow",
-     .about = "Whether they may or may not."},
+     .about = "Whether the grant allows or denies."},
 };
 
 static const struct field quota_fields[] = {
     {"name", FIELD_NAME, AT(quota, name), .least = 1, .most = POLICY_NAME_MAX,
      .about = "The quota's name."},
     {"description", FIELD_TEXT, AT(quota, description), .most = POLICY_TEXT_MAX, .standard = "",
-     .about = "What it is for."},
+     .about = "The purpose of the document."},
     {"principal", FIELD_TEXT, AT(quota, principal), .most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about = "Who: a principal; `*`: each one that has no quota of its own."},
+     .about = "The principal to limit, or `*` for each principal without a quota of its own."},
     {"client_id", FIELD_TEXT, AT(quota, client_id), .most = POLICY_TOPIC_NAME_MAX, .standard = "",
-     .about = "Which client id, likewise."},
+     .about = "The client id to limit, or `*`."},
     {"address", FIELD_TEXT, AT(quota, address), .most = POLICY_HOST_MAX, .standard = "",
-     .about = "Which address, likewise."},
+     .about = "The client address to limit, or `*`."},
     {"produce", FIELD_SIZE, AT(quota, produce), .least = 1, .most = INT64_MAX, .standard = "null",
-     .about = "Bytes that they may write a second, on each node."},
+     .about = "Maximum bytes produced per second, on each node."},
     {"fetch", FIELD_SIZE, AT(quota, fetch), .least = 1, .most = INT64_MAX, .standard = "null",
-     .about = "Bytes that they may read a second, on each node."},
+     .about = "Maximum bytes fetched per second, on each node."},
     {"requests", FIELD_INT, AT(quota, requests), .least = 1, .most = 100000, .standard = "null",
-     .about = "Percent of one processor that their requests may take."},
+     .about = "Maximum request processing time, as a percentage of one CPU."},
     {"connections", FIELD_INT, AT(quota, connections), .least = 1, .most = 100000,
-     .standard = "null", .about = "New connections a second."},
+     .standard = "null", .about = "Maximum new connections per second."},
     {"mutations", FIELD_INT, AT(quota, mutations), .least = 1, .most = 100000, .standard = "null",
-     .about = "Partitions that they may make or delete a second."},
+     .about = "Maximum partitions created or deleted per second."},
 };
 
-const struct field_table grant_table = {"Grant",
-                                        "Who may do what ([access](../how-to/permissions.md)).",
-                                        grant_fields, COUNT(grant_fields)};
-const struct field_table quota_table = {"Quota", "How much somebody may use.", quota_fields,
-                                        COUNT(quota_fields)};
+const struct field_table grant_table = {
+    "Grant", "Allows or denies operations ([permissions](../how-to/permissions.md)).", grant_fields,
+    COUNT(grant_fields)};
+const struct field_table quota_table = {"Quota", "Limits the resources that clients may use.",
+                                        quota_fields, COUNT(quota_fields)};

@@ -28,15 +28,15 @@ static const char *type_text(const struct field *f)
     case FIELD_TIME:
         return "time";
     case FIELD_LIST:
-        return "list of texts";
+        return "list of strings";
     case FIELD_PATTERN:
         return "pattern";
     case FIELD_SOURCE:
         return "text or JSON";
     case FIELD_SOURCES:
-        return "list of texts or JSON";
+        return "list of strings or JSON";
     case FIELD_TAGS:
-        return "map of texts";
+        return "map of strings";
     case FIELD_PUBLIC_KEY:
         return "base64url";
     case FIELD_KEYS:
@@ -118,7 +118,7 @@ static void put_meanings(struct bytes *out, const struct field *f)
             bytes_printf(out, " `%s`: %s.", c->name, c->about);
     }
     if (has_unbuilt(f)) {
-        bytes_add_str(out, " Not built yet: ");
+        bytes_add_str(out, " Not implemented: ");
         put_choices(out, f, false);
         bytes_add_str(out, ".");
     }
@@ -152,7 +152,8 @@ static void put_table(struct bytes *out, const struct field_table *t)
     bytes_add_str(out, "\n");
     if (unbuilt == 0)
         return;
-    bytes_add_str(out, "Known and refused, because they are not built yet:\n\n");
+    bytes_add_str(out, "The following fields are recognized but not implemented, and are "
+                       "rejected:\n\n");
     for (size_t i = 0; i < t->n; i++) {
         if (t->field[i].type == FIELD_NOT_BUILT)
             bytes_printf(out, "- `%s`: %s\n", t->field[i].path, t->field[i].about);
@@ -172,19 +173,19 @@ static void put_contracts(struct bytes *out)
 static void put_verdicts(struct bytes *out)
 {
     bytes_add_str(
-        out,
-        "# Verdicts\n\n"
-        "Every record that is written to a governed topic gets a verdict. A refusal carries one "
-        "of\n"
-        "these codes, the place in the record, the rule of the contract, and a sentence. A Kafka\n"
-        "client sees it as INVALID_RECORD (error 87) with the record's index and a message such "
-        "as\n"
-        "`payload.invalid at /total: must be >= 0 (contract shop.orders.placed v3)`; the "
-        "rejection\n"
-        "ledger (`writ rejections`) has the rest. Codes are stable: they are never renamed and\n"
-        "never used for something else.\n\n"
-        "This page is generated from `governance/policy/verdict.h` by `policy_docs`.\n\n"
-        "| code | cause | what to do |\n|---|---|---|\n");
+        out, "# Verdicts\n\n"
+             "Every record written to a governed topic gets a verdict. A rejection carries one of "
+             "these\n"
+             "codes, the location in the record, the contract rule, and a message. A Kafka client\n"
+             "receives INVALID_RECORD (error 87) with the record's index and a message such as\n"
+             "`payload.invalid at /total: must be >= 0 (contract shop.orders.placed v3)`. The "
+             "rejection\n"
+             "ledger (`writ rejections`) has the details. Codes are stable: they are never renamed "
+             "or\n"
+             "reused.\n\n"
+             "This page is generated from `governance/policy/verdict.h` by `policy_docs`.\n\n"
+             "| code | cause | what to do |\n"
+             "|---|---|---|\n");
     for (unsigned c = VERDICT_ACCEPTED + 1; c < VERDICT_CODE_COUNT; c++)
         bytes_printf(out, "| `%s` | %s | %s |\n", verdict_code_name((enum verdict_code)c),
                      verdict_cause((enum verdict_code)c), verdict_remedy((enum verdict_code)c));

@@ -12,15 +12,15 @@
 
 /* X(symbol, "name", "what it says") in the order in which they stand */
 #define QUARANTINE_HEADERS_LIST(X)                                                                 \
-    X(CODE, "writ-code", "why, as in the ledger: payload.invalid")                                 \
-    X(PATH, "writ-path", "the place in the record: /total; empty: the record as a whole")          \
-    X(RULE, "writ-rule", "the rule of the contract")                                               \
+    X(CODE, "writ-code", "the verdict code, as in the ledger: payload.invalid")                    \
+    X(PATH, "writ-path", "the location in the record, such as /total; empty for the whole record") \
+    X(RULE, "writ-rule", "the contract rule that failed")                                          \
     X(DETAIL, "writ-detail", "in words")                                                           \
-    X(TOPIC, "writ-topic", "where it was sent to")                                                 \
-    X(PARTITION, "writ-partition", "the partition there")                                          \
-    X(CONTRACT, "writ-contract", "the version of the contract that it broke")                      \
-    X(TIME, "writ-time", "when it came")                                                           \
-    X(PRINCIPAL, "writ-principal", "who sent it")                                                  \
+    X(TOPIC, "writ-topic", "the original topic")                                                   \
+    X(PARTITION, "writ-partition", "the original partition")                                       \
+    X(CONTRACT, "writ-contract", "the version of the contract that was violated")                  \
+    X(TIME, "writ-time", "when the record arrived")                                                \
+    X(PRINCIPAL, "writ-principal", "the sender's principal")                                       \
     X(CLIENT, "writ-client", "the client's id")
 
 enum quarantine_header {

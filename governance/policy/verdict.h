@@ -10,38 +10,40 @@
     X(ACCEPTED, "accepted", "The record meets its contract.", "Nothing to do.")                    \
     X(TOPIC_UNKNOWN, "topic.unknown", "No such topic.", "Register it: writ apply -f FILE.")        \
     X(TOPIC_UNGOVERNED, "topic.ungoverned",                                                        \
-      "The topic has no contract, in a name space where every topic needs one.",                   \
+      "The topic has no contract, and its namespace requires one.",                                \
       "Register a contract: writ apply -f FILE.")                                                  \
     X(TOPIC_DELETED, "topic.deleted", "The topic was deleted.", "Use its successor.")              \
     X(WRITE_NOT_GRANTED, "write.not-granted",                                                      \
-      "The connection's principal belongs to no producer that is granted this topic.",             \
+      "The connection's principal does not belong to a producer that is granted this topic.",      \
       "Grant the topic to a producer, or sign the record.")                                        \
-    X(ACKS_REQUIRED, "acks.required", "acks=0 cannot be told of a refusal.", "Use acks=all.")      \
+    X(ACKS_REQUIRED, "acks.required",                                                              \
+      "With acks=0, a rejection cannot be reported to the client.", "Use acks=all.")               \
     X(RECORD_TOO_LARGE, "record.too-large", "The record is larger than the contract allows.",      \
-      "Send less, or raise limits.record in the contract.")                                        \
+      "Send a smaller record, or raise limits.record in the contract.")                            \
     X(KEY_REQUIRED, "key.required", "The contract requires a key.", "Send a key.")                 \
-    X(KEY_INVALID, "key.invalid", "The key is not of the contract's key format.", "Fix the key.")  \
+    X(KEY_INVALID, "key.invalid", "The key does not match the contract's key format.",             \
+      "Fix the key.")                                                                              \
     X(HEADER_MISSING, "header.missing", "A header that the contract requires is absent.",          \
       "Send the header.")                                                                          \
-    X(TYPE_MISMATCH, "type.mismatch", "The record names another message type.",                    \
+    X(TYPE_MISMATCH, "type.mismatch", "The record declares a different message type.",             \
       "Send it to the topic of its type.")                                                         \
     X(SCHEMA_MISSING, "schema.missing", "The record carries no schema id.",                        \
-      "Use the serializer that the contract's framing asks for.")                                  \
+      "Use a serializer that matches the contract's framing.")                                     \
     X(SCHEMA_UNKNOWN, "schema.unknown", "No schema has this id.", "Register the schema.")          \
     X(SCHEMA_WRONG_SUBJECT, "schema.wrong-subject", "The schema belongs to another subject.",      \
       "Use a schema of the contract's subject.")                                                   \
     X(SCHEMA_RETIRED, "schema.retired", "The schema version is no longer allowed.",                \
       "Use a newer version.")                                                                      \
-    X(PAYLOAD_INVALID, "payload.invalid", "The value breaks the contract's schema.",               \
-      "Fix the value at the place that the message names.")                                        \
-    X(PAYLOAD_MALFORMED, "payload.malformed", "The value is not a text of the contract's format.", \
-      "Check the serializer.")                                                                     \
+    X(PAYLOAD_INVALID, "payload.invalid", "The value violates the contract's schema.",             \
+      "Fix the value at the location given in the message.")                                       \
+    X(PAYLOAD_MALFORMED, "payload.malformed",                                                      \
+      "The value cannot be parsed in the contract's format.", "Check the serializer.")             \
     X(SIGNATURE_MISSING, "signature.missing", "The contract requires a signature.",                \
       "Sign the record: writ sign, or a helper library.")                                          \
     X(SIGNATURE_MALFORMED, "signature.malformed", "The signature header cannot be read.",          \
-      "Use a helper library; see docs/reference/signatures.md.")                                             \
-    X(SIGNATURE_DUPLICATE, "signature.duplicate", "More than one signature header.",               \
-      "Send exactly one.")                                                                         \
+      "Use a helper library; see docs/reference/signatures.md.")                                   \
+    X(SIGNATURE_DUPLICATE, "signature.duplicate",                                                  \
+      "The record has more than one signature header.", "Send exactly one.")                       \
     X(SIGNATURE_ALGORITHM, "signature.algorithm", "The algorithm is not EdDSA (Ed25519).",         \
       "Sign with an Ed25519 key.")                                                                 \
     X(SIGNATURE_KEY_UNKNOWN, "signature.key-unknown", "No producer has this key.",                 \
@@ -53,26 +55,28 @@
       "The key's producer is not granted this topic.", "Grant the topic to the producer.")         \
     X(SIGNATURE_EXPIRED, "signature.expired", "The signature is older than the window.",           \
       "Sign when sending; check the clock.")                                                       \
-    X(SIGNATURE_FUTURE, "signature.future", "The signature's time is ahead of the window.",        \
+    X(SIGNATURE_FUTURE, "signature.future", "The signature's time is too far in the future.",      \
       "Check the clock.")                                                                          \
-    X(SIGNATURE_REPLAYED, "signature.replayed", "This signature was stored before.",               \
-      "Sign each record anew; use an idempotent producer for retries.")                            \
+    X(SIGNATURE_REPLAYED, "signature.replayed", "A record with this signature is already stored.", \
+      "Sign each record separately; use an idempotent producer for retries.")                      \
     X(SIGNATURE_CONTEXT, "signature.context",                                                      \
       "The signature was made for another topic, key or header set.", "Sign for this topic.")      \
-    X(SIGNATURE_INVALID, "signature.invalid", "The signature does not fit the value and the key.", \
+    X(SIGNATURE_INVALID, "signature.invalid",                                                      \
+      "The signature does not match the value and the signing key.",                               \
       "The record was altered after signing, or signed with another key.")                         \
     X(TOMBSTONE_FORBIDDEN, "tombstone.forbidden",                                                  \
-      "A null value on a topic that keeps no deletes.",                                            \
+      "The value is null, and the topic does not accept tombstones.",                              \
       "Send a value, or choose cleanup: compact.")                                                 \
-    X(RATE_EXCEEDED, "rate.exceeded", "The producer's rate limit is used up.", "Slow down.")       \
-    X(CATALOGUE_STALE, "catalogue.stale", "This node's view of the rules is too old to judge.",    \
-      "Retry; the client does.")                                                                   \
+    X(RATE_EXCEEDED, "rate.exceeded", "The producer has exceeded its rate limit.", "Slow down.")   \
+    X(CATALOGUE_STALE, "catalogue.stale",                                                          \
+      "This node's copy of the catalogue is too old to validate records.",                         \
+      "Retry; clients do this automatically.")                                                     \
     X(TIMESTAMP_FUTURE, "timestamp.future",                                                        \
-      "The record's time is too far ahead of the cluster's.",                                      \
-      "Give Kafka's times in milliseconds; check the clock.")                                      \
+      "The record's timestamp is too far ahead of the cluster's clock.",                           \
+      "Use timestamps in milliseconds; check the clock.")                                          \
     X(TIMESTAMP_PAST, "timestamp.past",                                                            \
-      "The record's time is further back than the contract allows.",                               \
-      "Give Kafka's times in milliseconds; for old events say timestamp.source: append.")
+      "The record's timestamp is older than the contract allows.",                                 \
+      "Use timestamps in milliseconds; for old events, set timestamp.source: append.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -108,7 +108,7 @@ static void print_held(const struct broker *b, struct bytes *out, bool rungs, co
 void ladder_metrics(const struct broker *b, struct bytes *out)
 {
     print_held(b, out, true, "writ_retry_waiting_records",
-               "Records that were handed back and are not due yet, in partitions led here.");
+               "Retry records that are not yet due, in partitions led here.");
     print_held(b, out, false, "writ_retry_dead_records",
                "Dead letters that are kept, in partitions led here.");
 }

@@ -293,9 +293,9 @@ void once_memory_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_once_unread_records", "gauge",
                "Records in the log whose ids are not known yet.", unread);
     metric_one(out, "writ_once_full_total", "counter",
-               "Batches put off because that memory was full.", b->once.full);
+               "Batches deferred because once-memory was full.", b->once.full);
     metric_one(out, "writ_once_undecided_total", "counter",
-               "Batches put off because it was not known yet whether their ids are stored.",
+               "Batches deferred because it was not yet known whether their ids are stored.",
                b->once.undecided);
     metric_one(out, "writ_once_questions_total", "counter",
                "Times that the other partitions of a topic were asked for ids.", b->once.questions);

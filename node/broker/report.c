@@ -106,14 +106,14 @@ static void metrics_apis(const struct broker *b, struct bytes *out)
         metric_line(out, "writ_kafka_requests_total", labels, b->metrics.api[key].requests);
     }
     metric_head(out, "writ_kafka_requests_refused_total", "counter",
-                "Requests that could not be decoded or have a version that is not served.");
+                "Requests that could not be decoded or have an unsupported version.");
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
         snprintf(labels, sizeof labels, "api=\"%s\"", wire_api[i].name);
         metric_line(out, "writ_kafka_requests_refused_total", labels, b->metrics.api[key].refused);
     }
     metric_head(out, "writ_kafka_request_seconds", "histogram",
-                "Time from a request's arrival to its answer, by API.");
+                "Time from a request's arrival to its response, by API.");
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
         if (b->metrics.api[key].latency.count == 0)
@@ -153,7 +153,8 @@ static void metrics_topics(const struct broker *b, struct bytes *out)
          offsetof(struct topic_counters, bytes_in)},
         {"writ_topic_fetched_bytes_total", "Bytes of batches served.",
          offsetof(struct topic_counters, fetched_bytes)},
-        {"writ_topic_duplicate_batches_total", "Retries answered without storing again.",
+        {"writ_topic_duplicate_batches_total",
+         "Producer retries acknowledged without being stored again.",
          offsetof(struct topic_counters, duplicates)},
         {"writ_topic_repeated_records_total", "Records whose id was stored already (once).",
          offsetof(struct topic_counters, repeats)},
@@ -199,13 +200,13 @@ static void metrics_codes(const struct broker *b, struct bytes *out, const char 
 
 static void metrics_verdicts(const struct broker *b, struct bytes *out)
 {
-    metrics_codes(b, out, "writ_verdicts_total", "Records judged, by topic and verdict.",
+    metrics_codes(b, out, "writ_verdicts_total", "Records validated, by topic and verdict.",
                   offsetof(struct topic_counters, verdict));
     metrics_codes(b, out, "writ_shadow_verdicts_total",
-                  "Records that broke their contract and were stored all the same, in mode shadow.",
+                  "Records that violated their contract and were stored in shadow mode.",
                   offsetof(struct topic_counters, shadow));
     metrics_codes(b, out, "writ_quarantined_total",
-                  "Records that broke their contract and went to the topic's quarantine.",
+                  "Records that violated their contract and were quarantined.",
                   offsetof(struct topic_counters, quarantined));
 }
 
@@ -219,10 +220,10 @@ static void metrics_store(const struct broker *b, struct bytes *out)
                s.group_bytes);
     metric_one(
         out, "writ_journal_referred_bytes_total", "counter",
-        "Bytes of large groups: written to their segments alone, the journal refers to them.",
+        "Bytes of large groups, which are written only to segments and referenced by the journal.",
         s.stored_bytes);
     metric_one(out, "writ_journal_refers_from_bytes", "gauge",
-               "So much waiting of one partition is a large group, on this disk; 0: none is.",
+               "Pending bytes of one partition that make a large group on this disk; 0: disabled.",
                s.stored_from_bytes);
     metric_one(out, "writ_journal_used_bytes", "gauge",
                "Journal bytes that a restart would replay.", s.journal_used_bytes);
@@ -231,7 +232,7 @@ static void metrics_store(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_log_pending_bytes", "gauge", "Bytes appended and not yet durable.",
                s.pending_bytes);
     metric_one(out, "writ_log_append_room_bytes", "gauge",
-               "Bytes that may be appended now; 0: produces are answered with a retriable error.",
+               "Bytes that can be appended now; at 0, Produce returns a retriable error.",
                store_room(b->store));
     metric_one(out, "writ_replicas", "gauge", "Replicas on this node.", report_count(b));
     metric_one(out, "writ_replicas_unknown", "gauge",
@@ -278,17 +279,17 @@ static void metrics_replicas(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_partitions_followed", "gauge", "Partitions that this node follows.",
                c.follows);
     metric_one(out, "writ_partitions_offline", "gauge",
-               "Partitions of the cluster that nobody leads; each node tells the same number.",
+               "Partitions in the cluster without a leader; all nodes report the same number.",
                all.leaderless);
-    metric_one(
-        out, "writ_partitions_under_replicated", "gauge",
-        "Partitions led here with a replica out of sync; those that a move adds do not count.",
-        c.under_replicated);
+    metric_one(out, "writ_partitions_under_replicated", "gauge",
+               "Partitions led here with an out-of-sync replica, excluding replicas being added by "
+               "a move.",
+               c.under_replicated);
     metric_one(out, "writ_partitions_under_min_isr", "gauge",
                "Partitions led here with fewer replicas in sync than min.insync.replicas.",
                c.under_min_isr);
     metric_one(out, "writ_follower_lag_records", "gauge",
-               "Records that the slowest follower of a partition led here is behind.", c.lag);
+               "Lag in records of the slowest follower of any partition led here.", c.lag);
     metric_one(out, "writ_replication_received_bytes_total", "counter",
                "Bytes of batches appended as a follower.", m->replica_bytes_in);
     metric_one(out, "writ_replication_sent_bytes_total", "counter",
@@ -296,19 +297,20 @@ static void metrics_replicas(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_replication_fetches_total", "counter", "Fetches sent to leaders.",
                m->replica_requests);
     metric_one(out, "writ_replication_failures_total", "counter",
-               "Connections to leaders that broke or were given up.", m->replica_failures);
-    metric_one(out, "writ_replication_errors_total", "counter",
-               "Partitions that a leader answered with an error, or whose records were refused.",
-               m->replica_errors);
-    metric_one(out, "writ_isr_proposals_total", "counter",
-               "Changes of in-sync replicas asked of the catalogue.", m->isr_proposals);
+               "Connections to leaders that failed or were abandoned.", m->replica_failures);
+    metric_one(
+        out, "writ_replication_errors_total", "counter",
+        "Fetched partitions for which the leader returned an error or the records were rejected.",
+        m->replica_errors);
+    metric_one(out, "writ_isr_proposals_total", "counter", "Requested changes of in-sync replicas.",
+               m->isr_proposals);
     metric_one(out, "writ_truncations_total", "counter",
-               "Times a follower's log was cut back to its leader's.", m->truncations);
+               "Times a follower's log was truncated to match its leader's.", m->truncations);
     metric_one(out, "writ_truncations_committed_total", "counter",
-               "Of those, below the high watermark: acknowledged records were taken back.",
+               "Truncations below the high watermark, which removed acknowledged records.",
                m->truncated_committed);
     metric_one(out, "writ_lease_refusals_total", "counter",
-               "Governed batches put off because the catalogue lease had lapsed.",
+               "Governed batches deferred because the catalogue lease had expired.",
                m->lease_refusals);
 }
 
@@ -316,10 +318,10 @@ void broker_metrics(const struct broker *b, struct bytes *out)
 {
     const struct metrics *m = &b->metrics;
     metrics_apis(b, out);
-    metrics_errors(out, "writ_produce_answers_total", "Partitions answered in Produce, by error.",
-                   m->produce_error);
-    metrics_errors(out, "writ_fetch_answers_total", "Partitions answered in Fetch, by error.",
-                   m->fetch_error);
+    metrics_errors(out, "writ_produce_answers_total",
+                   "Partition results in Produce responses, by error.", m->produce_error);
+    metrics_errors(out, "writ_fetch_answers_total",
+                   "Partition results in Fetch responses, by error.", m->fetch_error);
     metrics_topics(b, out);
     metrics_verdicts(b, out);
     ladder_metrics(b, out);
@@ -327,19 +329,20 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_kafka_connections_opened_total", "counter", "Connections opened.",
                m->conns_opened);
     metric_one(out, "writ_kafka_connections_refused_total", "counter",
-               "Connections closed by the broker for what they sent.", m->conns_refused);
+               "Connections closed by the broker because of what the client sent.",
+               m->conns_refused);
     metric_one(out, "writ_quota_pauses_total", "counter",
-               "Pauses of clients that had used up their quota.", m->throttled);
-    metric_one(out, "writ_quota_pause_milliseconds_total", "counter", "How long they were.",
-               m->throttled_ms);
+               "Times a client was throttled for exceeding its quota.", m->throttled);
+    metric_one(out, "writ_quota_pause_milliseconds_total", "counter",
+               "Total time for which clients were throttled.", m->throttled_ms);
     metric_one(out, "writ_kafka_logins_total", "counter", "Logins of clients that succeeded.",
                m->logins);
     metric_one(out, "writ_kafka_logins_failed_total", "counter", "Logins of clients that failed.",
                m->logins_failed);
     metric_one(out, "writ_kafka_received_bytes_total", "counter", "Bytes of requests.",
                m->bytes_in);
-    metric_one(out, "writ_kafka_sent_bytes_total", "counter", "Bytes of answers.", m->bytes_out);
-    metric_one(out, "writ_kafka_requests_pending", "gauge", "Requests without an answer yet.",
+    metric_one(out, "writ_kafka_sent_bytes_total", "counter", "Bytes of responses.", m->bytes_out);
+    metric_one(out, "writ_kafka_requests_pending", "gauge", "Requests awaiting a response.",
                b->rows.n);
     metric_one(out, "writ_fetch_long_polls_total", "counter", "Fetches that had to wait.",
                m->long_polls);
@@ -347,11 +350,10 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_batches_judged_total", "counter", "Batches sent to the verify pool.",
                m->judged_batches);
     metric_one(out, "writ_batches_judged_again_total", "counter",
-               "Batches judged again because the view had moved.", m->judged_again);
+               "Batches validated again because the catalogue changed.", m->judged_again);
     metric_one(out, "writ_batches_judging", "gauge", "Batches in the verify pool.", b->judging.n);
     metric_one(out, "writ_corrupt_ranges_total", "counter",
-               "Ranges of a segment that were not served because a CRC differs.",
-               m->corrupt_ranges);
+               "Segment ranges not served because of a CRC mismatch.", m->corrupt_ranges);
     struct txn_replay_stats replay;
     txn_replay_stats(b->replay, &replay);
     metric_one(out, "writ_replay_memory_bytes", "gauge",
@@ -359,9 +361,9 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_replay_memory_limit_bytes", "gauge", "Its bound.", replay.max_bytes);
     metric_one(out, "writ_replay_entries", "gauge", "Signatures remembered.", replay.entries);
     metric_one(out, "writ_replay_full_total", "counter",
-               "Signed batches put off because the memory was full.", replay.full_refusals);
+               "Signed batches deferred because replay memory was full.", replay.full_refusals);
     once_memory_metrics(b, out);
-    metric_one(out, "writ_catalogue_view_version", "gauge", "Version of the view in force.",
+    metric_one(out, "writ_catalogue_view_version", "gauge", "Catalogue version being enforced.",
                b->view ? b->view->version : 0);
     metrics_replicas(b, out);
     groups_metrics(b, out);

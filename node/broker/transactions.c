@@ -214,20 +214,21 @@ void transactions_metrics(const struct broker *b, struct bytes *out)
         uint64_t value;
     } line[] = {
         {"writ_transactional_ids", "gauge", "Transactional ids coordinated here.", all.ids},
-        {"writ_transactions_open", "gauge", "Those with an open transaction.", all.open},
-        {"writ_transactions_ending", "gauge", "Those whose markers are not all stored yet.",
+        {"writ_transactions_open", "gauge", "Transactional ids with an open transaction.",
+         all.open},
+        {"writ_transactions_ending", "gauge", "Transactions whose markers are not all stored yet.",
          all.ending},
         {"writ_transactions_committed_total", "counter", "Transactions committed.", all.commits},
-        {"writ_transactions_aborted_total", "counter", "Transactions aborted, by whomever.",
+        {"writ_transactions_aborted_total", "counter", "Transactions aborted for any reason.",
          all.aborts},
         {"writ_transactions_timed_out_total", "counter",
-         "Those that were aborted because their time was over, or by an operator.", all.timeouts},
+         "Transactions aborted by a timeout or by an operator.", all.timeouts},
         {"writ_transactions_doomed_total", "counter",
-         "Transactions that could not commit because a record was refused.", all.dooms},
+         "Transactions that could not commit because a record was rejected.", all.dooms},
         {"writ_transaction_questions_total", "counter",
          "Times a partition had to ask a coordinator about a batch.", b->txn->asked},
         {"writ_transaction_oldest_open_seconds", "gauge",
-         "For so long the oldest transaction has held up readers of a partition led here.",
+         "How long the oldest open transaction has blocked consumers of a partition led here.",
          oldest_open_ms(b) / 1000},
     };
     for (size_t i = 0; i < sizeof line / sizeof line[0]; i++)

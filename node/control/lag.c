@@ -347,20 +347,23 @@ static void put_one(struct bytes *out, const char *name, const char *type, const
 void lag_metrics(const struct lag *l, int64_t now_ms, uint64_t unknown_total, struct bytes *out)
 {
     put_members(l, out);
-    uint64_t folded = put_lag(l, "writ_group_lag_records",
-                              "Records that a group coordinated here has not read of a partition.",
-                              RECORDS, now_ms, out);
-    put_lag(l, "writ_group_lag_seconds", "For how long the first of them waits.", MS, now_ms, out);
-    put_lag(l, "writ_group_uncommitted_records",
-            "Records of a partition that a member was assigned and never committed.", UNCOMMITTED,
+    uint64_t folded =
+        put_lag(l, "writ_group_lag_records",
+                "Lag in records of a group coordinated here, by partition.", RECORDS, now_ms, out);
+    put_lag(l, "writ_group_lag_seconds", "How long the oldest unread record has been waiting.", MS,
             now_ms, out);
+    put_lag(l, "writ_group_uncommitted_records",
+            "Records in an assigned partition for which the group has never committed an offset.",
+            UNCOMMITTED, now_ms, out);
     put_one(out, "writ_group_lag_unknown", "gauge",
-            "Partitions of groups whose leader did not say how far it is.", lag_unknown(l));
-    put_one(out, "writ_group_lag_unknown_total", "counter", "The same, counted at each look.",
+            "Partitions of groups whose leader did not report its end offset.", lag_unknown(l));
+    put_one(out, "writ_group_lag_unknown_total", "counter",
+            "Partitions whose leader did not report its end offset, summed over all measurements.",
             unknown_total);
     put_one(out, "writ_group_lag_folded", "gauge",
-            "Groups with one series for all their partitions, because there are too many.", folded);
+            "Groups reported as one series for all partitions because of the series limit.",
+            folded);
     put_one(out, "writ_group_lag_left_out", "gauge",
-            "Groups and committed offsets beyond what is looked at.",
+            "Groups and committed offsets skipped because of the measurement limit.",
             l->groups_left_out + l->rows_left_out);
 }

@@ -91,7 +91,7 @@ static void publish(struct control *c, struct round *r)
     struct bytes text = {0};
     g->unknown_total += lag_unknown(r->lag);
     lag_metrics(r->lag, thread_time_ms(), g->unknown_total, &text);
-    metric_head(&text, "writ_group_lag_round_ms", "gauge", "Time that the last look took.");
+    metric_head(&text, "writ_group_lag_round_ms", "gauge", "Duration of the last lag measurement.");
     metric_line(&text, "writ_group_lag_round_ms", NULL, (uint64_t)(thread_boot_ms() - r->began_ms));
     pthread_mutex_lock(&c->lock);
     struct bytes old = g->text;

@@ -290,18 +290,18 @@ void front_metrics(const struct front *f, struct bytes *out)
     front_certificate(f, &end_ms, &due_ms);
     front_lists(f, &lists_ms, &due_ms);
     metrics_value(out, "gauge", "writ_tls_certificate_expiry_seconds",
-                  "End of validity of the certificate that clients are shown, Unix time.",
+                  "Expiry of the certificate presented to clients, Unix time.",
                   (double)end_ms / 1000);
     if (lists_ms != INT64_MAX)
         metrics_value(out, "gauge", "writ_tls_revocation_list_expiry_seconds",
-                      "When the first revocation list is overdue, Unix time.",
+                      "Earliest next-update time of the revocation lists, Unix time.",
                       (double)lists_ms / 1000);
     metrics_value(out, "gauge", "writ_tls_connections", "Open connections of clients with TLS.",
                   atomic_load(&s->open));
-    metrics_value(out, "counter", "writ_tls_handshakes_total", "Clients that were let in.",
+    metrics_value(out, "counter", "writ_tls_handshakes_total", "TLS clients accepted.",
                   (double)atomic_load(&s->handshakes));
     metrics_value(out, "counter", "writ_tls_handshakes_failed_total",
-                  "Clients that were not let in: the log says why.",
+                  "TLS clients rejected; see the log for reasons.",
                   (double)atomic_load(&s->failed));
     metrics_value(out, "counter", "writ_tls_connections_refused_total",
                   "Connections refused at a limit.", (double)atomic_load(&s->refused));

@@ -125,13 +125,13 @@ struct config_entry config_broker_entry(const struct broker *b, size_t i, struct
         e.name = "node.id";
         e.value = config_number(a, c->node_id);
         e.type = CONFIG_INT;
-        e.about = "Number of this node.";
+        e.about = "The id of this node.";
         break;
     case 1:
         e.name = "advertised.listeners";
         e.value = arena_printf(a, "PLAINTEXT://%.*s:%d", SLICE_FMT(c->advertised_host),
                                c->advertised_port);
-        e.about = "The address that clients are told.";
+        e.about = "The address advertised to clients.";
         break;
     case 2:
         e.name = "auto.create.topics.enable";
@@ -143,7 +143,7 @@ struct config_entry config_broker_entry(const struct broker *b, size_t i, struct
         e.name = "num.partitions";
         e.value = config_number(a, c->default_partitions);
         e.type = CONFIG_INT;
-        e.about = "Partitions of a topic that names no number.";
+        e.about = "Default number of partitions for a new topic.";
         break;
     case 4:
         e.name = "socket.request.max.bytes";
@@ -155,13 +155,13 @@ struct config_entry config_broker_entry(const struct broker *b, size_t i, struct
         e.name = "fetch.max.bytes";
         e.value = config_number(a, c->fetch_max_bytes);
         e.type = CONFIG_INT;
-        e.about = "Largest answer to one Fetch.";
+        e.about = "Maximum size of a Fetch response.";
         break;
     case 6:
         e.name = "default.replication.factor";
         e.value = config_number(a, default_replicas(b));
         e.type = CONFIG_INT;
-        e.about = "Replicas of a topic that names no number.";
+        e.about = "Default number of replicas for a new topic.";
         break;
     case 7:
         e.name = "delete.topic.enable";

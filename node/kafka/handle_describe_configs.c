@@ -103,7 +103,7 @@ static void describe_group(const struct broker *b, struct request_row *row,
             .value = arena_printf(&row->arena, "%d", g.ms[s] ? g.ms[s] : usual_ms[s]),
             .set = g.ms[s] != 0,
             .type = CONFIG_INT,
-            .about = "Of members with group.protocol=consumer."};
+            .about = "Applies to members with group.protocol=consumer."};
         if (describe_wanted(in, e.name))
             describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
     }

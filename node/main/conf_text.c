@@ -40,7 +40,7 @@ void conf_help(struct bytes *out)
     prefix[HELP_COLUMN] = 0;
     bytes_add_str(out, "usage: writ serve [--config FILE] [--key value]...\n\n"
                        "Runs a node. Keys are the same in the file (key: value) and as flags; "
-                       "flags win.\n");
+                       "flags take precedence.\n");
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];
         if (k->section) {
@@ -66,18 +66,24 @@ void conf_help(struct bytes *out)
 void conf_markdown(struct bytes *out)
 {
     bytes_add_str(
-        out, "<!-- Made from node/main/conf_table.h by `writ check-config --print markdown`. "
-             "Do not edit. -->\n# Configuration\n"
+        out, "<!-- Generated from node/main/conf_table.h by `writ check-config --print "
+             "markdown`. Do not edit. -->\n"
+             "# Configuration\n"
              "`writ serve --config FILE` reads a file of `key: value` lines (YAML); each key is "
-             "also a flag (`--key value`), and flags win over the file. Unknown keys are refused. "
-             "`writ check-config FILE` says whether a file is right. A commented file with all "
-             "defaults: [deploy/writ.conf.sample](../deploy/writ.conf.sample).\n\n"
-             "Sizes are bytes or carry a unit (`64KiB`, `1GiB`), durations carry one (`500ms`, "
-             "`30s`, `5m`, `7d`).\n");
+             "also a flag (`--key value`), and flags take precedence. Unknown keys are rejected. "
+             "`writ check-config FILE` validates a file. "
+             "[deploy/writ.conf.sample](../../deploy/writ.conf.sample) is a commented file with "
+             "all defaults.\n\n"
+             "Sizes are in bytes or have a unit (`64KiB`, `1GiB`). Durations always have a unit "
+             "(`500ms`, `30s`, `5m`, `7d`).\n");
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];
         if (k->section) {
-            bytes_printf(out, "\n## %s\n| key | type | default | |\n|---|---|---|---|\n",
+            bytes_printf(out,
+                         "\n"
+                         "## %s\n"
+                         "| key | type | default | description |\n"
+                         "|---|---|---|---|\n",
                          k->section);
             continue;
         }
@@ -104,8 +110,10 @@ void conf_line(struct bytes *out, const char *key, const char *value)
 
 void conf_sample(struct bytes *out)
 {
-    bytes_add_str(out, "# Configuration of a Writ node: key: value, all keys with their defaults.\n"
-                       "# Made from node/main/conf_table.h by `writ check-config --print sample`.\n"
+    bytes_add_str(out, "# Configuration of a Writ node: key: value, all keys with their "
+                       "defaults.\n"
+                       "# Generated from node/main/conf_table.h by `writ check-config --print "
+                       "sample`.\n"
                        "# Reference: docs/reference/configuration.md\n");
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];

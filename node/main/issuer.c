@@ -71,14 +71,17 @@ void issuer_metrics(const struct node *n, struct bytes *out)
         return;
     oidc_facts(n->oidc, &f);
     bytes_printf(out,
-                 "# HELP writ_oauth_issuer_reachable 1 when the issuer's keys came at the last "
-                 "attempt.\n# TYPE writ_oauth_issuer_reachable gauge\n"
+                 "# HELP writ_oauth_issuer_reachable 1 when the issuer's keys were fetched at "
+                 "the last attempt.\n"
+                 "# TYPE writ_oauth_issuer_reachable gauge\n"
                  "writ_oauth_issuer_reachable %d\n"
-                 "# HELP writ_oauth_keys Public keys of the issuer that count.\n"
-                 "# TYPE writ_oauth_keys gauge\nwrit_oauth_keys %zu\n"
-                 "# HELP writ_oauth_keys_age_seconds Time since the keys came.\n"
-                 "# TYPE writ_oauth_keys_age_seconds gauge\nwrit_oauth_keys_age_seconds %.0f\n"
-                 "# HELP writ_oauth_tokens_total Tokens that were judged.\n"
+                 "# HELP writ_oauth_keys Issuer public keys in use.\n"
+                 "# TYPE writ_oauth_keys gauge\n"
+                 "writ_oauth_keys %zu\n"
+                 "# HELP writ_oauth_keys_age_seconds Time since the keys were fetched.\n"
+                 "# TYPE writ_oauth_keys_age_seconds gauge\n"
+                 "writ_oauth_keys_age_seconds %.0f\n"
+                 "# HELP writ_oauth_tokens_total Tokens validated.\n"
                  "# TYPE writ_oauth_tokens_total counter\n"
                  "writ_oauth_tokens_total{result=\"accepted\"} %" PRIu64 "\n"
                  "writ_oauth_tokens_total{result=\"refused\"} %" PRIu64 "\n",

@@ -547,8 +547,8 @@ static void raft_metrics(const struct raft_node_metrics *r, struct bytes *out)
     gauge(out, "writ_raft_disk_log_bytes", "Raft log on disk.", (double)r->disk_log_bytes);
     counter(out, "writ_raft_elections_total", "Leaderships won.", (double)r->elections);
     counter(out, "writ_raft_snapshots_total", "Snapshots taken.", (double)r->snapshots);
-    gauge(out, "writ_raft_snapshot_longest_seconds", "Longest making of a snapshot image.",
-          (double)r->snapshot_us_max / 1e6);
+    gauge(out, "writ_raft_snapshot_longest_seconds",
+          "Longest time taken to create a snapshot image.", (double)r->snapshot_us_max / 1e6);
     const char *name = "writ_raft_append_seconds";
     bytes_printf(out, "# HELP %s Time from append to durable.\n# TYPE %s histogram\n", name, name);
     uint64_t total = 0;
@@ -569,9 +569,9 @@ static void cluster_metrics(const struct control_facts *f, struct bytes *out)
         alive += f->node[i].alive;
         fenced += f->node[i].fenced;
     }
-    gauge(out, "writ_controller", "Node that is the controller, -1: none known.", f->controller);
+    gauge(out, "writ_controller", "Id of the controller node; -1 if unknown.", f->controller);
     gauge(out, "writ_controller_here", "1 on the node that is the controller.", f->ready);
-    gauge(out, "writ_lease_seconds", "How long this node's rules count as confirmed.",
+    gauge(out, "writ_lease_seconds", "Time remaining on this node's catalogue lease.",
           (double)f->lease_left_ms / 1e3);
     gauge(out, "writ_clock_ahead_seconds",
           "How far this node's clock is ahead of the controller's.",
@@ -580,8 +580,8 @@ static void cluster_metrics(const struct control_facts *f, struct bytes *out)
           "How far the machine's clock is ahead of the time that this node uses.",
           (double)f->clock.off_ms / 1e3);
     gauge(out, "writ_clock_doubted",
-          "1 while nobody can tell what time it is: nothing is deleted by time.", !f->clock.sure);
-    gauge(out, "writ_nodes_alive", "Nodes that the controller hears; 0 on other nodes.",
+          "1 while the clock is not trusted; time-based deletion is suspended.", !f->clock.sure);
+    gauge(out, "writ_nodes_alive", "Nodes in contact with the controller; 0 on other nodes.",
           (double)alive);
     gauge(out, "writ_nodes_fenced", "Nodes that are fenced; 0 on other nodes.", (double)fenced);
     gauge(out, "writ_catalogue_digests_differ",
@@ -589,10 +589,10 @@ static void cluster_metrics(const struct control_facts *f, struct bytes *out)
     counter(out, "writ_catalogue_forwarded_total", "Requests sent to the controller.",
             (double)f->forwarded);
     gauge(out, "writ_certificate_expiry_seconds",
-          "End of validity of this node's certificate in use, Unix time.",
+          "Expiry of this node's current certificate, Unix time.",
           (double)f->cert_expires_ms / 1e3);
     gauge(out, "writ_authority_expiry_seconds",
-          "End of validity of the cluster's authority, Unix time.",
+          "Expiry of the cluster's certificate authority, Unix time.",
           (double)f->authority_expires_ms / 1e3);
     gauge(out, "writ_link_peers", "Other nodes.", f->link.peers);
     gauge(out, "writ_link_connected", "Other nodes that are connected.", f->link.connected);
@@ -602,10 +602,11 @@ static void cluster_metrics(const struct control_facts *f, struct bytes *out)
             (double)(f->link.dropped[LINK_FAST] + f->link.dropped[LINK_BULK]));
     counter(out, "writ_link_received_total", "Messages received from other nodes.",
             (double)f->link.received);
-    counter(out, "writ_link_refused_total", "Connections refused: wrong key, certificate or form.",
+    counter(out, "writ_link_refused_total",
+            "Connections refused: wrong key, certificate or message format.",
             (double)f->link.refused);
     counter(out, "writ_link_strangers_total",
-            "Connections refused: a known node with another data folder.",
+            "Connections refused: a known node with a different data directory.",
             (double)f->link.strangers);
 }
 
@@ -614,15 +615,15 @@ static void http_metrics(const struct node *n, struct bytes *out)
     struct admin_facts a;
     admin_facts(n->admin, &a);
     gauge(out, "writ_http_connections", "Open HTTP connections.", a.connections);
-    bytes_add_str(out, "# HELP writ_http_responses_total Answers of the admin API by class.\n"
+    bytes_add_str(out, "# HELP writ_http_responses_total Admin API responses by status class.\n"
                        "# TYPE writ_http_responses_total counter\n");
     for (int i = 0; i < ADMIN_STATUS_CLASSES; i++)
         bytes_printf(out, "writ_http_responses_total{class=\"%dxx\"} %" PRIu64 "\n", i + 1,
                      a.answers[i]);
     counter(out, "writ_http_logins_failed_total",
-            "Calls with a wrong password or token, or with too many of them before.",
+            "Requests with a wrong password or token, or blocked after too many failures.",
             (double)a.logins_failed);
-    histogram_write(a.latency, "writ_http_request_seconds", "Time to answer an API call.", "", out);
+    histogram_write(a.latency, "writ_http_request_seconds", "Latency of API requests.", "", out);
 }
 
 void status_metrics(struct node *n, struct bytes *out)
@@ -644,11 +645,11 @@ void status_metrics(struct node *n, struct bytes *out)
     gauge(out, "writ_audit_records", "Records in the audit chain.", (double)f.audit_seq);
     gauge(out, "writ_audit_damaged", "1 when the audit file does not continue the chain.",
           f.audit_damaged);
-    counter(out, "writ_ledger_written_total", "Refusals written to the ledger.",
+    counter(out, "writ_ledger_written_total", "Rejections written to the ledger.",
             (double)ledger.written);
-    counter(out, "writ_ledger_dropped_total", "Refusals that the ledger could not follow.",
-            (double)ledger.dropped);
-    counter(out, "writ_ledger_failed_total", "Refusals that the ledger failed to write.",
+    counter(out, "writ_ledger_dropped_total",
+            "Rejections dropped because the ledger could not keep up.", (double)ledger.dropped);
+    counter(out, "writ_ledger_failed_total", "Rejections that the ledger failed to write.",
             (double)ledger.failed);
     raft_metrics(&f.raft, out);
     cluster_metrics(&f, out);

@@ -28,12 +28,12 @@ static void write_net(const struct net_stats *s, struct bytes *out)
     gauge(out, "writ_connections", "Open Kafka connections.", s->open);
     gauge(out, "writ_connections_stalled", "Connections that wait for the memory budget.",
           s->stalled);
-    gauge(out, "writ_answers_queued_bytes", "Answers in memory that wait for clients to read.",
+    gauge(out, "writ_answers_queued_bytes", "Buffered responses waiting for clients to read them.",
           s->queued_bytes);
     gauge(out, "writ_connections_resting",
-          "Connections that wait because of heavy requests, their own or others'.", s->resting);
+          "Connections paused because of expensive requests, their own or others'.", s->resting);
     counter(out, "writ_requests_heavy_total",
-            "Requests that took the data thread for more than 5 ms.", s->heavy);
+            "Requests that occupied the data thread for more than 5 ms.", s->heavy);
     counter(out, "writ_connections_accepted_total", "Kafka connections accepted.", s->accepted);
     counter(out, "writ_connections_refused_total", "Kafka connections refused at a limit.",
             s->refused);
@@ -54,8 +54,7 @@ static void write_net(const struct net_stats *s, struct bytes *out)
 static void write_replicas(const struct runtime *rt, struct bytes *out)
 {
     const struct net_stats *s = net_stats(rt->net);
-    gauge(out, "writ_replica_connections", "Open connections that other nodes have made.",
-          s->replica_open);
+    gauge(out, "writ_replica_connections", "Open connections from other nodes.", s->replica_open);
     gauge(out, "writ_peer_connections", "Open connections to other nodes.", s->peer_open);
     gauge(out, "writ_replica_memory_bytes", "Bytes from other nodes in memory.",
           budget_used(&rt->replica_budget));
@@ -68,10 +67,8 @@ static void write_replicas(const struct runtime *rt, struct bytes *out)
     counter(out, "writ_replica_sent_bytes_total", "Bytes sent to other nodes.",
             s->replica_out_bytes);
     counter(out, "writ_replica_handshakes_failed_total",
-            "TLS handshakes with nodes, or who claimed to be one, that failed.",
-            s->handshakes_failed);
-    counter(out, "writ_peer_dials_total", "Connections to other nodes that were tried.",
-            s->peer_dials);
+            "Failed TLS handshakes on connections between nodes.", s->handshakes_failed);
+    counter(out, "writ_peer_dials_total", "Connection attempts to other nodes.", s->peer_dials);
     counter(out, "writ_peer_failures_total", "Connections to other nodes that failed or were lost.",
             s->peer_failures);
 }
@@ -100,10 +97,10 @@ static void write_disk(const struct runtime *rt, struct bytes *out)
     counter(out, "writ_segment_written_bytes_total", "Bytes written to segments and indexes.",
             segment_bytes);
     counter(out, "writ_segment_bypassed_bytes_total",
-            "Of those, bytes that went past the page cache (cache-bypass-from).", bypassed_bytes);
+            "Segment bytes written with direct I/O (cache-bypass-from).", bypassed_bytes);
     histogram_write(&s[DISK_BACKGROUND]->sync, "writ_checkpoint_sync_seconds",
                     "Time to sync a file for a checkpoint.", "", out);
-    gauge(out, "writ_disk_queue", "Disk operations that wait or run.", queued);
+    gauge(out, "writ_disk_queue", "Disk operations queued or running.", queued);
     counter(out, "writ_disk_failures_total", "Disk operations that failed.", failures);
 }
 
@@ -113,20 +110,18 @@ static void write_reading(const struct runtime *rt, struct bytes *out)
     static const char *const name[PACE_READERS_N] = {"node", "near", "history"};
     const struct reader_stats *s = reader_stats(rt->reader);
     bytes_printf(out, "# HELP writ_disk_read_bytes_total Old records read from the disk while "
-                      "producers needed it, by who "
-                      "reads: followers and the node itself, consumers that read a little, and "
-                      "those that read on and on.\n# TYPE writ_disk_read_bytes_total counter\n");
+                      "producers needed it, by reader: followers and the node itself, consumers "
+                      "with short reads, and consumers with sustained reads.\n"
+                      "# TYPE writ_disk_read_bytes_total counter\n");
     for (int i = 0; i < PACE_READERS_N; i++)
         bytes_printf(out, "writ_disk_read_bytes_total{reader=\"%s\"} %" PRIu64 "\n", name[i],
                      load(&s->read_bytes[i]));
-    gauge(out, "writ_disk_reads_waiting", "Ranges of old records that are waited for.",
-          load(&s->waiting));
+    gauge(out, "writ_disk_reads_waiting", "Pending reads of old records.", load(&s->waiting));
     metrics_value(out, "counter", "writ_disk_readers_waited_seconds_total",
                   "Time in which readers of old records waited for producers.",
                   (double)load(&s->rested_ns) / 1e9);
     metrics_value(out, "counter", "writ_disk_producers_waited_seconds_total",
-                  "Time by which the journal's syncs took longer for reads.",
-                  (double)load(&s->delayed_ns) / 1e9);
+                  "Extra journal sync time caused by reads.", (double)load(&s->delayed_ns) / 1e9);
     metrics_value(out, "counter", "writ_disk_background_waited_seconds_total",
                   "Time in which checkpoints and the removal of files waited for producers.",
                   (double)load(&rt->watch.background_rested_ns) / 1e9);
@@ -139,21 +134,21 @@ void runtime_write_metrics(struct runtime *rt, struct bytes *out)
     gauge(out, "writ_request_memory_bytes", "Request bytes in memory.", budget_used(&rt->budget));
     gauge(out, "writ_request_memory_limit_bytes", "Budget of request bytes in memory.",
           rt->budget.limit_bytes);
-    counter(out, "writ_loop_turns_total", "Turns of the data thread that did something.",
+    counter(out, "writ_loop_turns_total", "Iterations of the data thread that did work.",
             rt->stats.turns);
     counter(out, "writ_loop_steps_total", "Broker steps.", rt->stats.steps);
     metrics_value(out, "gauge", "writ_loop_longest_step_seconds",
                   "Longest broker step since start.", (double)rt->stats.longest_step_ns / 1e9);
     histogram_write(&rt->stats.turn, "writ_loop_turn_seconds",
-                    "Time to execute the effects of one turn.", "", out);
+                    "Time to execute the effects of one iteration.", "", out);
     if (rt->pool)
         write_disk(rt, out);
     if (rt->reader)
         write_reading(rt, out);
     if (rt->pool) {
         const struct pool_stats *p = pool_stats(rt->pool);
-        histogram_write(&p->judge, "writ_judge_seconds", "Time to judge one batch.", "", out);
-        gauge(out, "writ_judge_queue", "Batches that wait for or are in the judge pool.",
+        histogram_write(&p->judge, "writ_judge_seconds", "Time to validate one batch.", "", out);
+        gauge(out, "writ_judge_queue", "Batches queued or running in the validation pool.",
               load(&p->queued));
     }
     broker_metrics(rt->broker, out);

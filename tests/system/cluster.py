@@ -663,7 +663,7 @@ def test_quorum_is_told_by_every_node():
 def test_commands_in_any_state():
     with Cluster("--governance", "off") as c:
         again = c.call("up", "--nodes", "3", check=False)
-        assert again.returncode == 1 and "runs already" in again.stderr, again.stderr
+        assert again.returncode == 1 and "is already running" in again.stderr, again.stderr
         c.call("stop", "2")
         assert c.node(2)["state"] == "stopped" and c.node(2)["pid"]
         c.call("stop", "2")

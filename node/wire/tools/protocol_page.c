@@ -90,8 +90,8 @@ static void print_message(const char *what, const struct wire_struct *s, const s
     printf("\n### %s %s\n%s `struct wire_%s`\n", api->name, what, s->about, s->name);
     if (s->fields_n == 0)
         return;
-    printf(
-        "\n| field | type | versions | null | tag | default | |\n|---|---|---|---|---|---|---|\n");
+    printf("\n| field | type | versions | null | tag | default | description "
+           "|\n|---|---|---|---|---|---|---|\n");
     print_fields(s, api, 0);
 }
 
@@ -113,19 +113,19 @@ static void print_apis(void)
 
 int main(void)
 {
-    printf("<!-- Made from node/wire/def by wire_protocol_page. Do not edit. -->\n"
-           "# The Kafka protocol, as Writ speaks it\n"
-           "What each message holds, version by version. The same declarations (`node/wire/def`) "
-           "give the structs, the codecs and the seeds of the fuzzers. Field names are those of "
-           "Kafka's message definitions in snake case.\n\n"
-           "A frame is a 4-byte length, a header and a body. *Advertised* is what ApiVersions "
-           "tells; versions that are advertised and not served are answered with error 35 "
-           "(UNSUPPORTED_VERSION). *Null*: the version from which the field may be null. *Tag*: "
-           "the field stands among the tagged fields, and is left out when it has its default.\n\n"
-           "Any node answers metadata and administration; Produce, Fetch and ListOffsets go to a "
-           "partition's leader, others answer 6 (NOT_LEADER_OR_FOLLOWER). Between nodes, on the "
-           "replica port, Fetch 16 with topic ids and OffsetForLeaderEpoch are spoken, under TLS "
-           "on both sides; a client that names itself a replica is refused with 31 "
+    printf("<!-- Generated from node/wire/def by wire_protocol_page. Do not edit. -->\n"
+           "# The Kafka protocol in Writ\n"
+           "This page lists the fields of each message by version. The structs, codecs and fuzzer "
+           "seeds are generated from the same declarations (`node/wire/def`). Field names are "
+           "those of Kafka's message definitions, in snake case.\n\n"
+           "A frame consists of a 4-byte length, a header and a body. *Advertised* is the range "
+           "that ApiVersions reports; a version that is advertised but not served returns error 35 "
+           "(UNSUPPORTED_VERSION). *Null* is the first version in which the field may be null. "
+           "*Tag* marks a tagged field, which is omitted when it has its default value.\n\n"
+           "Any node handles metadata and admin requests. Produce, Fetch and ListOffsets go to the "
+           "partition's leader; other nodes return error 6 (NOT_LEADER_OR_FOLLOWER). On the "
+           "replica port, nodes use Fetch 16 with topic ids and OffsetForLeaderEpoch over mutual "
+           "TLS. A client that claims to be a replica is rejected with error 31 "
            "(CLUSTER_AUTHORIZATION_FAILED).\n\n"
            "## APIs\n");
     print_apis();
