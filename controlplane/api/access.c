@@ -31,9 +31,10 @@ static bool is_allowed(const struct api_ctx *x, struct access_need need, struct 
 static const char *lacks(struct api_ctx *x, struct access_need need, struct slice name)
 {
     if (need.resource == ACCESS_SUBJECT && need.operation == ACCESS_ALTER && !name.n)
-        return arena_printf(x->arena, "%.*s is no administrator, and this is about all subjects",
+        return arena_printf(x->arena,
+                            "%.*s is not an administrator, and this request affects all subjects",
                             SLICE_FMT(x->principal));
-    return arena_printf(x->arena, "%.*s lacks the right \"%s\" on %s%s%.*s%s%s%s",
+    return arena_printf(x->arena, "%.*s lacks the permission \"%s\" on %s%s%.*s%s%s%s",
                         SLICE_FMT(x->principal), access_operation_name(need.operation),
                         access_resource_name(need.resource), name.n ? " " : "",
                         (int)(name.n > 250 ? 250 : name.n), name.n ? (const char *)name.p : "",
@@ -58,8 +59,8 @@ static bool has_rights(struct api_ctx *x)
         !x->api->config.token_required)
         return true;
     api_problem(x, 403, "access.off",
-                "%.*s has logged in, but names have rights only when access is on (writ access "
-                "on): use a token",
+                "%.*s has logged in, but principals have permissions only when access is on (writ "
+                "access on): use a token",
                 SLICE_FMT(x->principal));
     return false;
 }
@@ -74,7 +75,7 @@ static const char *beyond_token(struct api_ctx *x, struct access_need need, stru
     if (!b || need.operation == ACCESS_DESCRIBE)
         return NULL;
     if (need.resource == ACCESS_GRANT && !x->view->access && !api_is_administrator(x))
-        return "while access is off, Grants take an administrator's token";
+        return "while access is off, changing Grants requires an administrator's token";
     if (need.resource != ACCESS_PRODUCER || !b->topics_n)
         return NULL;
     const struct view_document *old = view_document_by_name(x->view, DOCUMENT_PRODUCER, name);
@@ -82,7 +83,7 @@ static const char *beyond_token(struct api_ctx *x, struct access_need need, stru
         (!d || access_bounds_cover(b, &d->producer.topics)))
         return NULL;
     return arena_printf(
-        x->arena, "this token may not change %.*s: it is about more than the token's own topics",
+        x->arena, "this token may not change %.*s: it covers more than the token's own topics",
         SLICE_FMT(name));
 }
 
@@ -177,7 +178,7 @@ bool api_may_write_all(struct api_ctx *x, struct request *r)
     }
     bool may_all = errors.n == 0;
     if (!may_all)
-        api_problem_list(x, 403, "access.denied", "nothing is changed: rights are missing",
+        api_problem_list(x, 403, "access.denied", "nothing was changed: permissions are missing",
                          &errors);
     document_errors_free(&errors);
     return may_all;
@@ -261,6 +262,7 @@ bool api_may_back_up(struct api_ctx *x)
 {
     if (!x->token || !x->token->bounds.topics_n)
         return may(x, (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER}, SLICE_NULL);
-    api_problem(x, 403, "access.denied", "a backup has all topics, and this token is for some");
+    api_problem(x, 403, "access.denied",
+                "a backup covers all topics, but this token is limited to some");
     return false;
 }

@@ -100,14 +100,14 @@ static void refuse_unknown(struct api_ctx *x)
         time_text(x->over->expires_ms, when);
         api_problem(x, 401, revoked ? "token.revoked" : "token.ended",
                     revoked ? "the token %.*s was revoked on %s"
-                            : "the token %.*s has ended on %s: writ token add makes a new one",
+                            : "the token %.*s expired on %s: create a new one with writ token add",
                     SLICE_FMT(x->over->name), when);
         return;
     }
     api_problem(x, 401, given ? "token.wrong" : "token.required",
-                given ? "the token that was sent is not this cluster's"
+                given ? "the token is not valid for this cluster"
                       : "send \"Authorization: Bearer TOKEN\"; the token is in the file \"token\" "
-                        "of the node's data folder");
+                        "in the node's data directory");
 }
 
 static bool may_call(struct api_ctx *x)
@@ -141,7 +141,7 @@ static void route_call(struct api_ctx *x)
             x->route->handle(x);
     } else if (allow[0]) {
         api_field(x, "Allow", "%s", allow);
-        api_problem(x, 405, "method.not-allowed", "this resource takes %s", allow);
+        api_problem(x, 405, "method.not-allowed", "this resource allows %s", allow);
     } else {
         api_problem(x, 404, "path.unknown", "no such resource; /openapi.json lists all of them");
     }

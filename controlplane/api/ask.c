@@ -42,7 +42,7 @@ void api_pass_on(struct api_ctx *x)
 {
     if (x->call->passed_on && !x->call->own) {
         api_problem(x, 503, "controller.moved",
-                    "the call came to a node that is not the controller any more: try again");
+                    "the request reached a node that is no longer the controller: try again");
         return;
     }
     x->outcome->next = API_FORWARD;

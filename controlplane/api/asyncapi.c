@@ -24,7 +24,7 @@ static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
         if (!wanted || api_sees_topic(x, t->name))
             continue;
         api_problem(x, 403, "access.denied",
-                    "%.*s may not see %.*s: name the topics, such as topic=shop.*",
+                    "%.*s may not view %.*s: specify the topics, such as topic=shop.*",
                     SLICE_FMT(x->principal), SLICE_FMT(t->name));
         return false;
     }

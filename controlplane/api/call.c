@@ -63,7 +63,7 @@ bool api_body(struct api_ctx *x, struct json_doc *doc)
         return false;
     }
     if (json_parse(doc, x->call->body, NULL, &err)) {
-        api_problem(x, 400, "body.malformed", "the body is not acceptable JSON: %s", err.msg);
+        api_problem(x, 400, "body.malformed", "the body is not valid JSON: %s", err.msg);
         return false;
     }
     if (json_type(doc, 0) != JSON_OBJECT) {

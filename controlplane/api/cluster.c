@@ -88,7 +88,7 @@ static void on_job_reply(struct api_ctx *x, struct api_pending *p, const struct 
         api_json(x, 200, &w);
         put_job(&w, "remove", gone->id, true);
     } else if (found == JSON_NONE) {
-        api_problem(x, 404, "job.unknown", "there is no such job; ended ones are forgotten");
+        api_problem(x, 404, "job.unknown", "there is no such job; finished jobs are not kept");
     } else {
         api_json(x, 200, &w);
         json_put_raw(&w, json_raw(&doc, found));
@@ -203,12 +203,11 @@ void api_demote_node(struct api_ctx *x)
         return;
     }
     if (voters % 2) {
-        api_problem(
-            x, 409, "voters.odd",
-            "of %zu voters none can be spared: one less survives fewer failures, and the next "
-            "node that is ready would get the vote of node %d. writ node remove takes a node "
-            "out for good",
-            voters, n->id);
+        api_problem(x, 409, "voters.odd",
+                    "none of the %zu voters can be demoted: the cluster would tolerate fewer "
+                    "failures, and the next ready node would replace node %d as a voter. To remove "
+                    "a node permanently, use writ node remove",
+                    voters, n->id);
         return;
     }
     struct request *r = api_request_new(x, REQUEST_NODE_ROLE);
@@ -349,7 +348,7 @@ void api_replace_node(struct api_ctx *x)
         ask_token(x, n->id);
     else
         api_problem(x, 409, "node.in-use",
-                    "node %d is there and serves: only a node that is away may be replaced", n->id);
+                    "node %d is running: only a node that is down can be replaced", n->id);
 }
 
 static void on_join_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)

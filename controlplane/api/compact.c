@@ -10,8 +10,8 @@ void api_compact_topic(struct api_ctx *x)
         return;
     if (t->cleanup == CLEANUP_DELETE || t->internal) {
         api_problem(x, 409, "topic.not-compact",
-                    "%.*s is no compacted topic: that is said by cleanup.policy, or by "
-                    "retention.cleanup of its contract",
+                    "%.*s is not a compacted topic: set cleanup.policy, or retention.cleanup in "
+                    "its contract",
                     SLICE_FMT(t->name));
         return;
     }

@@ -43,9 +43,9 @@ bool api_conditions_ok(struct api_ctx *x)
     struct slice none = api_header(x->call, "if-none-match");
     if (match.p && !slice_eq_str(match, "*") && !etag_version(match))
         api_problem(x, 400, "if-match.invalid",
-                    "If-Match takes one ETag as this API gave it, for example \"3\", or *");
+                    "If-Match must be one ETag returned by this API, for example \"3\", or *");
     else if (none.p && !slice_eq_str(none, "*"))
-        api_problem(x, 400, "if-none-match.invalid", "If-None-Match takes only * here");
+        api_problem(x, 400, "if-none-match.invalid", "If-None-Match must be * here");
     else
         return true;
     return false;

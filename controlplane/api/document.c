@@ -105,7 +105,7 @@ static bool complete_document(struct api_ctx *x, const struct json_doc *doc,
         if ((is_kind && !slice_eq_str(text, document_kind_name(kind))) ||
             (is_name && !slice_eq(text, x->param[0]))) {
             api_problem(x, 422, "name.mismatch",
-                        "the body's %s is not that of the path; leave it out or make them equal",
+                        "the %s in the body differs from the path; omit it or make them equal",
                         is_kind ? "kind" : "name");
             return false;
         }
@@ -169,9 +169,9 @@ void api_put_document(struct api_ctx *x, enum document_kind kind)
     if (!api_body(x, &body) || !complete_document(x, &body, kind, &text))
         goto out;
     if (json_parse(&whole, bytes_slice(&text), NULL, &err)) {
-        api_problem(x, 400, "body.malformed", "the body is not acceptable JSON: %s", err.msg);
+        api_problem(x, 400, "body.malformed", "the body is not valid JSON: %s", err.msg);
     } else if (!api_prepare_document(x, &whole, 0, "", &prepared, &errors)) {
-        api_problem_list(x, 422, "document.refused", "the document breaks the rules listed",
+        api_problem_list(x, 422, "document.refused", "the document violates the listed rules",
                          &errors);
         document_free(prepared.document);
         schema_unref(prepared.schema);

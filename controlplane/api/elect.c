@@ -69,13 +69,12 @@ static void refuse_loss(struct api_ctx *x, const struct view_topic *t, int32_t n
     const struct view_partition *p = &t->partition[number];
     const char *eligible =
         p->elr_n ? arena_printf(x->arena, "; eligible: %s", ids(x, p->elr, p->elr_n)) : "";
-    api_problem(
-        x, 422, GUARD,
-        "partition %d of %.*s has no leader, because no replica that is known to have every "
-        "acknowledged record is in service (in sync: %s%s). Node %d would lead with what it "
-        "has; acknowledged records that it does not have are lost for good, also when the "
-        "others come back. Bring one of those back if you can; else accept " GUARD,
-        number, SLICE_FMT(t->name), ids(x, p->isr, p->isr_n), eligible, next);
+    api_problem(x, 422, GUARD,
+                "partition %d of %.*s has no leader, because no replica that is known to have "
+                "every acknowledged record is in service (in sync: %s%s). Node %d can become "
+                "leader, but acknowledged records that it lacks are lost permanently, even if the "
+                "others return. Restart one of those if you can; otherwise accept " GUARD,
+                number, SLICE_FMT(t->name), ids(x, p->isr, p->isr_n), eligible, next);
 }
 
 static const struct {
@@ -83,7 +82,8 @@ static const struct {
 } refusals[] = {
     {"preferred-unavailable",
      "the preferred replica (the first one) is not in sync, or its node is not in service"},
-    {"draining", "the node of the preferred replica is being drained; writ node undrain ends that"},
+    {"draining",
+     "the node of the preferred replica is being drained; cancel that with writ node undrain"},
     {"unfit", "the node of the preferred replica is slow or its disk is full: see writ status"},
     {"no-eligible",
      "no replica that has every acknowledged record is in service; bring its node back, or elect "

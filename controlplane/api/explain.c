@@ -194,7 +194,7 @@ static bool add_name(struct api_ctx *x, struct explaining *e, bool is_key, struc
         return true;
     if (!view_judging_name(&e->judging, is_key, &name)) {
         api_problem(x, 503, "registry.starting",
-                    "the contract's schema has no number yet: try again in a moment");
+                    "the contract's schema has no id yet: try again in a moment");
         return false;
     }
     struct bytes *to = framing == FRAMING_HEADER ? &e->name[is_key] : payload;
@@ -225,8 +225,8 @@ static bool take_payload(struct api_ctx *x, const struct json_doc *doc, struct e
     if (!add_name(x, e, is_key, buf))
         return false;
     if (schema_encode(schema, *payload, buf, &problem) != SCHEMA_VALID) {
-        api_problem(x, 422, "value.invalid", "\"%s\" is no %s of the schema: %s%s%s", what, what,
-                    problem.path, problem.path[0] ? " " : "", problem.message);
+        api_problem(x, 422, "value.invalid", "\"%s\" is not a valid %s for the schema: %s%s%s",
+                    what, what, problem.path, problem.path[0] ? " " : "", problem.message);
         return false;
     }
     bytes_reserve(buf, 1); /* an empty value is not a null one */

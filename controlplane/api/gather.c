@@ -269,7 +269,7 @@ void api_gather_pages(struct api_ctx *x)
         return;
     }
     if (!take_cursors(p, cursor)) {
-        api_problem(x, 400, "query.invalid", "cursor must be one that this API gave");
+        api_problem(x, 400, "query.invalid", "cursor must be a value returned by this API");
         api_pending_free(p);
         return;
     }
@@ -326,11 +326,11 @@ static void put_away(struct api_ctx *x, struct json_writer *w, const struct api_
     for (size_t i = 0; i < n; i++) {
         const struct view_node *node = view_node_by_id(x->view, part[i].node);
         if (part[i].status != 200 && node && node->fenced)
-            json_put_cstr(w,
-                          arena_printf(x->arena,
-                                       "node %d is down or cut off: start it, or see its log; if "
-                                       "it is lost, writ node replace %d or writ node remove %d",
-                                       node->id, node->id, node->id));
+            json_put_cstr(
+                w, arena_printf(x->arena,
+                                "node %d is down or unreachable: start it or check its log; if it "
+                                "is lost, run writ node replace %d or writ node remove %d",
+                                node->id, node->id, node->id));
     }
     json_end_array(w);
 }

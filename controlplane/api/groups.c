@@ -35,7 +35,7 @@ static bool check_state(struct api_ctx *x)
         if (slice_eq_nocase(want, slice_str(states[i])))
             return true;
     api_problem(x, 400, "query.invalid",
-                "no state \"%.*s\" of consumer groups; there are: %s, %s, %s, %s, %s, %s, %s",
+                "unknown consumer group state \"%.*s\"; the states are: %s, %s, %s, %s, %s, %s, %s",
                 (int)(want.n > 64 ? 64 : want.n), (const char *)want.p, states[0], states[1],
                 states[2], states[3], states[4], states[5], states[6]);
     return false;
@@ -130,7 +130,7 @@ static void on_own_groups(struct api_ctx *x, struct api_pending *p, const struct
         answer_page(x, &l, p->question.limit, false, NULL, 0);
         x->call = NULL;
     } else {
-        api_problem(x, 500, "internal", "the list of groups is too large or broken");
+        api_problem(x, 500, "internal", "the list of groups is too large or malformed");
     }
     json_free(&doc);
 }
@@ -196,8 +196,8 @@ static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
             bytes_printf(&silent, "%s%d", silent.n ? ", " : "", part[i].node);
     if (silent.n)
         api_problem(x, 503, "group.unavailable",
-                    "no node has the group %.*s now, and node %s cannot say: its coordinator may "
-                    "be starting; try again",
+                    "the group %.*s was not found, but node %s could not be checked: its "
+                    "coordinator may be starting; try again",
                     width, (const char *)p->name.p, bytes_cstr(&silent));
     else
         api_problem(x, 404, "group.unknown", "there is no consumer group %.*s", width,
@@ -262,8 +262,8 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
         answer_deleted(x);
     else if (busy)
         api_problem(x, 409, "group.not-empty",
-                    "the group has members: stop them, or wait until their sessions have ended "
-                    "(writ describe group shows who they are)");
+                    "the group has members: stop them, or wait until their sessions have expired "
+                    "(writ describe group lists them)");
     else
         answer_nobody(x, p, part, n);
 }

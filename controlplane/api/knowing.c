@@ -57,7 +57,7 @@ static void on_told(struct api_ctx *x, struct api_pending *p, const struct api_p
     for (size_t i = 0; i < n; i++)
         if (!knows(&part[i]))
             lacking = arena_printf(x->arena, "%s%s%d%s", lacking, *lacking ? ", " : "",
-                                   part[i].node, part[i].status ? "" : " (does not answer)");
+                                   part[i].node, part[i].status ? "" : " (does not respond)");
     for (size_t i = 0; i < x->view->nodes_n; i++) {
         const struct view_node *node = &x->view->node[i];
         if (slice_eq_str(node->state, "joining"))
@@ -68,8 +68,8 @@ static void on_told(struct api_ctx *x, struct api_pending *p, const struct api_p
         bytes_free(&p->again);
         api_problem(
             x, 409, "nodes.older",
-            "%.*s needs every node at this release or a later one; not known of node %s. Upgrade "
-            "or start it, or take it out (writ node remove), then apply this again",
+            "%.*s needs every node at this release or a later one; this is not confirmed for node "
+            "%s. Upgrade, start or remove it (writ node remove), then apply this again",
             SLICE_FMT(p->name), lacking);
         return;
     }

@@ -171,7 +171,7 @@ static void on_facts(struct api_ctx *x, struct api_pending *p, const struct api_
 {
     struct json_doc f = {0};
     if (json_parse(&f, bytes_slice(&r->body), NULL, NULL) || json_type(&f, 0) != JSON_ARRAY) {
-        api_problem(x, 500, "internal", "what the controller knows of the nodes cannot be read");
+        api_problem(x, 500, "internal", "the controller's node information cannot be read");
         json_free(&f);
         return;
     }

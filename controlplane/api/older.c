@@ -45,7 +45,7 @@ void api_explain_older(struct api_response *r, int32_t node)
     static const char errors[] = "\"errors\":[{";
     char why[200];
     snprintf(why, sizeof why,
-             "node %d, the controller, runs an older release, which does not know what is new: "
+             "node %d, the controller, runs an older release that does not support this request: "
              "upgrade it, then try again",
              node);
     if (!r->first_release || r->status < 400)

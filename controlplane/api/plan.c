@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-static const char refused[] = "nothing was changed: the documents break the rules listed";
+static const char refused[] = "nothing was changed: the documents violate the listed rules";
 
 static void free_documents(struct request_document *d, size_t n)
 {
@@ -87,14 +87,13 @@ static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct r
     if (json_type(doc, scope) == JSON_STRING) {
         r->prune_scope = arena_copy(&r->arena, json_string(doc, scope, x->arena));
     } else if (json_type(doc, scope) != JSON_NULL) {
-        api_problem(x, 400, "value.invalid", "\"scope\" must be a string: the beginning of names");
+        api_problem(x, 400, "value.invalid", "\"scope\" must be a string: a name prefix");
         return false;
     }
     if (r->prune && r->prune_scope.n == 0) {
-        api_problem(
-            x, 422, "scope.missing",
-            "prune removes what the documents do not name, so \"scope\" must name the prefix "
-            "that it may touch");
+        api_problem(x, 422, "scope.missing",
+                    "prune removes documents that are not in the request, so \"scope\" must give "
+                    "the name prefix to prune");
         return false;
     }
     return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);

@@ -179,7 +179,7 @@ void api_revoke_key(struct api_ctx *x)
                                 : SLICE_NULL;
         if (text.n == 0 || text.n > 500) {
             api_problem(x, 422, "reason.missing",
-                        "say why in \"reason\" (up to 500 bytes); auditors will read it");
+                        "give a \"reason\" (up to 500 bytes) for the audit log");
         } else {
             struct request *r = api_request_new(x, REQUEST_KEY_REVOKE);
             r->name = arena_copy(&r->arena, x->param[0]);

@@ -20,7 +20,7 @@ static const struct view_proposal *asked_for(struct api_ctx *x)
     if (p && api_sees_topic(x, p->topic))
         return p;
     api_problem(x, 404, "proposal.unknown",
-                "there is no such proposal: it was accepted or refused, or never made");
+                "there is no such proposal: it was accepted or rejected, or never existed");
     return NULL;
 }
 
@@ -234,7 +234,7 @@ void api_accept_proposal(struct api_ctx *x)
     if (!p)
         return;
     if (!d) {
-        api_problem(x, 409, "proposal.unknown", "the topic has no contract any more");
+        api_problem(x, 409, "proposal.unknown", "the topic no longer has a contract");
         return;
     }
     struct request *r = api_request_new(x, REQUEST_APPLY);
@@ -244,8 +244,8 @@ void api_accept_proposal(struct api_ctx *x)
     if (good && !api_put_schema(x, r, d, p->is_key, schema, &errors)) {
         add_conflicts(x, p, schema, &errors);
         api_problem_list(x, 422, "document.refused",
-                         "nothing was changed: with this schema the contract breaks the rules "
-                         "listed. Change them together, and apply",
+                         "nothing was changed: with this schema the contract violates the listed "
+                         "rules. Edit the contract and the schema together, then apply them",
                          &errors);
         good = false;
     }

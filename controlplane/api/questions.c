@@ -37,7 +37,7 @@ static bool take_cursor(struct api_ctx *x, struct slice cursor, int64_t *after)
     int64_t v = 0;
     for (size_t i = 0; i < cursor.n; i++) {
         if (cursor.p[i] < '0' || cursor.p[i] > '9' || v > INT64_MAX / 10 - 10) {
-            api_problem(x, 400, "query.invalid", "cursor must be one that this API gave");
+            api_problem(x, 400, "query.invalid", "cursor must be a value returned by this API");
             return false;
         }
         v = v * 10 + (cursor.p[i] - '0');

@@ -48,7 +48,7 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
     if (errors->n == before &&
         !view_references(x->view, SLICE_LIT(""), refs, names->n, x->arena, &texts, &n, &missing))
         refuse(errors, refs[missing].name,
-               "what it refers to itself is missing:", refs[missing].subject);
+               "one of its own references is missing:", refs[missing].subject);
     if (errors->n == before)
         schema_make_readable(c->value.format, &c->value.schema_text, texts, n, x->arena);
     if (errors->n == before &&

@@ -80,7 +80,7 @@ static bool has_body(struct api_ctx *x)
     if (x->call->body.n || !length.n || slice_eq_str(length, "0"))
         return true;
     api_problem(x, 413, "body.too-large",
-                "the schema is too large to be taken without the operators' token");
+                "the schema is too large to be accepted without the admin token");
     return false;
 }
 

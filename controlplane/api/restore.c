@@ -18,10 +18,9 @@ void api_take_kafka(struct api_ctx *x)
         return;
     if (!slice_eq_nocase(api_header(x->call, "upgrade"), SLICE_LIT("kafka"))) {
         api_field(x, "Upgrade", "kafka");
-        api_problem(
-            x, 426, "upgrade.required",
-            "this connection goes on with Kafka's protocol: send \"Connection: Upgrade\" and "
-            "\"Upgrade: kafka\"");
+        api_problem(x, 426, "upgrade.required",
+                    "this connection must switch to the Kafka protocol: send \"Connection: "
+                    "Upgrade\" and \"Upgrade: kafka\"");
         return;
     }
     struct api_pending *p = api_pending_new(x);

@@ -153,12 +153,11 @@ static const char *contract_text(const struct api_ctx *x, const struct access_qu
     if (!t || !t->governed)
         return "";
     if (t->contract->signing.required)
-        return "; its contract takes signed records only";
+        return "; its contract accepts only signed records";
     return view_principal_may_write(x->view, q->principal, q->name)
                ? ""
-               : "; but its contract takes unsigned records only from the principals of a "
-                 "Producer, "
-                 "and none names this one";
+               : "; but its contract accepts unsigned records only from the principals of a "
+                 "Producer, and no Producer lists this one";
 }
 
 static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
@@ -403,7 +402,7 @@ static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct 
                 json_put_raw(&w, json_raw(&doc, i));
         api_end_list(&w);
     } else {
-        api_problem(x, 500, "internal", "the list of what clients did is too large or broken");
+        api_problem(x, 500, "internal", "the list of client operations is too large or malformed");
     }
     json_free(&doc);
     bytes_free(&list);

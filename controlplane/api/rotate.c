@@ -99,9 +99,10 @@ void api_end_old_token(struct api_ctx *x)
 static void on_step(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     static const char *const next[AUTHORITY_STEPS + 1] = {
-        [AUTHORITY_TRUSTED] = "the next authority is made, and trusted beside the old one",
-        [AUTHORITY_SIGNS] = "the next authority signs the nodes' certificates",
-        [AUTHORITY_STEPS] = "the old authority is forgotten"};
+        [AUTHORITY_TRUSTED] =
+            "the new certificate authority is created and trusted alongside the old one",
+        [AUTHORITY_SIGNS] = "the new certificate authority signs the nodes' certificates",
+        [AUTHORITY_STEPS] = "the old certificate authority is removed"};
     struct json_writer w;
     if (r->code) {
         api_problem_result(x, r);
@@ -140,14 +141,13 @@ static void on_told(struct api_ctx *x, struct api_pending *p, const struct api_p
     for (size_t i = 0; i < n; i++)
         if (!is_ready(&part[i], slice_str(x->view->secrets.authority_next), shows))
             behind = arena_printf(x->arena, "%s%s%d%s", behind, *behind ? ", " : "", part[i].node,
-                                  part[i].status ? "" : " (does not answer)");
+                                  part[i].status ? "" : " (does not respond)");
     if (*behind) {
         bytes_free(&p->again);
-        api_problem(
-            x, 409, "nodes.behind",
-            "node %s does not follow yet: start it if it is away, or take it out (writ node "
-            "remove), then run this again",
-            behind);
+        api_problem(x, 409, "nodes.behind",
+                    "node %s has not completed this step: start it if it is down, or remove it "
+                    "(writ node remove), then run this again",
+                    behind);
         return;
     }
     x->api->nodes_ready_ms = p->expires_ms;

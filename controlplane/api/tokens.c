@@ -89,7 +89,7 @@ static bool take_text(struct api_ctx *x, const struct json_doc *doc, const char 
         *out = json_string(doc, i, x->arena);
     if (out->p)
         return true;
-    api_problem(x, 422, i == JSON_NONE ? "field.missing" : "value.invalid", "%s must be a text",
+    api_problem(x, 422, i == JSON_NONE ? "field.missing" : "value.invalid", "%s must be a string",
                 name);
     return false;
 }
@@ -113,7 +113,7 @@ static bool take_topics(struct api_ctx *x, const struct json_doc *doc, struct sl
     bytes_free(&lines);
     if (!ok)
         api_problem(x, 422, "value.invalid",
-                    "topics must be a list of names, or of beginnings that end with *");
+                    "topics must be a list of names, or of prefixes that end with *");
     return ok;
 }
 
@@ -229,11 +229,11 @@ static bool take_kept(struct api_ctx *x, const struct json_doc *doc, struct requ
         return false;
     if (!hex_get(text, digest, sizeof digest, &n) || n != sizeof digest ||
         !json_int64(doc, json_get(doc, 0, "expires_ms"), &ends_ms) || ends_ms < 0) {
-        api_problem(x, 422, "value.invalid", "this is no token as a backup has it");
+        api_problem(x, 422, "value.invalid", "this is not a token in the backup format");
         return false;
     }
     if (ends_ms && ends_ms <= x->call->now_ms) {
-        api_problem(x, 409, "token.ended", "the token has ended meanwhile");
+        api_problem(x, 409, "token.ended", "the token has expired since the backup");
         return false;
     }
     r->token = arena_copy(&r->arena, slice_of(digest, sizeof digest));

@@ -159,8 +159,9 @@ static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct reque
     if (i == JSON_NONE)
         return true;
     if (json_type(doc, i) != JSON_TRUE && json_type(doc, i) != JSON_FALSE) {
-        api_problem(x, 422, "value.invalid",
-                    "\"new\" is true (there is no such user yet) or false (there is)");
+        api_problem(
+            x, 422, "value.invalid",
+            "\"new\" must be true (the user must not exist) or false (the user must exist)");
         return false;
     }
     if (json_type(doc, i) == JSON_TRUE) {
@@ -188,13 +189,14 @@ void api_put_user(struct api_ctx *x)
         size_t n = utf8_length(password);
         if (n < PASSWORD_LEAST || n > PASSWORD_MOST || memchr(password.p, 0, password.n)) {
             api_problem(x, 422, "password.invalid",
-                        "a password has %d to %d characters, none of them NUL", PASSWORD_LEAST,
+                        "a password must have %d to %d characters and no NUL", PASSWORD_LEAST,
                         PASSWORD_MOST);
             request_free(r);
         } else if (number != JSON_NONE &&
                    (!json_int64(&doc, number, &iterations) || iterations < SCRAM_ITERATIONS_MIN ||
                     iterations > SCRAM_ITERATIONS_MAX)) {
-            api_problem(x, 422, "iterations.invalid", "4096 to 16384 iterations are possible");
+            api_problem(x, 422, "iterations.invalid",
+                        "the number of iterations must be from 4096 to 16384");
             request_free(r);
         } else if (!take_new(x, &doc, r)) {
             request_free(r);
@@ -334,7 +336,7 @@ void api_restore_users(struct api_ctx *x)
     json_free(&doc);
     if (!good) {
         api_problem(x, 422, "users.invalid",
-                    "\"users\" is a list of at most %d, as a backup has it",
+                    "\"users\" must be a list of at most %d users in the backup format",
                     CATALOGUE_CREDENTIALS_ASKED_MAX);
         request_free(r);
         return;

@@ -96,7 +96,8 @@ static const struct view_change *asked_for(struct api_ctx *x)
     if (c && !sees(x, c))
         c = NULL;
     if (!c)
-        api_problem(x, 404, "change.unknown", "no change %.*s waits: writ change list shows all",
+        api_problem(x, 404, "change.unknown",
+                    "there is no pending change %.*s: see writ change list",
                     (int)(x->param[0].n > 20 ? 20 : x->param[0].n), (const char *)x->param[0].p);
     return c;
 }
@@ -127,7 +128,8 @@ static const struct view_change *to_decide(struct api_ctx *x)
     const struct access_bounds *b = api_bounds(x);
     if (!b || access_role_operations(b->role, ACCESS_TOPIC) & 1u << ACCESS_ALTER)
         return asked_for(x);
-    api_problem(x, 403, "access.denied", "a token of the role %s cannot decide on changes",
+    api_problem(x, 403, "access.denied",
+                "a token with the role %s cannot approve or reject changes",
                 access_role_name(b->role));
     return NULL;
 }
@@ -141,11 +143,10 @@ static bool asker_is_good(struct api_ctx *x, const struct api_call *call)
     const struct view_token *t = view_token_by_name(x->view, slice_str(call->caller.token));
     if (t && view_token_is_good(t, x->call->now_ms))
         return true;
-    api_problem(
-        x, 409, "change.token-ended",
-        "the token %s, which asked for this, is revoked or past its end: refuse the change, "
-        "and have it asked for again",
-        call->caller.token);
+    api_problem(x, 409, "change.token-ended",
+                "the token %s, which requested this change, is revoked or expired: reject the "
+                "change and have it requested again",
+                call->caller.token);
     return false;
 }
 
@@ -154,7 +155,7 @@ void api_accept_change(struct api_ctx *x)
     if (is_for_some(x)) {
         api_problem(
             x, 403, "access.denied",
-            "who accepts a change speaks for a whole team, and this token is for some names only");
+            "approving a change acts for a whole team, but this token is limited to some names");
         return;
     }
     const struct view_change *c = to_decide(x);
@@ -163,7 +164,7 @@ void api_accept_change(struct api_ctx *x)
     if (!c)
         return;
     if (x->consent.change || !api_call_decode(c->call, call, field)) {
-        api_problem(x, 409, "change.unknown", "the change cannot be read: refuse it");
+        api_problem(x, 409, "change.unknown", "the change cannot be read: reject it");
         return;
     }
     if (!asker_is_good(x, call))

@@ -79,8 +79,8 @@ static void put_reference(struct bundle *b, uint32_t value, struct bytes *out)
         to = json_at(doc, 0, decoded);
     if (to == JSON_NONE) {
         taking_note(b->t, value, true,
-                    "\"%.*s\" leads out of the document, or nowhere; put all into one file first, "
-                    "as `asyncapi bundle` does",
+                    "\"%.*s\" points outside the document or does not resolve; merge the files "
+                    "first, for example with `asyncapi bundle`",
                     (int)(reference.n > 200 ? 200 : reference.n), (const char *)reference.p);
     } else if (b->root != JSON_NONE && to >= b->root && to < doc->node[b->root].next) {
         struct bytes root = {0}, pointer = {0};
@@ -93,7 +93,7 @@ static void put_reference(struct bundle *b, uint32_t value, struct bytes *out)
     } else if (b->n < PARTS_MAX) {
         bytes_printf(out, "#/%s/%s", b->container, part_of(b, to));
     } else {
-        taking_note(b->t, value, true, "more than %d schemas hang together", PARTS_MAX);
+        taking_note(b->t, value, true, "more than %d schemas refer to each other", PARTS_MAX);
     }
 }
 
@@ -239,7 +239,7 @@ static void put_avro(struct avro *a, uint32_t node, unsigned depth)
     if (node != JSON_NONE && !a->failed && depth &&
         (depth > AVRO_DEPTH_MAX || ++a->followed > PARTS_MAX || a->text.n > AVRO_MAX_BYTES)) {
         taking_note(a->t, node, true,
-                    "this Avro schema has no end, or is too large, with all that it refers to");
+                    "this Avro schema expands without end or is too large with its references");
         a->failed = true;
     }
     if (node == JSON_NONE || a->failed) {

@@ -103,9 +103,8 @@ static void put_headers(struct channel *c)
     for (size_t i = 0; i < k->headers_required.n; i++)
         put_header(w, k->headers_required.item[i], NULL);
     if (id && !listed) /* not among `required`: that would come back as headers.required */
-        put_header(
-            w, k->once.header,
-            "The record's id, which each must have: it is stored once, however often it is sent");
+        put_header(w, k->once.header,
+                   "The record's id (required): a record is stored once, however often it is sent");
     if (k->signing.required)
         put_header(w, SLICE_LIT(ASYNCAPI_SIGNATURE),
                    "The record's signature: a detached JWS with an Ed25519 key");

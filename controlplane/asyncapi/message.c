@@ -110,17 +110,17 @@ static bool take_value(struct taking *t, struct settings *s, uint32_t channel,
         if (i && (!kind.format || !other.format || strcmp(kind.format, other.format) != 0 ||
                   strcmp(kind.format, "protobuf") == 0)) {
             taking_note(t, channel, true,
-                        "messages of several formats: the values of a topic have one");
+                        "the messages have different formats, but a topic has only one");
             return false;
         }
     }
     if (!kind.format)
         taking_note(t, message[0].node, false,
-                    "its payload is not taken over: values of this type cannot be judged, so any "
-                    "bytes are taken");
+                    "its payload is not imported: values of this type cannot be validated, so any "
+                    "bytes are accepted");
     else if (!own && strcmp(kind.format, "bytes") == 0)
         taking_note(t, n ? message[0].node : channel, false,
-                    "there is no payload here, so any bytes are taken");
+                    "there is no payload here, so any bytes are accepted");
     const char *format = kind.format ? kind.format : "bytes";
     settings_put_text(s, "value.format", slice_str(format));
     if (strcmp(format, "bytes") == 0)
@@ -153,7 +153,7 @@ static void take_examples(struct taking *t, struct settings *s,
             if (payload == JSON_NONE)
                 continue;
             if (found++ == EXAMPLES_MAX)
-                taking_note(t, i, false, "of the examples %d are taken over", EXAMPLES_MAX);
+                taking_note(t, i, false, "only %d of the examples are imported", EXAMPLES_MAX);
             if (found > EXAMPLES_MAX)
                 continue;
             struct slice raw = json_raw(t->doc, payload);
@@ -204,9 +204,8 @@ static void note_headers(struct taking *t, const struct taking_message *message,
         uint32_t value = json_sibling(t->doc, all, i);
         if (!is_required(t, message, json_string(t->doc, i, &t->out->arena)) ||
             !is_plain(t, taking_follow(t, value)))
-            taking_note(
-                t, i, false,
-                "of a header only that it is required can be taken over, not what it holds");
+            taking_note(t, i, false,
+                        "only whether a header is required is imported, not its schema");
         i = json_sibling(t->doc, all, value);
     }
 }
@@ -264,14 +263,14 @@ static void take_framing(struct taking *t, struct settings *s, const struct taki
     for (size_t i = 0; i < n && !why; i++) {
         const char *other = framing_of(t, &message[i]);
         if (!framing || !other)
-            why = "only the ways of Confluent's serializers are known";
+            why = "only the framings of Confluent's serializers are supported";
         else if (strcmp(framing, other) != 0)
-            why = "the messages differ in it, and a topic has one framing";
+            why = "the messages differ in this, but a topic has one framing";
     }
     if (!why && strcmp(framing, "none") == 0)
         return;
     if (why || !judged) {
-        taking_note(t, message->node, false, "where the schema's id stands is not taken over: %s",
+        taking_note(t, message->node, false, "the location of the schema id is not imported: %s",
                     why ? why : "the values have no schema");
         return;
     }
@@ -279,7 +278,7 @@ static void take_framing(struct taking *t, struct settings *s, const struct taki
     if (strategy != JSON_NONE && !slice_starts(word_of(t, strategy), SLICE_LIT("TopicName")) &&
         !slice_starts(word_of(t, strategy), SLICE_LIT("TopicId")))
         taking_note(t, strategy, false,
-                    "schemaLookupStrategy is not taken over: the subject is the topic's");
+                    "schemaLookupStrategy is not imported: the subject is named after the topic");
 }
 
 static void take_key(struct taking *t, struct settings *s, const struct taking_message *message)
@@ -302,7 +301,7 @@ static void take_key(struct taking *t, struct settings *s, const struct taking_m
     if (slice_eq_str(taking_text(t, key, "type"), "string"))
         settings_put_text(s, "key.format", SLICE_LIT("string"));
     if (!is_plain(t, key) || !slice_eq_str(taking_text(t, key, "type"), "string"))
-        taking_note(t, key, false, "of the key only that it is a text can be taken over");
+        taking_note(t, key, false, "only the key's string type can be imported");
 }
 
 void taking_messages(struct taking *t, struct settings *s, uint32_t channel,

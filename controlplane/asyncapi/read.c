@@ -48,7 +48,7 @@ void taking_note_others(struct taking *t, uint32_t object, const char *const *kn
         for (size_t k = 0; k < n && !found; k++)
             found = slice_eq_str(name, known[k]);
         if (!found)
-            taking_note(t, i, false, "%.*s is not taken over: contracts have no such thing",
+            taking_note(t, i, false, "%.*s is not imported: contracts have no equivalent",
                         (int)(name.n > 100 ? 100 : name.n), (const char *)name.p);
         i = json_sibling(t->doc, object, json_sibling(t->doc, object, i));
     }
@@ -66,14 +66,14 @@ uint32_t taking_follow(struct taking *t, uint32_t node)
             found = json_at(t->doc, 0, pointer);
         if (found == JSON_NONE) {
             taking_note(t, node, true,
-                        "\"%.*s\" leads out of the document, or nowhere; put all into one file "
-                        "first, as `asyncapi bundle` does",
+                        "\"%.*s\" points outside the document or does not resolve; merge the files "
+                        "first, for example with `asyncapi bundle`",
                         (int)(to.n > 200 ? 200 : to.n), (const char *)to.p);
             return JSON_NONE;
         }
         node = found;
     }
-    taking_note(t, node, true, "references that lead in a circle");
+    taking_note(t, node, true, "circular references");
     return JSON_NONE;
 }
 
@@ -116,7 +116,7 @@ static void take_description(struct taking *t, struct settings *s, const uint32_
                 continue;
             if (taken)
                 taking_note(t, json_get(t->doc, from[i], names[k]), false,
-                            "%s is not taken over: a topic has one description", names[k]);
+                            "%s is not imported: a topic has one description", names[k]);
             else
                 settings_put_text(s, "description", text);
             taken = true;
@@ -152,7 +152,7 @@ static void take_tags(struct taking *t, struct settings *s, uint32_t channel)
             if (!own)
                 settings_put_text(s, "team", value);
         } else if (name.n && is_repeated(t, list, i, slice_of(name.p, n))) {
-            taking_note(t, i, false, "a second tag %.*s is not taken over", (int)(n > 99 ? 99 : n),
+            taking_note(t, i, false, "a second tag %.*s is not imported", (int)(n > 99 ? 99 : n),
                         (const char *)name.p);
         } else if (name.n) {
             json_name_slice(&w, slice_of(name.p, n));
@@ -170,9 +170,10 @@ static void add_topic(struct taking *t, struct settings *s, uint32_t channel, st
     if (!settings_have(s, "team") && t->team)
         settings_put_text(s, "team", slice_str(t->team));
     if (!settings_have(s, "team"))
-        taking_note(t, channel, true,
-                    "whose topic is %.*s? Give --team TEAM, or the channel a tag \"team:TEAM\"",
-                    (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
+        taking_note(
+            t, channel, true,
+            "the topic %.*s has no team: pass --team TEAM, or tag the channel \"team:TEAM\"",
+            (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
     settings_write(s, &text);
     t->out->topic[t->out->topics_n++] =
         (struct asyncapi_topic){channel, arena_copy(&t->out->arena, bytes_slice(&text))};
@@ -231,7 +232,8 @@ static void take_channel(struct taking *t, struct slice id, uint32_t channel)
     if (!name.n)
         name = id;
     if (slice_find(name, '{')) {
-        taking_note(t, channel, false, "%.*s is not taken over: with parameters it is many topics",
+        taking_note(t, channel, false,
+                    "%.*s is not imported: a channel with parameters stands for many topics",
                     (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
         return;
     }
@@ -241,7 +243,7 @@ static void take_channel(struct taking *t, struct slice id, uint32_t channel)
     taking_note_others(t, channel, known, COUNT(known));
     size_t n = find_messages(t, channel, found);
     if (n > TAKING_MESSAGES_MAX) {
-        taking_note(t, channel, true, "%zu messages: a topic takes at most %d", n,
+        taking_note(t, channel, true, "%zu messages: a topic can have at most %d", n,
                     TAKING_MESSAGES_MAX);
         n = TAKING_MESSAGES_MAX;
     }
@@ -271,7 +273,7 @@ void asyncapi_read(const struct json_doc *doc, const char *team, struct asyncapi
     t.version = taking_text(&t, 0, "asyncapi");
     uint32_t channels = json_get(doc, 0, "channels");
     if (!slice_starts(t.version, SLICE_LIT("3.")) && !slice_starts(t.version, SLICE_LIT("2."))) {
-        taking_note(&t, 0, true, "AsyncAPI 3 and 2 are read, not this version");
+        taking_note(&t, 0, true, "only AsyncAPI versions 2 and 3 are supported");
         return;
     }
     if (json_type(doc, channels) != JSON_OBJECT)

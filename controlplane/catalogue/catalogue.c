@@ -249,12 +249,11 @@ static sqlite3 *open_image(struct slice image, struct err *err)
     if (found == CATALOGUE_SCHEMA_VERSION)
         return db;
     if (found)
-        err_set(
-            err, ERR_UNSUPPORTED,
-            "the snapshot has catalogue schema %d, written by %s writ; this one reads schema %d "
-            "only: start with an empty data folder, or with the program that wrote it",
-            found, found < CATALOGUE_SCHEMA_VERSION ? "an older" : "a newer",
-            CATALOGUE_SCHEMA_VERSION);
+        err_set(err, ERR_UNSUPPORTED,
+                "the snapshot has catalogue schema %d, written by %s writ; this one reads schema "
+                "%d only: start with an empty data directory, or with the program that wrote it",
+                found, found < CATALOGUE_SCHEMA_VERSION ? "an older" : "a newer",
+                CATALOGUE_SCHEMA_VERSION);
     else
         err_set(err, ERR_CORRUPT, "the snapshot cannot be read: %s",
                 db ? sqlite3_errmsg(db) : "memory");
@@ -313,7 +312,8 @@ static int check_image(sqlite3 *db, struct err *err)
     if (!sound)
         return err_set(err, ERR_CORRUPT, "the snapshot is damaged: %s", sqlite3_errmsg(db));
     if (!same_tables(&rows))
-        return err_set(err, ERR_CORRUPT, "the snapshot has other tables than this writ");
+        return err_set(err, ERR_CORRUPT,
+                       "the snapshot's tables differ from those of this version of writ");
     uint64_t sum[4];
     rows_digest(&rows, sum);
     uint8_t text[DIGEST_BYTES];
@@ -323,7 +323,7 @@ static int check_image(sqlite3 *db, struct err *err)
     bool same = rows_step(st) && slice_eq(rows_column_slice(st, 0), slice_of(text, sizeof text));
     sqlite3_finalize(st);
     bytes_free(&rows.scratch);
-    return same ? 0 : err_set(err, ERR_CORRUPT, "the snapshot's rows do not have its digest");
+    return same ? 0 : err_set(err, ERR_CORRUPT, "the snapshot's rows do not match its digest");
 }
 
 int catalogue_restore(struct catalogue *c, struct slice image, struct err *err)
@@ -334,7 +334,7 @@ int catalogue_restore(struct catalogue *c, struct slice image, struct err *err)
     ASSERT(!c->applying);
     int rc = take_staged(&image, &staged)
                  ? 0
-                 : err_set(err, ERR_CORRUPT, "the parts behind the snapshot are damaged");
+                 : err_set(err, ERR_CORRUPT, "the data after the snapshot is damaged");
     sqlite3 *from = rc ? NULL : open_image(image, err);
     rc = from ? check_image(from, err) : (int)err->code;
     if (rc == 0) {

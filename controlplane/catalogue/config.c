@@ -28,7 +28,7 @@ struct known {
 #define NO_LEVEL    "Batches are stored as the producer compressed them."
 #define SYNCED      "Ignored: every record is synced before it is acknowledged."
 #define NO_THROTTLE "Accepted but not stored: the node setting move-rate limits replica moves."
-#define NO_PAST     "records are not refused for being old"
+#define NO_PAST     "records are not rejected for being old"
 
 /* Kafka 4's (org.apache.kafka.storage.internals.log.LogConfig), and those of 3 that clients still
  * send; sorted by name. Every one is taken at its default. Another value is taken where what it
@@ -73,11 +73,11 @@ static const struct known settings[] = {
              "How far a record's timestamp may be ahead of the leader's clock."),
      0, INT64_MAX, .offset = AT(timestamp_after_max_ms)},
     {SETTING("message.timestamp.before.max.ms", LONG, FOREVER,
-             "log.message.timestamp.before.max.ms", "Records are not refused for being old."),
+             "log.message.timestamp.before.max.ms", "Records are not rejected for being old."),
      0, INT64_MAX, .only = NO_PAST},
     {PASSING("message.timestamp.difference.max.ms", LONG, FOREVER,
              "Replaced by message.timestamp.after.max.ms."),
-     0, INT64_MAX, .only = NO_PAST "; message.timestamp.after.max.ms bounds those ahead"},
+     0, INT64_MAX, .only = NO_PAST "; message.timestamp.after.max.ms limits future timestamps"},
     {SETTING("message.timestamp.type", STRING, "CreateTime", "log.message.timestamp.type",
              "CreateTime: the producer's time; LogAppendTime: the leader's."),
      .word = {"CreateTime", "LogAppendTime"}},
@@ -98,7 +98,7 @@ static const struct known settings[] = {
     {SETTING("remote.log.copy.disable", BOOLEAN, "false", NULL, NO_REMOTE)},
     {SETTING("remote.log.delete.on.disable", BOOLEAN, "false", NULL, NO_REMOTE)},
     {SETTING("remote.storage.enable", BOOLEAN, "false", NULL, NO_REMOTE),
-     .only = "there is no remote storage, all stays on the nodes' disks"},
+     .only = "remote storage is not supported; all data stays on the nodes' disks"},
     {SETTING("retention.bytes", LONG, "-1", "log.retention.bytes",
              "Partition size above which the oldest records are deleted; -1: no limit."),
      INT64_MIN, INT64_MAX, .offset = AT(retention_bytes)},
@@ -119,7 +119,7 @@ static const struct known settings[] = {
      1, INT64_MAX},
     {SETTING("unclean.leader.election.enable", BOOLEAN, "false", "unclean.leader.election.enable",
              "Only replicas that are in sync may lead."),
-     .only = "a replica that is not in sync becomes leader by hand only (kafka-leader-election "
+     .only = "a replica that is not in sync can only be elected manually (kafka-leader-election "
              "--election-type UNCLEAN)"},
 };
 
@@ -256,7 +256,7 @@ static int read_word(const struct known *k, struct slice value, struct arena *a,
             break;
         all = arena_printf(a, "%s%s%s", all, i ? ", " : "", k->word[i]);
         if (i + 1 == WORDS_MAX || !k->word[i + 1])
-            return refuse(err, k, value, arena_printf(a, "is none of %s", all));
+            return refuse(err, k, value, arena_printf(a, "is not one of %s", all));
     }
     if (!k->word[0] &&
         (!value.n || value.n > CONFIG_VALUE_MAX_BYTES || value.p[0] < '0' || value.p[0] > '9'))
@@ -291,9 +291,9 @@ static int read_value(const struct known *k, struct slice value, struct arena *a
         return 0;
     }
     if (!value.n)
-        return refuse(err, k, value, "says nothing: retention.ms=-1 keeps everything");
+        return refuse(err, k, value, "is empty: to keep everything, set retention.ms=-1");
     if (!policy_parse(value, &cleanup))
-        return refuse(err, k, value, "is not made of delete and compact");
+        return refuse(err, k, value, "must consist of delete, compact or both");
     *out = policy_text(value, a);
     return 0;
 }
@@ -312,7 +312,7 @@ int config_read(const struct view_config *given, struct arena *a, struct view_co
     int code = read_value(k, trim(given->value), a, &out->value, err);
     if (code || !k->only || slice_eq_str(out->value, k->is.fallback))
         return code;
-    return err_set(err, ERR_UNSUPPORTED, "%s=%.*s is not possible here: %s", k->is.name,
+    return err_set(err, ERR_UNSUPPORTED, "%s=%.*s is not supported: %s", k->is.name,
                    (int)out->value.n, (const char *)out->value.p, k->only);
 }
 

@@ -97,7 +97,7 @@ static void decide_kind(struct plan *p)
         decide[p->r->kind](p);
     else
         outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown",
-                    "this version does not know the request");
+                    "this version does not support the request");
 }
 
 struct decision {

@@ -71,8 +71,8 @@ static void guard(struct plan *p)
     if (!has_administrator(p))
         plan_guard(
             p, -1, "no-administrator", "",
-            "no Grant makes anybody an administrator, or another one denies it: only the cluster's "
-            "own token, and who may read a node's data folder, could change rights");
+            "no Grant makes anyone an administrator, or another Grant denies it: permissions could "
+            "be changed only with the admin token or with access to a node's data directory");
 }
 
 void grants_settle(struct plan *p)
@@ -105,7 +105,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     if ((p->r->dry_run && t && view_token_only_looks(t)) || (held && access_allows(&q)))
         return true;
     plan_violation(p, -1, "access.denied", "",
-                   "%.*s lacks the right to delete %s, which the documents do not have",
+                   "%.*s lacks the permission to delete %s, which is not in the documents",
                    SLICE_FMT(p->r->principal), p->about);
     return false;
 }
@@ -228,8 +228,8 @@ static void guard_unchecked(struct plan *p)
                                  u.is_user ? "User" : "Grant", SLICE_FMT(u.name), SLICE_FMT(u.by));
     if (n)
         plan_guard(p, -1, "unchecked-changes", "",
-                   "%zu grant%s or password%s changed while everybody could do so (writ access "
-                   "status lists them): %s%s",
+                   "%zu grant%s or password%s changed while access was off (writ access status "
+                   "lists them): %s%s",
                    n, n == 1 ? "" : "s", n == 1 ? " was" : "s were", named,
                    n > NAMED ? ", ..." : "");
 }

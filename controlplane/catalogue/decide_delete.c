@@ -11,7 +11,7 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
     struct record_facts f = plan_records(p, t);
     if (!f.known) {
         plan_guard(p, index, "loses-records", "",
-                   "how many records %.*s holds has not been reported yet", SLICE_FMT(t->name));
+                   "the number of records in %.*s has not been reported yet", SLICE_FMT(t->name));
     } else if (f.records > 0) {
         plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, f.records,
                     "its records are deleted with it");
@@ -21,7 +21,7 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
     }
     if (!f.known || f.records > 0)
         consent_ask_second(p, t,
-                           grave_waived(p) ? "delete for good the topic" : "delete the topic");
+                           grave_waived(p) ? "permanently delete the topic" : "delete the topic");
 }
 
 void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)

@@ -11,7 +11,7 @@ static void index_documents(struct plan *p)
         const struct document *d = r->documents[i].document;
         if (plan_document(p, d->kind, d->name)) {
             plan_violation(p, (int)i, "document.duplicate", "/name",
-                           "%s %.*s stands twice in the set", document_kind_name(d->kind),
+                           "%s %.*s appears twice in the set", document_kind_name(d->kind),
                            SLICE_FMT(d->name));
             continue;
         }
@@ -90,13 +90,13 @@ static bool limits_hold(struct plan *p)
     }
     if (r->if_resource_version && r->documents_n != 1) {
         outcome_set(p->out, ERR_INVALID, "if-match.several",
-                    "a condition on one resource goes with exactly one document");
+                    "a condition on one resource requires exactly one document");
         return false;
     }
     uint64_t version = r->documents_n == 1 ? version_of(p, r->documents[0].document) : 0;
     if (r->made_of && r->made_of != version) {
         outcome_set(p->out, ERR_CONFLICT, "subject.moved",
-                    "the contract has changed while it was to get another schema: try again");
+                    "the contract changed while its schema was being replaced: try again");
         return false;
     }
     return r->documents_n != 1 || plan_condition(p, version);

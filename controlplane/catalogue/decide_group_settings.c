@@ -21,7 +21,8 @@ static bool change(struct plan *p, const struct view_config *config, struct view
     while (s < GROUP_SETTINGS && !slice_eq_str(config->name, view_group_setting_name(s)))
         s++;
     if (s == GROUP_SETTINGS) {
-        outcome_set(p->out, ERR_INVALID, "config.invalid", "a group has the settings %s and %s",
+        outcome_set(p->out, ERR_INVALID, "config.invalid",
+                    "a group supports only the settings %s and %s",
                     view_group_setting_name(GROUP_SESSION_TIMEOUT),
                     view_group_setting_name(GROUP_HEARTBEAT_INTERVAL));
         return false;
@@ -29,7 +30,7 @@ static bool change(struct plan *p, const struct view_config *config, struct view
     g->ms[s] = config->value.p ? ms_of(config->value) : 0;
     if (config->value.p == NULL || g->ms[s] >= least_ms[s])
         return true;
-    outcome_set(p->out, ERR_INVALID, "config.invalid", "%s is a number from %d to %d",
+    outcome_set(p->out, ERR_INVALID, "config.invalid", "%s must be a number from %d to %d",
                 view_group_setting_name(s), least_ms[s], MS_MAX);
     return false;
 }
@@ -39,11 +40,11 @@ static bool settings_ok(struct plan *p, const struct view_group *g, bool is_new)
     int32_t session_ms = g->ms[GROUP_SESSION_TIMEOUT];
     if (g->id.n == 0 || g->id.n > ID_MAX_BYTES || slice_find(g->id, '\0'))
         outcome_set(p->out, ERR_INVALID, "value.invalid",
-                    "a group with settings has an id of 1 to %d bytes, without a NUL",
+                    "a group with settings must have an id of 1 to %d bytes without NUL",
                     ID_MAX_BYTES);
     else if (session_ms && g->ms[GROUP_HEARTBEAT_INTERVAL] >= session_ms)
         outcome_set(p->out, ERR_INVALID, "config.invalid",
-                    "a group's session must be longer than the interval of its heartbeats");
+                    "a group's session timeout must be longer than its heartbeat interval");
     else if (is_new && p->v->groups_n >= GROUPS_MAX)
         outcome_set(p->out, ERR_LIMIT, "groups.too-many",
                     "%d groups have settings of their own, which is the limit", GROUPS_MAX);

@@ -342,8 +342,7 @@ void subjects_import(struct plan *p)
     }
     if (im.failed)
         outcome_set(p->out, ERR_INVALID, "registry.invalid",
-                    "this is no part of an export of the schema registry, or it is more than %d "
-                    "versions",
+                    "this is not part of a schema registry export, or it has more than %d versions",
                     IMPORT_MAX);
     put_next(&im);
     bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu}", im.restored, im.left);

@@ -33,7 +33,7 @@ static bool token_read(struct plan *p, struct token *t)
             base64url_get(rest, t->secret, sizeof t->secret, &n) && n == sizeof t->secret)
             return true;
     }
-    outcome_set(p->out, ERR_INVALID, "token.invalid", "this is no join token");
+    outcome_set(p->out, ERR_INVALID, "token.invalid", "this is not a join token");
     return false;
 }
 
@@ -57,7 +57,7 @@ static bool number_free(struct plan *p, int32_t id)
     if (!n || n->fenced)
         return true;
     outcome_set(p->out, ERR_CONFLICT, "node.in-use",
-                "node %d is there and serves: only a node that is away may be replaced", id);
+                "node %d is running: only a node that is down can be replaced", id);
     return false;
 }
 
@@ -92,7 +92,7 @@ void decide_join_token(struct plan *p)
     int64_t lifetime_ms = r->lifetime_ms ? r->lifetime_ms : TOKEN_DEFAULT_MS;
     if (lifetime_ms < 0 || lifetime_ms > CATALOGUE_JOIN_TOKEN_MAX_MS || r->node.id < 0) {
         outcome_set(p->out, ERR_INVALID, "token.invalid",
-                    "a token is good for at most 7 days, and for a node number of 1 or more");
+                    "a join token must be valid for at most 7 days and for a node id of 1 or more");
         return;
     }
     int32_t id = r->node.id ? r->node.id : free_number(p);
@@ -150,7 +150,8 @@ void decide_node_join(struct plan *p)
     const struct view_node *n = &p->r->node;
     p->action = "node.join";
     if (n->incarnation == 0) {
-        outcome_set(p->out, ERR_INVALID, "node.invalid", "a node joins with its incarnation");
+        outcome_set(p->out, ERR_INVALID, "node.invalid",
+                    "a joining node must send its incarnation");
         return;
     }
     if (joined_already(p) || !authority_stands(p) || !token_read(p, &t))
@@ -159,12 +160,12 @@ void decide_node_join(struct plan *p)
     row.cell[TOKEN_ID].b = t.id;
     if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
         outcome_set(p->out, ERR_DENIED, "token.unknown",
-                    "the token is unknown, used up, revoked or has expired: ask for a new one "
-                    "(writ node add)");
+                    "the token is unknown, used up, revoked or has expired: create a new one (writ "
+                    "node add)");
         return;
     }
     if (!same_secret(row.cell[TOKEN_SECRET].b, t.secret)) {
-        outcome_set(p->out, ERR_DENIED, "token.wrong", "the token's secret is another");
+        outcome_set(p->out, ERR_DENIED, "token.wrong", "the token's secret is wrong");
         return;
     }
     int32_t id = (int32_t)row.cell[TOKEN_NODE].i;

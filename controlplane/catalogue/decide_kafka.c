@@ -146,7 +146,7 @@ static bool check_new_topic(struct plan *p)
     }
     if (!view_name_ungoverned(p->v, r->name) && !quarantine_returns(p->v, r->name)) {
         outcome_set(out, ERR_DENIED, "topic.governed",
-                    "%.*s is in a governed name space: write a contract (kind: Topic) and register "
+                    "%.*s is in a governed namespace: write a contract (kind: Topic) and register "
                     "it with `writ apply -f FILE`",
                     SLICE_FMT(r->name));
         return false;
@@ -221,8 +221,8 @@ void decide_topic_delete(struct plan *p)
     const struct view_topic *t = ungoverned(p, "writ delete topic NAME");
     if (t && consent_for_loss(p, t->name))
         outcome_set(p->out, ERR_DENIED, "topic.governed",
-                    "a policy asks for a second person before %.*s is deleted: writ delete topic "
-                    "%.*s",
+                    "a policy requires a second person's approval to delete %.*s: use writ delete "
+                    "topic %.*s",
                     SLICE_FMT(t->name), SLICE_FMT(t->name));
     else if (t && quarantine_is_free(p, t))
         plan_topic_delete(p, -1, t, false);
@@ -237,8 +237,8 @@ void decide_partitions_add(struct plan *p)
         return;
     if (r->partitions <= t->partitions_n || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
         outcome_set(p->out, ERR_INVALID, "partitions.invalid",
-                    "the topic has %d partitions: %d is not more, or more than %d", t->partitions_n,
-                    r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+                    "the topic has %d partitions: the new count %d must be larger, and at most %d",
+                    t->partitions_n, r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
         return;
     }
     int32_t replicas = placing_replicas(&t->partition[0]);
@@ -338,7 +338,7 @@ void decide_groups_topic(struct plan *p)
         return;
     }
     if (serving == 0) {
-        outcome_set(p->out, ERR_UNAVAILABLE, "nodes.none", "no node serves now: try again");
+        outcome_set(p->out, ERR_UNAVAILABLE, "nodes.none", "no node is available: try again");
         return;
     }
     if (nodes > GROUPS_REPLICAS)
@@ -380,8 +380,8 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
         !consent_for_loss(p, t->name))
         return false;
     outcome_set(p->out, ERR_DENIED, "topic.governed",
-                "a policy asks for a second person before %.*s keeps less: give it a contract with "
-                "that retention (writ apply), and the change waits for one",
+                "a policy requires a second person's approval to reduce the retention of %.*s: "
+                "apply a contract with that retention (writ apply) and have the change approved",
                 SLICE_FMT(t->name));
     return true;
 }

@@ -42,7 +42,7 @@ void decide_key_add(struct plan *p)
     size_t at = find(was, key.id);
     if (at < was->keys_n) {
         outcome_set(p->out, ERR_CONFLICT, "key.exists",
-                    "%.*s has a key %.*s already; choose another id", SLICE_FMT(was->name),
+                    "%.*s already has a key %.*s; choose another id", SLICE_FMT(was->name),
                     SLICE_FMT(key.id));
         return;
     }

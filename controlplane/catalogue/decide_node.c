@@ -26,7 +26,7 @@ bool node_ok(struct plan *p, const struct view_node *n)
         ok = ok && text[i].n <= CATALOGUE_ADDRESS_MAX_BYTES;
     if (!ok) {
         outcome_set(p->out, ERR_INVALID, "node.invalid",
-                    "a node needs an id of 0 or more and addresses of sensible length");
+                    "a node needs an id of 0 or more and addresses of valid length");
         return false;
     }
     if (!view_node_by_id(p->v, n->id) && p->v->nodes_n >= CATALOGUE_NODES_MAX) {
@@ -85,8 +85,8 @@ static bool may_register(struct plan *p, const struct row *old)
     uint64_t known = (uint64_t)old->cell[NODE_INCARNATION].i;
     if (known && known != n->incarnation) {
         outcome_set(p->out, ERR_CONFLICT, "node.other-folder",
-                    "node %d has another data folder than the one that the cluster knows: if the "
-                    "old one is lost, it may join again with a token (writ node replace %d)",
+                    "node %d has a different data directory than the registered one: if the old "
+                    "one is lost, it may join again with a token (writ node replace %d)",
                     n->id, n->id);
         return false;
     }
@@ -128,9 +128,10 @@ static bool is_late(struct plan *p)
     if (!is_older_folder(p) ||
         p->r->node.served_epoch == view_node_by_id(p->v, p->r->node.id)->served_epoch)
         return false;
-    outcome_set(p->out, ERR_CONFLICT, "node.behind",
-                "node %d has served since this was asked: it must follow the catalogue first",
-                p->r->node.id);
+    outcome_set(
+        p->out, ERR_CONFLICT, "node.behind",
+        "node %d has been in service since this request: it must catch up with the catalogue first",
+        p->r->node.id);
     return true;
 }
 
@@ -304,11 +305,11 @@ static bool has_room(struct plan *p, int32_t node)
     }
     if (replicas <= left)
         return true;
-    outcome_set(p->out, ERR_CONFLICT, "node.nowhere",
-                "what node %d holds has nowhere to go: topic %.*s has %d replicas, and besides "
-                "this node only %d may hold any. Add a node (writ node add), or lower the topic's "
-                "replicas first",
-                node, SLICE_FMT(most->name), replicas, left);
+    outcome_set(
+        p->out, ERR_CONFLICT, "node.nowhere",
+        "the replicas of node %d have nowhere to go: topic %.*s has %d replicas, and only %d other "
+        "nodes can hold them. Add a node (writ node add), or lower the topic's replicas first",
+        node, SLICE_FMT(most->name), replicas, left);
     return false;
 }
 
@@ -321,8 +322,8 @@ static bool other_votes(struct plan *p, int32_t node)
             return true;
     }
     outcome_set(p->out, ERR_CONFLICT, "node.last-voter",
-                "node %d is the last voter, and without one there is no cluster: make another "
-                "node a voter first (writ node promote), or stop this one if the cluster is to end",
+                "node %d is the last voter, and a cluster needs one: make another node a voter "
+                "first (writ node promote), or stop this node to shut down the cluster",
                 node);
     return false;
 }
@@ -392,7 +393,8 @@ void decide_node_remove(struct plan *p)
     }
     if (voter) {
         outcome_set(p->out, ERR_CONFLICT, "node.voter",
-                    "node %d still votes: it must leave Raft's voters first", p->r->node.id);
+                    "node %d is still a voter: it must leave the Raft configuration first",
+                    p->r->node.id);
         return;
     }
     r.cell[NODE_PHASE].b = slice_str(PHASE_GONE);
@@ -411,7 +413,7 @@ void decide_node_role(struct plan *p)
     if (!about(p, &r))
         return;
     if (!slice_eq_str(n->role, "voter") && !slice_eq_str(n->role, "observer")) {
-        outcome_set(p->out, ERR_INVALID, "role.invalid", "a node is a voter or an observer");
+        outcome_set(p->out, ERR_INVALID, "role.invalid", "a node must be a voter or an observer");
         return;
     }
     bool same = slice_eq(r.cell[NODE_ROLE].b, n->role) &&

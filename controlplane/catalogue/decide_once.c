@@ -13,9 +13,9 @@ static void tell_asked(struct plan *p, const struct contract *k)
                 "%s%s",
                 header ? "header " : "key id and jti", SLICE_FMT(k->once.header),
                 wide ? "topic" : "partition", window,
-                header                ? "one without it breaks the contract"
+                header                ? "a record without it violates the contract"
                 : k->signing.required ? "producers choose the jti"
-                                      : "one that is not signed is stored each time",
+                                      : "an unsigned record is stored each time",
                 wide ? "; each write waits for the leaders of all partitions" : "");
 }
 

@@ -247,7 +247,7 @@ static bool request_ok(struct plan *p)
     }
     map_free(&seen);
     if (twice)
-        outcome_set(p->out, ERR_INVALID, "partitions.twice", "a partition stands twice");
+        outcome_set(p->out, ERR_INVALID, "partitions.twice", "a partition appears twice");
     return !twice;
 }
 

@@ -57,15 +57,15 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
     if (!t->contract) {
         if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t) && !view_is_ladder(t))
             plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
-                        "has no contract: writes to it are refused until it has one");
+                        "has no contract: writes to it are rejected until it has one");
         return;
     }
     if (t->governed && now == GOVERNANCE_OFF)
         plan_impact(p, "topic.unchecked", DOCUMENT_TOPIC, t->name, -1,
-                    "its contract is no longer looked at");
+                    "its contract is no longer enforced");
     if (!t->governed && t->contract->mode != MODE_OFF && now != GOVERNANCE_OFF) {
         plan_impact(p, "topic.checked", DOCUMENT_TOPIC, t->name, -1,
-                    "its contract was idle, and is in force from now on");
+                    "its contract was not enforced, and is enforced from now on");
         topic_tell_nobody(p, t->contract);
     }
     struct policy resolved = policy_resolve(p->policy, p->policies_n, t->name);
@@ -101,7 +101,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         if (slice_eq(p->policy[i]->prefix, d->policy.prefix) &&
             !slice_eq(p->policy[i]->name, d->policy.name)) {
             plan_violation(p, index, "policy.prefix-taken", "/prefix",
-                           "the policy %.*s has this prefix already",
+                           "the policy %.*s already has this prefix",
                            SLICE_FMT(p->policy[i]->name));
             break;
         }
@@ -124,7 +124,8 @@ static void tell_unknown_teams(struct plan *p, const struct grant *g)
             slice_starts(who, prefix) ? slice_of(who.p + prefix.n, who.n - prefix.n) : SLICE_NULL;
         if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
             plan_impact(p, "grant.nobody", DOCUMENT_GRANT, g->name, -1,
-                        "there is no team %.*s: nobody gets a right by it", SLICE_FMT(team));
+                        "there is no team %.*s: it grants no permissions to anyone",
+                        SLICE_FMT(team));
     }
 }
 

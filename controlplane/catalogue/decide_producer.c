@@ -36,7 +36,7 @@ static void check_public(struct plan *p, int index, const char *pointer, struct 
     const char *other = map_get(&p->publics, public);
     if (other && !slice_eq_str(kid, other)) {
         plan_violation(p, index, "key.public-key-used", pointer,
-                       "this public key is also that of %s", other);
+                       "this public key also belongs to %s", other);
         return;
     }
     sqlite3_stmt *st =
@@ -49,8 +49,8 @@ static void check_public(struct plan *p, int index, const char *pointer, struct 
             continue;
         bool revoked = r.cell[KEY_STATE].i != STATE_ACTIVE;
         plan_violation(p, index, "key.public-key-used", pointer,
-                       revoked ? "this public key was revoked as %.*s: make a new key"
-                               : "this public key is that of %.*s already",
+                       revoked ? "this public key was revoked as %.*s: create a new key"
+                               : "this public key already belongs to %.*s",
                        SLICE_FMT(r.cell[KEY_KID].b));
         break;
     }
@@ -67,7 +67,7 @@ static void check_new_key(struct plan *p, int index, size_t i, struct slice kid,
     r.cell[KEY_KID].b = kid;
     if (rows_rev(&p->c->rows, &r))
         plan_violation(p, index, "key.id-used", pointer,
-                       "the key id %.*s was used before; ids are never given twice: choose another",
+                       "the key id %.*s was used before; ids cannot be reused: choose another",
                        SLICE_FMT(kid));
     key_pointer(i, "/public_key", pointer);
     if (!sign_public_key_ok(k->public_key))
@@ -87,13 +87,14 @@ static struct producer_key merge_key(struct plan *p, int index, size_t i, struct
     if (memcmp(old->public_key, now->public_key, sizeof old->public_key) != 0) {
         key_pointer(i, "/public_key", pointer);
         plan_violation(p, index, "key.changed", pointer,
-                       "the key id %.*s has another public key; add the new one under a new id",
+                       "the key id %.*s has a different public key; add the new one under a new id",
                        SLICE_FMT(old->id));
     }
     if (old->state == KEY_REVOKED) {
         if (now->state == KEY_ACTIVE)
             plan_impact(p, "key.stays-revoked", DOCUMENT_PRODUCER, name, -1,
-                        "the key %.*s was revoked and stays so", SLICE_FMT(old->id));
+                        "the key %.*s was revoked, and revocation is permanent",
+                        SLICE_FMT(old->id));
         k.state = KEY_REVOKED;
         k.revoked_at_ms = old->revoked_at_ms;
         k.reason = old->reason;
@@ -131,7 +132,7 @@ static struct document merge(struct plan *p, int index, const struct document *d
     }
     if (to->keys_n > CATALOGUE_KEYS_PER_PRODUCER_MAX)
         plan_violation(p, index, "limit.keys", "/keys",
-                       "%zu keys, more than %d (revoked ones count: make a new producer)",
+                       "%zu keys, more than %d (revoked ones count: create a new producer)",
                        to->keys_n, CATALOGUE_KEYS_PER_PRODUCER_MAX);
     return merged;
 }
@@ -178,7 +179,7 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
                         SLICE_FMT(now->name), SLICE_FMT(now->key[i].id));
         if (was && was->state == KEY_ACTIVE && now->key[i].state == KEY_REVOKED)
             plan_impact(p, "key.revoked", DOCUMENT_PRODUCER, now->name, -1,
-                        "signatures by %.*s/%.*s are refused from now on", SLICE_FMT(now->name),
+                        "signatures by %.*s/%.*s are rejected from now on", SLICE_FMT(now->name),
                         SLICE_FMT(now->key[i].id));
     }
 }

@@ -85,8 +85,7 @@ void subject_propose(struct plan *p)
     const struct view_topic *t = view_subject_topic(p->v, r->context, r->subject, &is_key);
     if (!t) {
         outcome_set(p->out, ERR_NOT_FOUND, "subject.unknown",
-                    "no contract answers for the subject %.*s: register the schema",
-                    SLICE_FMT(r->subject));
+                    "the subject %.*s has no contract: register the schema", SLICE_FMT(r->subject));
         return;
     }
     subject_prepare(r);
@@ -94,11 +93,11 @@ void subject_propose(struct plan *p)
     if (same)
         count_again(p, same);
     else if (full)
-        outcome_set(
-            p->out, ERR_LIMIT, "proposals.full",
-            "too many proposals wait (%d in all, %d of a topic, %d bytes): accept or refuse "
-            "some",
-            CATALOGUE_PROPOSALS_MAX, CATALOGUE_TOPIC_PROPOSALS_MAX, CATALOGUE_PROPOSALS_MAX_BYTES);
+        outcome_set(p->out, ERR_LIMIT, "proposals.full",
+                    "too many proposals are pending (limits: %d in total, %d per topic, %d bytes): "
+                    "accept or reject some",
+                    CATALOGUE_PROPOSALS_MAX, CATALOGUE_TOPIC_PROPOSALS_MAX,
+                    CATALOGUE_PROPOSALS_MAX_BYTES);
     else
         put_new(p, t, is_key);
 }

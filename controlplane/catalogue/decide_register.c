@@ -45,7 +45,7 @@ static bool pick_number(struct plan *p, const struct request_subject *r,
     *known = r->id ? schema_leaf(p->v, r->context, r->id)
                    : schema_leaf_by_identity(p->v, r->context, identity);
     if (r->id && *known && memcmp((*known)->identity, identity, DIGEST_BYTES) != 0) {
-        outcome_set(p->out, ERR_CONFLICT, "id.taken", "another schema has the number %d", r->id);
+        outcome_set(p->out, ERR_CONFLICT, "id.taken", "another schema has the id %d", r->id);
         return false;
     }
     *id = *known ? (*known)->v.id : r->id ? r->id : id_of_text(p, r);
@@ -53,7 +53,7 @@ static bool pick_number(struct plan *p, const struct request_subject *r,
         note_given(p, *id);
     int64_t number = *id ? *id : plan_schema_number(p);
     if (number > INT32_MAX || p->next_schema_id > INT32_MAX) {
-        outcome_set(p->out, ERR_LIMIT, "limit.schemas", "there are no more numbers for schemas");
+        outcome_set(p->out, ERR_LIMIT, "limit.schemas", "no schema ids are left");
         return false;
     }
     *id = (int32_t)number;
@@ -104,8 +104,8 @@ static bool check_references(struct plan *p, const struct request_subject *r)
             twice |= slice_eq(r->reference[k].name, ref->name);
         if (twice || r->references_n > CATALOGUE_REFERENCES_MAX || !rows_rev(&p->c->rows, &row)) {
             outcome_set(p->out, ERR_INVALID, "reference.unknown",
-                        "the reference %.*s: version %d of the subject %.*s is not there, or the "
-                        "name is there twice",
+                        "the reference %.*s: version %d of the subject %.*s does not exist, or the "
+                        "name is used twice",
                         SLICE_FMT(ref->name), ref->version, SLICE_FMT(ref->subject));
             return false;
         }
@@ -147,10 +147,11 @@ static bool may_register(struct plan *p, const struct request_subject *r,
                     SLICE_FMT(t->name));
     else if ((r->id || r->version) && !import)
         outcome_set(p->out, ERR_CONFLICT, "mode.not-import",
-                    "numbers can be given in mode IMPORT only");
+                    "schema ids can be specified only in IMPORT mode");
     else if (!r->id && mode != SUBJECT_READWRITE)
-        outcome_set(p->out, ERR_CONFLICT, "mode.read-only", "the subject takes no new schema now%s",
-                    import ? ": in mode IMPORT each comes with its number" : "");
+        outcome_set(p->out, ERR_CONFLICT, "mode.read-only",
+                    "the subject does not accept this new schema%s",
+                    import ? ": in IMPORT mode each schema needs an id" : "");
     else if (s && s->versions_n >= CATALOGUE_SUBJECT_VERSIONS_MAX)
         outcome_set(p->out, ERR_LIMIT, "limit.versions", "a subject has at most %d versions",
                     CATALOGUE_SUBJECT_VERSIONS_MAX);
@@ -169,12 +170,12 @@ static bool pick_version(struct plan *p, const struct request_subject *r, struct
     for (size_t i = 0; s->is && r->version && i < s->is->versions_n; i++) {
         if (s->is->version[i].version != r->version)
             continue;
-        outcome_set(p->out, ERR_CONFLICT, "version.taken", "version %d of %.*s is another schema",
-                    r->version, SLICE_FMT(r->subject));
+        outcome_set(p->out, ERR_CONFLICT, "version.taken",
+                    "version %d of %.*s is a different schema", r->version, SLICE_FMT(r->subject));
         return false;
     }
     if (last == INT32_MAX && !r->version) {
-        outcome_set(p->out, ERR_LIMIT, "limit.versions", "there are no more versions");
+        outcome_set(p->out, ERR_LIMIT, "limit.versions", "no version numbers are left");
         return false;
     }
     *out = r->version ? r->version : (int32_t)last + 1;

@@ -33,7 +33,7 @@ static bool may_begin(struct plan *p, const struct row *now, enum view_restore s
     }
     if (state == RESTORE_NONE && r->enable && !is_empty(p->v)) {
         outcome_set(p->out, ERR_CONFLICT, "cluster.not-empty",
-                    "the cluster has topics or documents already, which clients may be using");
+                    "the cluster already has topics or documents, which clients may be using");
         return false;
     }
     return true;

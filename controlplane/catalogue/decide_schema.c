@@ -57,7 +57,7 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
     int index = of->index;
     if (found->unknown || found->n == 0)
         return plan_guard(p, index, guard, pointer,
-                          "%s: it takes too much work to compare it with %s", name, b->name);
+                          "%s: comparing it with %s exceeds the work limit", name, b->name);
     for (size_t i = 0; i < found->n && i < found->cap; i++) {
         const struct schema_conflict *c = &found->item[i];
         struct bytes text = {0};
@@ -163,13 +163,13 @@ static void tell_senders(const struct change *of)
     char more[32];
     if (of->k->value.accept == ACCEPT_LATEST)
         plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
-                    "producers that still send %s are refused from then "
-                    "on; value.accept: compatible lets them go on while the new schema reads it",
+                    "producers that still send %s will be rejected; value.accept: compatible "
+                    "accepts them as long as the new schema can read it",
                     old_name(of));
     else if (breaks(schema_reads, of->now, of->was.schema, &c, more))
         plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
-                    "producers that still send %s are refused from then "
-                    "on, since the new one does not read it: at %s: %s%s",
+                    "producers that still send %s will be rejected, because the new schema cannot "
+                    "read it: at %s: %s%s",
                     old_name(of), place_of(&c), c.message, more);
 }
 
@@ -186,18 +186,18 @@ static void tell_users(const struct change *of)
         tell_senders(of);
     if (producers)
         plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
-                    "%s written with %s are refused or misread from "
-                    "then on: at %s: %s%s; change producers with it, or make a new topic",
+                    "%s written with %s will be rejected or misread: at %s: %s%s; change the "
+                    "producers at the same time, or create a new topic",
                     of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
     /* of JSON the two are one question */
     if (breaks(schema_reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
         plan_impact(p, "schema.backward", DOCUMENT_TOPIC, k->name, -1,
-                    "the new %sschema cannot read the records that are there: at %s: %s%s",
+                    "the new %sschema cannot read the existing records: at %s: %s%s",
                     of->is_key ? "key " : "", place_of(&other), other.message, more);
     if (breaks(schema_reads, known, now, &c, more))
         plan_impact(p, "schema.forward", DOCUMENT_TOPIC, k->name, -1,
-                    "who reads with %s cannot read new records: at %s: %s%s", old_name(of),
+                    "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
                     place_of(&c), c.message, more);
 }
 
@@ -209,8 +209,7 @@ static void tell_other_format(const struct change *of, enum schema_level level)
                    "%s: %s is %s, which this format does not read", schema_level_name(level),
                    old_name(of), was);
     plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
-                "producers that still send %s are refused from then on: it is %s", old_name(of),
-                was);
+                "producers that still send %s will be rejected: it is %s", old_name(of), was);
 }
 
 /* old: the topic if its contract had such a schema. Else what counts is the latest that

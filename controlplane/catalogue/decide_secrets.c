@@ -16,8 +16,8 @@ bool authority_stands(struct plan *p)
     if (!meta_number(p->c, next_row, 0))
         return true;
     outcome_set(p->out, ERR_CONFLICT, "authority.changes",
-                "the authority of the nodes is being changed: nodes join again when that is done "
-                "(writ rotate authority)");
+                "the nodes' certificate authority is being rotated: nodes can join when that is "
+                "finished (writ rotate authority)");
     return false;
 }
 
@@ -33,7 +33,7 @@ void decide_admin_token(struct plan *p)
     if (r->lifetime_ms < 0 || r->lifetime_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
         (r->token.n && r->token.n != 2 * SECRETS_BYTES)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
-                    "the token before it is kept for at most 30d");
+                    "the previous token can be kept for at most 30d");
         return;
     }
     if (!r->token.n && !found)
@@ -59,7 +59,8 @@ static void begin_authority(struct plan *p)
     struct row key = meta_row(key_row, 0, r->ca_key_pem), id = meta_row(id_row, 0, r->name);
     if (!r->ca_cert_pem.n || !r->ca_key_pem.n || r->ca_cert_pem.n > PEM_MAX ||
         r->ca_key_pem.n > PEM_MAX || r->name.n > 24) {
-        outcome_set(p->out, ERR_INVALID, "value.invalid", "no authority came with the request");
+        outcome_set(p->out, ERR_INVALID, "value.invalid",
+                    "the request contains no certificate authority");
         return;
     }
     put_next(p, AUTHORITY_TRUSTED, r->ca_cert_pem, 0);
@@ -97,7 +98,7 @@ void decide_authority(struct plan *p)
         return;
     if (p->r->count != step + 1) {
         outcome_set(p->out, ERR_CONFLICT, "authority.moved",
-                    "the change of the authority has gone on meanwhile: ask again");
+                    "the rotation of the authority has advanced in the meantime: try again");
         return;
     }
     bytes_printf(&p->detail, ",\"step\":%d", p->r->count);

@@ -55,21 +55,22 @@ static bool may_go(struct plan *p, const struct view_subject *s)
         outcome_set(p->out, ERR_NOT_FOUND, "subject.unknown", "there is no subject %.*s",
                     SLICE_FMT(r->subject));
     else if (!r->version && !r->permanent && !s->living_n)
-        outcome_set(p->out, ERR_NOT_FOUND, "subject.deleted",
-                    "the subject %.*s is deleted already; for good with permanent=true",
-                    SLICE_FMT(r->subject));
+        outcome_set(
+            p->out, ERR_NOT_FOUND, "subject.deleted",
+            "the subject %.*s is already deleted; use permanent=true to delete it permanently",
+            SLICE_FMT(r->subject));
     else if (!r->version && r->permanent && s->living_n)
         outcome_set(p->out, ERR_CONFLICT, "subject.not-deleted",
-                    "the subject %.*s must be deleted softly before it goes for good",
+                    "the subject %.*s must be soft-deleted before it is deleted permanently",
                     SLICE_FMT(r->subject));
     else if (r->version && !v)
-        refuse_version(p, ERR_NOT_FOUND, "version.unknown", "is not there");
+        refuse_version(p, ERR_NOT_FOUND, "version.unknown", "does not exist");
     else if (v && v->deleted && !r->permanent)
         refuse_version(p, ERR_NOT_FOUND, "version.deleted",
-                       "is deleted already; for good with permanent=true");
+                       "is already deleted; use permanent=true to delete it permanently");
     else if (v && !v->deleted && r->permanent)
         refuse_version(p, ERR_CONFLICT, "version.not-deleted",
-                       "must be deleted softly before it goes for good");
+                       "must be soft-deleted before it is deleted permanently");
     else
         return true;
     return false;
@@ -148,8 +149,9 @@ static void set_mode(struct plan *p)
     if (s.row.cell[SUBJECT_MODE_CELL].i == mode)
         return;
     if (mode == SUBJECT_IMPORT && !r->force && has_versions(p->v, r)) {
-        outcome_set(p->out, ERR_CONFLICT, "mode.not-empty",
-                    "mode IMPORT is for what has no versions yet; with force=true also for others");
+        outcome_set(
+            p->out, ERR_CONFLICT, "mode.not-empty",
+            "IMPORT mode requires that no versions exist yet; override this with force=true");
         return;
     }
     s.row.cell[SUBJECT_MODE_CELL].i = mode;
@@ -164,14 +166,14 @@ static bool is_ready(struct plan *p)
     if (!p->c->rows.later && !p->c->rows.later_allowed) {
         outcome_set(p->out, ERR_CONFLICT, "nodes.older",
                     "the schema registry needs every node at this release or a later one: upgrade "
-                    "or start the others, or take them out (writ node remove)");
+                    "or start the others, or remove them (writ node remove)");
         return false;
     }
     if (p->r->subject->change == SUBJECT_ADOPT ||
         (!catalogue_subjects_due(p->c) && registry_is_on(p)))
         return true;
     outcome_set(p->out, ERR_UNAVAILABLE, "registry.starting",
-                "the schemas of the contracts are being brought into the registry: try again");
+                "the contracts' schemas are being added to the registry: try again");
     return false;
 }
 
@@ -204,7 +206,8 @@ static bool may_change(struct plan *p)
     bool registers = r->change == SUBJECT_PROPOSE || r->change == SUBJECT_REGISTER;
     if ((r->subject.n == 0 && !settings) || !subject_name_ok(r->context, r->subject)) {
         outcome_set(p->out, ERR_INVALID, "subject.invalid",
-                    "a subject has 1 to %d characters, with its context, and no control characters",
+                    "a subject name must have 1 to %d characters, including its context, and no "
+                    "control characters",
                     CATALOGUE_SUBJECT_NAME_MAX_BYTES);
         return false;
     }
@@ -216,7 +219,7 @@ static bool may_change(struct plan *p)
     if (!t)
         return true;
     outcome_set(p->out, ERR_DENIED, "subject.contract",
-                "the subject belongs to the contract of the topic %.*s: change that",
+                "the subject belongs to the contract of the topic %.*s: change the contract",
                 SLICE_FMT(t->name));
     return false;
 }

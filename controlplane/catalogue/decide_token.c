@@ -39,7 +39,7 @@ static bool refuse_role(struct plan *p, struct slice given)
     for (int r = ACCESS_ROLE_NONE + 1; r < ACCESS_ROLE_END; r++)
         bytes_printf(&list, "%s%s", r > ACCESS_ROLE_NONE + 1 ? ", " : "",
                      access_role_name((enum access_role)r));
-    outcome_set(p->out, ERR_INVALID, "value.invalid", "there is no role \"%.*s\"; there are %s",
+    outcome_set(p->out, ERR_INVALID, "value.invalid", "there is no role \"%.*s\"; the roles are %s",
                 (int)(given.n > 64 ? 64 : given.n), (const char *)given.p, bytes_cstr(&list));
     bytes_free(&list);
     return false;
@@ -53,13 +53,13 @@ static bool token_ok(struct plan *p)
     if (!catalogue_name_ok(r->name, why) || r->name.n > CALLER_TOKEN_MAX)
         return refuse(p, "a token's name has 1 to 63 of the characters A-Z a-z 0-9 . _ -");
     if (!caller_name_ok(setting(r, TOKEN_SET_PRINCIPAL)))
-        return refuse(p, "nobody can be called what the token would stand for");
+        return refuse(p, "the token's principal is not a valid name");
     if (!access_role_parse(setting(r, TOKEN_SET_ROLE), &role))
         return refuse_role(p, setting(r, TOKEN_SET_ROLE));
     if (!topics_ok(setting(r, TOKEN_SET_TOPICS)))
-        return refuse(p, "a token is for at most 100 names of topics, or beginnings of names");
+        return refuse(p, "a token can list at most 100 topic names or prefixes");
     if (r->token.n != VIEW_TOKEN_DIGEST_BYTES || r->lifetime_ms < 0)
-        return refuse(p, "a token is stored by its digest, and ends later than now");
+        return refuse(p, "a token needs a digest and an expiry time in the future");
     return true;
 }
 
@@ -84,7 +84,7 @@ static bool is_free(struct plan *p)
     }
     if (old && view_token_is_good(old, r->now_ms)) {
         outcome_set(p->out, ERR_CONFLICT, "token.exists",
-                    "there is a token %.*s already: choose another name, or revoke that one",
+                    "a token named %.*s already exists: choose another name, or revoke that one",
                     SLICE_FMT(r->name));
         return false;
     }

@@ -62,10 +62,11 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
         return;
     if (k->partitions < old->partitions_n)
         plan_violation(p, index, "partitions.shrink", "/partitions",
-                       "the topic has %d partitions; they can grow, not shrink", old->partitions_n);
+                       "the topic has %d partitions; the number cannot be decreased",
+                       old->partitions_n);
     if (old->contract && k->value.format != old->contract->value.format)
         plan_violation(p, index, "value.format-changed", "/value/format",
-                       "a topic carries one format (now %s); make a new topic",
+                       "a topic's format cannot change (it is %s); create a new topic",
                        schema_format_name(old->contract->value.format));
 }
 
@@ -123,9 +124,9 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
         return;
     if (!f.known) {
         plan_guard(p, index, "loses-records", pointer,
-                   "a shorter retention may delete records, and how many the topic holds has not "
+                   "a shorter retention may delete records, and the topic's record count has not "
                    "been reported");
-        consent_ask_second(p, old, "cut the retention of");
+        consent_ask_second(p, old, "shorten the retention of");
         return;
     }
     /* The oldest record's time is not reported: with a shorter time any may go. */
@@ -138,7 +139,7 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
                "a shorter retention may delete up to %" PRId64 " records (%" PRId64
                " bytes, as reported %" PRId64 " ms ago)",
                f.records, f.bytes, plan_report_age_ms(p));
-    consent_ask_second(p, old, "cut the retention of");
+    consent_ask_second(p, old, "shorten the retention of");
 }
 
 /* --- writing -------------------------------------------------------------------------------------
@@ -239,16 +240,16 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
         return;
     p->times_told = true;
     plan_impact(p, wide ? "timestamp.past" : "timestamp.unset", DOCUMENT_TOPIC, k->name, -1,
-                "records whose own time is older than retention.time are taken and deleted minutes "
-                "later; %s, or timestamp.source: append gives them the cluster's time",
-                wide ? "a shorter timestamp.past refuses them" : "timestamp.past refuses them");
+                "records with a timestamp older than retention.time are accepted and deleted "
+                "minutes later; %s, or timestamp.source: append gives them the cluster's time",
+                wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
 }
 
 static void adopted(struct plan *p, const struct view_topic *old)
 {
     struct record_facts f = plan_records(p, old);
     plan_impact(p, "topic.adopted", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
-                "the topic gets a contract; records that are in it were never judged");
+                "the topic gets a contract; its existing records were never validated");
 }
 
 /* A contract that nobody judges by looks like one that is in force. */
@@ -257,8 +258,8 @@ static void tell_idle(struct plan *p, const struct contract *k)
     if (k->mode != MODE_OFF &&
         policy_governance(p->policy, p->policies_n, k->name, p->v->governance) == GOVERNANCE_OFF)
         plan_impact(p, "contract.idle", DOCUMENT_TOPIC, k->name, -1,
-                    "governance is off for this name: the contract is kept, and records are not "
-                    "judged by it; a Policy with governance: optional puts it into force");
+                    "governance is off for this name: the contract is stored but not enforced; a "
+                    "Policy with governance: optional enforces it");
 }
 
 static void add_grants(struct plan *p, const struct producer *producer)
@@ -313,9 +314,9 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
             p, "grant.none", DOCUMENT_TOPIC, k->name, -1,
             "no Producer is granted this topic, so every record %s; for clients that do not sign, "
             "grant it to one with principals: [anonymous]",
-            k->mode == MODE_SHADOW       ? "will count as one that breaks the contract"
+            k->mode == MODE_SHADOW       ? "will count as a contract violation"
             : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
-                                         : "will be refused");
+                                         : "will be rejected");
 }
 
 /* One replica is a choice for one node; among several it is mostly a field that was left out. */
@@ -324,8 +325,8 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
     if (k->replicas == 1 && nodes > 1 && (!old || placing_replicas(&old->partition[0]) > 1))
         plan_impact(p, "replicas.one", DOCUMENT_TOPIC, k->name, -1,
-                    "has one replica, and this cluster %d nodes: while the one that holds it is "
-                    "away it can be neither read nor written, and its disk is the only one",
+                    "has one replica in a cluster of %d nodes: it cannot be read or written while "
+                    "its node is down, and there is no second copy",
                     nodes);
 }
 
@@ -368,7 +369,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
     const struct view_topic *old = view_topic_live(p->v, rd->document->name);
     if (old && old->internal) { /* as a new one it has no possible name */
         plan_violation(p, index, "name.invalid", "/name",
-                       "%.*s belongs to the cluster itself and has no contract",
+                       "%.*s is an internal topic and cannot have a contract",
                        SLICE_FMT(rd->document->name));
         return;
     }

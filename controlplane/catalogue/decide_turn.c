@@ -36,10 +36,11 @@ static bool is_free(struct plan *p, const struct row *turn, int32_t node)
         time_text(turn->cell[META_NUMBER].i, until);
         if (has)
             outcome_set(p->out, ERR_CONFLICT, "turn.taken",
-                        "node %d has the turn to restart until it is back, or %s", n->id, until);
+                        "node %d holds the turn to restart until it is back, or %s", n->id, until);
         else
             outcome_set(p->out, ERR_CONFLICT, "turn.taken",
-                        "node %d has just restarted, and clients connect to it again first", n->id);
+                        "node %d has just restarted, and clients need time to reconnect to it",
+                        n->id);
         return false;
     }
     return true;
@@ -64,7 +65,7 @@ static bool voters_spare(struct plan *p, const struct view_node *node)
     if (away < 0 || serving > voters / 2 || !slice_eq_str(node->role, "voter"))
         return true;
     outcome_set(p->out, ERR_CONFLICT, "turn.voters",
-                "node %d is away or not ready yet: without node %d too, no majority of the %zu "
+                "node %d is down or not ready yet: without node %d too, no majority of the %zu "
                 "voters would be left",
                 away, node->id, voters);
     return false;
@@ -83,7 +84,7 @@ static bool replicas_spare(struct plan *p, int32_t node)
                 continue;
             outcome_set(p->out, ERR_CONFLICT, "turn.replicas",
                         "partition %d of %.*s has %d of %d replicas in sync: without node %d it "
-                        "would take no records until another has caught up",
+                        "would accept no records until another has caught up",
                         k, SLICE_FMT(t->name), x->isr_n, x->replicas_n - x->adding_n, node);
             return false;
         }

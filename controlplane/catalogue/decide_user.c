@@ -15,12 +15,14 @@ static bool set_ok(struct plan *p, const struct request_credential *k)
     const struct scram_keys *keys = &k->keys;
     if (!caller_name_ok(k->user))
         return refuse(p, "user.invalid",
-                      "a user's name has 1 to 127 bytes of UTF-8 without control characters, and "
-                      "is neither * nor begins with team:");
+                      "a user name must have 1 to 127 bytes of UTF-8 without control characters, "
+                      "and must not be * or begin with team:");
     if (!scram_key_bytes(keys->hash))
-        return refuse(p, "mechanism.unknown", "SCRAM-SHA-256 and SCRAM-SHA-512 are known");
+        return refuse(p, "mechanism.unknown",
+                      "the mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512");
     if (keys->iterations < SCRAM_ITERATIONS_MIN || keys->iterations > SCRAM_ITERATIONS_MAX)
-        return refuse(p, "iterations.invalid", "4096 to 16384 iterations are possible");
+        return refuse(p, "iterations.invalid",
+                      "the number of iterations must be from 4096 to 16384");
     if (keys->salt_n == 0 || keys->salt_n > SCRAM_SALT_MAX)
         return refuse(p, "salt.invalid", "a salt has 1 to 128 bytes");
     if (view_credentials_n(p->v) >= CATALOGUE_CREDENTIALS_MAX &&
@@ -107,8 +109,8 @@ static void guard_last_administrator(struct plan *p)
     }
     if (last.p)
         plan_guard(p, -1, "no-administrator", "",
-                   "%.*s is the last administrator who has a password: unless one logs in another "
-                   "way, only the cluster's own token could change rights",
+                   "%.*s is the last administrator with a password: unless an administrator logs "
+                   "in another way, only the admin token could change permissions",
                    SLICE_FMT(last));
 }
 

@@ -289,7 +289,7 @@ int facts_open(struct facts_reader *r, struct slice entry, struct facts_head *he
     if (head->part ? !(get_staged(r, head) && get_varint(r, &r->left))
                    : !read_head(r, head, entry.p[3] & FLAG_STAGED)) {
         facts_reader_free(r);
-        return err_set(err, ERR_CORRUPT, "a catalogue entry with a damaged head");
+        return err_set(err, ERR_CORRUPT, "a catalogue entry with a damaged header");
     }
     return 0;
 }

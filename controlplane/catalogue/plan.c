@@ -139,7 +139,7 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
             p->accepted = slice_str(guard);
             return true;
         }
-    snprintf(detail, sizeof detail, "%s; if that is meant, accept \"%s\"", facts, guard);
+    snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts, guard);
     add_violation(p, index, guard, pointer, detail);
     return false;
 }
@@ -168,8 +168,7 @@ bool plan_owner(struct plan *p, int index, struct slice team)
         return true;
     if (team.n)
         plan_violation(p, index, "owner.required", "",
-                       "%.*s is not a member of the team %.*s, which "
-                       "answers for %s",
+                       "%.*s is not a member of the team %.*s, which owns %s",
                        SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");
     else
         plan_violation(p, index, "owner.required", "", "only an administrator may %s%s",
@@ -185,7 +184,7 @@ bool plan_condition(struct plan *p, uint64_t version)
     if (want == UINT64_MAX) {
         if (version == 0)
             return true;
-        outcome_set(p->out, ERR_CONFLICT, "if-none-match", "it exists already");
+        outcome_set(p->out, ERR_CONFLICT, "if-none-match", "it already exists");
     } else if (version == 0) {
         outcome_set(p->out, ERR_CONFLICT, "if-match", "it does not exist");
     } else {
@@ -550,11 +549,10 @@ static void check_size(struct plan *p, size_t entry_bytes)
     size_t limit = state_limit(p->r, p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES
                                                          : CATALOGUE_STATE_OLDER_MAX_BYTES);
     if (have + entry_bytes > limit)
-        outcome_set(
-            p->out, ERR_LIMIT, "catalogue.full",
-            "the catalogue's state is %zu bytes and this adds up to %zu: more than its limit "
-            "of %zu; delete something first",
-            have, entry_bytes, limit);
+        outcome_set(p->out, ERR_LIMIT, "catalogue.full",
+                    "the catalogue's state is %zu bytes and this adds up to %zu, exceeding its "
+                    "limit of %zu; delete something first",
+                    have, entry_bytes, limit);
 }
 
 static void encode(struct plan *p, struct bytes *entry)
@@ -613,11 +611,11 @@ bool plan_none_older(struct plan *p, const struct older_nodes *older, const char
     if (older->known && !older->n)
         return true;
     for (size_t i = 0; i < older->n; i++)
-        which = arena_printf(&p->arena, "%s%s%d", which, i ? ", " : " not known of node ",
-                             older->id[i]);
+        which = arena_printf(&p->arena, "%s%s%d", which,
+                             i ? ", " : " this is not confirmed for node ", older->id[i]);
     outcome_set(p->out, ERR_CONFLICT, "nodes.older",
-                "%s needs every node at this release or a later one;%s: upgrade or start it, or "
-                "take it out (writ node remove)",
+                "%s needs every node at this release or a later one;%s: upgrade, start or remove "
+                "it (writ node remove)",
                 what, which);
     return false;
 }
@@ -634,14 +632,14 @@ void plan_finish(struct plan *p, struct bytes *entry)
         return;
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {
-        outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing is changed",
+        outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed",
                     out->violations.n, out->violations.n == 1 ? "" : "s");
         final_body(p, false);
         return;
     }
     if (!changed) {
         snprintf(out->message, sizeof out->message,
-                 "nothing to change: the catalogue (version %llu) is as asked",
+                 "nothing to change: the catalogue (version %llu) already matches",
                  (unsigned long long)p->c->version);
         final_body(p, false);
         return;
@@ -649,7 +647,7 @@ void plan_finish(struct plan *p, struct bytes *entry)
     if (p->facts.version >= FACTS_VERSION_NEWER && !plan_all_newer(p))
         return;
     if (!nodes_stand(p)) {
-        outcome_set(out, ERR_CONFLICT, "state.moved", "nodes came or went: decide again");
+        outcome_set(out, ERR_CONFLICT, "state.moved", "the set of nodes changed: try again");
         return;
     }
     encode(p, entry); /* a plan too: what is too large is told now, not at the apply */

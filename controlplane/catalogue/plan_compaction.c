@@ -40,8 +40,8 @@ bool compaction_may_begin(struct plan *p, const struct view_topic *t,
     if (!consent_for_loss(p, t->name))
         return plan_needs_level(p, VIEW_LEVEL_ONCE, "compaction");
     outcome_set(p->out, ERR_DENIED, "topic.governed",
-                "a policy asks for a second person before %.*s keeps less: give it a contract with "
-                "retention.cleanup (writ apply), and the change waits for one",
+                "a policy requires a second person's approval to reduce what %.*s keeps: apply a "
+                "contract with retention.cleanup (writ apply) and have the change approved",
                 SLICE_FMT(t->name));
     return false;
 }
@@ -82,11 +82,12 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
     if (f.known && f.records == 0)
         return;
     bool sooner = !compacts && !begins_to_expire(old, &now);
-    const char *what = compacts ? "compaction deletes the records whose key has a newer one"
+    const char *what = compacts
+                           ? "compaction deletes records that have a newer record with the same key"
                        : sooner ? "compaction deletes younger records than before"
-                                : "retention deletes records, also the newest of their key";
+                                : "retention deletes records, including the newest of each key";
     plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s", what);
     plan_guard(p, index, "loses-records", sooner ? "/compaction/min_lag" : "/retention/cleanup",
                "from now on %s", what);
-    consent_ask_second(p, old, sooner ? "cut the compaction lag of" : "change the cleanup of");
+    consent_ask_second(p, old, sooner ? "shorten the compaction lag of" : "change the cleanup of");
 }

@@ -39,7 +39,7 @@ static void ask_second(struct plan *p, enum document_kind kind, struct slice nam
                        struct slice team, const char *what)
 {
     plan_impact(p, "needs-consent", kind, name, -1,
-                "a policy asks for a second person: this waits until somebody else agrees");
+                "a policy requires a second person: this change waits for approval");
     if (!agrees(p, team) || slice_eq(p->r->consent.principal, p->r->principal))
         wait_for(p, team, what);
 }
@@ -73,7 +73,7 @@ static void ask_weakened(struct plan *p, const struct policy *at)
     if ((now.deletion_approval != 1 || shorter) && has_topics(p->v, at->prefix))
         ask_second(p, DOCUMENT_POLICY, at->name, SLICE_NULL,
                    arena_printf(&p->arena, "%s for the topics %.*s*",
-                                now.deletion_approval != 1 ? "do without a second person"
+                                now.deletion_approval != 1 ? "remove the second-person requirement"
                                                            : "shorten the grace period",
                                 SLICE_FMT(at->prefix)));
 }
@@ -131,7 +131,7 @@ static void opens_nobodys(const struct opening *o, struct slice topic)
     if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all) &&
         !covered(o->was, topic) && !brings_own(o, topic))
         wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s %s %.*s, which no team answers for",
+                 arena_printf(&p->arena, "%s %.*s %s %.*s, which no team owns",
                               document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
                               SLICE_FMT(topic)));
 }
@@ -163,13 +163,13 @@ static void opens_later(const struct opening *o, struct slice pattern, bool own)
         return;
     struct slice begin = slice_of(pattern.p, pattern.n - 1);
     plan_impact(p, arena_printf(&p->arena, "%s-later", o->verb), o->kind, o->name, -1,
-                "%s every topic to come%s", o->verb,
+                "%s every future topic%s", o->verb,
                 begin.n
                     ? arena_printf(&p->arena, " whose name begins with \"%.*s\"", SLICE_FMT(begin))
                     : "");
     if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all))
         wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s %s every topic to come that is called %.*s",
+                 arena_printf(&p->arena, "%s %.*s %s every future topic named %.*s",
                               document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
                               SLICE_FMT(pattern)));
 }
@@ -262,17 +262,15 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
     if (!p->r->owner_checked)
         return;
     if (is_narrow(g))
-        plan_violation(
-            p, index, "owner.required", "",
-            "the Grant %.*s is about what belongs to no team of %.*s: only its owners, or "
-            "an administrator, may delete it",
-            SLICE_FMT(g->name), SLICE_FMT(p->r->principal));
+        plan_violation(p, index, "owner.required", "",
+                       "the Grant %.*s covers resources that belong to no team of %.*s: only their "
+                       "owners or an administrator may delete it",
+                       SLICE_FMT(g->name), SLICE_FMT(p->r->principal));
     else
-        plan_violation(
-            p, index, "owner.required", "",
-            "the Grant %.*s is about more than topics, groups and transactional ids: only "
-            "an administrator may make, change or delete it",
-            SLICE_FMT(g->name));
+        plan_violation(p, index, "owner.required", "",
+                       "the Grant %.*s covers more than topics, groups and transactional ids: only "
+                       "an administrator may create, change or delete it",
+                       SLICE_FMT(g->name));
 }
 
 /* A Grant that is others' is replaced: whose it was agrees, also where it says nothing any more. */
@@ -283,7 +281,7 @@ static void ask_former_owners(struct plan *p, const struct grant *now, const str
             p, SLICE_NULL,
             arena_printf(
                 &p->arena,
-                "Grant %.*s was about topics to come, or groups or transactional ids of others",
+                "Grant %.*s covered future topics, or groups or transactional ids of other teams",
                 SLICE_FMT(was->name)));
     for (size_t i = 0; i < p->v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
@@ -292,7 +290,7 @@ static void ask_former_owners(struct plan *p, const struct grant *now, const str
             !agrees(p, team))
             wait_for(p, team,
                      arena_printf(&p->arena, "Grant %.*s %s %.*s", SLICE_FMT(was->name),
-                                  covered(&now->topics, t->name) ? "replaces what it says of"
+                                  covered(&now->topics, t->name) ? "replaces its rules for"
                                   : was->deny                    ? "no longer closes"
                                                                  : "no longer opens",
                                   SLICE_FMT(t->name)));
@@ -315,8 +313,8 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
         !(are_own(p, &now->groups) && are_own(p, &now->transactional_ids)))
         wait_for(p, SLICE_NULL,
                  arena_printf(&p->arena,
-                              "Grant %.*s is about groups or transactional ids whose names do not "
-                              "begin with the team's",
+                              "Grant %.*s covers groups or transactional ids whose names do not "
+                              "begin with the team's name",
                               SLICE_FMT(now->name)));
 }
 
@@ -328,18 +326,18 @@ static bool may_wait(struct plan *p)
     const struct request *r = p->r;
     if (r->consent.change)
         outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s cannot agree to this: it takes another person than %.*s, who may do it. "
-                    "%.*s",
+                    "%.*s cannot approve this: it needs an authorized person other than %.*s. %.*s",
                     SLICE_FMT(r->consent.principal), SLICE_FMT(r->principal),
                     SLICE_FMT(bytes_slice(&p->waits)));
     else if (!r->call.n)
-        outcome_set(p->out, ERR_DENIED, "change.needs-consent",
-                    "this needs somebody else's consent, for which it is too long or came a way "
-                    "that cannot wait: ask with writ apply or writ delete, for less at once. %.*s",
-                    SLICE_FMT(bytes_slice(&p->waits)));
+        outcome_set(
+            p->out, ERR_DENIED, "change.needs-consent",
+            "this change needs approval, but it is too large or was sent in a way that cannot "
+            "wait: use writ apply or writ delete, with fewer documents at once. %.*s",
+            SLICE_FMT(bytes_slice(&p->waits)));
     else if (view_changes_n(p->v) >= CATALOGUE_CHANGES_MAX)
         outcome_set(p->out, ERR_LIMIT, "limit.changes",
-                    "%d changes wait already: accept or refuse some", CATALOGUE_CHANGES_MAX);
+                    "%d changes are already pending: accept or reject some", CATALOGUE_CHANGES_MAX);
     return p->out->code == ERR_OK;
 }
 
@@ -379,8 +377,8 @@ static void put_change(struct plan *p)
     p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
     p->first_producer_id = id;
     p->message = arena_printf(&p->arena,
-                              "nothing is changed yet: this waits, as change %" PRId64
-                              ", until somebody else agrees (writ change accept %" PRId64 ")",
+                              "nothing has changed yet: this is pending as change %" PRId64
+                              " until someone else approves it (writ change accept %" PRId64 ")",
                               id, id);
 }
 
@@ -392,13 +390,13 @@ static void end_change(struct plan *p)
     struct row row = row_new(TABLE_CHANGE);
     struct json_writer w;
     if (!v) {
-        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d any more",
+        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "change %d no longer exists",
                     c->change);
         return;
     }
     if (!agrees(p, v->team)) { /* also when it would need nobody by now */
         outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s is not asked to agree to change %d", SLICE_FMT(c->principal), c->change);
+                    "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
         return;
     }
     row.cell[CHANGE_ID].i = c->change;

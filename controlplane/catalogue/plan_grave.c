@@ -132,7 +132,7 @@ bool grave_keeps(struct plan *p, const struct view_topic *t)
     put_tombstone(p, t, r.cell[CONFIG_TOPIC].b);
     time_text(p->r->now_ms + keep_ms, until);
     plan_impact(p, "topic.kept", DOCUMENT_TOPIC, t->name, -1,
-                "it is kept until %s, and comes back with: writ topic undelete %.*s", until,
+                "it is kept until %s and can be restored with: writ topic undelete %.*s", until,
                 SLICE_FMT(t->name));
     return true;
 }
@@ -169,7 +169,7 @@ bool grave_emptied(struct plan *p)
     q = kept_quarantine(p, t);
     /* Who agrees for a topic agrees for its quarantine, which may also have a policy of its own. */
     consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,
-                       "delete for good the topic");
+                       "permanently delete the topic");
     end_kept(p, t);
     if (q)
         end_kept(p, q);
@@ -199,7 +199,7 @@ void decide_undelete(struct plan *p)
     p->action = "topic.undelete";
     if (!t) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.not-kept",
-                    "no deleted topic %.*s is kept: writ topic list --deleted shows those that are",
+                    "there is no restorable deleted topic %.*s: see writ topic list --deleted",
                     SLICE_FMT(p->r->name));
         return;
     }

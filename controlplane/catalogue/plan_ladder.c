@@ -115,8 +115,7 @@ static void guard_retention(struct plan *p, int index, const struct view_topic *
     if (f.known && f.records == 0)
         return;
     plan_guard(p, index, "loses-records", "/retention/time",
-               "a shorter retention may delete records that were handed back to %.*s",
-               SLICE_FMT(t->name));
+               "a shorter retention may delete retry records of %.*s", SLICE_FMT(t->name));
     consent_ask_second(p, t, "shorten the retention of the topic");
 }
 
@@ -159,13 +158,14 @@ static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
     char room[LADDER_NAME_SIZE];
     if ((size_t)l->rung > k->retry.n && (size_t)l->rung <= before)
         plan_impact(p, "retry.rung-left", DOCUMENT_TOPIC, t->name, -1,
-                    "the contract has no such delay any more: no record is directed there from now "
-                    "on, and those on their way wait as before; delete it when it has been read");
+                    "the contract no longer has this delay: no new records are sent to this topic, "
+                    "and pending ones wait as before; delete it once it has been read");
     if (l->rung == LADDER_DEAD && k->retry.n > before &&
         !view_ladder_topic(p->v, l, (int)before + 1))
-        plan_impact(p, "retry.rung-new", DOCUMENT_TOPIC, k->name, -1,
-                    "a group gets the new delays when it subscribes to their topics, from %.*s on",
-                    SLICE_FMT(ladder_name_of(l, (int)before + 1, room)));
+        plan_impact(
+            p, "retry.rung-new", DOCUMENT_TOPIC, k->name, -1,
+            "a group gets the new delays when it subscribes to their topics, starting with %.*s",
+            SLICE_FMT(ladder_name_of(l, (int)before + 1, room)));
 }
 
 void plan_ladders(struct plan *p, int index, const struct contract *k)
@@ -181,8 +181,8 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
             tell_rungs(p, k, before, t, &l);
         } else if (k->retry.n > 0 && !plan_goes(p, DOCUMENT_TOPIC, t->name)) {
             plan_violation(p, index, "retry.taken", "/retry",
-                           "retry needs names such as %.*s, and another topic has it: delete that "
-                           "one first",
+                           "retry needs topic names such as %.*s, which is already in use: delete "
+                           "that topic first",
                            SLICE_FMT(t->name));
         }
     }
@@ -197,7 +197,7 @@ bool ladder_is_named(struct plan *p, int index, struct slice name)
     if (!view_ladder_origin(p->v, name, &l) && !(d && d->document->topic.retry.n > 0))
         return false;
     plan_violation(p, index, "retry.taken", "/name",
-                   "%.*s is where a group hands back records of %.*s, and has no contract",
+                   "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
                    SLICE_FMT(name), SLICE_FMT(l.topic));
     return true;
 }
@@ -221,14 +221,14 @@ static bool name_is_free(struct plan *p, struct slice name)
     char why[128];
     if (!name.p)
         outcome_set(p->out, ERR_INVALID, "name.invalid",
-                    "the group's name is too long for those of its retry topics: 249 bytes each");
+                    "the group's name is too long: its retry topic names would exceed 249 bytes");
     else if (!catalogue_name_ok(name, why))
         outcome_set(p->out, ERR_INVALID, "name.invalid", "%s", why);
     else if (grave_says(p, other))
         outcome_set(p->out, ERR_DENIED, "topic.governed", "%s", grave_says(p, other));
     else if (other.p || view_topic_live(p->v, name))
         outcome_set(p->out, ERR_CONFLICT, "name.collision",
-                    "the name %.*s is needed, and the topic %.*s has it", SLICE_FMT(name),
+                    "the name %.*s is needed, but the topic %.*s uses it", SLICE_FMT(name),
                     SLICE_FMT(other.p ? other : name));
     else
         return true;
@@ -287,9 +287,10 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
         outcome_set(p->out, ERR_INVALID, "assignment.invalid",
                     "retry topics are placed by the cluster");
     else if (groups >= LADDER_GROUPS_MAX)
-        outcome_set(p->out, ERR_DENIED, "topic.governed",
-                    "%d groups have retry topics of %.*s: delete those of one that is gone",
-                    LADDER_GROUPS_MAX, SLICE_FMT(k->name));
+        outcome_set(
+            p->out, ERR_DENIED, "topic.governed",
+            "%d groups have retry topics of %.*s: delete those of a group that is no longer used",
+            LADDER_GROUPS_MAX, SLICE_FMT(k->name));
     else if (p->v->topics_all_n + topics > CATALOGUE_TOPICS_MAX ||
              (size_t)p->v->partitions_n + topics * (size_t)k->partitions > CATALOGUE_PARTITIONS_MAX)
         outcome_set(p->out, ERR_LIMIT, "limit.topics", "more than %d topics or %d partitions",

@@ -20,18 +20,17 @@ static bool name_is_free(struct plan *p, int index, const struct contract *k, st
     struct slice other = q ? SLICE_NULL : topic_collision(p, name);
     if (name.n > NAME_MAX_BYTES)
         plan_violation(p, index, "quarantine.name", "/mode",
-                       "quarantine needs a topic %.*s, and names have at most %d bytes: %zu for "
-                       "this topic's own",
+                       "quarantine needs a topic %.*s, but names are limited to %d bytes, which "
+                       "leaves %zu for this topic's name",
                        SLICE_FMT(name), NAME_MAX_BYTES,
                        NAME_MAX_BYTES - (sizeof QUARANTINE_SUFFIX - 1));
     else if (grave_says(p, other))
         plan_violation(p, index, "topic.kept", "/mode", "%s", grave_says(p, other));
     else if ((q && !view_is_quarantine(q)) || plan_document(p, DOCUMENT_TOPIC, name) || other.p)
-        plan_violation(
-            p, index, "quarantine.taken", "/mode",
-            "quarantine needs the name %.*s, and the topic %.*s has it: delete that one, "
-            "or choose another mode for %.*s",
-            SLICE_FMT(name), SLICE_FMT(other.p ? other : name), SLICE_FMT(k->name));
+        plan_violation(p, index, "quarantine.taken", "/mode",
+                       "quarantine needs the name %.*s, but the topic %.*s uses it: delete that "
+                       "one, or choose another mode for %.*s",
+                       SLICE_FMT(name), SLICE_FMT(other.p ? other : name), SLICE_FMT(k->name));
     else
         return true;
     return false;
@@ -120,9 +119,10 @@ static void check_hindered(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
     if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
-        plan_violation(p, index, "owner.required", "/name",
-                       "the name %.*s is kept for the quarantine of %.*s, a topic of the team %.*s",
-                       SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+        plan_violation(
+            p, index, "owner.required", "/name",
+            "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
+            SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
 }
 
 bool quarantine_is_named(struct plan *p, int index, struct slice name)
@@ -133,7 +133,7 @@ bool quarantine_is_named(struct plan *p, int index, struct slice name)
     if (!t || !view_is_quarantine(t))
         return false;
     plan_violation(p, index, "quarantine.taken", "/name",
-                   "%.*s is where another topic's refused records are kept, and has no contract",
+                   "%.*s is the quarantine of another topic and cannot have a contract",
                    SLICE_FMT(name));
     return true;
 }
@@ -157,7 +157,7 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
     if (!of || !of->contract || of->contract->mode != MODE_QUARANTINE)
         return true;
     outcome_set(p->out, ERR_DENIED, "quarantine.in-use",
-                "%.*s takes what %.*s refuses: give that topic another mode first",
+                "%.*s is the quarantine of %.*s: change that topic's mode first",
                 SLICE_FMT(t->name), SLICE_FMT(of->name));
     return false;
 }

@@ -256,7 +256,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
 {
     *out = NULL;
     if (in.n < 2 || in.p[0] != REQUEST_FORMAT)
-        return err_set(err, ERR_INVALID, "not a forwarded request of this writ");
+        return err_set(err, ERR_INVALID,
+                       "not a forwarded request that this version of writ can read");
     struct unpack u = unpack_of(slice_of(in.p + 1, in.n - 1));
     uint64_t kind = unpack_u64(&u);
     if (u.failed || kind >= REQUEST_KINDS)
@@ -336,7 +337,7 @@ int result_decode(struct slice in, struct result **out, struct err *err)
 {
     *out = NULL;
     if (in.n < 2 || in.p[0] != RESULT_FORMAT)
-        return err_set(err, ERR_INVALID, "not a result of this writ");
+        return err_set(err, ERR_INVALID, "not a result that this version of writ can read");
     struct unpack u = unpack_of(slice_of(in.p + 1, in.n - 1));
     struct result *r = MEM_NEW(struct result);
     r->request_id = unpack_u64(&u);

@@ -108,12 +108,12 @@ static void tell_retired(const struct view_judging *j, bool is_key, const char *
         view_contract_version(view_topic_subject(j->view, j->topic, is_key));
     bool all = j->topic->contract->value.accept == ACCEPT_COMPATIBLE;
     out->code = VERDICT_SCHEMA_RETIRED;
-    (void)snprintf(out->detail, sizeof out->detail,
-                   "the %sschema %s is an older version; the contract takes %s: send with version "
-                   "%d%s",
-                   is_key ? "key's " : "", name,
-                   all ? "those since the last incompatible change" : "the latest only",
-                   latest ? latest->version : 0, all ? "" : ", or set value.accept: compatible");
+    (void)snprintf(
+        out->detail, sizeof out->detail,
+        "the %sschema %s is an older version; the contract accepts %s: send with version %d%s",
+        is_key ? "key's " : "", name,
+        all ? "those since the last incompatible change" : "the latest only",
+        latest ? latest->version : 0, all ? "" : ", or set value.accept: compatible");
 }
 
 static void find_schema(void *arg, bool is_key, const struct frame_name *name,
@@ -137,12 +137,12 @@ static void find_schema(void *arg, bool is_key, const struct frame_name *name,
         return;
     case VIEW_BROKEN:
         (void)snprintf(out->detail, sizeof out->detail,
-                       "the schema %s does not compile on this node: register it anew", text);
+                       "the schema %s does not compile on this node: register it again", text);
         return;
     case VIEW_UNKNOWN:
         (void)snprintf(out->detail, sizeof out->detail,
-                       "no schema %s is known in this cluster: let the serializer use this "
-                       "cluster's registry (schema.registry.url)",
+                       "no schema %s is known in this cluster: configure the serializer to use "
+                       "this cluster's registry (schema.registry.url)",
                        text);
     }
 }

@@ -162,7 +162,7 @@ static struct schema *compile(const struct view *v, const struct leaf_schema *s,
     arena_init(&a, 0);
     if (!view_references(v, s->v.context, s->v.reference, s->v.references_n, &a, &refs, &refs_n,
                          &missing))
-        err_set(err, ERR_INVALID, "a schema that it refers to is not there");
+        err_set(err, ERR_INVALID, "a schema that it refers to does not exist");
     else if (schema_compile(s->v.format, text_of(s, &a), refs, refs_n, &options, &made, NULL, err))
         made = NULL;
     arena_free(&a);

@@ -14,8 +14,7 @@ bool topic_not_internal(struct plan *p, struct slice name)
 {
     if (!view_name_internal(name))
         return true;
-    outcome_set(p->out, ERR_DENIED, "topic.internal", "%.*s belongs to the cluster itself",
-                SLICE_FMT(name));
+    outcome_set(p->out, ERR_DENIED, "topic.internal", "%.*s is an internal topic", SLICE_FMT(name));
     return false;
 }
 
@@ -34,7 +33,7 @@ static bool name_reserved(struct slice name)
 bool catalogue_name_ok(struct slice name, char why[128])
 {
     if (name.n == 0 || name.n > 249) {
-        snprintf(why, 128, "a topic name has 1 to 249 characters, this one %zu", name.n);
+        snprintf(why, 128, "a topic name must have 1 to 249 characters, not %zu", name.n);
         return false;
     }
     if (slice_eq_str(name, ".") || slice_eq_str(name, "..")) {
@@ -46,13 +45,14 @@ bool catalogue_name_ok(struct slice name, char why[128])
         bool ok = (ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') ||
                   (ch >= '0' && ch <= '9') || ch == '.' || ch == '_' || ch == '-';
         if (!ok) {
-            snprintf(why, 128, "a topic name has only A-Z a-z 0-9 . _ - (byte %zu is 0x%02x)",
-                     i + 1, ch);
+            snprintf(why, 128,
+                     "a topic name may contain only A-Z a-z 0-9 . _ - (byte %zu is 0x%02x)", i + 1,
+                     ch);
             return false;
         }
     }
     if (name_reserved(name)) {
-        snprintf(why, 128, "the cluster itself makes %s when a consumer group needs it",
+        snprintf(why, 128, "the cluster creates %s itself when a consumer group needs it",
                  VIEW_GROUPS_TOPIC);
         return false;
     }
@@ -101,7 +101,7 @@ const char *grave_says(struct plan *p, struct slice name)
     time_text(t->kept_until_ms, until);
     return arena_printf(&p->arena,
                         "the topic %.*s was deleted and is kept until %s: writ topic undelete %.*s "
-                        "brings it back, writ delete topic %.*s --now frees its name",
+                        "restores it, writ delete topic %.*s --now frees its name",
                         SLICE_FMT(had), until, SLICE_FMT(had), SLICE_FMT(had));
 }
 
@@ -166,7 +166,7 @@ bool topic_replicas_ok(struct plan *p, int32_t replicas, char why[160])
     if (replicas > nodes || replicas > CATALOGUE_REPLICAS_MAX)
         snprintf(why, 160, "%d replicas need as many nodes; this cluster has %d", replicas, nodes);
     else if (serving == 0)
-        snprintf(why, 160, "none of the %d nodes serves now", nodes);
+        snprintf(why, 160, "none of the %d nodes is available", nodes);
     else
         return true;
     return false;
@@ -197,7 +197,7 @@ static bool placed_ok(struct plan *p, const struct request_partition *asked, cha
         serving += x->serves;
     }
     if (serving == 0)
-        snprintf(why, 160, "partition %d: none of its nodes serves now", asked->partition);
+        snprintf(why, 160, "partition %d: none of its nodes is available", asked->partition);
     return serving > 0;
 }
 
@@ -211,15 +211,15 @@ bool topic_placed_ok(struct plan *p, int32_t from, int32_t to, int32_t replicas,
     for (int32_t i = 0; i < to - from; i++) {
         const struct request_partition *asked = &r->partition[i];
         if (asked->partition != from + i) {
-            snprintf(why, 160, "the new partitions are %d to %d, each assigned once", from, to - 1);
+            snprintf(why, 160, "the new partitions must be %d to %d, each assigned once", from,
+                     to - 1);
             return false;
         }
         if (asked->replicas_n != replicas) {
-            snprintf(
-                why, 160,
-                "partition %d: %d replicas, but all partitions of a topic have the same number, "
-                "here %d",
-                asked->partition, asked->replicas_n, replicas);
+            snprintf(why, 160,
+                     "partition %d: %d replicas, but all partitions of a topic must have the same "
+                     "number, here %d",
+                     asked->partition, asked->replicas_n, replicas);
             return false;
         }
         if (!placed_ok(p, asked, why))

@@ -254,7 +254,7 @@ static void dispatch(struct http_conn *c)
     size_t path_n;
     struct slice query;
     if (!http_path_clean(c->parser.target, c->path, sizeof c->path, &path_n, &query)) {
-        answer_error(c, 400, "the path is not acceptable");
+        answer_error(c, 400, "the path is not valid");
         return;
     }
     c->state = HTTP_CONN_HANDLING;
@@ -300,7 +300,7 @@ static void on_head(struct http_conn *c)
     c->close_after = !c->parser.keep_alive;
     c->head_method = slice_eq_str(c->parser.method, "HEAD");
     if (c->parser.has_length && c->parser.length > l->max_body_bytes) {
-        answer_error(c, 413, "the body is larger than this server takes");
+        answer_error(c, 413, "the body exceeds this server's size limit");
         return;
     }
     if (c->parser.has_length && !may_send(c, c->parser.length)) {
@@ -323,7 +323,7 @@ static void add_body(struct http_conn *c)
     const struct http_limits *l = &c->server->limits;
     size_t n = c->body.n + c->parser.body.n;
     if (n > l->max_body_bytes) {
-        answer_error(c, 413, "the body is larger than this server takes");
+        answer_error(c, 413, "the body exceeds this server's size limit");
         return;
     }
     if (!may_send(c, n)) {
@@ -518,7 +518,7 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
     if (c->state == HTTP_CONN_HANDLING || now_ms < c->deadline_ms)
         return;
     if (c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY)
-        answer_error(c, 408, "the request came too slowly");
+        answer_error(c, 408, "the request arrived too slowly");
     else
         http_conn_close(c);
 }

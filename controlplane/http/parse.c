@@ -126,7 +126,7 @@ static enum http_parse_event parse_head(struct http_parser *p)
     }
     int status = http_parse_check_head(p);
     if (status)
-        return fail(p, status, "the request's target, Host or framing is not acceptable");
+        return fail(p, status, "the request's target, Host or framing is not valid");
     p->left = p->length;
     p->state = p->chunked ? CHUNK_SIZE : p->left ? BODY : DONE;
     return HTTP_PARSE_HEAD;

@@ -113,7 +113,7 @@ void link_call(struct link *l, int32_t to, enum link_lane lane, enum link_method
     else if (!p)
         fail(l, c, ERR_UNAVAILABLE, "that node is not a peer of this one");
     else if (!open && l->waiting_bytes && l->waiting_bytes + body.n > LINK_WAITING_BYTES)
-        fail(l, c, ERR_UNAVAILABLE, "too many calls wait for a connection");
+        fail(l, c, ERR_UNAVAILABLE, "too many calls are waiting for a connection");
     else if (!insert_call(l, c))
         fail(l, c, ERR_UNAVAILABLE, "too many calls are under way");
     else if (!open) {
@@ -121,7 +121,7 @@ void link_call(struct link *l, int32_t to, enum link_lane lane, enum link_method
         l->waiting_bytes += body.n;
         link_wake_at(l, due_ms(c));
     } else if (!send_call(on, c, body))
-        fail_live(l, c, ERR_UNAVAILABLE, "too much waits to be sent to that node");
+        fail_live(l, c, ERR_UNAVAILABLE, "too much data is queued for that node");
     else
         link_wake_at(l, c->deadline_ms);
 }
@@ -135,7 +135,7 @@ void link_call_conn_open(struct conn *on)
             continue;
         struct bytes body = c->body;
         if (!send_call(on, c, bytes_slice(&body))) {
-            fail_live(l, c, ERR_UNAVAILABLE, "too much waits to be sent to that node");
+            fail_live(l, c, ERR_UNAVAILABLE, "too much data is queued for that node");
             continue;
         }
         l->waiting_bytes -= body.n;
@@ -149,7 +149,7 @@ void link_call_conn_lost(struct conn *on)
     for (struct call *c = l->calls, *next; c; c = next) {
         next = c->next;
         if (c->conn == on->id)
-            fail_live(l, c, ERR_UNAVAILABLE, "the connection was lost before the answer came");
+            fail_live(l, c, ERR_UNAVAILABLE, "the connection was lost before the response arrived");
     }
 }
 
@@ -188,7 +188,7 @@ void link_call_tick(struct link *l)
         if (c->conn == 0)
             snprintf(why, sizeof why, "node %d is not connected", c->node);
         else
-            snprintf(why, sizeof why, "node %d did not answer within %lld ms", c->node,
+            snprintf(why, sizeof why, "node %d did not respond within %lld ms", c->node,
                      (long long)c->timeout_ms);
         fail_live(l, c, ERR_UNAVAILABLE, why);
     }
@@ -225,7 +225,7 @@ static void put_answer(struct link *l, uint64_t conn, uint64_t call, enum err_co
         return;
     if (body.n > link_conn_body_max(c)) {
         code = ERR_LIMIT;
-        body = SLICE_LIT("the answer is too large for one message");
+        body = SLICE_LIT("the response is too large for one message");
     }
     struct frame f = {
         .type = FRAME_ANSWER, .code = (uint8_t)(-(int)code), .id = call, .body = body};
@@ -241,7 +241,7 @@ void link_call_received(struct conn *c, const struct frame *f)
 {
     struct link *l = c->l;
     if (!l->hooks.call || l->answers_n == LINK_ANSWERS_MAX || l->closing) {
-        put_answer(l, c->id, f->id, ERR_UNAVAILABLE, SLICE_LIT("the node cannot take calls now"));
+        put_answer(l, c->id, f->id, ERR_UNAVAILABLE, SLICE_LIT("the node cannot accept calls now"));
         return;
     }
     struct link_answer *a = MEM_NEW(struct link_answer);

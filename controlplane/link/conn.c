@@ -315,7 +315,7 @@ static void tick_dialled(struct conn *c)
         c->ping_out = true;
         c->ticks = 0;
     } else if (c->ticks >= LINK_PONG_TICKS) {
-        link_conn_close(c, "no sign of life", false);
+        link_conn_close(c, "no heartbeat received", false);
     }
 }
 
@@ -339,9 +339,9 @@ void link_conn_tick(struct conn *c)
     if (c->state == CONN_OPEN && c->dialled)
         tick_dialled(c);
     else if (c->state == CONN_OPEN && c->ticks >= LINK_IDLE_TICKS)
-        link_conn_close(c, "no sign of life", false);
+        link_conn_close(c, "no heartbeat received", false);
     else if (c->state != CONN_OPEN && c->ticks >= LINK_HANDSHAKE_TICKS)
-        link_conn_close(c, "it did not say who it is in time", false);
+        link_conn_close(c, "it did not identify itself in time", false);
 }
 
 void link_conn_free_closed(struct link *l)

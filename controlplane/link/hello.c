@@ -107,20 +107,21 @@ static void take_place(struct conn *c, struct peer *p)
     for (int i = 0; i < LINK_LANES; i++) {
         struct conn *in = p->lane[i].in;
         if (in && (i == (int)c->lane || in->hello.life != c->hello.life))
-            link_conn_close(in, "a newer connection took its place", false);
+            link_conn_close(in, "a newer connection replaced it", false);
     }
     p->lane[c->lane].in = c;
 }
 
 static size_t take_hello(struct conn *c, struct slice in)
 {
-    static const char *const why[] = {NULL,
-                                      "no peer of ours has such a key",
-                                      "it wants another node or data folder",
-                                      "it has another data folder than the one known here",
-                                      "another process with a copy of its data folder runs",
-                                      "another data folder has its number now",
-                                      "it was removed from the cluster"};
+    static const char *const why[] = {
+        NULL,
+        "no known peer has this key",
+        "it expects a different node or data directory",
+        "its data directory differs from the one known here",
+        "another process is running with a copy of its data directory",
+        "its node id now belongs to another data directory",
+        "it was removed from the cluster"};
     if (in.n < FRAME_HELLO_BYTES)
         return 0;
     struct frame_hello *h = &c->hello;
@@ -186,14 +187,14 @@ static void refused(struct conn *c, enum frame_code code)
 
 static size_t take_welcome(struct conn *c, struct slice in)
 {
-    static const char *const why[] = {NULL,
-                                      "it does not know this node, or not with this key",
-                                      "it is another node or data folder",
-                                      "it knows this node with another data folder",
-                                      "another process with this node's data folder, or a copy of "
-                                      "it, is connected there",
-                                      "another data folder has this node's number now",
-                                      "this node was removed from the cluster"};
+    static const char *const why[] = {
+        NULL,
+        "it does not know this node, or not with this key",
+        "it is a different node or data directory",
+        "it knows this node with a different data directory",
+        "another process with this node's data directory, or a copy of it, is connected there",
+        "this node's id now belongs to another data directory",
+        "this node was removed from the cluster"};
     struct frame_welcome w;
     if (in.n < FRAME_WELCOME_BYTES)
         return 0;
@@ -202,9 +203,9 @@ static size_t take_welcome(struct conn *c, struct slice in)
     else if (w.code == FRAME_UNKNOWN)
         link_conn_close(c, why[w.code], true);
     else if (!frame_welcome_proven(in.p, c->peer->key, &c->hello, c->challenge))
-        link_conn_close(c, "it did not prove to have its key", true);
+        link_conn_close(c, "it did not prove possession of its key", true);
     else if (!link_peer_accepts(c->peer, w.incarnation))
-        link_conn_close(c, "it has another data folder than the one known here", true);
+        link_conn_close(c, "its data directory differs from the one known here", true);
     else if (w.code != FRAME_WELCOME) {
         refused(c, (enum frame_code)w.code);
         link_conn_close(c, why[w.code], true);

@@ -9,7 +9,7 @@
 
 static int failed(struct err *err, const char *what)
 {
-    return err_set(err, ERR_IO, "making %s failed inside OpenSSL or libsodium", what);
+    return err_set(err, ERR_IO, "creating %s failed inside OpenSSL or libsodium", what);
 }
 
 static void node_name(int32_t node_id, char out[X509_NAME_CAP])
@@ -85,7 +85,7 @@ static int check_voters(const struct link_voter *voters, size_t n, struct err *e
                        LINK_VOTERS_MAX, n);
     for (size_t i = 0; i < n; i++) {
         if (voters[i].node_id < 0)
-            return err_set(err, ERR_INVALID, "a node id is a number from 0, not %d",
+            return err_set(err, ERR_INVALID, "a node id must be 0 or greater, not %d",
                            voters[i].node_id);
         if (!memchr(voters[i].address, 0, sizeof voters[i].address) || !voters[i].address[0])
             return err_set(err, ERR_INVALID, "node %d has no address", voters[i].node_id);
@@ -165,7 +165,7 @@ int link_identity_sign(const char *ca_cert_pem, const char *ca_key_pem, const ch
                        struct err *err)
 {
     if (node_id < 0)
-        return err_set(err, ERR_INVALID, "a node id is a number from 0, not %d", node_id);
+        return err_set(err, ERR_INVALID, "a node id must be 0 or greater, not %d", node_id);
     EVP_PKEY *key = x509_request_key(csr_pem, err);
     if (!key)
         return ERR_INVALID;
@@ -175,7 +175,7 @@ int link_identity_sign(const char *ca_cert_pem, const char *ca_key_pem, const ch
     char name[X509_NAME_CAP], text[LINK_PEM_MAX];
     node_name(node_id, name);
     if (!ca || !ca_key || X509_check_private_key(ca, ca_key) != 1)
-        e = err_set(err, ERR_INVALID, "the authority's certificate and key do not belong together");
+        e = err_set(err, ERR_INVALID, "the authority's certificate and key do not match");
     else if (!(cert = x509_cert_make(key, name, cluster_id, ca, ca_key)) ||
              !x509_cert_write(cert, text))
         e = failed(err, "a certificate");
@@ -213,16 +213,16 @@ static const char *identity_fault(const struct link_identity *id, X509 *cert, EV
     if (!key)
         return "the node's key is not a PEM private key";
     if (X509_check_private_key(cert, key) != 1)
-        return "the node's certificate is of another key";
+        return "the node's certificate does not match its key";
     if (signer_of(id->ca_cert_pem, cert, &why) < 0)
         return why;
     if (!x509_subject(cert, NID_commonName, text) || name_node(text) != id->node_id)
-        return "the node's certificate is of another node";
+        return "the node's certificate belongs to another node";
     if (!x509_subject(cert, NID_organizationName, text) || strcmp(text, id->cluster_id) != 0)
-        return "the node's certificate is of another cluster";
+        return "the node's certificate belongs to another cluster";
     if (crypto_scalarmult_base(public, id->link_secret) != 0 ||
         memcmp(public, id->link_public, sizeof public) != 0)
-        return "the link key's halves do not belong together";
+        return "the public and private link keys do not match";
     return NULL;
 }
 

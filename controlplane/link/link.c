@@ -205,7 +205,8 @@ static int check_plain(const struct addresses *at, const char *address, struct e
     for (size_t i = 0; i < at->n; i++)
         if (!address_is_loopback(&at->v[i]))
             return err_set(err, ERR_INVALID,
-                           "link: without TLS only a loopback address, not \"%s\"", address);
+                           "link: without TLS the address must be a loopback address, not \"%s\"",
+                           address);
     return 0;
 }
 

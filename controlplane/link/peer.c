@@ -98,7 +98,7 @@ static void wait_for_name(struct lane *lane)
 {
     const struct peer *p = lane->peer;
     if (lane->nameless)
-        complain(lane, *p->search_why ? p->search_why : "its name has no answer yet");
+        complain(lane, *p->search_why ? p->search_why : "its host name has not been resolved yet");
     lane->nameless = true;
     redial_after(lane, LINK_SEARCH_MS);
 }
@@ -363,7 +363,7 @@ int link_set_peer(struct link *l, const struct link_peer *wanted, struct err *er
     memcpy(p->public, wanted->key, sizeof p->public);
     memcpy(p->key, key, sizeof p->key);
     where_begin(p);
-    close_conns(p, "its address, key or data folder changed");
+    close_conns(p, "its address, key or data directory changed");
     for (int i = 0; i < LINK_LANES; i++)
         dial_anew(&p->lane[i]);
     return 0;

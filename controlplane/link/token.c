@@ -39,7 +39,7 @@ int link_token_read(const char *text, struct link_token *out, struct err *err)
     if (!exact(id, raw, sizeof raw) || !exact(secret, t.secret, sizeof t.secret) ||
         !exact(digest, t.ca_digest, sizeof t.ca_digest))
         return err_set(err, ERR_INVALID,
-                       "the join token is damaged or not complete: copy it again as a whole");
+                       "the join token is damaged or incomplete: copy the whole token again");
     snprintf(t.id, sizeof t.id, "%.*s", SLICE_FMT(id));
     *out = t;
     return 0;

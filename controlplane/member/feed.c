@@ -182,7 +182,7 @@ void feed_asked(struct member *m, const struct member_event *ev)
         put_entries(m, be64_get(q.p + 1), &e->body);
     } else if (q.n != 17 || q.p[0] != FEED_IMAGE) {
         e->code = ERR_INVALID;
-        bytes_add_str(&e->body, "not a question for the feed");
+        bytes_add_str(&e->body, "not a valid feed request");
     } else if (member_is_applying(m)) {
         e->code = ERR_UNAVAILABLE;
         bytes_add_str(&e->body, "a change is being applied");

@@ -42,7 +42,7 @@ void forward_send(struct member *m)
     for (struct ask *a; (a = ask_list_take(&all));) {
         if (!a->call && now_ms >= a->until_ms) {
             ask_refuse(m, a, "controller.unavailable",
-                       "there is no controller: a majority of the voters must run");
+                       "there is no controller: a majority of the voters must be running");
             continue;
         }
         ask_list_put(&m->away, a);
@@ -68,7 +68,8 @@ static void make_repeatable(struct member *m, struct request *r)
 void forward_put(struct member *m, struct ask *a)
 {
     if (a->request->documents_n || a->request->subject) { /* these go as the HTTP call */
-        ask_refuse(m, a, "controller.elsewhere", "this node is not the controller: ask there");
+        ask_refuse(m, a, "controller.elsewhere",
+                   "this node is not the controller: send the request to the controller");
         return;
     }
     make_repeatable(m, a->request);
@@ -77,7 +78,8 @@ void forward_put(struct member *m, struct ask *a)
     if (!a->until_ms)
         a->until_ms = m->now.boot_ms + FORWARD_MS;
     if (!ask_list_put(&m->away, a))
-        ask_refuse(m, a, "controller.busy", "too many requests wait for the controller: try again");
+        ask_refuse(m, a, "controller.busy",
+                   "too many requests are waiting for the controller: try again");
     else
         forward_send(m);
 }
@@ -91,7 +93,7 @@ static void again_or_refuse(struct member *m, struct ask *a, enum err_code code,
     } else if (code == ERR_UNAVAILABLE) {
         ask_refuse_unknown(m, a);
     } else {
-        ask_refuse(m, a, "controller.unavailable", "the controller did not answer: try again");
+        ask_refuse(m, a, "controller.unavailable", "the controller did not respond: try again");
     }
 }
 

@@ -75,7 +75,7 @@ static void keep_epoch(struct member *m, uint64_t epoch)
     if (own && own->served_epoch != epoch && view_node_served_after(own, g->last_epoch))
         log_event(LOG_WARN, "main", "this data folder is older than what the node did last",
                   LOG_I("epoch", g->last_epoch), LOG_I("served", own->served_epoch),
-                  LOG_T("so", "it is in no in-sync set until it has caught up"));
+                  LOG_T("so", "it stays out of the in-sync replicas until it has caught up"));
     do_put(m, MEMBER_DO_KEEP_EPOCH)->index = epoch;
     g->last_epoch = epoch;
 }
@@ -103,8 +103,8 @@ void register_answered(struct member *m, const struct result *r)
         register_view(m);
     } else if (is_other_folder(r)) {
         who_end(m, r->message,
-                "to start this node with an empty folder, make a join token for its number "
-                "(writ node replace) and use --join");
+                "to start this node with an empty directory, create a join token for its id (writ "
+                "node replace) and use --join");
     } else if (r->code != ERR_UNAVAILABLE && strcmp(r->reason, "node.behind") != 0) {
         log_event(LOG_ERROR, "main", "the node cannot be registered", LOG_T("why", r->message),
                   LOG_T("reason", r->reason));

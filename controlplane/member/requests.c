@@ -37,12 +37,12 @@ static void move_one(struct member *m, struct ask *a)
         ask_list_put(&m->away, a); /* its answer comes back */
     else if (a->result.version && !a->call)
         ask_refuse(m, a, "outcome.unknown",
-                   "the change is made, but leadership moved before every node enforced it: ask "
-                   "again with the same Idempotency-Key");
+                   "the change was applied, but leadership moved before every node enforced it: "
+                   "retry with the same Idempotency-Key");
     else if (a->owner == ASK_REMOTE)
-        ask_refuse(m, a, "controller.moved", "there is no controller here any more: try again");
+        ask_refuse(m, a, "controller.moved", "this node is no longer the controller: try again");
     else if (a->owner == ASK_BOOTSTRAP)
-        ask_refuse(m, a, "controller.moved", "another node makes the cluster");
+        ask_refuse(m, a, "controller.moved", "another node is creating the cluster");
     else if (a->result.version)
         ask_give(m, a);
     else
@@ -68,12 +68,11 @@ static void name_older(struct member *m, struct result *r)
         return;
     r->code = ERR_CONFLICT;
     snprintf(r->reason, sizeof r->reason, "nodes.older");
-    snprintf(
-        r->message, sizeof r->message,
-        "so large a change needs every node at this release or a later one; not known of node "
-        "%s. Upgrade or start it, or take it out (writ node remove), then apply this again; or "
-        "apply it in parts",
-        list);
+    snprintf(r->message, sizeof r->message,
+             "a change this large needs every node at this release or a later one; this is not "
+             "confirmed for node %s. Upgrade, start or remove it (writ node remove), then apply "
+             "this again; or apply it in parts",
+             list);
 }
 
 /* The request has its result, or is decided again, over what is applied now. */
@@ -146,7 +145,7 @@ void requests_proposed(struct member *m, const struct member_event *ev)
     else if (ev->outcome == MEMBER_UNKNOWN && !ask_is_repeatable(a->request))
         ask_refuse_unknown(m, a);
     else if (a->owner == ASK_REMOTE)
-        ask_refuse(m, a, "controller.moved", "there is no controller here any more: try again");
+        ask_refuse(m, a, "controller.moved", "this node is no longer the controller: try again");
     else
         begin_anew(m, a);
 }
@@ -205,7 +204,7 @@ static void decide(struct member *m, const struct report *report)
     if (a->request->kind == REQUEST_NODE_REGISTER && m->controller &&
         !controller_admits(m->controller, a->request)) {
         ask_refuse(m, take_first(m), "controller.new",
-                   "the controller looks who is there: try again");
+                   "the controller is checking which nodes are up: try again");
         return;
     }
     set_facts(m, report);
@@ -314,7 +313,8 @@ void requests_begin(struct member *m, struct ask *a)
     else if (m->raft_state == MEMBER_FOLLOWER)
         forward_put(m, a);
     else if (!ask_list_put(&m->queue, a))
-        ask_refuse(m, a, "controller.busy", "too many requests wait for the controller: try again");
+        ask_refuse(m, a, "controller.busy",
+                   "too many requests are waiting for the controller: try again");
 }
 
 void requests_own(struct member *m, struct request *r, enum ask_owner owner, uint64_t number)
@@ -349,7 +349,7 @@ void requests_received(struct member *m, const struct member_event *ev)
         answer_call(m, ev->to, err.code, err.msg);
     } else if (!may_ask(request, ev->node)) {
         request_free(request);
-        answer_call(m, ev->to, ERR_DENIED, "a node asks for itself only");
+        answer_call(m, ev->to, ERR_DENIED, "a node may make this request only for itself");
     } else {
         struct ask *a = ask_new(request, ASK_REMOTE);
         a->to = ev->to;
@@ -407,7 +407,7 @@ void requests_drop(struct member *m)
         ask_refuse_stopping(m, a);
     for (struct ask *a; (a = ask_list_take(&m->unenforced));)
         ask_refuse(m, a, "outcome.unknown",
-                   "the change is made, but the node stops before it is enforced");
+                   "the change was applied, but the node is stopping before it is enforced");
     for (struct ask *a; (a = ask_list_take(&m->away));)
         ask_refuse_stopping(m, a);
 }

@@ -94,7 +94,7 @@ void ask_refuse(struct member *m, struct ask *a, const char *reason, const char 
 void ask_refuse_unknown(struct member *m, struct ask *a)
 {
     ask_refuse(m, a, "outcome.unknown",
-               "leadership was lost: the change may or may not be made; ask again with the same "
+               "leadership was lost: the change may or may not be applied; retry with the same "
                "Idempotency-Key");
 }
 

@@ -78,7 +78,7 @@ bool slow_proposed(struct member *m, const struct member_event *ev)
         ask_refuse(m, slow_take(m, NULL), "controller.unavailable", ev->why);
     else
         ask_refuse(m, slow_take(m, NULL), "controller.moved",
-                   "there is no controller here any more: nothing is changed, try again");
+                   "this node is no longer the controller: nothing was changed, try again");
     return true;
 }
 

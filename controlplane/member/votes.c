@@ -174,14 +174,14 @@ static void handed_over(struct member *m, const struct member_event *ev)
 {
     if (ev->outcome == MEMBER_REFUSED && ev->code == ERR_NOT_FOUND)
         finish(m, ERR_CONFLICT,
-               "it is the controller, and no other voter answers that could take over: start one, "
-               "or make another node a voter (writ node promote)");
+               "it is the controller, and no other voter is reachable to take over: start one, or "
+               "make another node a voter (writ node promote)");
     else if (ev->outcome == MEMBER_REFUSED)
         finish(m, ev->code, ev->why);
     else
         finish(m, ERR_UNAVAILABLE,
                ev->outcome == MEMBER_APPLIED || !*ev->why
-                   ? "it is the controller itself, and another node takes that over now"
+                   ? "it is the controller, and another node is now taking over"
                    : ev->why);
 }
 
@@ -196,7 +196,8 @@ void votes_changed(struct member *m, const struct member_event *ev)
     else if (ev->outcome == MEMBER_REFUSED)
         finish(m, ev->code, ev->why);
     else
-        finish(m, ERR_UNAVAILABLE, *ev->why ? ev->why : "leadership moved meanwhile: ask again");
+        finish(m, ERR_UNAVAILABLE,
+               *ev->why ? ev->why : "leadership moved in the meantime: try again");
 }
 
 static void promote(struct member *m, const struct view_node *n)
@@ -205,7 +206,7 @@ static void promote(struct member *m, const struct view_node *n)
     if (s && s->votes)
         ask_role(m, "voter");
     else if (!n->raft_id || n->fenced)
-        finish(m, ERR_CONFLICT, "the node must run and be caught up before it can vote");
+        finish(m, ERR_CONFLICT, "the node must be running and caught up before it can vote");
     else if (n->draining)
         finish(m, ERR_CONFLICT, "the node is being drained: writ node undrain first");
     else
@@ -244,9 +245,10 @@ static const struct view_node *begin_asked(struct member *m, enum change_kind wh
     if (m->stopping)
         tell(m, ev->to, ERR_UNAVAILABLE, "the node is stopping: try again");
     else if (!m->controller)
-        tell(m, ev->to, ERR_UNAVAILABLE, "this node is not the controller: ask there");
+        tell(m, ev->to, ERR_UNAVAILABLE,
+             "this node is not the controller: send the request to the controller");
     else if (m->votes->change.number)
-        tell(m, ev->to, ERR_UNAVAILABLE, "another change of membership is under way: ask again");
+        tell(m, ev->to, ERR_UNAVAILABLE, "another change of membership is under way: try again");
     else if (!n)
         tell(m, ev->to, ERR_NOT_FOUND, why);
     if (m->stopping || !m->controller || m->votes->change.number || !n)
@@ -372,7 +374,7 @@ void votes_tick(struct member *m)
 {
     struct votes *v = m->votes;
     if (!m->controller && v->change.number)
-        finish(m, ERR_UNAVAILABLE, "leadership moved meanwhile: ask again");
+        finish(m, ERR_UNAVAILABLE, "leadership moved in the meantime: try again");
     if (!m->controller)
         v->stuck = 0;
     if (m->controller && !v->change.number && m->now.boot_ms >= v->look_ms)
@@ -382,5 +384,5 @@ void votes_tick(struct member *m)
 void votes_drop(struct member *m)
 {
     if (m->votes->change.number)
-        finish(m, ERR_UNAVAILABLE, "the node is stopping: ask again");
+        finish(m, ERR_UNAVAILABLE, "the node is stopping: try again");
 }

@@ -110,9 +110,9 @@ void who_end_former(struct member *m, bool removed)
 {
     if (removed)
         who_end(m, "this node was removed from the cluster",
-                "its data folder can be deleted; to use the machine again, start it with a new "
-                "folder and a join token");
+                "its data directory can be deleted; to use the machine again, start it with a new "
+                "directory and a join token");
     else
-        who_end(m, "another data folder has this node's number now",
-                "empty this folder and let it join with a token of its own");
+        who_end(m, "this node's id now belongs to another data directory",
+                "empty this directory and let the node join with a token of its own");
 }

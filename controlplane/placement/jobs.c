@@ -70,19 +70,19 @@ static void tell_waiting(const struct controller *c, struct controller_job *j, u
     j->stuck = w.nowhere.n + w.leaderless.n + w.away.n == left;
     if (w.nowhere.n)
         say(j,
-            "; %u have nowhere to go (%s%s): every other node that serves and is not drained holds "
-            "the partition already or has a full disk: start a node that is down, add one, make "
-            "room, lower the topic's replicas, or end this with: writ node undrain %d",
+            "; %u have nowhere to go (%s%s): every other node that is up and not drained already "
+            "holds the partition or has a full disk: start a node that is down, add one, free disk "
+            "space, lower the topic's replicas, or cancel with: writ node undrain %d",
             w.nowhere.n, w.nowhere.first, w.nowhere.n > 1 ? ", ..." : "", j->node);
     if (w.leaderless.n)
         say(j,
-            "; %u cannot be copied, for the partition has no leader (%s%s): start the nodes that "
-            "hold it",
+            "; %u cannot be copied because the partition has no leader (%s%s): start the nodes "
+            "that hold it",
             w.leaderless.n, w.leaderless.first, w.leaderless.n > 1 ? ", ..." : "");
     if (w.away.n)
         say(j,
-            "; %u wait for node %d, which is down (%s%s): start it, or add a node and "
-            "take this one out with: writ node remove %d",
+            "; %u wait for node %d, which is down (%s%s): start it, or add a node and remove this "
+            "one with: writ node remove %d",
             w.away.n, w.away.node, w.away.first, w.away.n > 1 ? ", ..." : "", w.away.node);
 }
 

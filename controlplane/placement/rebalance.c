@@ -411,7 +411,7 @@ size_t rebalance_job(const struct controller *c, struct controller_job *out)
         snprintf(when, sizeof when, "replicas will be moved in %lld s",
                  (long long)(wait_ms + 999) / 1000);
     snprintf(out->message, sizeof out->message,
-             "%s: node %d will hold %d when those under way have ended, the mean is %d", when,
+             "%s: node %d will hold %d when the current moves finish; the mean is %d", when,
              c->view->node[least].id, s.l.replicas[least], mean);
     return 1;
 }

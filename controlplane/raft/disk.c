@@ -255,7 +255,7 @@ static int disk_set_meta(struct raft_disk *d, uint64_t term, uint64_t vote)
     wait_settled(d, meta_pending);
     status = d->meta_due ? RAFT_IOERR : d->meta_status;
     if (d->meta_due)
-        snprintf(d->io.errmsg, sizeof d->io.errmsg, "the write has not come back for %u ms",
+        snprintf(d->io.errmsg, sizeof d->io.errmsg, "the write has not completed after %u ms",
                  d->config.stall_limit_ms);
     else if (status != 0)
         memcpy(d->io.errmsg, d->why, sizeof d->io.errmsg);

@@ -172,13 +172,13 @@ int raft_files_open(struct raft_files **out, const char *folder, struct err *e)
         if (rc != 0)
             return err_set(e, ERR_IO, "cannot sync the parent of %s: %s", folder, strerror(-rc));
     } else if (errno != EEXIST) {
-        return err_set(e, ERR_IO, "cannot make the folder %s: %s", folder, strerror(errno));
+        return err_set(e, ERR_IO, "cannot create the directory %s: %s", folder, strerror(errno));
     }
 
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (fd < 0)
-        return err_set(e, ERR_IO, "cannot open the folder %s: %s", folder, strerror(errno));
+        return err_set(e, ERR_IO, "cannot open the directory %s: %s", folder, strerror(errno));
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         int code = errno == EWOULDBLOCK ? ERR_CONFLICT : ERR_IO;
 

@@ -214,7 +214,7 @@ static int snapshot_servers(const uint8_t *p, const uint8_t *end, uint32_t count
         char address[RAFT_ADDRESS_MAX + 1];
 
         if (end - p < 10 || end - p < 10 + p[9])
-            return err_set(e, ERR_CORRUPT, "the configuration in it is cut off");
+            return err_set(e, ERR_CORRUPT, "the configuration in it is truncated");
         memcpy(address, p + 10, p[9]);
         address[p[9]] = '\0';
         if (raft_configuration_add(conf, be64_get(p), address, p[8]) != 0)
@@ -228,7 +228,7 @@ int raft_snapshot_head_decode(const uint8_t *p, size_t n, struct raft_snapshot_h
                               struct raft_configuration *conf, struct err *e)
 {
     if (n < SNAP_FIXED || be32_get(p) != MAGIC_SNAP)
-        return err_set(e, ERR_CORRUPT, "it does not start as a snapshot does");
+        return err_set(e, ERR_CORRUPT, "it does not have a snapshot header");
     h->head_bytes = be32_get(p + 8);
     if (h->head_bytes < SNAP_FIXED || h->head_bytes > n || h->head_bytes > RAFT_SNAPSHOT_HEAD_MAX ||
         be32_get(p + 4) != crc32c(0, p + 8, h->head_bytes - 8))
@@ -246,7 +246,7 @@ int raft_snapshot_head_decode(const uint8_t *p, size_t n, struct raft_snapshot_h
 
     if (servers > RAFT_SNAPSHOT_SERVERS_MAX || h->index == 0 || h->term == 0 ||
         h->first_index == 0 || h->first_index > h->index + 1 || h->data_bytes > UINT32_MAX)
-        return err_set(e, ERR_CORRUPT, "its header contradicts itself");
+        return err_set(e, ERR_CORRUPT, "its header is inconsistent");
     return snapshot_servers(p + SNAP_FIXED, p + h->head_bytes, servers, conf, e);
 }
 

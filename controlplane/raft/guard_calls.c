@@ -294,7 +294,7 @@ static int guard_truncate(struct raft_io *io, raft_index index)
 
     if (g->dead)
         return 0;
-    return must_succeed(g, g->base->truncate(g->base, index), "the Raft log cannot be cut");
+    return must_succeed(g, g->base->truncate(g->base, index), "the Raft log cannot be truncated");
 }
 
 static void finish_put(struct raft_guard *g, int status)

@@ -30,7 +30,7 @@ static void watch_stall(struct raft_guard *g, raft_time now)
         g->patience_ms - since <= g->stall_limit_ms)
         return;
     g->hits[RAFT_GUARD_STALL]++;
-    snprintf(why, sizeof why, "a write of the Raft log has not come back for %llu ms",
+    snprintf(why, sizeof why, "a write of the Raft log has not completed after %llu ms",
              (unsigned long long)(g->patience_ms - since));
     raft_guard_stop(g, why);
 }
@@ -263,9 +263,9 @@ static bool keep_out(struct raft_guard *g, struct raft_message *m)
         }
         if (contradicts_committed(r, &m->append_entries)) {
             raft_wire_release(m);
-            raft_guard_stop(g, "the voters have forgotten what they had agreed on with this node: "
-                               "their folders are older than this one. To follow them, join anew "
-                               "with an empty folder (writ node replace)");
+            raft_guard_stop(g, "the voters have lost entries that they committed with this node: "
+                               "their data directories are older than this one. To follow them, "
+                               "rejoin with an empty directory (writ node replace)");
             return true;
         }
         if (raft_guard_rule_on(g, RAFT_GUARD_CONFIG)) {

@@ -188,11 +188,13 @@ int raft_node_propose(struct raft_node *n, struct slice entry, raft_node_done do
     if (!raft_node_ready(n) || n->stopping)
         return err_set(e, ERR_UNAVAILABLE, "this node does not lead the control plane");
     if (n->queue_n >= RAFT_NODE_QUEUE_MAX || n->queue_bytes + size > RAFT_NODE_QUEUE_BYTES)
-        return err_set(e, ERR_LIMIT, "%llu changes with %llu bytes wait already: try again later",
+        return err_set(e, ERR_LIMIT,
+                       "%llu changes with %llu bytes are already pending: try again later",
                        (unsigned long long)n->queue_n, (unsigned long long)n->queue_bytes);
     if (raft_disk_no_space(n->disk) && raft_disk_room(n->disk) < size + RAFT_GROUP_HEAD * 4)
-        return err_set(e, ERR_UNAVAILABLE,
-                       "the disk is full: the control plane accepts no change until it has room");
+        return err_set(
+            e, ERR_UNAVAILABLE,
+            "the disk is full: the control plane accepts no changes until space is freed");
 
     struct proposal *p = MEM_NEW(struct proposal);
     uint8_t *frame = raft_malloc(size);
@@ -227,10 +229,11 @@ static void on_restart(void *arg)
     struct raft_node *n = arg;
 
     if (raft_disk_flush(n->disk))
-        end_process(n, "a change of the membership was not agreed on and had to be taken back: "
-                       "the process must start again");
+        end_process(
+            n,
+            "a membership change was not committed and had to be rolled back: restart the process");
     else
-        end_process(n, "the Raft log cannot be cut");
+        end_process(n, "the Raft log cannot be truncated");
 }
 
 static void on_settled(void *arg)

@@ -68,7 +68,8 @@ static void on_transferred(struct raft_transfer *request)
     else if (leader == n->raft.id)
         note_end(n, RAFT_NODE_NOT_APPLIED, "the other node did not take over in time");
     else
-        note_end(n, RAFT_NODE_UNKNOWN, "this node no longer leads and does not know who does");
+        note_end(n, RAFT_NODE_UNKNOWN,
+                 "this node no longer leads and does not know the current leader");
 }
 
 static int begin(struct raft_node *n, enum node_change_kind kind, uint64_t id,
@@ -105,7 +106,7 @@ static int check_add(const struct raft_node *n, uint64_t id, const char *address
         return err_set(e, ERR_INVALID, "a Raft id and an address of at most %d bytes are needed",
                        RAFT_NODE_ADDRESS_MAX);
     if (known != NULL && known->role == RAFT_VOTER)
-        return err_set(e, ERR_CONFLICT, "Raft id %llu is a voter already", (unsigned long long)id);
+        return err_set(e, ERR_CONFLICT, "Raft id %llu is already a voter", (unsigned long long)id);
     for (unsigned i = 0; i < c->n; i++)
         if ((c->servers[i].id == id) != (strcmp(c->servers[i].address, address) == 0))
             return err_set(e, ERR_CONFLICT, "%s is the address of Raft id %llu: remove it first",
@@ -163,7 +164,7 @@ int raft_node_remove(struct raft_node *n, uint64_t id, raft_node_changed done, v
         return err_set(e, ERR_CONFLICT,
                        "this node leads: transfer the leadership first, then remove it there");
     if (member(n, id) == NULL)
-        return err_set(e, ERR_NOT_FOUND, "Raft id %llu is no member", (unsigned long long)id);
+        return err_set(e, ERR_NOT_FOUND, "Raft id %llu is not a member", (unsigned long long)id);
     if (!rest_is_reachable(n, id))
         return err_set(e, ERR_CONFLICT,
                        "without Raft id %llu too few of the voters would be reachable: bring one "
@@ -213,7 +214,7 @@ int raft_node_transfer(struct raft_node *n, uint64_t to_id, raft_node_changed do
         to_id = best_successor(n);
     to = member(n, to_id);
     if (to == NULL || to->role != RAFT_VOTER || to_id == n->raft.id)
-        return err_set(e, ERR_NOT_FOUND, "there is no such other voter, or none that answers");
+        return err_set(e, ERR_NOT_FOUND, "there is no such other voter, or none responds");
     rc = begin(n, CHANGE_TRANSFER, to_id, done, arg, e);
     if (rc != 0)
         return rc;
@@ -240,7 +241,7 @@ void raft_node_change_settled(struct raft_node *n)
         n->raft.leader_state.change != NULL) {
         if (c->kind == CHANGE_ADD && c->promote && n->raft.state != RAFT_LEADER)
             end_change(n, RAFT_NODE_UNKNOWN,
-                       "this node no longer leads: the new node stays a spare, or becomes none");
+                       "this node no longer leads: the new node remains a spare or is not added");
         return;
     }
     if (!raft_guard_may_change(&n->guard))
@@ -258,7 +259,7 @@ void raft_node_change_stop(struct raft_node *n)
 {
     if (n->change.kind != CHANGE_NONE)
         end_change(n, n->change.over ? n->change.outcome : RAFT_NODE_UNKNOWN,
-                   n->change.over ? n->change.text : "this node stops");
+                   n->change.over ? n->change.text : "this node is stopping");
 }
 
 /* ---- members ---- */

@@ -85,7 +85,7 @@ int raft_node_open_store(struct raft_store **out, struct raft_files *files,
 
     *out = NULL;
     if (getrandom(&incarnation, sizeof incarnation, 0) != (ssize_t)sizeof incarnation)
-        return err_set(e, ERR_IO, "the system gives no random numbers");
+        return err_set(e, ERR_IO, "the system's random number generator is unavailable");
     rc = raft_store_open(out, files, c->raft_id, incarnation, NULL, e);
     if (rc == 0 && raft_store_is_fresh(*out))
         rc = bootstrap(*out, c, e);

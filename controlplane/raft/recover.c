@@ -62,9 +62,9 @@ static int list_folder(struct raft_store *s, struct listing *l, struct err *e)
     int rc = s->files->list(s->files, on_name, l);
 
     if (rc != 0)
-        return raft_store_io_error(e, rc, "list the Raft folder");
+        return raft_store_io_error(e, rc, "list the Raft directory");
     if (l->log_n > RAFT_LOG_FILES_MAX)
-        return err_set(e, ERR_LIMIT, "the Raft folder has %u log files", l->log_n);
+        return err_set(e, ERR_LIMIT, "the Raft directory has %u log files", l->log_n);
     if (l->log_n > 0)
         qsort(l->log, l->log_n, sizeof *l->log, by_number);
     if (l->snap_n > 0) {
@@ -105,7 +105,7 @@ static int settle_meta(struct raft_store *s, bool both_whole, struct err *e)
     if (rc != 0 || both_whole)
         return rc;
     rc = s->files->sync_folder(s->files);
-    return rc == 0 ? 0 : raft_store_io_error(e, rc, "sync the Raft folder");
+    return rc == 0 ? 0 : raft_store_io_error(e, rc, "sync the Raft directory");
 }
 
 static int open_meta(struct raft_store *s, const struct listing *l, struct err *e)
@@ -133,8 +133,8 @@ static int open_meta(struct raft_store *s, const struct listing *l, struct err *
     s->meta_newest = second;
     if (s->meta.raft_id != s->raft_id)
         return err_set(e, ERR_CONFLICT,
-                       "this Raft folder belongs to Raft id %" PRIu64 ", not to %" PRIu64
-                       ": the node was given another node's data folder. Start it with its own",
+                       "this Raft directory belongs to Raft id %" PRIu64 ", not to %" PRIu64
+                       ": the node was given another node's data directory. Start it with its own",
                        s->meta.raft_id, s->raft_id);
     if (!started && s->meta.sequence > 1)
         return err_set(
@@ -177,7 +177,7 @@ static int open_snapshot(struct raft_store *s, uint64_t index, struct err *e)
         return rc;
     if (s->snap.incarnation != s->meta.incarnation || s->snap.index != index)
         return err_set(e, ERR_CONFLICT,
-                       "the snapshot %s was written in another folder: files of two nodes are "
+                       "the snapshot %s was written in another directory: files of two nodes are "
                        "mixed" RAFT_WHAT_TO_DO,
                        name);
     s->snap_file_bytes = (uint64_t)size;
@@ -204,7 +204,7 @@ static int open_log_files(struct raft_store *s, const struct listing *l, struct 
         int64_t size = f->size(f, handle);
 
         if (size < 0)
-            return raft_store_io_error(e, (int)size, "look at a Raft log file");
+            return raft_store_io_error(e, (int)size, "stat a Raft log file");
         file->size_bytes = (uint64_t)size;
     }
     return 0;
@@ -293,7 +293,7 @@ static int open_started(struct raft_store *s, const struct listing *l, struct er
     int rc = s->files->sync_folder(s->files);
 
     if (rc != 0)
-        return raft_store_io_error(e, rc, "sync the Raft folder");
+        return raft_store_io_error(e, rc, "sync the Raft directory");
     rc = l->snap != 0 ? open_snapshot(s, l->snap, e) : 0;
     if (rc == 0 && l->log_n == 0)
         rc = err_set(e, ERR_CORRUPT, "the Raft log files are missing" RAFT_WHAT_TO_DO);

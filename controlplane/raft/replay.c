@@ -62,7 +62,7 @@ static int damaged(uint64_t number, uint64_t at, struct err *e)
 {
     return err_set(e, ERR_CORRUPT,
                    "the Raft log is damaged: log-%016" PRIx64 " cannot be read at byte %" PRIu64
-                   ", although what stood there had been synced" RAFT_WHAT_TO_DO,
+                   ", although that data had been synced" RAFT_WHAT_TO_DO,
                    number, at);
 }
 

@@ -21,7 +21,7 @@ static int put_failed(struct raft_store *s, struct err *e, int rc, const char *w
 {
     raft_store_snapshot_abort(s);
     if (rc == -ENOSPC || rc == -EDQUOT)
-        return err_set(e, ERR_LIMIT, "the disk has no room for a snapshot");
+        return err_set(e, ERR_LIMIT, "the disk has no space for a snapshot");
     return raft_store_io_error(e, rc, what);
 }
 
@@ -50,8 +50,8 @@ int raft_store_snapshot_begin(struct raft_store *s, const struct raft_snapshot *
     int handle = f->open(f, RAFT_NAME_SNAP_NEW, true);
 
     if (handle < 0)
-        return handle == -ENOSPC ? err_set(e, ERR_LIMIT, "the disk has no room for a snapshot")
-                                 : raft_store_io_error(e, handle, "make a snapshot file");
+        return handle == -ENOSPC ? err_set(e, ERR_LIMIT, "the disk has no space for a snapshot")
+                                 : raft_store_io_error(e, handle, "create a snapshot file");
     s->put.handle = handle;
     s->put.source = snapshot;
 

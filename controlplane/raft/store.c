@@ -56,7 +56,7 @@ int raft_store_make_meta(struct raft_store *s, int which, struct err *e)
     int handle = f->open(f, which == 0 ? RAFT_NAME_META_A : RAFT_NAME_META_B, true);
 
     if (handle < 0)
-        return raft_store_io_error(e, handle, "make a file for Raft's term and vote");
+        return raft_store_io_error(e, handle, "create a file for Raft's term and vote");
     s->meta_handle[which] = handle;
     return 0;
 }
@@ -150,14 +150,14 @@ int raft_store_prepare(struct raft_store *s, struct err *e)
 
     if (handle < 0)
         return handle == -ENOSPC ? err_set(e, ERR_LIMIT, "the disk is full")
-                                 : raft_store_io_error(e, handle, "make a Raft log file");
+                                 : raft_store_io_error(e, handle, "create a Raft log file");
 
     int rc = f->allocate(f, handle, s->sizes.file_bytes);
 
     if (rc == -ENOSPC) {
         f->close(f, handle);
         f->remove(f, RAFT_NAME_LOG_NEW);
-        return err_set(e, ERR_LIMIT, "the disk has no room for another Raft log file of %u bytes",
+        return err_set(e, ERR_LIMIT, "the disk has no space for another Raft log file of %u bytes",
                        s->sizes.file_bytes);
     }
     if (rc == 0)
@@ -384,7 +384,7 @@ static int bootstrap_log(struct raft_store *s, struct raft_entry *entry, struct 
     int handle = f->open(f, RAFT_NAME_LOG_NEW, true);
 
     if (handle < 0)
-        return raft_store_io_error(e, handle, "make the first Raft log file");
+        return raft_store_io_error(e, handle, "create the first Raft log file");
     raft_store_add_file(s, 1, handle, s->sizes.file_first_bytes);
 
     int rc = f->allocate(f, handle, s->sizes.file_first_bytes);

@@ -265,7 +265,7 @@ int raft_wire_decode(struct slice in, struct raft_message *out, struct err *e)
 
     *out = (struct raft_message){.type = take_u8(&r, UINT8_MAX)};
     if (r.bad || version != RAFT_WIRE_VERSION)
-        return err_set(e, ERR_INVALID, "no Raft message of version %d", RAFT_WIRE_VERSION);
+        return err_set(e, ERR_INVALID, "not a Raft message of version %d", RAFT_WIRE_VERSION);
     take_fields(&r, out);
     /* Those that allocate have looked at their own end before. */
     if (r.bad || r.p != r.end) {
@@ -393,7 +393,7 @@ static int finish(struct raft_wire_assembly *s, struct raft_message *out, struct
     if (r.bad) {
         drop_buffers(s);
         *out = (struct raft_message){0};
-        return err_set(e, ERR_INVALID, "a snapshot came in chunks that make no message");
+        return err_set(e, ERR_INVALID, "the chunks of a snapshot do not form a valid message");
     }
     memmove(s->p, r.p, i->data.len);
     i->data.base = s->p;
@@ -409,7 +409,7 @@ int raft_wire_assemble(struct raft_wire_assembler *a, uint64_t from, struct slic
     struct raft_wire_assembly *s;
 
     if (!chunk_read(chunk, &c))
-        return err_set(e, ERR_INVALID, "no chunk of a Raft snapshot");
+        return err_set(e, ERR_INVALID, "not a chunk of a Raft snapshot");
     raft_wire_assembler_expire(a, now_ms);
     s = slot_of(a, from);
     if (s->id != 0 && s->from == from && c.id < s->id)

@@ -32,10 +32,10 @@ void registry_fail(struct registry_ctx *x, enum registry_error code, const char 
 
 void registry_need_token(struct registry_ctx *x)
 {
-    registry_fail(x, TOKEN_NEEDED,
-                  "This needs the operators' token, as a bearer or as the password of basic "
-                  "authentication with any name; it is in the file \"token\" of a node's data "
-                  "folder");
+    registry_fail(
+        x, TOKEN_NEEDED,
+        "This needs the admin token, as a bearer token or as the basic authentication password "
+        "with any user name; it is in the file \"token\" in a node's data directory");
 }
 
 int registry_error_code(int status, struct slice problem_code)

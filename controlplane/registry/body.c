@@ -8,7 +8,7 @@ bool registry_body(struct registry_ctx *x, struct json_doc *doc)
 {
     struct err err = {0};
     if (json_parse(doc, x->call->body, NULL, &err)) {
-        registry_fail(x, BODY_WRONG, "The body is not acceptable JSON: %s", err.msg);
+        registry_fail(x, BODY_WRONG, "The body is not valid JSON: %s", err.msg);
         return false;
     }
     if (json_type(doc, 0) != JSON_OBJECT) {
@@ -103,8 +103,8 @@ static const char *wrong_rules(const struct json_doc *doc, uint32_t set)
             const char *at =
                 word.n ? memmem(kinds[k].modes, strlen(kinds[k].modes), word.p, word.n) : NULL;
             if (word.p && (!at || at[word.n] != ' ' || (at != kinds[k].modes && at[-1] != ' ')))
-                return "migration rules have the modes UPGRADE, DOWNGRADE and UPDOWN, others "
-                       "WRITE, READ and WRITEREAD";
+                return "migration rules must have one of the modes UPGRADE, DOWNGRADE and UPDOWN, "
+                       "others WRITE, READ and WRITEREAD";
         }
     }
     return NULL;
@@ -146,7 +146,7 @@ static bool read_members(struct registry_ctx *x, const struct json_doc *doc,
 {
     if (!is_or_none(doc, "schema", JSON_STRING) || !is_or_none(doc, "schemaType", JSON_STRING) ||
         !is_or_none(doc, "guid", JSON_STRING)) {
-        registry_fail(x, SCHEMA_WRONG, "schema, schemaType and guid must be texts");
+        registry_fail(x, SCHEMA_WRONG, "schema, schemaType and guid must be strings");
         return false;
     }
     struct slice type = text_of(x, doc, json_get(doc, 0, "schemaType"));
@@ -213,15 +213,15 @@ bool registry_compile(struct registry_ctx *x, struct slice context, const struct
         return false;
     }
     if (!schema_format_built(r->format)) {
-        registry_fail(x, SCHEMA_WRONG, "Schemas of type %s are not built yet",
+        registry_fail(x, SCHEMA_WRONG, "Schemas of type %s are not supported",
                       registry_type_name(r->format));
         return false;
     }
     if (!view_references(x->view, context, r->reference, r->references_n, x->arena, &refs, &refs_n,
                          &missing)) {
         registry_fail(x, SCHEMA_WRONG,
-                      "Invalid schema: the reference to \"%.*s\" cannot be followed: it leads to "
-                      "too many others, or in a circle",
+                      "Invalid schema: the reference to \"%.*s\" cannot be resolved: the "
+                      "references are too many or circular",
                       SLICE_FMT(r->reference[missing].subject));
         return false;
     }

@@ -59,7 +59,7 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
     c->found.unknown = false;
     bool fits = schema_compatible(direction, c->newer, &older, 1, &c->found, NULL);
     if (!fits && !c->found.n)
-        put_reason(c, arena_printf(a, "%s: version %d takes too much work to compare",
+        put_reason(c, arena_printf(a, "%s: comparing version %d exceeds the work limit",
                                    schema_level_name(direction), version));
     for (size_t i = 0; !fits && i < c->found.n && i < c->found.cap; i++) {
         const struct schema_conflict *f = &c->found.item[i];
@@ -69,7 +69,7 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
         put_reason(c, arena_printf(a, "%s, %s: %s (the new schema %s; version %d %s)%s%s",
                                    schema_level_name(direction), f->rule, f->message,
                                    back ? reader : writer, version, back ? writer : reader,
-                                   f->remedy[0] ? "; to repair it, " : "", f->remedy));
+                                   f->remedy[0] ? "; to fix this, " : "", f->remedy));
     }
     return fits;
 }

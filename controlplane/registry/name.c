@@ -72,8 +72,8 @@ bool registry_subject(struct registry_ctx *x, struct registry_name *out)
     if (is_name(out->name) && context_good && !out->anywhere)
         return true;
     registry_fail(x, SUBJECT_WRONG,
-                  "The subject's name is not possible: it has at most %d bytes of UTF-8, without "
-                  "control characters, and the context no colon",
+                  "Invalid subject name: it must have at most %d bytes of UTF-8 without control "
+                  "characters, and the context must not contain a colon",
                   REGISTRY_SUBJECT_MAX_BYTES);
     return false;
 }

@@ -9,14 +9,14 @@ void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, i
     bool is_key = false;
     const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
     struct slice team = t && t->contract ? t->contract->team : SLICE_NULL;
-    registry_fail(
-        x, NOT_PERMITTED,
-        "The topic behind %.*s has a contract, and this schema is none of its versions. It "
-        "is now proposal %d%s%.*s: 'writ proposal show %d' shows it, 'writ proposal accept "
-        "%d' makes it the contract's. Until then use a version that is there "
-        "(auto.register.schemas=false, use.latest.version=true)",
-        SLICE_FMT(registry_name_text(name.context, name.name, x->arena)), id,
-        team.n ? ", for its team " : "", (int)team.n, team.n ? (const char *)team.p : "", id, id);
+    registry_fail(x, NOT_PERMITTED,
+                  "The topic of %.*s has a contract, and this schema is not one of its versions. "
+                  "It is now proposal %d%s%.*s: 'writ proposal show %d' shows it, 'writ proposal "
+                  "accept %d' applies it to the contract. Until then use an existing version "
+                  "(auto.register.schemas=false, use.latest.version=true)",
+                  SLICE_FMT(registry_name_text(name.context, name.name, x->arena)), id,
+                  team.n ? ", for its team " : "", (int)team.n, team.n ? (const char *)team.p : "",
+                  id, id);
 }
 
 bool registry_proposed(struct registry_ctx *x, struct registry_name name,

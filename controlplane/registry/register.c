@@ -270,8 +270,8 @@ void registry_add_version(struct registry_ctx *x)
     const struct view_topic *t = view_subject_file_topic(x->view, name.context, name.name);
     if (t) {
         registry_fail(x, NOT_PERMITTED,
-                      "The subject has a file that the contract of the topic %.*s imports: it "
-                      "changes with the contract",
+                      "The subject holds a file that the contract of the topic %.*s imports: "
+                      "change it through the contract",
                       SLICE_FMT(t->name));
         return;
     }

@@ -31,7 +31,8 @@ static bool may_change(struct registry_ctx *x, struct registry_name name)
         name.name.n ? view_subject_topic(x->view, name.context, name.name, &is_key) : NULL;
     if (t)
         registry_fail(x, NOT_PERMITTED,
-                      "The topic %.*s has a contract, which says this: change its value, and apply",
+                      "The topic %.*s has a contract, which controls this setting: change the "
+                      "contract and apply it",
                       SLICE_FMT(t->name));
     return !t;
 }

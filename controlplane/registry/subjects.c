@@ -93,8 +93,8 @@ void registry_list_schemas(struct registry_ctx *x)
     json_end_array(&w);
     if (is_too_large(x))
         registry_fail(x, SCHEMA_TOO_LARGE,
-                      "These schemas are more than %d MiB: ask for fewer at once, with offset and "
-                      "limit or with subjectPrefix",
+                      "These schemas exceed %d MiB: request fewer at once, with offset and limit "
+                      "or with subjectPrefix",
                       REGISTRY_SCHEMAS_MAX_BYTES >> 20);
 }
 

@@ -164,8 +164,9 @@ void registry_add_tags(struct registry_ctx *x)
                           "rulesToRemove");
         else if (!good)
             registry_fail(x, SCHEMA_WRONG,
-                          "Tags are lists like [{\"schemaEntity\":{\"entityPath\":\"Order.email\"},"
-                          "\"tags\":[\"PII\"]}], with at most %d for one path",
+                          "Tags must be lists like "
+                          "[{\"schemaEntity\":{\"entityPath\":\"Order.email\"},\"tags\":[\"PII\"]}]"
+                          ", with at most %d for one path",
                           TAGS_MAX);
         else
             registry_change(x, SUBJECT_REGISTER, name, s, &r);

@@ -102,9 +102,9 @@ static int read_head(struct https *h, struct head *out, struct err *err)
     char *end;
     while ((end = strstr(bytes_cstr(&h->input), "\r\n\r\n")) == NULL) {
         if (h->input.n > HEAD_MAX_BYTES)
-            return err_set(err, ERR_CORRUPT, "%s: the answer's head is too long", h->told);
+            return err_set(err, ERR_CORRUPT, "%s: the response headers are too long", h->told);
         if (!more(h))
-            return broken(h, "no answer", err);
+            return broken(h, "no response", err);
     }
     const char *text = (const char *)h->input.p;
     size_t n = (size_t)(end - text) + 4;
@@ -129,7 +129,7 @@ static int read_head(struct https *h, struct head *out, struct err *err)
 
 static int too_large(struct https *h, size_t most, struct err *err)
 {
-    return err_set(err, ERR_LIMIT, "%s: an answer of more than %zu bytes", h->told, most);
+    return err_set(err, ERR_LIMIT, "%s: a response of more than %zu bytes", h->told, most);
 }
 
 static int read_exactly(struct https *h, uint64_t n, struct bytes *out, struct err *err)
@@ -137,7 +137,7 @@ static int read_exactly(struct https *h, uint64_t n, struct bytes *out, struct e
     bytes_reserve(out, (size_t)n + 1);
     while (n > 0) {
         if (h->input.n == 0 && !more(h))
-            return broken(h, "the answer was cut off", err);
+            return broken(h, "the response was truncated", err);
         size_t take = h->input.n < n ? h->input.n : (size_t)n;
         bytes_add(out, h->input.p, take);
         used(h, take);
@@ -151,7 +151,7 @@ static int read_line(struct https *h, char *line, size_t cap, struct err *err)
     const char *end;
     while ((end = strstr(bytes_cstr(&h->input), "\r\n")) == NULL)
         if (h->input.n > HEAD_MAX_BYTES || !more(h))
-            return broken(h, "the answer was cut off", err);
+            return broken(h, "the response was truncated", err);
     size_t n = (size_t)(end - (const char *)h->input.p);
     (void)snprintf(line, cap, "%.*s", (int)(n < cap ? n : cap - 1), (const char *)h->input.p);
     used(h, n + 2);
@@ -254,7 +254,8 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
     struct https *h = MEM_NEW(struct https);
     int rc = web_url_parse(&h->url, url, err);
     if (rc == 0 && (strstr(url, "://") == NULL || (*h->url.path && strcmp(h->url.path, "/") != 0)))
-        rc = err_set(err, ERR_INVALID, "%s is no address like https://example.com:9000", url);
+        rc =
+            err_set(err, ERR_INVALID, "%s is not an address such as https://example.com:9000", url);
     if (rc != 0) {
         https_free(h);
         return rc;

@@ -126,7 +126,7 @@ static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
     if (ctx == NULL || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1) {
         (void)err_set(err, ERR_IO, "OpenSSL cannot be set up");
     } else if (ca != NULL && *ca != '\0' && SSL_CTX_load_verify_file(ctx, ca) != 1) {
-        (void)err_set(err, ERR_INVALID, "%s holds no certificates of authorities in PEM: %s", ca,
+        (void)err_set(err, ERR_INVALID, "%s contains no CA certificates in PEM format: %s", ca,
                       reason());
     } else if ((ca == NULL || *ca == '\0') && SSL_CTX_set_default_verify_paths(ctx) != 1) {
         (void)err_set(err, ERR_IO, "the system's certificate authorities cannot be read: %s",
@@ -174,9 +174,9 @@ static int shake_hands(struct stream *s, const char *name, int64_t deadline_ms, 
         return err_set(err, ERR_DENIED, "its certificate is not accepted: %s",
                        X509_verify_cert_error_string(verdict));
     if (ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_WRONG_VERSION_NUMBER)
-        return err_set(err, ERR_UNAVAILABLE, "it does not speak TLS there: is it http://?");
+        return err_set(err, ERR_UNAVAILABLE, "it does not speak TLS on this port: try http://");
     if (saved == ETIMEDOUT)
-        return err_set(err, ERR_UNAVAILABLE, "no TLS handshake in time");
+        return err_set(err, ERR_UNAVAILABLE, "the TLS handshake timed out");
     errno = saved;
     return err_set(err, ERR_UNAVAILABLE, "no TLS connection: %s", stream_why(s));
 }
@@ -320,7 +320,7 @@ bool stream_write(struct stream *s, struct slice text, int64_t deadline_ms)
 
 const char *stream_why(const struct stream *s)
 {
-    return errno == ETIMEDOUT                  ? "no answer in time"
+    return errno == ETIMEDOUT                  ? "timed out waiting for a response"
            : errno == EPROTO && s->why != NULL ? s->why
            : errno != 0                        ? strerror(errno)
                                                : "it closed the connection";

@@ -170,7 +170,7 @@ const char *acl_wrong(const struct acl *a)
 {
     if (a->resource != ACCESS_TOPIC && a->resource != ACCESS_GROUP &&
         a->resource != ACCESS_CLUSTER && a->resource != ACCESS_TRANSACTIONAL_ID)
-        return "rights are given on topics, groups, transactional ids and the cluster";
+        return "permissions apply only to topics, groups, transactional ids and the cluster";
     if (a->pattern != ACL_PATTERN_LITERAL && a->pattern != ACL_PATTERN_PREFIXED)
         return "the pattern must be literal or prefixed";
     if (a->operation < ACL_OPERATION_ALL || a->operation >= ACCESS_OPERATIONS_END)
@@ -190,13 +190,13 @@ const char *acl_wrong(const struct acl *a)
         a->principal.n > POLICY_PRINCIPAL_MAX + (team ? 0 : 5))
         return "a name, principal or host is too long";
     if (a->resource == ACCESS_TOPIC && !topic_ok(a->name, a->pattern == ACL_PATTERN_PREFIXED))
-        return "no topic can have this name; all topics are the literal name *";
+        return "this is not a valid topic name; for all topics use the literal name *";
     if (!(slice_starts(a->principal, SLICE_LIT("User:")) ||
           slice_starts(a->principal, SLICE_LIT("Team:"))) ||
         a->principal.n == 5 || slice_starts(a->principal, SLICE_LIT("User:team:")))
-        return "principals are User:NAME, or Team:NAME for the members of a team";
+        return "principals must be User:NAME, or Team:NAME for the members of a team";
     if (!is_text(a->name) || !is_text(a->principal) || !is_text(a->host))
-        return "names, principals and hosts are UTF-8 without control characters";
+        return "names, principals and hosts must be UTF-8 without control characters";
     return NULL;
 }
 

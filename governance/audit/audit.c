@@ -93,10 +93,10 @@ static int check_place(const struct audit_head *head, const struct json_doc *doc
         return err_set(err, ERR_CORRUPT, "after audit record %llu: a line without seq",
                        (unsigned long long)head->seq);
     if ((uint64_t)seq != head->seq + 1)
-        return err_set(err, ERR_CORRUPT, "audit record %lld stands where %llu must: %s",
+        return err_set(err, ERR_CORRUPT, "audit record %lld found where %llu was expected: %s",
                        (long long)seq, (unsigned long long)(head->seq + 1),
                        (uint64_t)seq > head->seq ? "records are missing"
-                                                 : "a record stands twice or was moved");
+                                                 : "a record is duplicated or was moved");
     uint32_t at = json_get(doc, 0, "prev");
     if (json_type(doc, at) != JSON_STRING || !hex_get(json_raw(doc, at), prev, sizeof prev, &n) ||
         n != sizeof prev || memcmp(prev, head->hash, sizeof prev) != 0)
@@ -133,7 +133,7 @@ int audit_check(struct audit_head *head, struct slice line, struct err *err)
     bool same = memcmp(tail.p, line.p + line.n - TAIL_BYTES, TAIL_BYTES) == 0;
     bytes_free(&tail);
     if (!same)
-        return err_set(err, ERR_CORRUPT, "audit record %llu was altered: its hash does not fit",
+        return err_set(err, ERR_CORRUPT, "audit record %llu was altered: its hash does not match",
                        seq);
     memcpy(head->hash, hash, sizeof hash);
     head->seq++;

@@ -91,7 +91,7 @@ static bool bytes_of(struct encoder *e, uint32_t node, struct slice *text)
         uint8_t c = text->p[i];
         if (c >= 0x80 && c > 0xc3)
             return fail(e, node, "bytes",
-                        "may have characters up to \\u00ff only, one for each byte");
+                        "may contain only characters up to \\u00ff, one for each byte");
         out[n++] = (uint8_t)(c < 0x80 ? c : (c & 3) << 6 | (text->p[++i] & 0x3f));
     }
     *text = slice_of(out, n);
@@ -102,7 +102,7 @@ static bool encode_text(struct encoder *e, const struct avro_type *t, uint32_t n
 {
     const char *kind = avro_kind_names[t->kind];
     if (json_type(e->doc, node) != JSON_STRING)
-        return fail(e, node, kind, "must be a text");
+        return fail(e, node, kind, "must be a string");
     e->steps -= e->doc->node[node].length / 16; /* defaults may be copied often */
     struct slice text = json_string(e->doc, node, e->arena);
     if (t->kind == AVRO_ENUM) {
@@ -113,7 +113,7 @@ static bool encode_text(struct encoder *e, const struct avro_type *t, uint32_t n
                 return true;
             }
         }
-        return fail(e, node, kind, "is none of the %u symbols", t->n);
+        return fail(e, node, kind, "is not one of the %u symbols", t->n);
     }
     if (t->kind != AVRO_STRING && !bytes_of(e, node, &text))
         return false;
@@ -166,7 +166,7 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
         for (uint32_t k = 0; k < t->n && !known; k++)
             known = slice_eq(name, t->field[k].name);
         if (!known)
-            return fail(e, json_sibling(e->doc, node, i), "record", "is no field of %.*s",
+            return fail(e, json_sibling(e->doc, node, i), "record", "is not a field of %.*s",
                         (int)(t->name.n < 100 ? t->name.n : 100), (const char *)t->name.p);
     }
     return true;
@@ -212,7 +212,7 @@ static bool encode_any(struct encoder *e, const struct avro_type *t, uint32_t no
         e->out->n = before;
     }
     e->problem = problem;
-    return fail(e, node, "union", "fits no branch of the union");
+    return fail(e, node, "union", "matches no branch of the union");
 }
 
 /* null, {"branch": value}, or the value alone where null is the only other branch. */
@@ -274,7 +274,7 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
 bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
     if (--e->steps < 0)
-        return fail(e, node, "limit", "takes too much work");
+        return fail(e, node, "limit", "exceeds the work limit");
     if (e->depth == AVRO_JSON_DEPTH_MAX)
         return fail(e, node, "limit", "nests deeper than %d", AVRO_JSON_DEPTH_MAX);
     e->depth++;
@@ -300,7 +300,7 @@ enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, 
     if (json_parse(&doc, json, &limits, NULL) != 0) {
         if (problem) {
             *problem = (struct schema_problem){.rule = "malformed"};
-            snprintf(problem->message, sizeof problem->message, "is no JSON: %s at byte %u",
+            snprintf(problem->message, sizeof problem->message, "is not JSON: %s at byte %u",
                      doc.error, doc.error_offset);
         }
         verdict = SCHEMA_MALFORMED;

@@ -85,7 +85,8 @@ __attribute__((cold)) static bool broken(struct run *v, const struct avro_type *
     const char *kind = avro_kind_names[t->kind];
     if (v->r.p == v->r.end)
         return fail(v, SCHEMA_MALFORMED, t, kind, "the value ends before its %s", kind);
-    return fail(v, SCHEMA_MALFORMED, t, kind, "is no %s, or the value ends within it", kind);
+    return fail(v, SCHEMA_MALFORMED, t, kind, "is not a valid %s, or the value ends within it",
+                kind);
 }
 
 static bool check_logical(struct run *v, const struct avro_type *t, int64_t number,
@@ -98,7 +99,7 @@ static bool check_logical(struct run *v, const struct avro_type *t, int64_t numb
 static bool check_text(struct run *v, const struct avro_type *t, struct slice text)
 {
     return is_ascii(text) || utf8_valid(text) ||
-           fail(v, SCHEMA_MALFORMED, t, "string", "is no UTF-8 text");
+           fail(v, SCHEMA_MALFORMED, t, "string", "is not UTF-8 text");
 }
 
 /* A value without parts. */
@@ -132,8 +133,8 @@ static bool judge_scalar(struct run *v, const struct avro_type *t)
     case AVRO_ENUM:
         ok = read_int(&v->r, &number);
         if (ok && (number < 0 || number >= t->n))
-            return fail(v, SCHEMA_MALFORMED, t, "enum", "symbol %lld is none of %u",
-                        (long long)number, t->n);
+            return fail(v, SCHEMA_MALFORMED, t, "enum",
+                        "symbol %lld is out of range (there are %u)", (long long)number, t->n);
         break;
     default:
         break;
@@ -185,7 +186,8 @@ static const struct avro_type *branch(struct run *v, const struct avro_type *t)
     }
     if (i >= 0 && i < t->n)
         return t->part[i];
-    fail(v, SCHEMA_MALFORMED, t, "union", "branch %lld is none of %u", (long long)i, t->n);
+    fail(v, SCHEMA_MALFORMED, t, "union", "branch %lld is out of range (there are %u)",
+         (long long)i, t->n);
     return NULL;
 }
 
@@ -195,7 +197,8 @@ static bool next_block(struct run *v, struct frame *f)
     uint64_t index = f->index;
     f->index = 0; /* a fault is the array's own, not that of its last item */
     if (f->block != NULL && f->block != v->r.p)
-        return fail(v, SCHEMA_MALFORMED, f->type, "block", "a block has another size than it says");
+        return fail(v, SCHEMA_MALFORMED, f->type, "block",
+                    "a block's size differs from its declared size");
     if (!read_block(&v->r, &f->left, &size))
         return broken(v, f->type);
     if (size > v->r.end - v->r.p)
@@ -304,9 +307,11 @@ static const char *mistaken(const struct avro_schema *s, struct slice value,
         size_t n;
         const char *what;
     } prefixes[] = {
-        {SLICE_LIT("\0"), 5, "begins with the id of a schema registry; the value must stand alone"},
+        {SLICE_LIT("\0"), 5,
+         "begins with a schema registry id; the contract expects only the value"},
         {SLICE_LIT("\xc3\x01"), 10,
-         "begins with a schema's fingerprint (single-object encoding); the value must stand alone"},
+         "begins with a schema's fingerprint (single-object encoding); the contract expects only "
+         "the value"},
     };
     static const struct json_limits limits = {.max_nodes = 10000};
     struct json_doc doc = {0};
@@ -316,7 +321,8 @@ static const char *mistaken(const struct avro_schema *s, struct slice value,
                         NULL) == SCHEMA_VALID)
             return prefixes[i].what;
     if (slice_starts(value, SLICE_LIT("Obj\x01")))
-        return "is an Avro file, with its schema in front; the value must stand alone";
+        return "is an Avro container file with an embedded schema; the contract expects only the "
+               "value";
     bool is_json = value.n > 1 && (value.p[0] == '{' || value.p[0] == '[') &&
                    json_parse(&doc, value, &limits, NULL) == 0;
     json_free(&doc);

@@ -42,7 +42,7 @@ static const char *read_decimal(const struct json_doc *doc, uint32_t node, struc
         precision > INT32_MAX)
         return "is ignored: a decimal needs its precision, a number above 0";
     if (given != JSON_NONE && (!json_int64(doc, given, &scale) || scale < 0 || scale > precision))
-        return "is ignored: the scale of a decimal is from 0 to its precision";
+        return "is ignored: the scale of a decimal must be from 0 to its precision";
     if (t->kind == AVRO_FIXED && digits_bits((uint64_t)precision) > (uint64_t)t->n * 8)
         return "is ignored: the fixed is too short for the precision";
     t->precision = (uint32_t)precision;
@@ -60,14 +60,14 @@ const char *logical_read(const struct json_doc *doc, uint32_t node, struct avro_
             continue;
         bool fits = t->kind == logicals[i].kind || t->kind == logicals[i].other;
         if (!fits || (t->kind == AVRO_FIXED && logicals[i].size > 0 && t->n != logicals[i].size))
-            return "is ignored: it does not go with this type";
+            return "is ignored: it does not apply to this type";
         const char *why =
             logicals[i].logical == LOGICAL_DECIMAL ? read_decimal(doc, node, t) : NULL;
         if (why == NULL)
             t->logical = logicals[i].logical;
         return why;
     }
-    return "is ignored: it is none that the specification knows";
+    return "is ignored: the specification does not define it";
 }
 
 static bool is_uuid(struct slice s)
@@ -110,11 +110,11 @@ const char *logical_check(const struct avro_type *t, int64_t v, struct slice byt
     case LOGICAL_DECIMAL:
         return fits_precision(bytes, t->precision) ? NULL : "has more digits than its precision";
     case LOGICAL_UUID:
-        return t->kind == AVRO_FIXED || is_uuid(bytes) ? NULL : "is no UUID";
+        return t->kind == AVRO_FIXED || is_uuid(bytes) ? NULL : "is not a UUID";
     case LOGICAL_TIME_MILLIS:
-        return v >= 0 && v < DAY_MS ? NULL : "is no time of a day";
+        return v >= 0 && v < DAY_MS ? NULL : "is not a time of day";
     case LOGICAL_TIME_MICROS:
-        return v >= 0 && v < DAY_MS * INT64_C(1000) ? NULL : "is no time of a day";
+        return v >= 0 && v < DAY_MS * INT64_C(1000) ? NULL : "is not a time of day";
     case LOGICAL_NONE:
         break;
     }

@@ -109,7 +109,7 @@ static const struct avro_type *parse_use(struct parser *p, uint32_t node, struct
     }
     const struct avro_type *t = find_type(p, name, space);
     if (t == NULL)
-        fail(p, ERR_INVALID, node, "type", "there is no type %.*s before this place",
+        fail(p, ERR_INVALID, node, "type", "the type %.*s is not defined before this point",
              (int)(name.n < 100 ? name.n : 100), (const char *)name.p);
     return t;
 }
@@ -123,11 +123,13 @@ static bool parse_name(struct parser *p, uint32_t node, struct avro_type *t, str
         return fail(p, ERR_INVALID, node, "name", "a %s needs a name", avro_kind_names[t->kind]);
     t->name = json_string(p->doc, name, p->arena);
     if (!avro_is_fullname(t->name))
-        return fail(p, ERR_INVALID, name, "name", "is no name: letters, digits and _ only");
+        return fail(p, ERR_INVALID, name, "name",
+                    "is not a valid name: use only letters, digits and _");
     if (json_type(p->doc, own) == JSON_STRING) {
         *space = json_string(p->doc, own, p->arena);
         if (space->n > 0 && !avro_is_fullname(*space))
-            return fail(p, ERR_INVALID, own, "namespace", "is no namespace: names with dots");
+            return fail(p, ERR_INVALID, own, "namespace",
+                        "is not a valid namespace: use names separated by dots");
     }
     t->name = avro_fullname(t->name, *space, p->arena);
     *space = avro_space_of(t->name);
@@ -163,7 +165,7 @@ static bool unique(struct parser *p, struct map *seen, struct slice name, uint32
 {
     if (map_put(seen, name, p) == NULL)
         return true;
-    return fail(p, ERR_INVALID, node, "name", "%s %.*s stands there twice", what,
+    return fail(p, ERR_INVALID, node, "name", "%s %.*s appears twice", what,
                 (int)(name.n < 100 ? name.n : 100), (const char *)name.p);
 }
 
@@ -178,7 +180,8 @@ static bool parse_field(struct parser *p, uint32_t node, struct slice space,
         return fail(p, ERR_INVALID, node, "fields", "a field needs a name and a type");
     field->name = json_string(p->doc, name, p->arena);
     if (!avro_is_name(field->name))
-        return fail(p, ERR_INVALID, name, "name", "is no name: letters, digits and _ only");
+        return fail(p, ERR_INVALID, name, "name",
+                    "is not a valid name: use only letters, digits and _");
     bool known = order == JSON_NONE;
     for (size_t i = 0; i < 3 && !known; i++)
         known = json_string_is(p->doc, order, slice_str(orders[i]));
@@ -209,7 +212,7 @@ static bool parse_record(struct parser *p, uint32_t node, struct avro_type *t, s
          i = json_sibling(p->doc, fields, i)) {
         ok = json_type(p->doc, i) == JSON_OBJECT
                  ? parse_field(p, i, space, &t->field[t->n], &t->part[t->n], &seen)
-                 : fail(p, ERR_INVALID, i, "fields", "a field is an object");
+                 : fail(p, ERR_INVALID, i, "fields", "a field must be an object");
         t->n += ok;
     }
     map_free(&seen);
@@ -237,7 +240,7 @@ static bool parse_enum(struct parser *p, uint32_t node, struct avro_type *t, str
         t->symbol[t->n++] = symbol;
     }
     map_free(&seen);
-    return ok && (found || fail(p, ERR_INVALID, standard, "default", "is none of the symbols"));
+    return ok && (found || fail(p, ERR_INVALID, standard, "default", "is not one of the symbols"));
 }
 
 static bool parse_fixed(struct parser *p, uint32_t node, struct avro_type *t, struct slice space)
@@ -269,7 +272,7 @@ static const struct avro_type *parse_object(struct parser *p, uint32_t node, str
     uint32_t type = json_get(p->doc, node, "type");
     enum avro_kind kind;
     if (json_type(p->doc, type) != JSON_STRING) {
-        fail(p, ERR_INVALID, node, "type", "an object needs a type, and that is a name");
+        fail(p, ERR_INVALID, node, "type", "an object needs a type, which must be a name");
         return NULL;
     }
     struct slice name = json_string(p->doc, type, p->arena);
@@ -308,7 +311,7 @@ static const struct avro_type *parse_union(struct parser *p, uint32_t node, stru
         if (branch == NULL)
             ok = false;
         else if (branch->kind == AVRO_UNION)
-            ok = fail(p, ERR_INVALID, i, "type", "a union may not stand in a union");
+            ok = fail(p, ERR_INVALID, i, "type", "a union may not directly contain a union");
         else
             ok = unique(p, &seen, avro_branch_name(branch), i, "the branch");
         t->part[t->n++] = branch;
@@ -358,7 +361,7 @@ static bool check_defaults(struct parser *p)
             if (t->field[i].standard != JSON_NONE &&
                 !encode_value(&e, t->part[i], t->field[i].standard))
                 ok = fail(p, e.steps < 0 ? ERR_LIMIT : ERR_INVALID, t->field[i].standard, "default",
-                          "does not fit the field's type: %s", problem.message);
+                          "does not match the field's type: %s", problem.message);
         }
         arena_reset(&arena);
     }

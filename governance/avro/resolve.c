@@ -24,14 +24,14 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
 /* What to do about a rule, where the reader is the newer schema, and where the writer is. */
 static const char *const remedies[][3] = {
     {"default", "give the field a default", "keep the field"},
-    {"fields", "keep the fields as they stood, or let each value name its schema",
-     "keep the fields as they stood, or let each value name its schema"},
+    {"fields", "keep the fields in their order, or let each value name its schema",
+     "keep the fields in their order, or let each value name its schema"},
     {"logicalType", "keep the scale", "keep the scale"},
     {"name", "keep the name, or give the old one as an alias", "keep the name"},
     {"size", "keep the size", "keep the size"},
     {"symbols", "keep the symbol, or give the enum a default",
      "leave the new symbol out until all readers know it"},
-    {"type", "keep the type, or take one that holds all its values", "keep the type"},
+    {"type", "keep the type, or use one that holds all its values", "keep the type"},
     {"union", "keep the branch", "leave the new branch out until all readers know it"},
 };
 
@@ -101,7 +101,7 @@ static bool same_name(struct resolver *v, const struct avro_type *r, const struc
 {
     return slice_eq(last_part(r->name), last_part(w->name)) ||
            is_alias(v->reader, r, r->aliases, w->name) ||
-           fail(v, r, w, "name", "is %.*s, and written as %.*s", SLICE_FMT(r->name),
+           fail(v, r, w, "name", "is %.*s, but is written as %.*s", SLICE_FMT(r->name),
                 SLICE_FMT(w->name));
 }
 
@@ -193,22 +193,22 @@ static bool stands_record(struct resolver *v, const struct avro_type *r, const s
     for (uint32_t i = 0; i < r->n && i < w->n && (ok || v->found); i++) {
         const struct avro_field *now = &r->field[i], *then = &w->field[i];
         if (!slice_eq(now->name, then->name) && !is_alias(v->reader, r, now->aliases, then->name))
-            return fail(v, r, w, "fields", "the field %.*s stands where %.*s stood",
+            return fail(v, r, w, "fields", "the field %.*s is in the former position of %.*s",
                         SLICE_FMT(now->name), SLICE_FMT(then->name));
         ok = reads(v, r->part[i], w->part[i]) && ok;
     }
     if (r->n > w->n)
         return fail(v, r, w, "fields", "the field %.*s is new", SLICE_FMT(r->field[w->n].name));
-    return r->n == w->n
-               ? ok
-               : fail(v, r, w, "fields", "the field %.*s is gone", SLICE_FMT(w->field[r->n].name));
+    return r->n == w->n ? ok
+                        : fail(v, r, w, "fields", "the field %.*s was removed",
+                               SLICE_FMT(w->field[r->n].name));
 }
 
 static bool stands_enum(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     for (uint32_t i = 0; i < w->n; i++)
         if (i >= r->n || !slice_eq(r->symbol[i], w->symbol[i]))
-            return fail(v, r, w, "symbols", "the symbol %.*s does not stand where it stood",
+            return fail(v, r, w, "symbols", "the symbol %.*s has changed position",
                         SLICE_FMT(w->symbol[i]));
     return true;
 }
@@ -216,12 +216,12 @@ static bool stands_enum(struct resolver *v, const struct avro_type *r, const str
 static bool stands_union(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     if (r->kind != w->kind)
-        return fail(v, r, w, "union", "is %s, and was %s", avro_kind_names[r->kind],
+        return fail(v, r, w, "union", "is %s, but was %s", avro_kind_names[r->kind],
                     avro_kind_names[w->kind]);
     bool ok = true;
     for (uint32_t i = 0; i < w->n && (ok || v->found); i++) {
         if (i >= r->n)
-            return fail(v, r, w, "union", "the branch %.*s is gone",
+            return fail(v, r, w, "union", "the branch %.*s was removed",
                         SLICE_FMT(avro_branch_name(w->part[i])));
         ok = reads(v, r->part[i], w->part[i]) && ok;
     }
@@ -233,13 +233,13 @@ static bool stands_kind(struct resolver *v, const struct avro_type *r, const str
     bool grows = (w->kind == AVRO_INT && r->kind == AVRO_LONG) ||
                  (w->kind == AVRO_STRING && r->kind == AVRO_BYTES);
     if (r->kind != w->kind)
-        return grows || fail(v, r, w, "type", "is %s, and was %s", avro_kind_names[r->kind],
+        return grows || fail(v, r, w, "type", "is %s, but was %s", avro_kind_names[r->kind],
                              avro_kind_names[w->kind]);
     if (r->logical == LOGICAL_DECIMAL && w->logical == LOGICAL_DECIMAL && r->scale != w->scale)
-        return fail(v, r, w, "logicalType", "has the scale %u, and had %u", r->scale, w->scale);
+        return fail(v, r, w, "logicalType", "has the scale %u, but had %u", r->scale, w->scale);
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
-        return r->n == w->n || fail(v, r, w, "size", "has %u bytes, and had %u", r->n, w->n);
+        return r->n == w->n || fail(v, r, w, "size", "has %u bytes, but had %u", r->n, w->n);
     case AVRO_ENUM:
         return stands_enum(v, r, w);
     case AVRO_RECORD:
@@ -264,14 +264,14 @@ static bool reads_kind(struct resolver *v, const struct avro_type *r, const stru
 {
     if (r->kind != w->kind)
         return promotes((enum avro_kind)w->kind, (enum avro_kind)r->kind) ||
-               fail(v, r, w, "type", "is %s, and written as %s", avro_kind_names[r->kind],
+               fail(v, r, w, "type", "is %s, but is written as %s", avro_kind_names[r->kind],
                     avro_kind_names[w->kind]);
     if (r->name.n > 0 && !same_name(v, r, w))
         return false;
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
         return r->n == w->n ||
-               fail(v, r, w, "size", "has %u bytes, and is written with %u", r->n, w->n);
+               fail(v, r, w, "size", "has %u bytes, but is written with %u", r->n, w->n);
     case AVRO_ENUM:
         return reads_enum(v, r, w);
     case AVRO_RECORD:

@@ -35,7 +35,7 @@ static enum yaml_meaning based(struct slice s, size_t i, bool minus, struct byte
         if (at == NULL || (unsigned)(at - digits) >= base)
             return YAML_TEXT;
         if (v > (UINT64_MAX >> 1) / base - 1) {
-            *why = "is too large a number; quote it if it is a text";
+            *why = "is too large a number; quote it if it is a string";
             return YAML_REFUSED;
         }
         v = v * base + (unsigned)(at - digits);
@@ -66,7 +66,7 @@ static enum yaml_meaning decimal(struct slice s, size_t i, bool minus, struct by
     if (end != s.n)
         return YAML_TEXT; /* 2026-11-25, 1.2.3, 12:30 */
     if (whole > 1 && s.p[i] == '0') {
-        *why = "begins with 0, which YAML 1.1 reads as octal: quote it if it is a text, or write "
+        *why = "begins with 0, which YAML 1.1 reads as octal: quote it if it is a string, or write "
                "the number without it";
         return YAML_REFUSED;
     }
@@ -100,7 +100,7 @@ enum yaml_meaning yaml_scalar(struct slice text, struct bytes *out, const char *
     bool minus = text.p[0] == '-';
     size_t i = minus || text.p[0] == '+';
     if (is_one_of(slice_of(text.p + i, text.n - i), strange)) {
-        *why = "is no number that JSON knows; quote it if it is a text";
+        *why = "is not a valid JSON number; quote it if it is a string";
         return YAML_REFUSED;
     }
     if (i + 1 < text.n && text.p[i] == '0' && text.p[i + 1] != '\0' &&

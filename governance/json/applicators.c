@@ -251,8 +251,9 @@ static bool compile_items(struct compiler *c, const struct place *at, struct rul
             !schema_list(c, at, prefix, "prefixItems", &a->prefix, &a->prefix_n))
             return false;
         if (items != JSON_NONE && json_type(at->doc, items) == JSON_ARRAY)
-            return compile_fail(c, ERR_INVALID, at->document, items, "items",
-                                "must be a schema in 2020-12; for draft-07 say so in $schema");
+            return compile_fail(
+                c, ERR_INVALID, at->document, items, "items",
+                "must be a schema in 2020-12; for draft-07 declare that in $schema");
         return items == JSON_NONE || schema_at(c, at, items, "items", &a->items);
     }
     if (items == JSON_NONE)

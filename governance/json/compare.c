@@ -90,12 +90,13 @@ static bool union_meets(struct compare *v, const struct facts *f, struct part r,
     }
     v->found = found;
     if (overlap)
-        return conflict(v, f, r, keyword, "may take with two branches what may be written");
+        return conflict(v, f, r, keyword, "may match a writer's value with two branches");
     if (candidates == 1)
         return fits(v, f, (struct part){r.side, op->branches[candidate]});
     return conflict(v, f, r, keyword,
-                    candidates == 0 ? "has no branch that takes what may be written"
-                                    : "has no branch that surely takes all that may be written");
+                    candidates == 0
+                        ? "has no branch that accepts the writer's values"
+                        : "has no branch that is certain to accept all of the writer's values");
 }
 
 static bool if_meets(struct compare *v, const struct facts *f, struct part r,
@@ -123,7 +124,7 @@ static bool choice_meets(struct compare *v, const struct facts *f, struct part r
     if (op->kind == OP_DEPENDENT)
         return !may_have(v, f, op->name) || fits(v, f, p);
     return excludes(v, f, p) ||
-           conflict(v, f, r, "not", "may refuse something that may be written");
+           conflict(v, f, r, "not", "may reject a value that the writer allows");
 }
 
 static bool op_meets(struct compare *v, const struct facts *f, struct part r,
@@ -169,7 +170,7 @@ static bool types_meet(struct compare *v, const struct facts *f, struct part r)
     if (!v->found)
         return false;
     type_names(missing, names);
-    return conflict(v, f, r, "type", "does not take %s, which may be written", names);
+    return conflict(v, f, r, "type", "rejects %s, which the writer allows", names);
 }
 
 static bool few_meet(struct compare *v, const struct facts *f, struct part r, const struct few *few)
@@ -180,7 +181,7 @@ static bool few_meet(struct compare *v, const struct facts *f, struct part r, co
         if (!few_value(v, f, few, i) || text_is_valid(v, r, v->found ? &v->problem : NULL))
             continue;
         const char *keyword = rule->constant ? "const" : rule->values ? "enum" : v->problem.rule;
-        ok = conflict(v, f, r, keyword, "does not take %.*s, which may be written",
+        ok = conflict(v, f, r, keyword, "rejects %.*s, which the writer allows",
                       (int)(v->text.n < 80 ? v->text.n : 80), (const char *)v->text.p);
     }
     return ok;
@@ -194,13 +195,13 @@ static bool meets(struct compare *v, const struct facts *f, struct part r)
     if (facts_few(v, f, &few))
         return few_meet(v, f, r, &few);
     if (rule->never)
-        return conflict(v, f, r, NULL, "takes nothing; something may be written");
+        return conflict(v, f, r, NULL, "accepts nothing, but the writer allows values");
     bool ok = types_meet(v, f, r);
     if (!ok && (!v->found || (f->types & types_of(rule->types)) == 0))
         return false;
     if (rule->constant || rule->values)
         ok = conflict(v, f, r, rule->constant ? "const" : "enum",
-                      "takes certain values only; others may be written");
+                      "accepts only certain values; the writer allows others");
     ok = (ok || v->found) && leaf_meets(v, f, r) && ok;
     if (f->types & TYPE_OBJECT && (ok || v->found))
         ok = object_meets(v, f, r) && ok;
@@ -522,7 +523,7 @@ bool json_program_takes(const struct json_program *reader, const struct json_pro
     if (found && !ok && (v.over || v.deep)) {
         found->unknown |= found->n == before;
     } else if (found && !ok && found->n == before) {
-        conflict(&v, &f, root, NULL, "whether it takes all that may be written cannot be told");
+        conflict(&v, &f, root, NULL, "cannot be shown to accept everything that the writer allows");
     }
     end(&v);
     return ok;

@@ -29,13 +29,13 @@ static bool sizes_meet(struct compare *v, const struct facts *f, struct part r,
     const struct rule_array *a = rule_at(v, r)->array;
     bool ok = true;
     if (s->min < a->min)
-        ok = conflict(v, f, r, "minItems", "does not take less than %u items, which may be written",
+        ok = conflict(v, f, r, "minItems", "rejects fewer than %u items, which the writer allows",
                       a->min);
     if (s->max > a->max)
-        ok = conflict(v, f, r, "maxItems", "does not take more than %u items, which may be written",
+        ok = conflict(v, f, r, "maxItems", "rejects more than %u items, which the writer allows",
                       a->max);
     if (a->unique && !s->unique && s->max > 1)
-        ok = conflict(v, f, r, "uniqueItems", "does not take equal items, which may be written");
+        ok = conflict(v, f, r, "uniqueItems", "rejects duplicate items, which the writer allows");
     return ok;
 }
 
@@ -93,7 +93,7 @@ static bool contains_meets(struct compare *v, const struct facts *f, struct part
         if (same || contains_one(v, has, wanted))
             return true;
     }
-    return conflict(v, f, r, "contains", "may not take an array that may be written");
+    return conflict(v, f, r, "contains", "may reject an array that the writer allows");
 }
 
 bool array_meets(struct compare *v, const struct facts *f, struct part r)

@@ -57,10 +57,11 @@ static bool number_meets(struct compare *v, const struct facts *f, struct part r
     for (size_t i = 0; i < sizeof list / sizeof *list; i++)
         if (!bound_meets(v, f, list[i].bound, list[i].open, list[i].lower))
             ok = conflict(v, f, r, list[i].keyword,
-                          "does not take numbers %s %.*s, which may be written",
+                          "rejects numbers %s %.*s, which the writer allows",
                           list[i].lower ? "below" : "above", SLICE_FMT(list[i].bound->value.text));
     if (!divisor_meets(v, f, n))
-        ok = conflict(v, f, r, "multipleOf", "takes multiples of %.*s only; others may be written",
+        ok = conflict(v, f, r, "multipleOf",
+                      "accepts only multiples of %.*s; the writer allows others",
                       SLICE_FMT(n->divisor.text));
     return ok;
 }
@@ -77,11 +78,11 @@ static bool lengths_meet(struct compare *v, const struct facts *f, struct part r
     }
     if (least < s->min_length)
         ok = conflict(v, f, r, "minLength",
-                      "does not take texts of less than %llu characters, which may be written",
+                      "rejects strings of fewer than %llu characters, which the writer allows",
                       (unsigned long long)s->min_length);
     if (most > s->max_length)
         ok = conflict(v, f, r, "maxLength",
-                      "does not take texts of more than %llu characters, which may be written",
+                      "rejects strings of more than %llu characters, which the writer allows",
                       (unsigned long long)s->max_length);
     return ok;
 }
@@ -100,12 +101,14 @@ static bool string_meets(struct compare *v, const struct facts *f, struct part r
     }
     bool ok = lengths_meet(v, f, r);
     if (!pattern)
-        ok = conflict(v, f, r, "pattern",
-                      other ? "is another pattern: whether it takes all that may be written cannot "
-                              "be told"
-                            : "takes texts of a pattern only; others may be written");
+        ok =
+            conflict(v, f, r, "pattern",
+                     other ? "is a different pattern, which cannot be shown to accept everything "
+                             "that the writer allows"
+                           : "accepts only strings that match a pattern; the writer allows others");
     if (!format)
-        ok = conflict(v, f, r, "format", "takes texts of the format %s only; others may be written",
+        ok = conflict(v, f, r, "format",
+                      "accepts only strings of the format %s; the writer allows others",
                       s->format_name);
     return ok;
 }

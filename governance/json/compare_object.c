@@ -73,7 +73,7 @@ static bool name_fits(struct compare *v, const struct facts *f, const struct fac
         return ok;
     if (rule_at(v, rest)->never && !is_impossible(v, member))
         return conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
-                        "does not take the member %.*s, which may be written", SLICE_FMT(name));
+                        "rejects the member %.*s, which the writer allows", SLICE_FMT(name));
     return child_fits(v, member, rest) && ok;
 }
 
@@ -86,7 +86,7 @@ static bool others_fit(struct compare *v, const struct facts *f, const struct fa
     struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
     if (rest.rule != RULE_NONE && rule_at(v, rest)->never && !is_impossible(v, member))
         ok = conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
-                      "takes no members but those that it names; others may be written");
+                      "accepts only the members that it names; the writer allows others");
     else if (rest.rule != RULE_NONE)
         ok = child_fits(v, member, rest);
     for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++)
@@ -159,8 +159,7 @@ static bool required_meet(struct compare *v, const struct facts *f, struct part 
     bool ok = true;
     for (uint32_t i = 0; i < o->properties_n && compare_charge(v, f->is_n); i++)
         if (o->properties[i].required && !facts_require(v, f, o->properties[i].name))
-            ok = conflict(v, f, r, "required",
-                          "asks for %.*s, which may be missing in what is written",
+            ok = conflict(v, f, r, "required", "requires %.*s, which the writer may omit",
                           SLICE_FMT(o->properties[i].name));
     return ok;
 }
@@ -190,7 +189,7 @@ static bool dependents_meet(struct compare *v, const struct facts *f, struct par
         for (uint32_t k = 0; k < d->n; k++)
             if (!dependent_meets(v, f, d, d->required[k]))
                 ok = conflict(v, f, r, "dependentRequired",
-                              "asks for %.*s beside %.*s, where it may be missing",
+                              "requires %.*s together with %.*s, but the writer may omit it",
                               SLICE_FMT(d->required[k]), SLICE_FMT(d->name));
     }
     return ok;
@@ -222,10 +221,10 @@ static bool counts_meet(struct compare *v, const struct facts *f, struct part r)
     count_members(v, f, &min, &max);
     if (min < o->min)
         ok = conflict(v, f, r, "minProperties",
-                      "does not take less than %u members, which may be written", o->min);
+                      "rejects fewer than %u members, which the writer allows", o->min);
     if (max > o->max)
         ok = conflict(v, f, r, "maxProperties",
-                      "does not take more than %u members, which may be written", o->max);
+                      "rejects more than %u members, which the writer allows", o->max);
     return ok;
 }
 

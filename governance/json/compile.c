@@ -15,7 +15,7 @@ static bool check_guess(struct compiler *c, const struct place *at)
     if (value == JSON_NONE)
         return true;
     return compile_fail(c, ERR_INVALID, at->document, value, "additionalItems",
-                        "is of older drafts; say in $schema which one is meant");
+                        "belongs to older drafts; declare the draft in $schema");
 }
 
 static bool compile_schema(struct compiler *c, const struct work *w)
@@ -206,7 +206,7 @@ static bool load_document(struct compiler *c, uint32_t i, struct slice name, str
         if (what != NULL)
             snprintf(message, sizeof message, "it %s", what);
         else if (text.n > 0 && looks_like_yaml(text))
-            snprintf(message, sizeof message, "it is YAML; as text a schema is JSON");
+            snprintf(message, sizeof message, "it is YAML; a schema given as text must be JSON");
         else
             snprintf(message, sizeof message, "at byte %u: %s", d->doc.error_offset, d->doc.error);
         d->doc.n = 0; /* no pointers into a broken tape */
@@ -214,7 +214,8 @@ static bool load_document(struct compiler *c, uint32_t i, struct slice name, str
     }
     enum json_type type = json_type(&d->doc, 0);
     if (type != JSON_OBJECT && type != JSON_TRUE && type != JSON_FALSE)
-        return compile_fail(c, ERR_INVALID, i, 0, "type", "a schema is an object or a boolean");
+        return compile_fail(c, ERR_INVALID, i, 0, "type",
+                            "a schema must be an object or a boolean");
     d->rule_of = mem_alloc(d->doc.n * sizeof(uint32_t));
     d->resource_of = mem_alloc(d->doc.n * sizeof(uint32_t));
     memset(d->rule_of, 0xff, d->doc.n * sizeof(uint32_t));

@@ -69,15 +69,15 @@ static const char *remedy_of(const char *rule, bool forward)
         const char *rule, *back, *forth;
     } list[] = {
         {"required", "leave it out of required", "keep it in required"},
-        {"type", "let type allow both", "keep to the types that there were"},
+        {"type", "let type allow both", "keep the previous types"},
         {"enum", "keep the value", later},
         {"const", "keep the value", later},
         {"additionalProperties", "describe the member, or allow others", later},
         {"unevaluatedProperties", "describe the member, or allow others", later},
         {"pattern", "keep the pattern, or allow both with anyOf", "keep the pattern"},
         {"format", "leave it out", "keep the format"},
-        {"anyOf", "keep the branches, and put new ones beside them", later},
-        {"oneOf", "keep the branches, and put new ones beside them", later},
+        {"anyOf", "keep the branches, and add new ones alongside", later},
+        {"oneOf", "keep the branches, and add new ones alongside", later},
         {"not", "leave it out", "keep it"},
         {"false", "allow it", later},
     };

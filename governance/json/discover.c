@@ -178,7 +178,7 @@ static bool choose_dialect(struct compiler *c, const struct document *d, uint32_
         r->dialect = dialect;
     else if (!custom_dialect(c, uri, r))
         return compile_fail(c, ERR_INVALID, r->document, schema, "$schema",
-                            "names no known dialect; draft-07 and 2020-12 are");
+                            "is not a supported dialect; use draft-07 or 2020-12");
     return true;
 }
 
@@ -190,7 +190,7 @@ static bool register_uri(struct compiler *c, struct slice uri, uint32_t resource
         const struct resource *r = c->resources[resource];
         if (old->document == r->document && old->node != r->node)
             return compile_fail(c, ERR_INVALID, r->document, r->node, "$id",
-                                "two subschemas have one $id");
+                                "two subschemas have the same $id");
         return true; /* the schema's own come first, then references in their order */
     }
     map_put(&c->by_uri, uri, (void *)(uintptr_t)(resource + 1));
@@ -232,7 +232,7 @@ static bool add_anchor(struct compiler *c, uint32_t resource, uint32_t node, str
     struct anchor *a = map_get(&c->by_anchor, key);
     if (a != NULL && a->node != node)
         return compile_fail(c, ERR_INVALID, c->resources[resource]->document, node, "$anchor",
-                            "two subschemas have one anchor");
+                            "two subschemas have the same anchor");
     if (a == NULL) {
         a = arena_zalloc(&c->arena, 1, sizeof *a);
         *a = (struct anchor){.resource = resource, .node = node};
@@ -407,7 +407,8 @@ bool resolve_reference(struct compiler *c, const struct place *at, uint32_t valu
                             "'%.*s' is neither in the schema nor a registered reference",
                             SLICE_FMT(text));
     if (!uri_decode(fragment, &c->arena, &decoded))
-        return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "has a wrong %% escape");
+        return compile_fail(c, ERR_INVALID, at->document, value, "$ref",
+                            "has an invalid %% escape");
     const struct resource *r = c->resources[resource];
     *document = r->document;
     const struct json_doc *doc = &c->documents[r->document].doc;
@@ -419,7 +420,7 @@ bool resolve_reference(struct compiler *c, const struct place *at, uint32_t valu
         *node = json_at(doc, root, decoded);
     }
     if (*node == JSON_NONE)
-        return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "'%.*s' points at nothing",
+        return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "'%.*s' does not resolve",
                             SLICE_FMT(text));
     return discover_target(c, *document, root, *node);
 }

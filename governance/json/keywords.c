@@ -20,7 +20,7 @@ static bool add_type(struct compiler *c, const struct place *at, uint32_t i, uin
     }
     if (json_type(at->doc, i) == JSON_NULL)
         return compile_fail(c, ERR_INVALID, at->document, i, "type",
-                            "must be a text: put \"null\" in quotes");
+                            "must be a string: put \"null\" in quotes");
     return compile_fail(c, ERR_INVALID, at->document, i, "type",
                         "must be null, boolean, integer, number, string, array or object");
 }

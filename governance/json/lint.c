@@ -64,8 +64,7 @@ static void lint_unknown(struct compiler *c, const struct place *at, uint32_t no
     unsigned least = UINT32_MAX;
     if (slice_eq_str(name, "nullable")) {
         warn(c, at, node,
-             "is OpenAPI's and has no effect here; write \"type\": "
-             "[..., \"null\"]");
+             "is an OpenAPI keyword and has no effect here; write \"type\": [..., \"null\"]");
         return;
     }
     for (size_t i = 0; i < sizeof meant / sizeof *meant; i++)
@@ -81,7 +80,7 @@ static void lint_unknown(struct compiler *c, const struct place *at, uint32_t no
         }
     }
     if (nearest != NULL)
-        warn(c, at, node, "is no keyword and has no effect; did you mean \"%s\"?", nearest);
+        warn(c, at, node, "is not a keyword and has no effect; did you mean \"%s\"?", nearest);
 }
 
 static void lint_format(struct compiler *c, const struct place *at, uint32_t node)
@@ -111,9 +110,9 @@ static void lint_value(struct compiler *c, const struct place *at, uint8_t types
         return;
     struct slice text = json_raw(at->doc, node);
     bool string = bit == TYPE_STRING;
-    warn(c, at, node, "%s%.*s%s can never match: \"type\" beside it allows only others%s",
+    warn(c, at, node, "%s%.*s%s can never match: the adjacent \"type\" excludes it%s",
          string ? "\"" : "", (int)(text.n < 40 ? text.n : 40), (const char *)text.p,
-         string ? "\"" : "", types & TYPE_STRING ? "; put it in quotes if it is a text" : "");
+         string ? "\"" : "", types & TYPE_STRING ? "; put it in quotes if it is a string" : "");
 }
 
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r)
@@ -127,7 +126,7 @@ void lint_schema(struct compiler *c, const struct place *at, const struct rule *
             lint_unknown(c, at, i + 1, name);
         else if (newer != JSON_DIALECT_DEFAULT)
             warn(c, at, i + 1,
-                 "is of newer drafts than the one that \"$schema\" names, and has no effect");
+                 "belongs to a newer draft than the one that \"$schema\" names, and has no effect");
         else if (slice_eq_str(name, "format") && json_type(doc, i + 1) == JSON_STRING)
             lint_format(c, at, i + 1);
         else if (slice_eq_str(name, "const") && r->constant != NULL)

@@ -11,32 +11,31 @@ const char *malformed_as(struct slice s, char text[160])
         const char *what;
     } known[] = {
         {"\x1f\x8b", 2,
-         "is compressed with gzip; the contract takes the plain JSON (a client's "
-         "compression.type compresses batches)"},
+         "is compressed with gzip; the contract expects plain JSON (a client's compression.type "
+         "compresses batches)"},
         {"\x28\xb5\x2f\xfd", 4,
-         "is compressed with zstd; the contract takes the plain JSON (a "
-         "client's compression.type compresses batches)"},
-        {"\xef\xbb\xbf", 3, "begins with a byte order mark; JSON begins with its first character"},
-        {"\xff\xfe", 2, "is UTF-16; JSON is UTF-8"},
-        {"\xfe\xff", 2, "is UTF-16; JSON is UTF-8"},
+         "is compressed with zstd; the contract expects plain JSON (a client's compression.type "
+         "compresses batches)"},
+        {"\xef\xbb\xbf", 3, "begins with a byte order mark, which JSON does not allow"},
+        {"\xff\xfe", 2, "is UTF-16; JSON must be UTF-8"},
+        {"\xfe\xff", 2, "is UTF-16; JSON must be UTF-8"},
         {"Obj\x01", 4, "is an Avro file, not JSON"},
         {"\xac\xed\0\x05", 4, "is a serialized Java object, not JSON"},
         {"<", 1, "begins with \"<\", as XML and HTML do; it is not JSON"},
     };
     if (s.n == 0)
-        return "is empty; JSON has at least one character";
+        return "is empty, which is not valid JSON";
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (s.n >= known[i].n && memcmp(s.p, known[i].start, known[i].n) == 0)
             return known[i].what;
     if (s.n > 1 && s.p[0] != 0 && s.p[0] < 0x80 && s.p[1] == 0)
-        return "is UTF-16; JSON is UTF-8";
+        return "is UTF-16; JSON must be UTF-8";
     if (s.n < 5 || s.p[0] != 0)
         return NULL;
     unsigned id = (unsigned)s.p[1] << 24 | (unsigned)s.p[2] << 16 | (unsigned)s.p[3] << 8 | s.p[4];
-    snprintf(
-        text, 160,
-        "begins with a zero byte and a schema id (%u), as serializers for a schema registry write "
-        "it; the contract takes the value alone",
-        id);
+    snprintf(text, 160,
+             "begins with a zero byte and a schema id (%u), as serializers for a schema registry "
+             "write it; the contract expects only the value",
+             id);
     return text;
 }

@@ -27,7 +27,7 @@ struct translation {
 
 enum { ATOM_NONE = 0 }; /* ... or that it was none; regex_linear's text has something before */
 
-static const char NOT_LINEAR[] = "what cannot be matched in linear time";
+static const char NOT_LINEAR[] = "a construct that cannot be matched in linear time";
 
 static bool refuse(struct translation *t, const char *why)
 {
@@ -77,12 +77,12 @@ static bool unicode_escape(struct translation *t)
         const uint8_t *close = memchr(t->p, '}', left);
         if (close == NULL || close == t->p + 1 ||
             !hex_value(t->p + 1, (size_t)(close - t->p - 1), &c))
-            return refuse(t, "a wrong \\u{} escape");
+            return refuse(t, "an invalid \\u{} escape");
         t->p = close + 1;
         return add_code_point(t, c);
     }
     if (left < 4 || !hex_value(t->p, 4, &c))
-        return refuse(t, "a wrong \\u escape");
+        return refuse(t, "an invalid \\u escape");
     t->p += 4;
     if (c >= 0xd800 && c <= 0xdbff && left >= 10 && t->p[0] == '\\' && t->p[1] == 'u' &&
         hex_value(t->p + 2, 4, &low) && low >= 0xdc00 && low <= 0xdfff) {
@@ -206,22 +206,22 @@ static bool letter_escape(struct translation *t, uint8_t c)
         return unicode_escape(t);
     case 'x':
         if (t->end - t->p < 2 || !hex_value(t->p, 2, &v))
-            return refuse(t, "a wrong \\x escape");
+            return refuse(t, "an invalid \\x escape");
         t->p += 2;
         return add_code_point(t, v);
     case 'c':
         if (t->p == t->end || !is_letter(*t->p))
-            return refuse(t, "a wrong \\c escape");
+            return refuse(t, "an invalid \\c escape");
         return add_code_point(t, *t->p++ & 31u);
     case 'k':
         if (t->in_class || t->p == t->end || *t->p != '<')
-            return refuse(t, "a wrong \\k escape");
+            return refuse(t, "an invalid \\k escape");
         if (t->linear)
             return refuse(t, NOT_LINEAR);
         bytes_add_str(&t->out, "\\k");
         return true;
     default:
-        return refuse(t, "an escape that ECMA-262 does not know");
+        return refuse(t, "an escape that ECMA-262 does not define");
     }
 }
 
@@ -276,7 +276,7 @@ static bool group(struct translation *t)
     if (c == '<' && left > 2 &&
         (t->p[2] == '=' || t->p[2] == '!' || t->p[2] == '_' || is_letter(t->p[2])))
         return true;
-    return refuse(t, "a group that ECMA-262 does not know");
+    return refuse(t, "a group that ECMA-262 does not define");
 }
 
 /* PCRE2's linear matcher counts how often x+ and x{2,} have matched, and each count is a state of

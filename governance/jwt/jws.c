@@ -28,17 +28,17 @@ static int read_header(struct slice text, struct arena *a, struct jws *out, stru
     int rc = 0;
     if (json_parse(&d, text, &jws_json_limits, NULL) != 0 || json_type(&d, 0) != JSON_OBJECT) {
         json_free(&d);
-        return err_set(err, ERR_DENIED, "the token's header is no JSON object");
+        return err_set(err, ERR_DENIED, "the token's header is not a JSON object");
     }
     uint32_t alg = json_get(&d, 0, "alg"), kid = json_get(&d, 0, "kid");
     struct slice name = json_type(&d, alg) == JSON_STRING ? json_string(&d, alg, a) : SLICE_NULL;
     out->algorithm = jwt_algorithm_find(name);
     out->key_id = json_type(&d, kid) == JSON_STRING ? json_string(&d, kid, a) : SLICE_NULL;
     if (out->algorithm == NULL)
-        rc = err_set(err, ERR_DENIED, "tokens signed with \"%.*s\" are not taken",
+        rc = err_set(err, ERR_DENIED, "tokens signed with \"%.*s\" are not accepted",
                      (int)(name.n < 20 ? name.n : 20), (const char *)name.p);
     else if (json_get(&d, 0, "crit") != JSON_NONE)
-        rc = err_set(err, ERR_DENIED, "the token has critical extensions, which are not known");
+        rc = err_set(err, ERR_DENIED, "the token has unsupported critical extensions");
     json_free(&d);
     return rc;
 }
@@ -50,12 +50,13 @@ int jws_read(struct slice text, struct arena *a, struct jws *out, struct err *er
     struct slice header;
     *out = (struct jws){0};
     if (second == NULL || memchr(second + 1, '.', (size_t)(end - second - 1)) != NULL)
-        return err_set(err, ERR_DENIED, "it is no signed token: three parts with dots between");
+        return err_set(err, ERR_DENIED,
+                       "it is not a signed token: three parts separated by dots are expected");
     out->signed_text = slice_of(text.p, (size_t)(second - text.p));
     if (!decode(slice_of(text.p, (size_t)(first - text.p)), a, &header) ||
         !decode(slice_of(first + 1, (size_t)(second - first - 1)), a, &out->payload) ||
         !decode(slice_of(second + 1, (size_t)(end - second - 1)), a, &out->signature))
-        return err_set(err, ERR_DENIED, "a part of the token is no base64url");
+        return err_set(err, ERR_DENIED, "a part of the token is not base64url");
     return read_header(header, a, out, err);
 }
 

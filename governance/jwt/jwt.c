@@ -75,13 +75,13 @@ static int check_times(const struct jwt_rules *r, struct token *t, int64_t now_m
     static const char *const since[] = {"nbf", "iat"};
     int64_t ms;
     if (!time_of(&t->claims, json_get(&t->claims, 0, "exp"), &out->expires_ms))
-        return err_set(err, ERR_DENIED, "the token does not say when it ends");
+        return err_set(err, ERR_DENIED, "the token has no expiry time");
     if (out->expires_ms + r->clock_skew_ms <= now_ms)
         return err_set(err, ERR_DENIED, "the token has expired");
     for (size_t i = 0; i < 2; i++) {
         uint32_t at = json_get(&t->claims, 0, since[i]);
         if (at != JSON_NONE && !time_of(&t->claims, at, &ms))
-            return err_set(err, ERR_DENIED, "the token's claim \"%s\" is no time", since[i]);
+            return err_set(err, ERR_DENIED, "the token's claim \"%s\" is not a time", since[i]);
         if (at != JSON_NONE && ms - r->clock_skew_ms > now_ms)
             return err_set(err, ERR_DENIED, "the token is not valid yet: see \"%s\"", since[i]);
     }
@@ -122,7 +122,7 @@ static int take_principal(const struct jwt_rules *r, struct token *t, struct jwt
 {
     struct slice name = text_of(t, r->claim);
     if (name.n == 0 || name.n > JWT_PRINCIPAL_MAX)
-        return err_set(err, ERR_DENIED, "the token's claim \"%s\" is no name of 1 to %d bytes",
+        return err_set(err, ERR_DENIED, "the token's claim \"%s\" is not a name of 1 to %d bytes",
                        r->claim, JWT_PRINCIPAL_MAX);
     for (size_t i = 0; i < name.n; i++)
         if (name.p[i] < ' ' || name.p[i] == 0x7f)
@@ -138,7 +138,7 @@ static int check_claims(const struct jwt_rules *r, struct token *t, int64_t now_
 {
     struct slice issuer = text_of(t, "iss");
     if (!slice_eq_str(issuer, r->issuer))
-        return err_set(err, ERR_DENIED, "the token is of another issuer: \"%.*s\"",
+        return err_set(err, ERR_DENIED, "the token is from another issuer: \"%.*s\"",
                        (int)(issuer.n < 200 ? issuer.n : 200), (const char *)issuer.p);
     if (!has(&t->claims, "aud", r->audience))
         return err_set(err, ERR_DENIED, "the token is not for the audience \"%s\"", r->audience);
@@ -161,7 +161,7 @@ int jwt_verify(const struct jwt_rules *rules, struct slice token, int64_t now_ms
     int rc = jws_read(token, &t.arena, &s, err);
     if (rc == 0 && (json_parse(&t.claims, s.payload, &jws_json_limits, NULL) != 0 ||
                     json_type(&t.claims, 0) != JSON_OBJECT))
-        rc = err_set(err, ERR_DENIED, "the token's claims are no JSON object");
+        rc = err_set(err, ERR_DENIED, "the token's claims are not a JSON object");
     /* The cheap part first: what has expired costs no signature. */
     if (rc == 0)
         rc = check_claims(rules, &t, now_ms, out, err);

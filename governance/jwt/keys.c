@@ -189,7 +189,8 @@ int jwt_keys_read(struct slice text, struct jwt_keys **out, struct err *err)
         rc == 0 && json_type(&d, 0) == JSON_OBJECT ? json_get(&d, 0, "keys") : JSON_NONE;
     if (rc != 0 || json_type(&d, list) != JSON_ARRAY) {
         json_free(&d);
-        return err_set(err, ERR_INVALID, "it is no JWK Set: an object with \"keys\"");
+        return err_set(err, ERR_INVALID,
+                       "it is not a JWK Set: an object with \"keys\" is expected");
     }
     struct jwt_keys *keys = MEM_NEW(struct jwt_keys);
     arena_init(&a, 0);

@@ -167,7 +167,7 @@ static inline const uint8_t *read_string(struct state *s, const uint8_t *p, stru
     if ((uint64_t)(s->end - p) < n)
         return fail(s, p, truncated);
     if (!utf8_valid(slice_of(p, n)))
-        return fail(s, p, "a text is not UTF-8 (bytes are written as bin)");
+        return fail(s, p, "a string is not UTF-8 (use bin for bytes)");
     node->type = JSON_STRING;
     node->start = (uint32_t)(p - s->text->p);
     node->length = (uint32_t)n;
@@ -229,7 +229,7 @@ static const uint8_t *read_marked(struct state *s, const uint8_t *p, uint32_t i,
         node->type = JSON_NULL;
         return p;
     case 0xc1:
-        return fail(s, p - 1, "0xc1 begins no value");
+        return fail(s, p - 1, "0xc1 is not a valid type byte");
     case 0xc2:
     case 0xc3:
         node->type = c == 0xc3 ? JSON_TRUE : JSON_FALSE;
@@ -339,7 +339,7 @@ static const uint8_t *close(struct state *s, const uint8_t *p)
             return p;
         s->doc->node[f->node].next = s->doc->n;
         if (f->object && json_names_duplicate(&r->names, s->doc, f->names) != JSON_NONE)
-            return fail(s, p, "a map that ends here has a key twice");
+            return fail(s, p, "a map that ends here has a duplicate key");
         r->names.n = f->names;
         s->depth--;
     }

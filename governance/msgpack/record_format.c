@@ -83,7 +83,7 @@ static void describe(const struct reader *r, struct slice payload, struct schema
     *out = (struct schema_problem){.rule = "malformed"};
     if (payload.n > 1 && (payload.p[0] == '{' || payload.p[0] == '['))
         (void)snprintf(out->message, sizeof out->message,
-                       "begins with \"%c\", as JSON does; the contract takes MessagePack",
+                       "begins with \"%c\", as JSON does; the contract expects MessagePack",
                        payload.p[0]);
     else
         (void)snprintf(out->message, sizeof out->message, "%s (byte %zu)", r->error,

@@ -25,19 +25,20 @@ static void check_names(struct parse *p, const struct grant *g)
     size_t names = g->topics.n + g->groups.n + g->transactional_ids.n;
     if (is_for_whole_cluster(g->role) && names > 0)
         parse_invalid(p, "/role",
-                      "is for the whole cluster: leave topics, groups and "
-                      "transactional_ids out, or take another role");
+                      "applies to the whole cluster: omit topics, groups and transactional_ids, or "
+                      "use another role");
     else if (g->role == ACCESS_ROLE_CONSUMER && (g->topics.n == 0 || g->groups.n == 0))
-        parse_invalid(p, g->topics.n == 0 ? "/topics" : "/groups",
-                      "a consumer reads topics as a member of a group: name both (\"*\" is any)");
+        parse_invalid(
+            p, g->topics.n == 0 ? "/topics" : "/groups",
+            "a consumer reads topics as a member of a group: name both (\"*\" matches any)");
     else if ((g->role == ACCESS_ROLE_PRODUCER || g->role == ACCESS_ROLE_OWNER) && g->topics.n == 0)
-        parse_invalid(p, "/topics", "which ones? (\"*\" is every topic)");
+        parse_invalid(p, "/topics", "list the topics (\"*\" matches every topic)");
     if (g->role != ACCESS_ROLE_NONE && g->cluster)
-        parse_invalid(p, "/cluster", "goes with operations, not with a role");
+        parse_invalid(p, "/cluster", "can be used only with operations, not with a role");
     if (g->operations != 0 && names == 0 && !g->cluster)
-        parse_invalid(p, "/operations",
-                      "on what? Name topics, groups or transactional_ids, or set "
-                      "cluster: true");
+        parse_invalid(
+            p, "/operations",
+            "needs a resource: list topics, groups or transactional_ids, or set cluster: true");
 }
 
 /* The names as bits: what is decided by. */
@@ -66,17 +67,17 @@ void check_grant(struct parse *p, struct grant *g)
     if (g->principals.n == 0)
         parse_invalid(p, "/principals", "names nobody");
     if ((g->role == ACCESS_ROLE_NONE) == (g->operations == 0))
-        parse_invalid(p, "/role", "give a role or operations, one of the two");
+        parse_invalid(p, "/role", "set either a role or operations, but not both");
     check_names(p, g);
 }
 
 void check_quota(struct parse *p, const struct quota *q)
 {
     if (q->principal.n + q->client_id.n + q->address.n == 0)
-        parse_invalid(p, "/principal", "whom is it for? Set principal, client_id or address");
+        parse_invalid(p, "/principal", "needs a subject: set principal, client_id or address");
     if ((q->connections > 0) != (q->address.n > 0))
         parse_invalid(p, q->address.n ? "/address" : "/connections",
-                      "connections, and nothing else, are counted by address: set both or neither");
+                      "only connections can be limited by address: set both or neither");
     if (q->produce < 0 && q->fetch < 0 && q->requests < 0 && q->connections < 0 && q->mutations < 0)
         parse_invalid(p, "",
                       "limits nothing: set produce, fetch, requests, connections or "

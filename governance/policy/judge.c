@@ -100,19 +100,20 @@ static enum outcome rule_time(struct judge *j)
     const struct contract *c = j->ctx->contract;
     int64_t time = j->rec->timestamp_ms, now = came_ms(j);
     if (c->timestamp.source == TIMESTAMP_APPEND || j->ctx->handed_back)
-        return skip(j, "the broker gives the time");
+        return skip(j, "the broker sets the timestamp");
     if (c->timestamp.past_ms < 0 || (time >= 0 && now - time <= c->timestamp.past_ms))
         return PASS;
     if (time < 0)
         return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
-                    "the record has no time");
+                    "the record has no timestamp");
     char when[TIME_TEXT_SIZE], most[TIME_TEXT_SIZE];
     time_text(time, when);
     duration_text(c->timestamp.past_ms, most);
-    return fail(
-        j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
-        "the record's time is %s; at most %s ago is allowed%s", when, most,
-        looks_like_seconds(time, now) ? "; this looks like seconds, Kafka's are milliseconds" : "");
+    return fail(j, VERDICT_TIMESTAMP_PAST, "timestamp.past", SLICE_NULL,
+                "the record's time is %s; at most %s ago is allowed%s", when, most,
+                looks_like_seconds(time, now)
+                    ? "; this looks like seconds, but Kafka uses milliseconds"
+                    : "");
 }
 
 static enum outcome rule_tombstone(struct judge *j)
@@ -122,7 +123,7 @@ static enum outcome rule_tombstone(struct judge *j)
     if (j->ctx->contract->retention.cleanup != CLEANUP_DELETE)
         return PASS;
     return fail(j, VERDICT_TOMBSTONE_FORBIDDEN, "retention.cleanup", SLICE_NULL,
-                "null values delete by key only where cleanup is compact");
+                "null values (tombstones) are allowed only if cleanup is compact");
 }
 
 /* ---- a value or key under a schema ---- */
@@ -251,7 +252,7 @@ static enum outcome rule_key(struct judge *j)
                         "the contract requires a key");
         if (c->retention.cleanup != CLEANUP_DELETE)
             return fail(j, VERDICT_KEY_REQUIRED, "retention.cleanup", SLICE_NULL,
-                        "a compacted topic takes no record without a key");
+                        "a compacted topic requires a key");
         return PASS;
     }
     if (c->key.format == KEY_STRING && !utf8_valid(j->rec->key))
@@ -285,7 +286,7 @@ static enum outcome rule_once(struct judge *j)
         found = j->rec->headers[k].value.n > 0 && slice_eq(j->rec->headers[k].name, name);
     if (!found && c->once.id == ONCE_HEADER)
         return fail(j, VERDICT_HEADER_MISSING, "once.header", name,
-                    "the contract stores a record once by this header: it must have a value");
+                    "the contract deduplicates by this header, so it must have a value");
     if (!found)
         return skip(j, "the record is not signed, so it has no id and is stored each time");
     if (j->note != NULL && c->once.id != ONCE_NONE) {
@@ -315,8 +316,8 @@ static enum outcome rule_present(struct judge *j)
     }
     if (found > 1) {
         j->header = SLICE_NULL;
-        return fail(j, VERDICT_SIGNATURE_DUPLICATE, "signing", signature_name(),
-                    "stands there %zu times", found);
+        return fail(j, VERDICT_SIGNATURE_DUPLICATE, "signing", signature_name(), "occurs %zu times",
+                    found);
     }
     if (found == 1 && j->header.p == NULL)
         return fail(j, VERDICT_SIGNATURE_MALFORMED, "signing", signature_name(),
@@ -330,9 +331,9 @@ static enum outcome rule_present(struct judge *j)
 static enum outcome rule_principal(struct judge *j)
 {
     if (j->header.p != NULL)
-        return skip(j, "the record is signed: its key's producer counts");
+        return skip(j, "the record is signed, so the key's producer is checked");
     if (j->ctx->contract->signing.required)
-        return skip(j, "the contract requires a signature: its key's producer counts");
+        return skip(j, "the contract requires a signature, so the key's producer is checked");
     if (j->ctx->principal_granted)
         return PASS;
     return fail(j, VERDICT_WRITE_NOT_GRANTED, "producer.principals", SLICE_NULL,
@@ -431,7 +432,7 @@ static enum outcome rule_window(struct judge *j)
     if (!j->decoded)
         return skip(j, "no readable signature");
     if (j->ctx->handed_back)
-        return skip(j, "it was in time when it was stored");
+        return skip(j, "it was within the window when it was stored");
     enum outcome o = compare_times(j, came_ms(j), "the broker's");
     if (o != PASS || j->ctx->contract->timestamp.source == TIMESTAMP_APPEND)
         return o; /* the record's own time is not kept */

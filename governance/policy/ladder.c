@@ -146,8 +146,7 @@ void ladder_check(struct document_errors *errors, const struct contract *c)
                                 "must be a duration from 100ms to 30d, such as 10s or 5m");
     }
     if (c->retry.n > 0 && c->name.n > 0 && !ladder_topic_ok(c->name))
-        document_errors_add(
-            errors, "value.invalid", "/retry",
-            "needs topics called <name>.retry-1.<group>, so the name has at most 239 "
-            "bytes, and no part \"dead\" or \"retry-1\" behind a dot");
+        document_errors_add(errors, "value.invalid", "/retry",
+                            "needs topics named <name>.retry-1.<group>, so the name must have at "
+                            "most 239 bytes and no part \"dead\" or \"retry-1\" after a dot");
 }

@@ -54,7 +54,7 @@ void later_read(struct parse *p, struct contract *c)
             continue;
         /* What the document says itself counts. */
         if (!is_set(c) && !take_words(c, c->tag_values.item[i]))
-            parse_invalid(p, "/tags/" LATER_TAG, "is the cluster's own: use the field timestamp");
+            parse_invalid(p, "/tags/" LATER_TAG, "is reserved: use the field timestamp");
         c->tag_names.n--;
         c->tag_values.n--;
         for (size_t k = i; k < c->tag_names.n; k++) {

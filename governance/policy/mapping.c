@@ -61,7 +61,7 @@ static int compile(struct rule *r, struct slice pattern, struct err *err)
     }
     unsigned char text[96];
     (void)pcre2_get_error_message(error, text, sizeof text);
-    return err_set(err, ERR_INVALID, "\"%.*s\" is no regular expression: %s at offset %zu",
+    return err_set(err, ERR_INVALID, "\"%.*s\" is not a valid regular expression: %s at offset %zu",
                    SLICE_FMT(pattern), (char *)text, offset);
 }
 
@@ -213,10 +213,10 @@ int mapping_apply(const struct mapping *m, struct slice subject, char out[MAPPIN
         fits = apply_one(&m->rule[i], subject, &name);
     out[name.n] = 0;
     if (!fits)
-        return err_set(err, ERR_DENIED, "no rule of certificate-principal fits \"%.*s\"",
+        return err_set(err, ERR_DENIED, "no rule of certificate-principal matches \"%.*s\"",
                        SLICE_FMT(subject));
     if (fits < 0 || name.too_long || !caller_name_ok(slice_of(out, name.n)))
-        return err_set(err, ERR_DENIED, "what certificate-principal makes of \"%.*s\" is no name",
+        return err_set(err, ERR_DENIED, "certificate-principal maps \"%.*s\" to an invalid name",
                        SLICE_FMT(subject));
     return 0;
 }

@@ -22,7 +22,7 @@ static void read_short_form(struct document_errors *errors, struct contract *c)
     if (c->once.id == ONCE_HEADER || c->once.header.n > 0 ||
         (c->once.replay != REPLAY_UNSET && c->once.replay != replay)) {
         document_errors_add(errors, "value.invalid", "/signing/replay",
-                            "is short for once, which says otherwise; use once.replay");
+                            "is shorthand for once and conflicts with it; use once.replay");
         return;
     }
     c->once.id = ONCE_SIGNATURE;
@@ -38,13 +38,12 @@ static void check_retention(struct document_errors *errors, const struct contrac
         duration_text(c->retention.time_ms, time);
         document_errors_add(
             errors, "value.invalid", "/once/window",
-            "is longer than retention.time, %s: ids are remembered by their records", time);
+            "is longer than retention.time, %s: ids are kept only as long as their records", time);
     }
     if (c->retention.size_bytes >= 0)
-        document_errors_add(
-            errors, "value.invalid", "/retention/bytes",
-            "may delete records within once.window, and ids are remembered by their "
-            "records; bound the topic by retention.time");
+        document_errors_add(errors, "value.invalid", "/retention/bytes",
+                            "may delete records within once.window, and their ids with them; limit "
+                            "the topic with retention.time instead");
 }
 
 void once_read(struct document_errors *errors, struct contract *c)
@@ -55,17 +54,18 @@ void once_read(struct document_errors *errors, struct contract *c)
     if (c->once.id == ONCE_NONE) {
         if (c->once.window_ms >= 0 || c->once.replay != REPLAY_UNSET)
             document_errors_add(errors, "field.missing", "/once/id",
-                                "say by what a record is known: id: signature, or header: NAME");
+                                "specify what identifies a record: id: signature, or header: NAME");
         return;
     }
     if (c->once.id == ONCE_HEADER && c->once.header.n == 0)
-        document_errors_add(errors, "field.missing", "/once/header", "id: header needs its name");
+        document_errors_add(errors, "field.missing", "/once/header",
+                            "id: header requires a header name");
     if (c->once.id == ONCE_SIGNATURE && c->once.header.n > 0)
         document_errors_add(errors, "value.invalid", "/once/header",
                             "has no meaning with id: signature");
     if (slice_eq_str(c->once.header, SIGN_HEADER_NAME))
         document_errors_add(errors, "value.invalid", "/once/header",
-                            "is new at each signing; use id: signature");
+                            "changes with every signing; use id: signature");
     if (c->once.window_ms < 0) {
         bool shorter = c->retention.time_ms >= 0 && c->retention.time_ms < ONCE_WINDOW_DEFAULT_MS;
         c->once.window_ms = shorter ? c->retention.time_ms : ONCE_WINDOW_DEFAULT_MS;

@@ -157,7 +157,7 @@ static void check_key(struct parse *p, const struct contract *c)
     if (format == SCHEMA_BYTES && c->key.framing != FRAMING_NONE)
         parse_invalid(p, "/key/framing", "names a schema; give key.schema, or leave it out");
     if (format == SCHEMA_BYTES && c->key.examples.n > 0)
-        parse_invalid(p, "/key/examples", "are judged by key.schema, and there is none");
+        parse_invalid(p, "/key/examples", "are validated against key.schema, which is not set");
 }
 
 static void check_compaction(struct parse *p, const struct contract *c)
@@ -175,8 +175,9 @@ static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
     if (c->timestamp.source == TIMESTAMP_APPEND && c->timestamp.past_ms >= 0)
-        parse_invalid(p, "/timestamp/past",
-                      "has no meaning with source append: the records' own times are not kept");
+        parse_invalid(
+            p, "/timestamp/past",
+            "has no meaning with source append: the records' own timestamps are not kept");
     check_key(p, c);
     once_read(p->errors, c);
     ladder_check(p->errors, c);
@@ -214,7 +215,7 @@ static void check_producer(struct parse *p, const struct producer *producer)
 static void check_policy(struct parse *p, const struct policy *policy)
 {
     if (policy->prefix.n > 0 && !field_name_valid(policy->prefix))
-        parse_invalid(p, "/prefix", "must be the beginning of a topic name, without *");
+        parse_invalid(p, "/prefix", "must be a topic name prefix, without *");
     for (size_t i = 0; i < policy->required_fields.n; i++) {
         char at[POINTER_MAX];
         pointer_item(at, "/required", (uint32_t)i);

@@ -48,8 +48,8 @@ bool pattern_check(struct slice pattern, char *why, size_t why_size)
     if (!ok) {
         unsigned char text[96];
         (void)pcre2_get_error_message(error, text, sizeof text);
-        (void)snprintf(why, why_size, "is no regular expression: %s at offset %zu", (char *)text,
-                       offset);
+        (void)snprintf(why, why_size, "is not a valid regular expression: %s at offset %zu",
+                       (char *)text, offset);
     }
     pcre2_code_free(code);
     pcre2_general_context_free(general);

@@ -114,7 +114,7 @@ static void check_names(const struct policy *r, const struct contract *c,
             document_errors_add(out, "policy.naming", "/name", "does not match %.*s%s",
                                 (int)(r->naming_pattern.n < 200 ? r->naming_pattern.n : 200),
                                 (const char *)r->naming_pattern.p,
-                                m == PATTERN_LIMIT ? " within the limit of steps" : "");
+                                m == PATTERN_LIMIT ? " within the step limit" : "");
     }
     for (size_t i = 0; i < r->required_fields.n; i++) {
         struct slice pointer = r->required_fields.item[i];
@@ -173,7 +173,7 @@ static void check_amounts(const struct policy *r, const struct contract *c,
     if (c->retention.cleanup != CLEANUP_DELETE && lag < r->retention_min_ms) {
         duration_text(r->retention_min_ms, limit);
         document_errors_add(out, "policy.retention-min", "/compaction/min_lag",
-                            "must be at least %s: compaction deletes records from that age on",
+                            "must be at least %s: compaction deletes records older than that",
                             limit);
     }
     if (r->retention_max_ms >= 0 && (time < 0 || time > r->retention_max_ms)) {

@@ -74,7 +74,7 @@ static const struct field_choice *choice_find(struct parse *p, const struct fiel
         if (c->built)
             return c;
         document_errors_add(p->errors, "not-built", pointer,
-                            "\"%s\" is not built yet in this version", c->name);
+                            "\"%s\" is not implemented in this version", c->name);
         return NULL;
     }
     for (const struct field_choice *c = f->choices; c->name != NULL; c++) {
@@ -162,7 +162,8 @@ static void set_words(struct parse *p, const struct field *f, void *base, const 
     if (!length_ok(p, pointer, text.n, f->least, f->most))
         return;
     if (f->type == FIELD_NAME && !field_name_valid(text))
-        parse_invalid(p, pointer, "must be of letters, digits, '.', '_' and '-', not . or ..");
+        parse_invalid(p, pointer,
+                      "must consist of letters, digits, '.', '_' and '-', and not be . or ..");
     else if (f->type == FIELD_PATTERN && !pattern_check(text, why, sizeof why))
         parse_invalid(p, pointer, why);
     else
@@ -312,7 +313,7 @@ static void set_list(struct parse *p, const struct field *f, void *base, const c
         }
         for (size_t k = 0; f->type != FIELD_SOURCES && !f->repeats && k < list.n; k++) {
             if (slice_eq(list.item[k], text)) {
-                parse_invalid(p, at, "stands in the list twice");
+                parse_invalid(p, at, "appears in the list twice");
                 break;
             }
         }
@@ -326,7 +327,7 @@ static void set_tags(struct parse *p, const struct field *f, void *base, const c
                      uint32_t node)
 {
     if (json_type(p->doc, node) != JSON_OBJECT) {
-        parse_invalid(p, pointer, "must be a map of names to texts");
+        parse_invalid(p, pointer, "must be a map of names to strings");
         return;
     }
     uint32_t count = p->doc->node[node].count;
@@ -434,7 +435,7 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
 {
     if (f->type == FIELD_NOT_BUILT) {
         document_errors_add(p->errors, "not-built", pointer,
-                            "\"%s\" is not built yet in this version; leave it out", f->path);
+                            "\"%s\" is not implemented in this version; leave it out", f->path);
         return;
     }
     if (json_type(p->doc, node) == JSON_NULL) {

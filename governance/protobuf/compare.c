@@ -132,7 +132,7 @@ static void compare_symbols(struct comparison *c, const struct place *at)
     const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
     if (!writer || !writer->closed) {
         conflict(c, at, "enum", "keep the type",
-                 "takes the symbols of %.*s only, and any number may be written",
+                 "accepts only the symbols of %.*s, but the writer allows any number",
                  SLICE_FMT(reader->name));
         return;
     }
@@ -140,7 +140,7 @@ static void compare_symbols(struct comparison *c, const struct place *at)
     for (uint32_t i = 0; i < writer->n; i++)
         if (!proto_symbol_at(reader, writer->symbol[i].number))
             conflict(c, at, "enum", remedy(c, "keep the symbol", "add it when all readers know it"),
-                     "lacks %.*s = %d, which may be written", SLICE_FMT(writer->symbol[i].name),
+                     "lacks %.*s = %d, which the writer allows", SLICE_FMT(writer->symbol[i].name),
                      (int)writer->symbol[i].number);
 }
 
@@ -149,9 +149,9 @@ static void compare_types(struct comparison *c, const struct place *at)
     const struct proto_field *r = at->reader, *w = at->writer;
     char other[160];
     (void)snprintf(other, sizeof other,
-                   "give the new field a number of its own, and say: reserved %u", w->number);
+                   "give the new field a number of its own, and add: reserved %u", w->number);
     if (types[r->type].kind != types[w->type].kind) {
-        conflict(c, at, "type", other, "is %.*s, and is written as %.*s", SLICE_FMT(short_name(r)),
+        conflict(c, at, "type", other, "is %.*s, but is written as %.*s", SLICE_FMT(short_name(r)),
                  SLICE_FMT(short_name(w)));
         return;
     }
@@ -163,7 +163,7 @@ static void compare_types(struct comparison *c, const struct place *at)
         compare_symbols(c, at);
     else if (c->as_it_stands && (types[r->type].below < types[w->type].below ||
                                  types[r->type].above < types[w->type].above))
-        conflict(c, at, "type", other, "is %s, which does not take all of %s",
+        conflict(c, at, "type", other, "is %s, which cannot hold all values of %s",
                  proto_type_names[r->type], proto_type_names[w->type]);
 }
 
@@ -176,10 +176,10 @@ static void compare_field(struct comparison *c, const struct place *at)
     compare_types(c, at);
     if (r->required && !w->required)
         conflict(c, at, "required", remedy(c, "make it optional", "keep it required"),
-                 "is required, and may have been left out when it was not");
+                 "is required, but may have been omitted while it was optional");
     if (!r->repeated && w->repeated && (c->as_it_stands || w->packs))
         conflict(c, at, "repeated", remedy(c, "keep it repeated", "keep it a single value"),
-                 "is one value, and is written as any number of them");
+                 "is a single value, but is written as repeated");
 }
 
 static const struct proto_field *by_name(const struct proto_message *m, const struct proto_field *f)
@@ -193,10 +193,10 @@ static void only_reader(struct comparison *c, const struct place *at)
     const struct proto_field *other = by_name(at->in->writer, at->reader);
     if (at->reader->required)
         conflict(c, at, "required", remedy(c, "make it optional", "keep the field"),
-                 "is required, and is not written");
+                 "is required, but is not written");
     else if (other && !proto_field_at(at->in->reader, other->number))
         conflict(c, &(struct place){at->in, at->reader, other}, "number", "keep the number",
-                 "has the number %u, and is written with %u", at->reader->number, other->number);
+                 "has the number %u, but is written with %u", at->reader->number, other->number);
 }
 
 /* Readers pass over what they do not know; here it is refused, unless the contract has it taken. */
@@ -206,7 +206,7 @@ static void only_writer(struct comparison *c, const struct place *at)
     uint32_t number = at->writer->number;
     if (c->as_it_stands && !m->schema->unknown && !proto_in_ranges(m->open, m->open_n, number))
         conflict(c, at, "unknown", "keep the field, as deprecated, until nobody writes it",
-                 "is gone, and may still be written");
+                 "was removed, but may still be written");
 }
 
 /* Of a oneof one member stays, so no two of them may be written together. */
@@ -224,7 +224,7 @@ static void compare_oneofs(struct comparison *c, const struct pair *in)
             conflict(c, &(struct place){in, f, w}, "oneof",
                      remedy(c, "keep the field where it is, and give the oneof a new one",
                             "keep the field in the oneof"),
-                     "is in the oneof %.*s, and may be written together with %.*s",
+                     "is in the oneof %.*s, but may be written together with %.*s",
                      SLICE_FMT(r->oneof[f->oneof - 1]), SLICE_FMT(first[f->oneof]->name));
     }
     mem_free(first);
@@ -270,7 +270,7 @@ static void add_others(struct comparison *c, const struct proto_schema *reader,
         else
             conflict(c, &(struct place){.in = &(struct pair){NULL, w}}, "message",
                      remedy(c, "keep the message", "add it when all readers know it"),
-                     "the message %.*s is not there", SLICE_FMT(w->name));
+                     "the message %.*s does not exist", SLICE_FMT(w->name));
     }
 }
 

@@ -67,11 +67,10 @@ static void choose_root(struct proto_schema *s, struct slice type)
     if (full)
         s->root = full;
     else if (s->top_n > 1)
-        s->warning = slice_str(arena_printf(
-            &s->arena,
-            "has no message %.*s, which is the contract's type: values are judged as %.*s, "
-            "the first message",
-            SLICE_FMT(last_part(type)), SLICE_FMT(s->root->name)));
+        s->warning = slice_str(arena_printf(&s->arena,
+                                            "has no message %.*s, which is the contract's type: "
+                                            "values are validated as %.*s, the first message",
+                                            SLICE_FMT(last_part(type)), SLICE_FMT(s->root->name)));
 }
 
 int proto_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
@@ -133,11 +132,12 @@ const struct proto_message *proto_indexed(const struct proto_message *root, stru
     if (problem) {
         *problem = (struct schema_problem){.rule = "message"};
         if (m)
-            snprintf(problem->message, sizeof problem->message, "is a %.*s, and must be a %.*s",
+            snprintf(problem->message, sizeof problem->message, "is a %.*s, but must be a %.*s",
                      SLICE_FMT(m->name), SLICE_FMT(root->name));
         else
-            snprintf(problem->message, sizeof problem->message,
-                     "names none of the schema's messages behind the schema's id");
+            snprintf(
+                problem->message, sizeof problem->message,
+                "has a message index after the schema id that matches no message of the schema");
     }
     return NULL;
 }

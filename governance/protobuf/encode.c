@@ -169,12 +169,12 @@ static bool encode_symbol(struct encoder *e, const struct proto_field *f, uint32
             *bits = (uint64_t)(int64_t)s->symbol[i].number;
             return true;
         }
-        return fail(e, node, "enum", "is none of %.*s", SLICE_FMT(s->name));
+        return fail(e, node, "enum", "is not a value of %.*s", SLICE_FMT(s->name));
     }
     if (!encode_whole(e, f, node, bits))
         return false;
     return !s->closed || proto_symbol_at(s, (int32_t)*bits) ||
-           fail(e, node, "enum", "is none of %.*s", SLICE_FMT(s->name));
+           fail(e, node, "enum", "is not a value of %.*s", SLICE_FMT(s->name));
 }
 
 /* Base64 with either alphabet, with padding or without. */
@@ -197,7 +197,7 @@ static bool encode_text(struct encoder *e, const struct proto_field *f, uint32_t
                         struct slice *out)
 {
     if (json_type(e->doc, node) != JSON_STRING)
-        return fail(e, node, proto_type_names[f->type], "must be a text%s",
+        return fail(e, node, proto_type_names[f->type], "must be a string%s",
                     f->type == PROTO_BYTES ? ", in base64" : "");
     if (f->type == PROTO_BYTES)
         return bytes_of(e, node, out);
@@ -357,7 +357,7 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
         if (in_any && slice_eq_str(name, "@type"))
             continue;
         if (at == UINT32_MAX)
-            return fail(e, i, "unknown", "is no field of %.*s", SLICE_FMT(m->name));
+            return fail(e, i, "unknown", "is not a field of %.*s", SLICE_FMT(m->name));
         const struct proto_field *f = &m->field[at];
         if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
             continue;
@@ -368,7 +368,7 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
     qsort(list, *n, sizeof *list, by_number);
     for (uint32_t i = 1; i < *n; i++)
         if (list[i].field == list[i - 1].field)
-            return fail(e, list[i].node, "duplicate", "stands there twice, with both of its names");
+            return fail(e, list[i].node, "duplicate", "appears twice, under both of its names");
     qsort(oneof, oneofs_n, sizeof *oneof, by_value);
     for (uint32_t i = 1; i < oneofs_n; i++)
         if (oneof[i] == oneof[i - 1])
@@ -424,7 +424,7 @@ static bool encode_mask(struct encoder *e, uint32_t node)
         put_tag(e, 1, WIRE_SIZED);
         size_t start = e->out->n;
         if (!known_mask_read(slice_of(s.p, n), e->out))
-            return fail(e, node, "FieldMask", "must be paths in lowerCamelCase, with commas");
+            return fail(e, node, "FieldMask", "must be comma-separated paths in lowerCamelCase");
         put_length(e->out, start);
         s = comma ? slice_of(comma + 1, s.n - n - 1) : SLICE_NULL;
     }
@@ -445,7 +445,7 @@ static bool encode_any(struct encoder *e, const struct proto_message *any, uint3
 {
     uint32_t type = json_get(e->doc, node, "@type");
     if (json_type(e->doc, type) != JSON_STRING)
-        return fail(e, node, "Any", "needs the text \"@type\"");
+        return fail(e, node, "Any", "needs the string \"@type\"");
     struct slice url = json_string(e->doc, type, e->arena), name = url;
     for (size_t i = url.n; i > 0 && name.n == url.n; i--)
         if (url.p[i - 1] == '/')
@@ -453,7 +453,7 @@ static bool encode_any(struct encoder *e, const struct proto_message *any, uint3
     const struct proto_message *m = name.n < url.n ? proto_find_message(any->schema, name) : NULL;
     if (!m)
         return fail(e, type, "Any",
-                    "is no type of the schema, such as \"type.googleapis.com/%.*s\"",
+                    "is not a type of the schema, such as \"type.googleapis.com/%.*s\"",
                     SLICE_FMT(any->schema->root->name));
     put_tag(e, 1, WIRE_SIZED);
     put_varint(e->out, url.n);
@@ -511,7 +511,7 @@ enum schema_verdict proto_encode(const struct proto_message *m, struct slice jso
     if (json_parse(&doc, json, &limits, NULL) != 0) {
         if (problem) {
             *problem = (struct schema_problem){.rule = "malformed"};
-            snprintf(problem->message, sizeof problem->message, "is no JSON: %s at byte %u",
+            snprintf(problem->message, sizeof problem->message, "is not JSON: %s at byte %u",
                      doc.error, doc.error_offset);
         }
         verdict = SCHEMA_MALFORMED;

@@ -99,11 +99,12 @@ static bool judge_number(struct run *v, const struct proto_field *f, const uint8
 {
     if (!fits(f, value))
         return proto_fault(v, SCHEMA_INVALID, f, at, proto_type_names[f->type],
-                           "is no %s: readers would cut it", proto_type_names[f->type]);
+                           "is not a valid %s: readers would truncate it",
+                           proto_type_names[f->type]);
     if (f->type != PROTO_ENUM || !f->symbols->closed || v->root->schema->unknown ||
         proto_symbol_at(f->symbols, (int32_t)value))
         return true;
-    return proto_fault(v, SCHEMA_INVALID, f, at, "enum", "%d is none of %.*s", (int)value,
+    return proto_fault(v, SCHEMA_INVALID, f, at, "enum", "%d is not a value of %.*s", (int)value,
                        SLICE_FMT(f->symbols->name));
 }
 
@@ -114,9 +115,10 @@ static bool judge_packed(struct run *v, const struct proto_field *f, const uint8
     uint64_t value;
     size_t size = f->wire == WIRE_64 ? 8 : 4;
     if (f->wire != WIRE_VARINT)
-        return items.n % size == 0 || proto_fault(v, SCHEMA_MALFORMED, f, at, "packed",
-                                                  "has %zu bytes, which are no whole %ss", items.n,
-                                                  proto_type_names[f->type]);
+        return items.n % size == 0 ||
+               proto_fault(v, SCHEMA_MALFORMED, f, at, "packed",
+                           "has %zu bytes, which is not a whole number of %ss", items.n,
+                           proto_type_names[f->type]);
     while (w.p < w.end) {
         if (*w.p <= 1 && f->type != PROTO_ENUM) {
             w.p++;
@@ -141,12 +143,12 @@ static bool judge_sized(struct run *v, const struct proto_field *f, const uint8_
         return open_frame(v, f->message, f, at, slice_end(bytes), 0);
     }
     return !f->text || is_ascii(bytes) || utf8_valid(bytes) ||
-           proto_fault(v, SCHEMA_INVALID, f, at, "string", "is no UTF-8 text");
+           proto_fault(v, SCHEMA_INVALID, f, at, "string", "is not UTF-8 text");
 }
 
-static const char *const kind_names[] = {"a number of variable length", "8 bytes",
-                                         "a text, bytes or a message",  "a group",
-                                         "the end of a group",          "4 bytes"};
+static const char *const kind_names[] = {"a number of variable length",  "8 bytes",
+                                         "a string, bytes or a message", "a group",
+                                         "the end of a group",           "4 bytes"};
 
 /* A field that the schema does not know, or knows as something else. */
 static bool judge_other(struct run *v, const struct frame *in, const struct proto_field *f,
@@ -156,17 +158,17 @@ static bool judge_other(struct run *v, const struct frame *in, const struct prot
     bool go_on = true;
     if (f)
         go_on = proto_fault(
-            v, SCHEMA_INVALID, f, at, "type", "is written as %s, and is %s %s",
+            v, SCHEMA_INVALID, f, at, "type", "is written as %s, but is %s %s",
             kind_names[item->kind],
             f->type == PROTO_INT32 || f->type == PROTO_INT64 || f->type == PROTO_ENUM ? "an" : "a",
             proto_type_names[f->type]);
     else if (proto_in_ranges(m->reserved, m->reserved_n, item->number))
         go_on = proto_fault(v, SCHEMA_INVALID, NULL, at, "reserved",
-                            "has the field %u, which is reserved: it was taken out of the schema",
+                            "has the field %u, which is reserved: it was removed from the schema",
                             item->number);
     else if (!v->root->schema->unknown && !proto_in_ranges(m->open, m->open_n, item->number))
         go_on = proto_fault(v, SCHEMA_INVALID, NULL, at, "unknown",
-                            "has the field %u, which the schema does not know", item->number);
+                            "has the field %u, which is not in the schema", item->number);
     return go_on &&
            (item->kind != WIRE_BEGIN || open_frame(v, &anything, NULL, at, in->end, item->number));
 }
@@ -180,7 +182,7 @@ static bool judge_item(struct run *v)
     v->w.end = in->end;
     if (!wire_next(&v->w, &item))
         return proto_fault(v, SCHEMA_MALFORMED, NULL, at, "malformed",
-                           "is no field here, or the value ends within it");
+                           "is not a valid field, or the value ends within it");
     if (item.kind == WIRE_END) {
         if (item.number != in->group)
             return proto_fault(v, SCHEMA_MALFORMED, NULL, at, "group",
@@ -331,7 +333,7 @@ static const char *mistaken(const struct run *v, struct slice value)
                             .frame = v->frame};
         judge_all(&other);
         if (other.verdict == SCHEMA_VALID)
-            return "begins with the id of a schema registry; the value must stand alone";
+            return "begins with a schema registry id; the contract expects only the value";
     }
     static const struct json_limits limits = {.max_nodes = 10000};
     struct json_doc doc = {0};

@@ -76,16 +76,17 @@ enum sasl_next scram_first(struct sasl *s, struct slice message)
     if (message.n > SASL_SCRAM_MAX)
         return sasl_fail(s, "the client's message is too long for SCRAM");
     if (!sasl_gs2(message, &asked, &bare))
-        return sasl_fail(s, message.n && message.p[0] == 'p'
-                                ? "channel binding is not offered: use the mechanism without -PLUS"
-                                : "this is no first message of SCRAM");
+        return sasl_fail(s,
+                         message.n && message.p[0] == 'p'
+                             ? "channel binding is not supported: use the mechanism without -PLUS"
+                             : "this is not a valid SCRAM client-first message");
     struct slice rest = bare, part = take_part(&rest);
     if (!attribute(part, 'n', &user) || !attribute(take_part(&rest), 'r', &nonce) ||
         !nonce_ok(nonce)) /* "m=", an extension that must be understood, ends here too */
-        return sasl_fail(s, "this is no first message of SCRAM");
+        return sasl_fail(s, "this is not a valid SCRAM client-first message");
     if (!set_user(s, user))
-        return sasl_fail(s, "a user's name has 1 to 127 bytes of UTF-8, without control "
-                            "characters");
+        return sasl_fail(
+            s, "a user name must have 1 to 127 bytes of UTF-8, without control characters");
     if (asked.n && !slice_eq(asked, user))
         return sasl_fail(s, SASL_OTHER_USER);
     bytes_clear(&s->auth);
@@ -141,13 +142,13 @@ static const char *final_wrong(const struct sasl *s, struct slice message, struc
 {
     struct slice rest = message, binding, nonce, last = SLICE_NULL, value;
     if (!attribute(take_part(&rest), 'c', &binding) || !attribute(take_part(&rest), 'r', &nonce))
-        return "this is no final message of SCRAM";
+        return "this is not a valid SCRAM client-final message";
     while (rest.n)
         last = take_part(&rest);
     if (!attribute(last, 'p', &value) || !base64_get(value, proof))
         return "the client's final message has no proof";
     if (!binding_ok(s, binding))
-        return "channel binding is not offered";
+        return "channel binding is not supported";
     if (!nonce_fits(s, nonce))
         return "the client's final message belongs to another login";
     *bare = slice_of(message.p, (size_t)(last.p - message.p) - 1);

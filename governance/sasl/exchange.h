@@ -14,7 +14,7 @@ enum sasl_step {
 };
 
 #define SASL_WRONG      "user or password is wrong"
-#define SASL_OTHER_USER "nobody logs in for another user (authorization identity)"
+#define SASL_OTHER_USER "logging in as another user (authorization identity) is not supported"
 
 enum sasl_next sasl_fail(struct sasl *s, const char *why);
 bool sasl_set_user(struct sasl *s, struct slice name);

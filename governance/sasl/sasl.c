@@ -76,14 +76,14 @@ static enum sasl_next plain_take(struct sasl *s, struct slice message)
     const uint8_t *first = message.n ? memchr(message.p, 0, message.n) : NULL;
     const uint8_t *second = first ? memchr(first + 1, 0, (size_t)(end - first - 1)) : NULL;
     if (!second || memchr(second + 1, 0, (size_t)(end - second - 1)))
-        return sasl_fail(s, "this is no message of PLAIN: user and password, a zero byte before "
-                            "each");
+        return sasl_fail(s, "this is not a valid PLAIN message: expected user and password, each "
+                            "preceded by a zero byte");
     struct slice asked = slice_of(message.p, (size_t)(first - message.p));
     struct slice user = slice_of(first + 1, (size_t)(second - first - 1));
     s->secret = slice_of(second + 1, (size_t)(end - second - 1));
     if (!sasl_set_user(s, user))
-        return sasl_fail(s, "a user's name has 1 to 127 bytes of UTF-8, without control "
-                            "characters");
+        return sasl_fail(
+            s, "a user name must have 1 to 127 bytes of UTF-8, without control characters");
     if (s->secret.n == 0 || s->secret.n > SASL_PASSWORD_MAX)
         return sasl_fail(s, "a password has 1 to 512 bytes");
     if (asked.n && !slice_eq(asked, user))
@@ -132,14 +132,14 @@ static enum sasl_next oauth_take(struct sasl *s, struct slice message)
 {
     struct slice rest, key, value;
     if (!sasl_gs2(message, &s->asked, &rest) || rest.n == 0 || rest.p[0] != 1)
-        return sasl_fail(s, "this is no first message of OAUTHBEARER");
+        return sasl_fail(s, "this is not a valid first OAUTHBEARER message");
     rest = slice_of(rest.p + 1, rest.n - 1);
     s->secret = SLICE_NULL;
     while (next_pair(&rest, &key, &value)) {
         if (!slice_eq_str(key, "auth"))
             continue; /* host, port and extensions say nothing that is needed */
         if (s->secret.p || !bearer_token(value, &s->secret))
-            return sasl_fail(s, "the client's message has no token of the kind Bearer");
+            return sasl_fail(s, "the client's message has no Bearer token");
     }
     if (!s->secret.p || rest.n != 1 || rest.p[0] != 1)
         return sasl_fail(s, "the client's message has no token");
@@ -180,6 +180,6 @@ enum sasl_next sasl_take(struct sasl *s, struct slice message, struct bytes *out
     case STEP_REFUSED:
         return sasl_fail(s, "the token is not valid here");
     default:
-        return sasl_fail(s, "the login is over");
+        return sasl_fail(s, "the login exchange has already finished");
     }
 }

@@ -39,7 +39,7 @@ static void tell_no_prefix(bool is_key, struct slice header, char *why, size_t s
     const char *what = is_key ? "key" : "value";
     if (header.p != NULL)
         (void)snprintf(why, size,
-                       "the schema is named in the header %s, and the contract wants its id in "
+                       "the schema is named in the header %s, but the contract expects its id in "
                        "front of the %s: set %s.framing: header, or let the serializer write a "
                        "prefix (schema.id.serializer)",
                        header_name(is_key), what, what);
@@ -57,14 +57,14 @@ static void tell_no_header(bool is_key, struct slice header, struct slice data, 
     const char *what = is_key ? "key" : "value";
     int32_t id;
     if (header.p != NULL)
-        (void)snprintf(why, size, "the header %s is no schema's GUID (0x01 and 16 bytes)",
+        (void)snprintf(why, size, "the header %s is not a schema GUID (0x01 and 16 bytes)",
                        header_name(is_key));
     else if (frame_has_prefix(data, &id))
-        (void)snprintf(why, size,
-                       "the schema's id (%d) stands in front of the %s, and the contract wants the "
-                       "header %s: set %s.framing: confluent, or let the serializer write headers "
-                       "(schema.id.serializer)",
-                       id, what, header_name(is_key), what);
+        (void)snprintf(
+            why, size,
+            "the schema's id (%d) is in front of the %s, but the contract expects the header %s: "
+            "set %s.framing: confluent, or let the serializer write headers (schema.id.serializer)",
+            id, what, header_name(is_key), what);
     else
         (void)snprintf(why, size,
                        "there is no header %s: send the %s with a serializer for schema registries "

@@ -77,7 +77,8 @@ int schema_compile(enum schema_format format, struct slice text,
         return refuse(problem, err, ERR_INVALID, "format bytes has no schema text");
     if (!schema_format_built(format)) {
         char message[64];
-        snprintf(message, sizeof message, "format %s is not built yet", schema_format_name(format));
+        snprintf(message, sizeof message, "format %s is not implemented",
+                 schema_format_name(format));
         return refuse(problem, err, ERR_UNSUPPORTED, message);
     }
     if (room) {
@@ -240,7 +241,7 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
     if (compiled && only && compiled != only) {
         if (problem)
             *problem = (struct schema_problem){
-                .rule = "message", .message = "is another message than the contract's type"};
+                .rule = "message", .message = "is a different message than the contract's type"};
         return SCHEMA_INVALID;
     }
     return compiled ? s->room->judge(compiled, *payload, scratch->of[s->format], problem,

@@ -13,9 +13,9 @@ static void with_groups(void *arg, enum control_group_error error, struct slice 
     } errors[] = {
         [CONTROL_GROUP_UNKNOWN] = {ERR_NOT_FOUND, "there is no such group"},
         [CONTROL_GROUP_ELSEWHERE] = {ERR_NOT_FOUND, "this node does not coordinate the group"},
-        [CONTROL_GROUP_LOADS] = {ERR_UNAVAILABLE, "the group's coordinator loads: try again"},
-        [CONTROL_GROUP_BUSY] = {ERR_UNAVAILABLE, "too many questions wait: try again"},
-        [CONTROL_GROUP_STARTS] = {ERR_UNAVAILABLE, "the node does not serve now: try again"},
+        [CONTROL_GROUP_LOADS] = {ERR_UNAVAILABLE, "the group's coordinator is loading: try again"},
+        [CONTROL_GROUP_BUSY] = {ERR_UNAVAILABLE, "too many requests are pending: try again"},
+        [CONTROL_GROUP_STARTS] = {ERR_UNAVAILABLE, "the node is not in service: try again"},
     };
     struct ask *a = arg;
     struct err err;
@@ -51,8 +51,7 @@ static void with_deleted(void *arg, int16_t error)
         err_set(&err, ERR_NOT_FOUND, "there is no such group");
     else if (error)
         err_set(&err, ERR_UNAVAILABLE,
-                "the group's coordinator cannot say now whether it is "
-                "deleted: try again");
+                "the group's coordinator cannot confirm the deletion yet: try again");
     ask_done(a, error ? &err : NULL);
 }
 

@@ -57,7 +57,7 @@ int answer_jobs(struct ask *a, const struct control_cluster *c, struct err *err)
 {
     struct json_writer w;
     if (!c->controller_here)
-        return err_set(err, ERR_UNAVAILABLE, "this node is not the controller any more: try again");
+        return err_set(err, ERR_UNAVAILABLE, "this node is no longer the controller: try again");
     json_writer_init(&w, &a->reply->body);
     json_begin_array(&w);
     for (size_t i = 0; i < c->jobs_n; i++) {

@@ -42,10 +42,9 @@ int answer_kafka(struct ask *a, struct err *err)
     struct flight *f = a->flight;
     int fd = f->gather || f->to ? -1 : http_take(f->admin->http, f->http_id, "kafka");
     if (fd < 0)
-        return err_set(
-            err, ERR_UNAVAILABLE,
-            "the connection cannot go on with Kafka's protocol: open a new one, and send nothing "
-            "before the answer");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "the connection cannot switch to the Kafka protocol: open a new one, and "
+                       "send nothing before the response");
     struct broker_visitor visitor = {.principal = caller_principal(&f->caller),
                                      .by_api = true,
                                      .backs_up = slice_eq_str(a->question->item, API_KAFKA_BACKUP),

@@ -71,7 +71,7 @@ void flight_ask(struct flight *f)
                       .correlation_id = f->correlation_id,
                       .flight = f};
     if (!answer) { /* tests/unit/admin looks that there is no such operation */
-        err_set(&err, ERR_UNSUPPORTED, "this node cannot tell that");
+        err_set(&err, ERR_UNSUPPORTED, "this node does not have that information");
         ask_done(a, &err);
     } else if (answer->here) {
         ask_done(a, answer->here(a, &err) ? &err : NULL);

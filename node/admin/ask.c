@@ -42,7 +42,7 @@ void ask_ledger(struct ask *a, int (*function)(struct ask *a, struct ledger *l, 
     a->ledger = function;
     if (ledger_run(a->config->ledger, on_ledger, a))
         return;
-    err_set(&err, ERR_UNAVAILABLE, "too many searches wait: try again");
+    err_set(&err, ERR_UNAVAILABLE, "too many searches are pending: try again");
     ask_done(a, &err);
 }
 

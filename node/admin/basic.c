@@ -160,7 +160,7 @@ static void on_checked(uv_work_t *work, int status)
         go_on(k);
     } else {
         refuse(k->flight, &k->caller, 401, "password.wrong",
-               "there is no such user, or the password is another");
+               "there is no such user, or the password is wrong");
     }
     if (k->password.n)
         OPENSSL_cleanse(k->password.p, k->password.n);
@@ -191,9 +191,8 @@ static void begin_check(struct flight *f, const struct api_call *call, struct sl
         return;
     }
     if (!guard_begins(&b->guard, host_of(caller), caller_principal(caller), now_ms(), &counted)) {
-        refuse(
-            f, caller, 429, "password.often",
-            "too many passwords of this user, or from this address, were wrong: try again later");
+        refuse(f, caller, 429, "password.often",
+               "too many failed logins for this user or from this address: try again later");
         return;
     }
     struct check *k = MEM_NEW(struct check);

@@ -26,7 +26,7 @@ enum {
     FORWARD_MAX_MS = 240000, /* for all of them: thousands of documents on a busy machine */
 };
 
-#define CANNOT "this node cannot answer the call"
+#define CANNOT "this node cannot handle the request"
 
 struct gather {
     struct flight *flight;
@@ -208,13 +208,13 @@ static void look(struct flight *f, int64_t now)
     } else if (r->target < 0 && now - r->idle_since_ms >= LOOK_FOR_MS) {
         if (r->sent)
             refuse(f, 503, "outcome.unknown",
-                   "the controller was lost while it had the call: look whether it was done, or "
-                   "send it again with the same Idempotency-Key");
+                   "the controller was lost while handling the request: check whether it took "
+                   "effect, or send it again with the same Idempotency-Key");
         else
             refuse(f, 503, "controller.unknown",
                    "the cluster has no controller that this node can reach: try again");
     } else if (now >= r->deadline_ms) {
-        refuse(f, 503, "outcome.unknown", "the controller did not answer in time");
+        refuse(f, 503, "outcome.unknown", "the controller did not respond in time");
     }
 }
 
@@ -272,7 +272,7 @@ void relay_forward(struct flight *f, const struct api_call *call)
     if (r->call.n > API_PASSED_MAX && !squeeze(&r->call)) {
         struct api_response too_large;
         api_refuse(413, "body.too-large",
-                   "the call is too large to be passed on: send it to the controller itself (GET "
+                   "the request is too large to forward: send it to the controller itself (GET "
                    "/v1/cluster names it), or in parts",
                    &too_large);
         flight_finish(f, &too_large);
@@ -308,8 +308,8 @@ static void relay_answered(struct admin *a, const struct passed *p)
         slice_eq_str(bytes_slice(&p->body), CANNOT)) {
         char detail[200];
         snprintf(detail, sizeof detail,
-                 "so large a change needs every node at this release or a later one; node %d, the "
-                 "controller, is older: upgrade it, or apply in parts",
+                 "a change this large needs every node at this release or a later one; node %d, "
+                 "the controller, is older: upgrade it, or apply in parts",
                  f->relay.target);
         refuse(f, 409, "nodes.older", detail);
         return;
@@ -409,7 +409,7 @@ void relay_answer(struct flight *f, struct api_response *r)
     api_response_encode(r, &text);
     bool fits = text.n <= API_PASSED_MAX || squeeze(&text);
     answer_node(f->admin, f->to, fits ? ERR_OK : ERR_LIMIT,
-                fits ? bytes_slice(&text) : SLICE_LIT("the answer is too large"));
+                fits ? bytes_slice(&text) : SLICE_LIT("the response is too large"));
     bytes_free(&text);
     api_response_free(r);
 }

@@ -89,7 +89,7 @@ int sock_open(struct sock **out, uv_loop_t *loop, int dir_fd,
         rc = uv_listen((uv_stream_t *)&s->pipe, BACKLOG, on_connection);
     if (rc) {
         uv_close((uv_handle_t *)&s->pipe, on_closed);
-        return err_set(err, ERR_IO, "cannot open the socket %s in the data folder: %s", name,
+        return err_set(err, ERR_IO, "cannot open the socket %s in the data directory: %s", name,
                        uv_strerror(rc));
     }
     fchmodat(dir_fd, name, 0660, 0);
@@ -106,7 +106,7 @@ int sock_ask(const char *data, struct bytes *out, struct err *err)
 {
     int dir_fd = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd < 0)
-        return err_set(err, ERR_NOT_FOUND, "data folder %s: %s", data, strerror(errno));
+        return err_set(err, ERR_NOT_FOUND, "data directory %s: %s", data, strerror(errno));
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
     short_path(dir_fd, sa.sun_path);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -126,9 +126,10 @@ int sock_ask(const char *data, struct bytes *out, struct err *err)
     close(fd);
     close(dir_fd);
     if (rc < 0)
-        return err_set(err, ERR_UNAVAILABLE, "no node runs on %s (%s)", data, strerror(saved));
+        return err_set(err, ERR_UNAVAILABLE, "no node is running on %s (%s)", data,
+                       strerror(saved));
     if (n < 0)
-        return err_set(err, ERR_UNAVAILABLE, "the node on %s does not answer (%s)", data,
+        return err_set(err, ERR_UNAVAILABLE, "the node on %s does not respond (%s)", data,
                        strerror(saved));
     return 0;
 }

@@ -18,7 +18,7 @@ int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_b
                     struct wire_batch *out, struct err *why)
 {
     if (records.n == 0) {
-        err_set(why, ERR_INVALID, "the request holds no record batch for this partition");
+        err_set(why, ERR_INVALID, "the request contains no record batch for this partition");
         return WIRE_E_INVALID_RECORD;
     }
     /* A batch that is cut short or of another format will not get better by sending it again, so it
@@ -26,7 +26,8 @@ int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_b
     if (wire_batch_parse(records, out, why))
         return WIRE_E_INVALID_RECORD;
     if (out->bytes.n != records.n) {
-        err_set(why, ERR_INVALID, "a Produce request holds exactly one batch for each partition");
+        err_set(why, ERR_INVALID,
+                "a Produce request must contain exactly one batch for each partition");
         return WIRE_E_INVALID_RECORD;
     }
     if ((int64_t)records.n > max_bytes) {

@@ -275,7 +275,7 @@ static bool judge_no_key(const struct admit_job *job, const struct wire_record *
         return false;
     *out = (struct verdict){.code = VERDICT_KEY_REQUIRED};
     snprintf(out->rule, sizeof out->rule, "cleanup.policy");
-    snprintf(out->detail, sizeof out->detail, "a compacted topic takes no record without a key");
+    snprintf(out->detail, sizeof out->detail, "a compacted topic requires a key");
     return true;
 }
 
@@ -320,7 +320,8 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
     if (view_is_ladder(job->topic))
         admit_ladder(job, &batch, records, scratch);
     else if (job->redrives && !job->topic->contract)
-        admit_fail(job, WIRE_E_INVALID_RECORD, "the topic has no contract to judge them by");
+        admit_fail(job, WIRE_E_INVALID_RECORD,
+                   "the topic has no contract to validate them against");
     else if (job->topic->governed || job->redrives)
         judge_records(job, &batch, records, scratch);
     else

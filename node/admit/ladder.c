@@ -140,8 +140,8 @@ static bool is_handed_back(const struct ladder *l, struct verdict *out)
     (void)snprintf(out->rule, sizeof out->rule, "retry");
     (void)snprintf(out->path, sizeof out->path, "%s", ladder_header_name[LADDER_REASON]);
     (void)snprintf(out->detail, sizeof out->detail, "%s",
-                   has_room ? "a record is handed back with this header, which says why"
-                            : "the record has too many headers to get those of a retry");
+                   has_room ? "a record sent for retry needs this header, which gives the reason"
+                            : "the record has too many headers to add the retry headers");
     return false;
 }
 
@@ -196,7 +196,8 @@ static bool begin(struct ladder *l)
     struct admit_job *job = l->job;
     const struct view_topic *of = view_ladder_origin(job->view, job->topic->name, &l->name);
     if (!of || !view_judging_begin(&l->judging, job->view, of, job->principal, job->now_ms)) {
-        admit_fail(job, WIRE_E_INVALID_RECORD, "there is no contract to judge the records by");
+        admit_fail(job, WIRE_E_INVALID_RECORD,
+                   "there is no contract to validate the records against");
         return false;
     }
     /* A topic that stores what breaks its contract gives that to its consumers too. */

@@ -129,10 +129,10 @@ void admit_split_end(struct admit_split *s, struct slice records)
     if (code || s->too_large) {
         /* Clients that can split the batch do; one record alone is refused for good. */
         job->error = s->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD;
-        snprintf(job->message, sizeof job->message,
-                 "records that break the contract are too large for the quarantine, with the "
-                 "reasons that are added%s%s",
-                 code ? ": " : "", code ? err.msg : "");
+        snprintf(
+            job->message, sizeof job->message,
+            "the rejected records are too large for the quarantine once the reasons are added%s%s",
+            code ? ": " : "", code ? err.msg : "");
     }
     bytes_free(&out);
     mem_free(s->gone);

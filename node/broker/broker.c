@@ -143,9 +143,9 @@ static void broker_check_store(struct broker *b)
     if (b->failed || !store_failed(b->store))
         return;
     b->failed = true;
-    log_event(LOG_ERROR, "broker", "journal failed", LOG_T("why", "a write or sync was refused"));
+    log_event(LOG_ERROR, "broker", "journal failed", LOG_T("why", "a write or sync failed"));
     broker_effect(b, EFFECT_FATAL)->message =
-        "the journal could not be written or synced: the node ends and recovers at the next start";
+        "the journal could not be written or synced: the node exits and recovers at the next start";
 }
 
 /* ---- the step ---- */

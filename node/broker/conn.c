@@ -434,13 +434,13 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
     if (!*known && !(row->handler && row->handler->unknown_version)) {
         if (row->handler)
             b->metrics.api[h->api_key].refused++;
-        err_set(&err, ERR_UNSUPPORTED, "API key %d version %d is not served", h->api_key,
+        err_set(&err, ERR_UNSUPPORTED, "API key %d version %d is not supported", h->api_key,
                 h->api_version);
         conn_close(b, c, err.msg);
         return false;
     }
     if (c->pending >= BROKER_PIPELINE_MAX) {
-        conn_close(b, c, "too many requests without an answer");
+        conn_close(b, c, "too many requests without a response");
         return false;
     }
     b->metrics.api[h->api_key].requests++;

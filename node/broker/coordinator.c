@@ -73,7 +73,7 @@ static void coordinator_append(struct broker *b, struct coordinator *c)
 bool coordinator_append_held(struct broker *b, struct coordinator *c)
 {
     if (c->held->n > store_room_max(b->store)) {
-        coordinator_fail(b, c, "a group's record is larger than the journal takes");
+        coordinator_fail(b, c, "a group's record is too large for the journal");
         return false;
     }
     c->waits_room = store_room(b->store) < c->held->n;

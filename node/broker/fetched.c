@@ -59,7 +59,8 @@ static int fetched_append_one(struct broker *b, struct partition *p, struct buf 
         return code;
     if (!replica_follower_takes(batch.partition_leader_epoch, p->leader_epoch,
                                 plog_last_epoch(p->log)))
-        return err_set(err, ERR_INVALID, "a batch of epoch %d behind epoch %d from a leader of %d",
+        return err_set(err, ERR_INVALID,
+                       "a batch of epoch %d after epoch %d from a leader of epoch %d",
                        batch.partition_leader_epoch, plog_last_epoch(p->log), p->leader_epoch);
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
     struct buf *own = fetched_rest(p, &batch, empty) ? buf_from(empty, sizeof empty) : NULL;

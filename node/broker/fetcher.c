@@ -61,7 +61,7 @@ static void fetcher_take(struct broker *b, struct fetcher *f, struct buf *frame)
                                           &correlation_id, &body, &err) == 0;
     if (ok && correlation_id != sent.correlation_id) {
         ok = false;
-        err_set(&err, ERR_INVALID, "an answer to nothing that was asked");
+        err_set(&err, ERR_INVALID, "an unexpected response");
     }
     arena_reset(&b->replica_arena);
     ok = ok &&
@@ -81,7 +81,7 @@ static void fetcher_take(struct broker *b, struct fetcher *f, struct buf *frame)
         f->wake_ms = b->now_ms;
         b->fetchers_dirty = true;
     } else {
-        fetcher_fail(b, f, "an answer that makes no sense", true);
+        fetcher_fail(b, f, "an invalid response", true);
     }
 }
 
@@ -98,7 +98,7 @@ void fetcher_response(struct broker *b, int32_t node, struct buf *frame)
 static void fetcher_step(struct broker *b, struct fetcher *f)
 {
     if (f->sent_n > 0 && b->now_ms >= f->sent[0].deadline_ms)
-        fetcher_fail(b, f, "no answer in time", true);
+        fetcher_fail(b, f, "timed out waiting for a response", true);
     int64_t pause_ms = fetcher_end_pauses(b, f);
     bool may = f->sent_n == 0 || (f->sent_n < FETCHER_SENT_MAX && f->changed);
     const struct view_node *to = view_node_by_id(b->view, f->node);

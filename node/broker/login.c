@@ -171,7 +171,7 @@ static void succeed(struct broker *b, struct request_row *row, int64_t until_ms)
     struct login *l = c->login;
     struct slice user = user_of(l);
     if (l->done && !slice_eq(user, slice_of(c->principal, c->principal_n))) {
-        fail(b, row, "a connection that logs in again stays with its user");
+        fail(b, row, "a connection must reauthenticate as the same user");
         return;
     }
     if (l->sasl.mechanism != SASL_OAUTHBEARER && !is_current(b, l, user)) {
@@ -447,7 +447,7 @@ void login_token(struct broker *b, struct request_row *row, struct slice token)
     struct login *l = row->conn->login;
     bytes_clear(&b->logins->out);
     if (!l || !l->begun) {
-        answer(b, row, WIRE_E_ILLEGAL_SASL_STATE, "SaslHandshake comes before this", 0);
+        answer(b, row, WIRE_E_ILLEGAL_SASL_STATE, "SaslHandshake must be sent first", 0);
         return;
     }
     row->work = arena_zalloc(&row->arena, 1, sizeof(struct token_row));
@@ -508,7 +508,7 @@ void login_tick(struct broker *b)
     struct deadline *d;
     while ((d = deadlines_pop(&b->logins->late, b->now_ms)))
         conn_close(b, (struct conn *)((char *)d - offsetof(struct conn, login_by)),
-                   "no login in time");
+                   "the login timed out");
 }
 
 void login_view_moved(struct broker *b)
@@ -525,7 +525,7 @@ void login_view_moved(struct broker *b)
             continue;
         if (is_current(b, l, slice_of(c->principal, c->principal_n)))
             continue;
-        conn_end(b, c, "the user's password has changed, or the user is gone");
+        conn_end(b, c, "the user's password has changed, or the user was removed");
         n++;
     }
     if (n)
@@ -551,6 +551,6 @@ const char *login_refuses(const struct broker *b, struct conn *c, int16_t api_ke
                                                                : NULL;
     }
     return c->login_until_ms && b->now_ms > c->login_until_ms && !for_login
-               ? "the login has ended, and the client has not logged in again"
+               ? "the login has expired, and the client did not reauthenticate"
                : NULL;
 }

@@ -8,12 +8,12 @@
 #include "broker/once_memory.h"
 #include "broker/sequence.h"
 
-static const char no_room[] = "the memory of stored ids (once-memory) has no room now; try again";
-static const char loading[] = "the ids that are stored are being read; try again";
+static const char no_room[] = "the memory for stored ids (once-memory) is full; try again";
+static const char loading[] = "the stored ids are being loaded; try again";
 static const char in_open[] =
     "a record with the same id is in a transaction that has not ended; try again";
 static const char no_answer[] =
-    "not all partitions of the topic can tell now which ids they have; try again";
+    "not all partitions of the topic can report their ids yet; try again";
 
 /* Where the first copy of each record lies. */
 struct firsts {

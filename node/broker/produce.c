@@ -150,7 +150,7 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
                                part->job->refusals_n);
         return true;
     case REPLAY_FULL:
-        part_put_off(b, part, "the memory of signatures has no room now; try again");
+        part_put_off(b, part, "the memory for signatures is full; try again");
         return true;
     case REPLAY_OPEN:
         part_put_off(b, part,
@@ -225,11 +225,11 @@ static void partition_forget_room(struct broker *b, struct partition *p)
     p->waits_room = false;
 }
 
-static const char disk_full[] = "the disk has no room now; try again";
+static const char disk_full[] = "the disk is full; try again";
 static const char not_enough_replicas[] =
     "fewer replicas are in sync than min.insync.replicas; try again";
-static const char clock_doubted[] =
-    "this node's clock is in doubt, and by it the batch is too old or too new; try again";
+static const char clock_doubted[] = "this node's clock is not trusted, and by that clock the batch "
+                                    "is too old or too new; try again";
 
 static void part_refuse_stale(struct broker *b, struct produce_part *part)
 {
@@ -242,7 +242,8 @@ static void part_refuse_large(struct broker *b, struct produce_part *part)
 {
     char why[128];
     snprintf(why, sizeof why,
-             "the batch has %zu bytes, the journal takes %llu: a third of journal-file, or less",
+             "the batch has %zu bytes, but the journal accepts at most %llu: a third of "
+             "journal-file, or less",
              part_size_bytes(part), (unsigned long long)store_room_max(b->store));
     produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, why);
 }
@@ -298,15 +299,15 @@ static int16_t part_gate(struct broker *b, struct produce_part *part)
 static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
 {
     if (error == WIRE_E_COORDINATOR_NOT_AVAILABLE) {
-        part_put_off(
-            b, part,
-            "the transaction's coordinator does not answer, or too many are open here; try again");
+        part_put_off(b, part,
+                     "the transaction's coordinator does not respond, or too many transactions are "
+                     "open here; try again");
         return;
     }
     sequence_refused(part->partition, &part->batch);
     if (error == WIRE_E_PRODUCER_FENCED)
         produce_refuse(b, part, WIRE_E_INVALID_PRODUCER_EPOCH,
-                       "the producer is fenced: another has its transactional id, or its "
+                       "the producer is fenced: another producer has its transactional id, or its "
                        "transaction has timed out");
     else
         produce_refuse(b, part, error, "the partition is not in the producer's open transaction");
@@ -319,7 +320,8 @@ static int16_t part_enter_transaction(struct broker *b, struct produce_part *par
     if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
         return 0;
     if (!req->transactional_id.p || part->acks == 0) {
-        err_set(why, ERR_INVALID, "a transactional batch needs a transactional id, and an answer");
+        err_set(why, ERR_INVALID,
+                "a transactional batch needs a transactional id and acks other than 0");
         return WIRE_E_INVALID_TXN_STATE;
     }
     part->acks = -1; /* or it could be lost, and the rest commit */
@@ -573,7 +575,7 @@ void produce_quarantined(struct broker *b, struct produce_part *part, int16_t er
     part->state = PART_JUDGED;
     if (error) {
         queue_pop(&p->admission);
-        part_put_off(b, part, "the quarantine does not take the refused records now; try again");
+        part_put_off(b, part, "the quarantine cannot accept the rejected records now; try again");
     } else {
         part->away_set = part->job->away_set;
     }

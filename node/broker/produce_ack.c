@@ -21,7 +21,7 @@ static void part_acknowledge(struct broker *b, struct produce_part *part)
     }
     b->metrics.lease_refusals++;
     produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
-                   "catalogue.stale: this node has lost touch with the cluster before the record "
+                   "catalogue.stale: this node lost contact with the cluster before the record "
                    "could be acknowledged; send it again");
 }
 
@@ -80,5 +80,5 @@ void produce_expired(struct broker *b, struct produce_part *part)
         q->last = before;
     part->next = NULL;
     produce_refuse(b, part, WIRE_E_REQUEST_TIMED_OUT,
-                   "not on enough in-sync replicas within the request's time");
+                   "not replicated to enough in-sync replicas within the request's timeout");
 }

@@ -76,7 +76,7 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
     const struct view_node *to = view_node_by_id(b->view, leader);
     bool own = leader == b->config.node_id;
     if (!own && (!to || to->replica_port <= 0))
-        return "nobody leads the quarantine's partition; try again";
+        return "the quarantine's partition has no leader; try again";
     b->next_away_id = b->next_away_id % INT32_MAX + 1; /* one that comes round again is answered */
     part->away_id = b->next_away_id;
     part->away_node = leader;

@@ -38,8 +38,7 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
             return false;
         }
         if (batch.producer_id >= 0) {
-            err_set(why, ERR_INVALID,
-                    "a batch names a producer, whose number belongs to another cluster");
+            err_set(why, ERR_INVALID, "a batch has a producer id from another cluster");
             return false;
         }
         *first = *first < 0 ? batch.base_offset : *first;
@@ -110,11 +109,10 @@ static void append_run(struct broker *b, struct produce_part *part)
 static void refuse_place(struct broker *b, struct produce_part *part, int64_t first, int64_t next)
 {
     char why[160];
-    snprintf(
-        why, sizeof why,
-        "the backup goes on at offset %lld and this partition at %lld: something else has been "
-        "written to it",
-        (long long)first, (long long)next);
+    snprintf(why, sizeof why,
+             "the backup continues at offset %lld but this partition at %lld: something else has "
+             "been written to it",
+             (long long)first, (long long)next);
     produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, why);
 }
 
@@ -135,7 +133,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     if (end > next)
         records = part->batch.bytes = skip_stored(records, next, &first);
     if (records.n > store_room_max(b->store)) {
-        produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "more than the journal takes at once");
+        produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
     } else if (end <= next) { /* sent again after a lost answer */
         part->base_offset = first;
         part->needed_offset = end;

@@ -94,8 +94,8 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
 {
     if (batch->producer_id < 0)
         return 0;
-    static const char early[] = "the batches of its producer before this one have not come yet; "
-                                "send it again behind them";
+    static const char early[] =
+        "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
     switch (txn_check(p->producers, &t, b->now_ms, stored)) {
     case TXN_NEXT:
@@ -107,7 +107,7 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
             *message = early;
             return p->put_off_error;
         }
-        *message = "the batch's sequence is not the next of its producer";
+        *message = "the batch's sequence number is not the next one for its producer";
         return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
     case TXN_INVALID_EPOCH:
         *message = "the producer has a newer epoch";
@@ -143,7 +143,7 @@ int16_t sequence_returned(struct broker *b, struct partition *p, const struct wi
         *message = "too many producers write to this partition; try again";
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
-    *message = "these records came back before: another redrive is at work";
+    *message = "these records were already redriven: another redrive is running";
     return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
 }
 

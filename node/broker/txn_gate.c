@@ -52,7 +52,7 @@ static void doom_end(struct produce_part *part, int16_t error)
     if (error != WIRE_E_COORDINATOR_NOT_AVAILABLE)
         return; /* whatever else it is, that transaction will not commit */
     part->error = WIRE_E_NOT_ENOUGH_REPLICAS;
-    part->error_message = "the coordinator of the transaction does not answer; try again";
+    part->error_message = "the transaction's coordinator does not respond; try again";
     part->record_errors_n = 0;
 }
 

@@ -125,7 +125,7 @@ void audit_damaged(struct control *c)
 {
     if (!is_filling(c))
         auditlog_mark_damaged(&c->audit, c->audit.last_seq,
-                              "its chain does not fit the catalogue's");
+                              "its chain does not match the catalogue's");
     c->show = true;
 }
 

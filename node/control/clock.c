@@ -182,13 +182,12 @@ static void tell_people(const struct clock *before, const struct clock *now)
     int64_t ahead_s = clock_ahead_ms(now) / 1000;
     if (now->wrong && !before->wrong)
         log_event(LOG_ERROR, "main", "this node's clock is wrong: it goes by that of the others",
-                  LOG_I("ahead_s", ahead_s), LOG_T("do", "see to the machine's time service"));
+                  LOG_I("ahead_s", ahead_s), LOG_T("do", "check the machine's time service"));
     else if (now->jumped && !before->jumped)
         log_event(LOG_WARN, "main", "the clock has jumped", LOG_I("by_s", ahead_s),
-                  LOG_T("then", now->sure
-                                    ? "the other nodes say that it is wrong now: it is not used"
-                                    : "nothing is deleted by time until other nodes agree "
-                                      "with it, or it has run evenly for an hour"));
+                  LOG_T("then", now->sure ? "it disagrees with the other nodes and is not used"
+                                          : "nothing is deleted by time until other nodes agree "
+                                            "with it, or it has run steadily for an hour"));
     else if ((before->wrong || before->jumped || !before->sure) && now->sure && !now->wrong &&
              !now->jumped)
         log_event(LOG_INFO, "main", "the clock is believed", LOG_I("ahead_s", ahead_s));

@@ -37,20 +37,21 @@ static enum control_phase phase_of(const struct control *c, const struct member_
         return CONTROL_FOLLOWS;
     }
     if (!voters)
-        snprintf(why, 160, "waits for a node of the cluster to answer");
+        snprintf(why, 160, "waiting for a node of the cluster to respond");
     else if (reached <= voters / 2 && caller >= 0)
         snprintf(why, 160,
-                 "waits for a majority of the voters: %zu of %zu reached; node %d calls, which "
-                 "joined meanwhile: copy its " PEERS_FILE " into this folder and restart",
+                 "waiting for a majority of the voters: %zu of %zu reached; node %d, which joined "
+                 "in the meantime, is connecting: copy its " PEERS_FILE
+                 " into this directory and restart",
                  reached, voters, caller);
     else if (reached <= voters / 2)
-        snprintf(why, 160, "waits for a majority of the voters: %zu of %zu reached", reached,
+        snprintf(why, 160, "waiting for a majority of the voters: %zu of %zu reached", reached,
                  voters);
     else if (heard <= voters / 2)
-        snprintf(why, 160, "waits for the voters to connect to its peer address: %zu of %zu did",
+        snprintf(why, 160, "waiting for the voters to connect to its peer address: %zu of %zu did",
                  heard, voters);
     else
-        snprintf(why, 160, "the voters elect a controller");
+        snprintf(why, 160, "the voters are electing a controller");
     return phase;
 }
 
@@ -136,7 +137,8 @@ static void tell_votes(const struct control *c, struct controller_job *job, size
             continue;
         j->stuck = true;
         snprintf(j->message, sizeof j->message,
-                 "node %d holds no replica any more, but it still votes: %s", j->node, m.stuck_why);
+                 "node %d no longer holds replicas, but is still a voter: %s", j->node,
+                 m.stuck_why);
     }
 }
 

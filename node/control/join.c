@@ -134,7 +134,8 @@ static int check(struct join *j, struct slice body, int32_t *node, struct err *e
 {
     struct control *c = j->control;
     if (!member_clockwork(c->member))
-        return err_set(err, ERR_UNAVAILABLE, "this node is not the controller: ask there");
+        return err_set(err, ERR_UNAVAILABLE,
+                       "this node is not the controller: send the request to the controller");
     if (!c->link)
         return err_set(err, ERR_CONFLICT,
                        "no node can reach this one: start it with peer-listen, then others can "
@@ -148,7 +149,7 @@ static int check(struct join *j, struct slice body, int32_t *node, struct err *e
     if (!catalogue_join_secret(member_catalogue(c->member), slice_str(j->token.id),
                                thread_time_ms(), j->token.secret, node))
         return err_set(err, ERR_DENIED,
-                       "the token is unknown, used up or has expired: make another one");
+                       "the token is unknown, used up or has expired: create a new one");
     return join_question_read(&j->token, body, &j->question, err);
 }
 

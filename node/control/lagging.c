@@ -183,9 +183,9 @@ void lag_asked(struct control *c, struct slice body, struct link_answer *to)
     struct lagging *g = c->lagging;
     size_t n;
     if (!lag_asks_ok(body, &n)) {
-        link_answer(c->link, to, ERR_UNSUPPORTED, SLICE_LIT("not a question of this form"));
+        link_answer(c->link, to, ERR_UNSUPPORTED, SLICE_LIT("not a valid request"));
     } else if (!c->data_runs || g->looks == LOOKS_MAX) {
-        link_answer(c->link, to, ERR_UNAVAILABLE, SLICE_LIT("no facts yet"));
+        link_answer(c->link, to, ERR_UNAVAILABLE, SLICE_LIT("no status is available yet"));
     } else {
         g->looks++;
         look(c, NULL, to, body, n);

@@ -103,7 +103,7 @@ static void on_stranger(void *arg, int32_t node, uint64_t incarnation)
     snprintf(text, sizeof text, "%016llx", (unsigned long long)incarnation);
     log_event(LOG_ERROR, "main", "a node came with another data folder and is refused",
               LOG_I("peer", node), LOG_T("incarnation", text),
-              LOG_T("do", "if its folder was emptied, make a join token for its number (writ node "
+              LOG_T("do", "if its directory was emptied, create a join token for its id (writ node "
                           "replace) and start it with --join"));
 }
 
@@ -115,10 +115,10 @@ static void on_refused(void *arg, int32_t peer, enum link_refusal why)
         log_event(LOG_ERROR, "main", "a peer is connected to another process of this node",
                   LOG_I("peer", peer));
         control_end(c,
-                    "another process runs as this node: one of the two has a copy of the other's "
-                    "data folder",
-                    "keep the one that is the node and delete the copy; a further node starts with "
-                    "an empty folder and a join token (writ node add)");
+                    "another process is running as this node: one of the two has a copy of the "
+                    "other's data directory",
+                    "keep the original and delete the copy; start an additional node with an empty "
+                    "directory and a join token (writ node add)");
         return;
     }
     if (why == LINK_REMOVED || why == LINK_REPLACED) {
@@ -127,11 +127,12 @@ static void on_refused(void *arg, int32_t peer, enum link_refusal why)
     }
     log_event(LOG_ERROR, "main", "a peer knows this node with another data folder",
               LOG_I("peer", peer));
-    control_end(c,
-                "the cluster knows this node's number with another data folder: this one is empty "
-                "or a copy",
-                "if the folder was emptied, make a join token for its number (writ node replace) "
-                "and start it with --join on an empty folder; else start it with its own folder");
+    control_end(
+        c,
+        "the cluster knows this node id with a different data directory: this one is empty or a "
+        "copy",
+        "if the directory was emptied, create a join token for its id (writ node replace) and "
+        "start it with --join on an empty directory; otherwise start it with its own directory");
 }
 
 /* ---- Open ---- */

@@ -184,8 +184,9 @@ static void look_whether_lonely(struct control *c, int64_t now_ms)
         c->peering->told_lonely = true;
         log_event(LOG_WARN, "main", "only nodes that joined while this one was away call it",
                   LOG_I("peer", caller),
-                  LOG_T("do", "stop this node, copy " PEERS_FILE " from that node's data folder "
-                              "into this one's and start it again"));
+                  LOG_T("do",
+                        "stop this node, copy " PEERS_FILE
+                        " from that node's data directory into this one's and start it again"));
     }
 }
 

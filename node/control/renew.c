@@ -93,7 +93,9 @@ static int take(struct control *c, struct slice pem, struct err *err)
 {
     struct link_bundle *b = mem_alloc(sizeof *b);
     *b = c->renewing->kept;
-    int rc = pem.n && pem.n < LINK_PEM_MAX ? 0 : err_set(err, ERR_INVALID, "no certificate came");
+    int rc = pem.n && pem.n < LINK_PEM_MAX
+                 ? 0
+                 : err_set(err, ERR_INVALID, "no certificate was received");
     if (!rc) {
         memcpy(b->identity.cert_pem, pem.p, pem.n);
         b->identity.cert_pem[pem.n] = 0;
@@ -101,7 +103,7 @@ static int take(struct control *c, struct slice pem, struct err *err)
     }
     int64_t until_ms = rc ? 0 : link_identity_expires_ms(b->identity.cert_pem);
     if (!rc && !keep(c, b, false))
-        rc = err_set(err, ERR_UNAVAILABLE, "too much waits to be written");
+        rc = err_set(err, ERR_UNAVAILABLE, "too many writes are pending");
     sodium_memzero(b, sizeof *b);
     mem_free(b);
     if (rc)

@@ -251,7 +251,7 @@ void report_want(struct control *c, uint64_t id)
 void report_asked(struct control *c, struct link_answer *to)
 {
     if (!c->data_runs || (c->gathering && c->gathering->waiters >= WAITERS_MAX))
-        link_answer(c->link, to, ERR_UNAVAILABLE, SLICE_LIT("no facts yet"));
+        link_answer(c->link, to, ERR_UNAVAILABLE, SLICE_LIT("no status is available yet"));
     else
         ask_own_facts(c, to);
 }

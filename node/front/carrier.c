@@ -148,8 +148,7 @@ static void sweep(struct carrier *c)
         if (s->leaves)
             passage_finish(s);
         carrier_end(c, s,
-                    s->state == PASSAGE_HANDSHAKE ? "the handshake takes too long"
-                                                  : "it says nothing");
+                    s->state == PASSAGE_HANDSHAKE ? "the handshake timed out" : "it sent no data");
     }
 }
 
@@ -196,7 +195,7 @@ int carrier_start(struct carrier *c, const char *name, struct err *err)
     c->scratch.plain = mem_alloc(2 * (size_t)FRONT_CHUNK_MOST_BYTES);
     if (c->scratch.epoll_fd < 0 || c->wake_fd < 0 ||
         epoll_ctl(c->scratch.epoll_fd, EPOLL_CTL_ADD, c->wake_fd, &ev) < 0)
-        return err_set(err, ERR_IO, "a thread for TLS cannot be made: %s", strerror(errno));
+        return err_set(err, ERR_IO, "cannot create a TLS thread: %s", strerror(errno));
     int rc = thread_start(&c->thread, name, run, c, err);
     c->started = rc == 0;
     return rc;

@@ -83,7 +83,7 @@ static bool has_room(struct front *f)
         return true;
     if (g->scratch.now_ms - g->first->began_ms < FRONT_HANDSHAKE_PRESSED_MS)
         return false;
-    carrier_end(g, g->first, "too many others are in the handshake");
+    carrier_end(g, g->first, "too many other handshakes are in progress");
     return true;
 }
 

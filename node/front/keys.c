@@ -78,7 +78,7 @@ static void warn(struct term *t, const char *soon, const char *now, const char *
     time_text(end_ms, end);
     log_event(LOG_WARN, "front", now_ms < end_ms ? soon : now, LOG_T("end", end),
               LOG_T("file", file),
-              LOG_T("do", "put a new one in its place: it is taken up without a restart"));
+              LOG_T("do", "replace it: the new one is loaded without a restart"));
 }
 
 /* Nobody is there to type a password. */
@@ -215,7 +215,7 @@ bool keys_look(struct keys *k)
         return true;
     }
     log_event(LOG_WARN, "front", "the new certificate for clients cannot be used",
-              LOG_T("why", err.msg), LOG_T("so", "the one from before goes on being shown"));
+              LOG_T("why", err.msg), LOG_T("so", "the previous certificate remains in use"));
     return false;
 }
 

@@ -46,15 +46,16 @@ static int16_t check_request(struct beat *b)
         (req->instance_id.n == 0 || req->instance_id.n > MEMBER_INSTANCE_MAX_BYTES))
         return refuse(b, invalid, "the instance id is empty or longer than 249 bytes");
     if (req->member_epoch < EPOCH_AWAY || (req->member_epoch == EPOCH_AWAY && !req->instance_id.p))
-        return refuse(b, invalid, "the member epoch is -1 to leave, or -2 with an instance id");
+        return refuse(b, invalid,
+                      "the member epoch must be -1 to leave, or -2 with an instance id");
     if (joins && req->rebalance_timeout_ms < 0)
-        return refuse(b, invalid, "who joins must say its rebalance time-out");
+        return refuse(b, invalid, "a joining member must give its rebalance timeout");
     if (joins && req->topic_partitions_n > 0)
-        return refuse(b, invalid, "who joins must own no partitions");
+        return refuse(b, invalid, "a joining member must not own partitions");
     if (joins && req->subscribed_topic_names_n < 0 && req->subscribed_topic_regex.p == NULL)
-        return refuse(b, invalid, "who joins must name topics or a pattern of them");
+        return refuse(b, invalid, "a joining member must give topics or a topic pattern");
     if (assignor_named(req->server_assignor) == ASSIGNORS)
-        return refuse(b, WIRE_E_UNSUPPORTED_ASSIGNOR, "the assignors are uniform and range");
+        return refuse(b, WIRE_E_UNSUPPORTED_ASSIGNOR, "the assignor must be uniform or range");
     return 0;
 }
 
@@ -187,7 +188,7 @@ static int16_t check_upgrade(struct beat *b, const struct group *g)
     if (g->members_n >= (size_t)b->shard->config.members_max &&
         !(b->req->instance_id.p && map_get(&g->instances, b->req->instance_id)))
         return refuse(b, WIRE_E_GROUP_MAX_SIZE_REACHED,
-                      "the group has as many members as it may (group-max-members)");
+                      "the group has reached its member limit (group-max-members)");
     return 0;
 }
 
@@ -224,9 +225,8 @@ static int16_t find(struct beat *b)
     if (error || member_is_classic(b->member))
         return refuse(b, WIRE_E_UNKNOWN_MEMBER_ID, "the group has no such member");
     if (req->member_epoch > 0 && !modern_knows_epoch(b->member->modern, req->member_epoch))
-        return refuse(
-            b, WIRE_E_FENCED_MEMBER_EPOCH,
-            "the member has another epoch: it must give up its partitions and join again");
+        return refuse(b, WIRE_E_FENCED_MEMBER_EPOCH,
+                      "the member's epoch is stale: it must give up its partitions and join again");
     return 0;
 }
 
@@ -324,7 +324,7 @@ static int16_t hear(struct beat *b)
     if (b->member)
         session_heard(b->member);
     if (!modern_has_room(b->shard))
-        return refuse(b, WIRE_E_COORDINATOR_NOT_AVAILABLE, "too much waits to be written");
+        return refuse(b, WIRE_E_COORDINATOR_NOT_AVAILABLE, "too many writes are pending");
     if (joins)
         return join(b);
     return b->req->member_epoch > 0 ? hear_wish(b) : 0;

@@ -198,7 +198,7 @@ static int batch_check(const struct wire_batch *b, struct err *err)
         return err_set(err, ERR_INVALID, "the batch's CRC does not match its bytes");
     if (wire_batch_codec(b) >= WIRE_CODECS_N || b->base_offset < 0 || b->records_count < 0 ||
         b->last_offset_delta < 0 || b->base_offset > INT64_MAX - INT32_MAX - 1)
-        return err_set(err, ERR_INVALID, "the batch's header breaks a rule");
+        return err_set(err, ERR_INVALID, "the batch's header is invalid");
     return 0;
 }
 

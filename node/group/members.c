@@ -47,7 +47,7 @@ static const char *members_fault(const struct group *g, const struct wire_group_
             fault = "a member without an id";
         else if (map_put(&ids, m->member_id, m) ||
                  (m->group_instance_id.p && map_put(&instances, m->group_instance_id, m)))
-            fault = "a member twice";
+            fault = "a duplicate member";
     }
     map_free(&ids);
     map_free(&instances);

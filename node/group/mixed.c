@@ -141,8 +141,8 @@ int16_t mixed_upgrade(struct group *g, struct group_out *out, const char **why)
     modern_begin(g);
     if (!upgrade_members(g)) {
         modern_end(g);
-        *why = "the group has classic members that cannot be taken over: they are no consumers, or "
-               "have an assignor of their own";
+        *why = "the group has classic members that cannot be migrated: they are not consumers, or "
+               "use a custom assignor";
         return WIRE_E_GROUP_ID_NOT_FOUND; /* as Kafka */
     }
     bool was_empty = g->state == GROUP_EMPTY;

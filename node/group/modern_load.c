@@ -90,8 +90,7 @@ int modern_load_record(struct group_shard *s, const struct wire_record *r, struc
     if (rv != 0)
         return rv;
     if (!is_sound(key, value))
-        return err_set(err, ERR_INVALID, "group %.*s: a member that breaks a rule",
-                       SLICE_FMT(key->group));
+        return err_set(err, ERR_INVALID, "group %.*s: an invalid member", SLICE_FMT(key->group));
     return put_aside(s, r->key, body, r->bytes.n, err);
 }
 

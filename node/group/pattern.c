@@ -71,23 +71,24 @@ static pcre2_code *compile(struct slice source, struct arena *a, const char **wh
     if (code == NULL) {
         PCRE2_UCHAR text[128];
         (void)pcre2_get_error_message(error, text, sizeof text);
-        *why = arena_printf(a, "the pattern of topics cannot be read at byte %zu: %s",
-                            (size_t)offset, (const char *)text);
+        *why = arena_printf(a, "the topic pattern is invalid at byte %zu: %s", (size_t)offset,
+                            (const char *)text);
         return NULL;
     }
     (void)pcre2_pattern_info(code, PCRE2_INFO_BACKREFMAX, &references);
     if (references == 0 && !is_beyond_re2(source))
         return code;
     pcre2_code_free(code);
-    *why = "the pattern of topics has what RE2 has not: a look around, a reference or a recursion";
+    *why =
+        "the topic pattern uses a feature that RE2 lacks: lookaround, a backreference or recursion";
     return NULL;
 }
 
 struct pattern *pattern_new(struct slice source, struct arena *a, const char **why)
 {
     if (source.n > GROUP_PATTERN_MAX_BYTES) {
-        *why = arena_printf(a, "the pattern of topics is longer than %d bytes",
-                            GROUP_PATTERN_MAX_BYTES);
+        *why =
+            arena_printf(a, "the topic pattern is longer than %d bytes", GROUP_PATTERN_MAX_BYTES);
         return NULL;
     }
     pcre2_code *code = compile(source, a, why);

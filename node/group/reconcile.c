@@ -91,7 +91,7 @@ int16_t modern_admit(struct group *g, const struct member_about *about, struct w
 {
     struct subscription *sub;
     if (g->members_n >= (size_t)g->shard->config.members_max) {
-        *why = "the group has as many members as it may (group-max-members)";
+        *why = "the group has reached its member limit (group-max-members)";
         return WIRE_E_GROUP_MAX_SIZE_REACHED;
     }
     if (!group_has_room(g->shard, member_memory_bytes(about, NULL, 0) + sizeof *g->first->modern)) {

@@ -36,14 +36,14 @@ static int check_number(const struct identity_wants *c, const struct link_bundle
         return 0;
     if (given)
         return err_set(err, ERR_CONFLICT,
-                       "the bundle %s is node %d's, not node %lld's: name node %lld's bundle, or "
-                       "leave out the number (the bundle has it)",
+                       "the bundle %s belongs to node %d, not to node %lld: use node %lld's "
+                       "bundle, or omit the node id (the bundle has it)",
                        c->bundle, b->identity.node_id, (long long)c->node, (long long)c->node);
-    return err_set(
-        err, ERR_CONFLICT,
-        "data folder %s belongs to node %d, not to node %lld: start it with --node %d, or "
-        "name the folder of node %lld",
-        c->data, b->identity.node_id, (long long)c->node, b->identity.node_id, (long long)c->node);
+    return err_set(err, ERR_CONFLICT,
+                   "data directory %s belongs to node %d, not to node %lld: start it with --node "
+                   "%d, or use the directory of node %lld",
+                   c->data, b->identity.node_id, (long long)c->node, b->identity.node_id,
+                   (long long)c->node);
 }
 
 /* A cluster of this node alone. The token of a folder that was used before stays. */
@@ -127,8 +127,8 @@ static int check_alone(const struct identity_wants *c, const struct link_bundle 
     if (!*c->join || !alone)
         return 0;
     return err_set(err, ERR_CONFLICT,
-                   "data folder %s has a node that began a cluster of its own (%s) and joins no "
-                   "other: name an empty folder, or leave out join",
+                   "data directory %s belongs to a node that started its own cluster (%s) and "
+                   "cannot join another: use an empty directory, or omit join",
                    c->data, b->identity.cluster_id);
 }
 
@@ -144,8 +144,8 @@ static int check_bundle(const struct identity_wants *c, const struct link_bundle
     if (*c->bundle && !cluster_file_read(c->bundle, named, &unread) &&
         strcmp(named->identity.cluster_id, b->identity.cluster_id) != 0)
         rc = err_set(err, ERR_CONFLICT,
-                     "data folder %s belongs to cluster %s, the bundle %s to cluster %s: name an "
-                     "empty folder, or leave out bundle",
+                     "data directory %s belongs to cluster %s, the bundle %s to cluster %s: use an "
+                     "empty directory, or omit bundle",
                      c->data, b->identity.cluster_id, c->bundle, named->identity.cluster_id);
     sodium_memzero(named, sizeof *named);
     mem_free(named);
@@ -162,30 +162,29 @@ static int check_may_begin(const struct identity_wants *c, struct folder *f,
     for (size_t i = 0; i < peers->n; i++)
         others = others || peers->peer[i].node_id != f->node_id;
     if (others)
-        return err_set(err, ERR_CORRUPT,
-                       "the file " CLUSTER_FILE
-                       " of %s is lost: restore the whole data folder from "
-                       "one backup, or empty it and let the node join again with a token for its "
-                       "number (writ node replace %d, at a node that runs)",
-                       f->path, f->node_id);
+        return err_set(
+            err, ERR_CORRUPT,
+            "the file " CLUSTER_FILE
+            " of %s is lost: restore the whole data directory from one backup, or empty it and let "
+            "the node join again with a token for its id (writ node replace %d, on a running node)",
+            f->path, f->node_id);
     if (*f->cluster_id) /* of before there were such files */
         return 0;
     if (*c->cluster_id) {
         folder_undo(f);
         return err_set(err, ERR_CONFLICT,
-                       "data folder %s is empty, and cluster-id names a cluster that is there "
-                       "(%s): is its disk mounted? If it is lost, let the node join again (writ "
-                       "node replace %d, at a node that runs). To begin a new cluster leave out "
-                       "cluster-id",
+                       "data directory %s is empty, but cluster-id names an existing cluster (%s): "
+                       "is its disk mounted? If it is lost, let the node join again (writ node "
+                       "replace %d, on a running node). To start a new cluster, omit cluster-id",
                        c->data, c->cluster_id, f->node_id);
     }
     if (f->node_id == NODE_ALONE || c->new_cluster)
         return 0;
     folder_undo(f);
     return err_set(err, ERR_CONFLICT,
-                   "data folder %s is empty, and node %d has neither bundle nor join: is its disk "
-                   "mounted? If it is lost, let the node join again (writ node replace %d, at a "
-                   "node that runs). To begin a new cluster with this node alone: --new-cluster",
+                   "data directory %s is empty, and node %d has neither bundle nor join: is its "
+                   "disk mounted? If it is lost, let the node join again (writ node replace %d, on "
+                   "a running node). To start a new cluster with only this node, use --new-cluster",
                    c->data, f->node_id, f->node_id);
 }
 
@@ -199,13 +198,12 @@ static int read_bundle(const struct identity_wants *c, struct link_bundle *b, st
         return rc;
     if (c->node)
         snprintf(node, sizeof node, "%lld", (long long)c->node);
-    return err_set(
-        err, ERR_NOT_FOUND,
-        "there is no bundle %s, and data folder %s is empty. If this node has run "
-        "before: is its disk mounted? If it is lost, let the node join again (writ node "
-        "replace %s, at a node that runs). If the cluster is new, copy the node's bundle "
-        "here from where writ init made it",
-        c->bundle, c->data, node);
+    return err_set(err, ERR_NOT_FOUND,
+                   "there is no bundle %s, and data directory %s is empty. If this node has run "
+                   "before: is its disk mounted? If it is lost, let the node join again (writ node "
+                   "replace %s, on a running node). If the cluster is new, copy the node's bundle "
+                   "here from where writ init created it",
+                   c->bundle, c->data, node);
 }
 
 static int take_bundle(const struct identity_wants *c, const struct folder *f,
@@ -255,8 +253,8 @@ int identity_open(const struct identity_wants *c, struct folder *folder, struct 
              !(rc = cluster_file_store(folder->dir_fd, bundle, err)))
         log_event(LOG_WARN, "main", "a new cluster begins with this node alone",
                   LOG_T("cluster_id", bundle->identity.cluster_id), LOG_T("data", folder->path),
-                  LOG_T("do", "nothing if it is meant to; if this node belonged to a cluster, stop "
-                              "it: its data folder was empty"));
+                  LOG_T("do", "nothing if this is intended; if this node belonged to a cluster, "
+                              "stop it: its data directory was empty"));
     bundle->identity.incarnation = folder_raft_id(folder);
     if (!rc && *c->cluster_id && strcmp(c->cluster_id, bundle->identity.cluster_id) != 0)
         rc = err_set(err, ERR_CONFLICT, "cluster-id is %s but the node's cluster is %s",
@@ -278,7 +276,8 @@ void identity_note(const struct link_bundle *b, int64_t now_ms, char out[IDENTIT
         return;
     time_text(made_ms, time);
     snprintf(out, IDENTITY_NOTE_BYTES,
-             "a new cluster (%s) began with this node alone at %s, in an empty data folder; if the "
-             "node belonged to another, stop it: that one does not see what it takes",
+             "a new cluster (%s) began with this node alone at %s, in an empty data directory; if "
+             "the node belonged to another cluster, stop it: that cluster does not see the records "
+             "written here",
              b->identity.cluster_id, time);
 }

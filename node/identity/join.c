@@ -30,7 +30,7 @@ static int refused(int status, struct slice answer, struct err *err)
     if (detail != JSON_NONE && json_type(&doc, detail) == JSON_STRING)
         err_set(err, code, "%.*s", SLICE_FMT(json_string(&doc, detail, &arena)));
     else
-        err_set(err, code, "the cluster answered %d: %.*s", status,
+        err_set(err, code, "the cluster responded with %d: %.*s", status,
                 (int)(answer.n < 400 ? answer.n : 400), (const char *)answer.p);
     json_free(&doc);
     arena_free(&arena);
@@ -43,7 +43,7 @@ static int fill(const struct link_token *t, struct slice text, const struct join
     struct join_answer *a = MEM_NEW(struct join_answer);
     int rc = join_answer_read(t, text, a, err);
     if (!rc && memcmp(a->nonce, q->nonce, sizeof a->nonce) != 0)
-        rc = err_set(err, ERR_DENIED, "the answer is of another join");
+        rc = err_set(err, ERR_DENIED, "the response belongs to another join request");
     if (!rc) {
         struct link_identity *id = &bundle->identity;
         id->node_id = a->node_id;

@@ -146,7 +146,8 @@ int join_question_token(struct slice text, char id[24], struct err *err)
     form_copy(&f, "token", id, 24);
     bool bad = f.bad;
     form_close(&f);
-    return bad ? err_set(err, ERR_INVALID, "a join is {\"token\", \"body\", \"mac\"}") : 0;
+    return bad ? err_set(err, ERR_INVALID, "a join request must be {\"token\", \"body\", \"mac\"}")
+               : 0;
 }
 
 static bool question_fields(struct slice text, struct join_question *out)
@@ -179,11 +180,12 @@ int join_question_read(const struct link_token *t, struct slice text, struct joi
     struct slice inner = form_inner(&f, mac);
     link_token_mac(t, 0, inner, right);
     if (f.bad)
-        rc = err_set(err, ERR_INVALID, "a join is {\"token\", \"body\", \"mac\"}");
+        rc = err_set(err, ERR_INVALID, "a join request must be {\"token\", \"body\", \"mac\"}");
     else if (sodium_memcmp(mac, right, sizeof mac) != 0)
         rc = err_set(err, ERR_DENIED, "the join was not made with this token");
     else if (!question_fields(inner, out))
-        rc = err_set(err, ERR_INVALID, "the join is not of the form that this version knows");
+        rc = err_set(err, ERR_INVALID,
+                     "the join request has a format that this version does not support");
     form_close(&f);
     return rc;
 }
@@ -266,13 +268,15 @@ int join_answer_read(const struct link_token *t, struct slice text, struct join_
     struct slice inner = form_inner(&f, mac);
     link_token_mac(t, 1, inner, right);
     if (f.bad || sodium_memcmp(mac, right, sizeof mac) != 0)
-        rc = err_set(err, ERR_DENIED, "whoever answered the join does not know the token");
+        rc = err_set(err, ERR_DENIED,
+                     "the server that responded to the join request does not know the token");
     else if (!answer_fields(t, inner, out))
-        rc = err_set(err, ERR_INVALID, "the answer is not of the form that this version knows");
+        rc = err_set(err, ERR_INVALID,
+                     "the response has a format that this version does not support");
     if (!rc) {
         link_token_ca_digest(out->ca_cert_pem, digest);
         if (memcmp(digest, t->ca_digest, sizeof digest) != 0)
-            rc = err_set(err, ERR_DENIED, "the token is of another cluster");
+            rc = err_set(err, ERR_DENIED, "the token belongs to another cluster");
     }
     form_close(&f);
     return rc;

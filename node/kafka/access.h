@@ -6,7 +6,7 @@
 #include "policy/access.h"
 
 /* For people: beside the error, where the answer has room for it. */
-#define ACCESS_REFUSED "the client has no right to do this"
+#define ACCESS_REFUSED "the client does not have permission to do this"
 
 /* 0: the client may. Else Kafka's error for the type of resource: 29 (topic), 30 (group), 31
  * (cluster), 53 (transactional id). `name` is the resource's; SLICE_NULL: the cluster, or any topic

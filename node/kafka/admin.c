@@ -56,7 +56,7 @@ int16_t admin_check_number(int32_t n, const char **message)
 {
     if (n <= BROKER_ADMIN_TOPICS_MAX)
         return 0;
-    *message = "too many topics in one request: send them in several";
+    *message = "too many topics in one request: split the request";
     return WIRE_E_INVALID_REQUEST;
 }
 
@@ -123,6 +123,6 @@ void admin_expire(struct broker *b, struct request_row *row)
     for (uint32_t i = 0; i < work->n; i++)
         if (!work->item[i].settled)
             admin_settle(row, i, WIRE_E_REQUEST_TIMED_OUT,
-                         "the catalogue has not answered yet; the change may still happen");
+                         "the catalogue has not responded yet; the change may still happen");
     admin_finish(b, row);
 }

@@ -28,7 +28,7 @@ void audit_refused(struct audit_refusals *r, const char *kind, struct slice name
         return;
     if (r->told++ == BROKER_REFUSALS_AUDITED) {
         name = SLICE_NULL;
-        message = "more of the same request, which are not named";
+        message = "further items of the same request, not listed";
     }
     if (!message)
         message = access_is_refusal(error) ? ACCESS_REFUSED : "";

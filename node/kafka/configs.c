@@ -173,7 +173,7 @@ struct config_entry config_broker_entry(const struct broker *b, size_t i, struct
     default:
         e.name = "log.dirs";
         e.value = c->log_dir.n ? arena_strdup(a, c->log_dir) : "";
-        e.about = "The folder that holds the records.";
+        e.about = "The directory that holds the records.";
         break;
     }
     e.fallback = e.value;

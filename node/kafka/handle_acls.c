@@ -228,7 +228,7 @@ static void create_acls_begin(struct broker *b, struct request_row *row)
     admin_begin(row, 1, create_acls_finish)->not_audited = true;
     if (refused || req->creations_n > BROKER_ADMIN_TOPICS_MAX) {
         admin_settle(row, 0, refused ? refused : WIRE_E_INVALID_REQUEST,
-                     refused ? ACCESS_REFUSED : "too many in one request: send them in several");
+                     refused ? ACCESS_REFUSED : "too many items in one request: split the request");
         admin_wait(b, row, 0);
         return;
     }
@@ -291,10 +291,9 @@ static void put_deleted(struct request_row *row, const struct found *f, struct c
         changes_add(c, f->document, SLICE_NULL))
         return;
     o->error_code = WIRE_E_INVALID_REQUEST;
-    o->error_message = slice_str(arena_printf(&row->arena,
-                                              "it stands in the document %s/%.*s: "
-                                              "change it there",
-                                              document_kind_name(f->kind), SLICE_FMT(f->document)));
+    o->error_message = slice_str(
+        arena_printf(&row->arena, "it is defined in the document %s/%.*s: change it there",
+                     document_kind_name(f->kind), SLICE_FMT(f->document)));
 }
 
 static void delete_one(struct broker *b, struct request_row *row,

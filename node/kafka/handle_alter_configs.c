@@ -50,7 +50,7 @@ static int16_t alter_check_group(const struct broker *b, struct request_row *row
     int16_t refused = access_refused_text(b, row, ACCESS_ALTER_CONFIGS, ACCESS_GROUP, id, message);
     if (refused || b->view->level >= VIEW_LEVEL_ONCE)
         return refused;
-    *message = "groups have settings when every node of the cluster has been upgraded";
+    *message = "group settings are available once every node of the cluster has been upgraded";
     return WIRE_E_INVALID_REQUEST;
 }
 
@@ -69,8 +69,8 @@ static int16_t alter_check(const struct broker *b, struct request_row *row, int8
     if (type == RESOURCE_BROKER && only_throttles)
         return 0;
     if (type != RESOURCE_TOPIC) {
-        *message = "only settings of topics and groups can be changed; a node's stand in its "
-                   "configuration file";
+        *message = "only settings of topics and groups can be changed; a node's settings are in "
+                   "its configuration file";
         return WIRE_E_INVALID_REQUEST;
     }
     const struct topic_row *t = topic_by_name(b, name);

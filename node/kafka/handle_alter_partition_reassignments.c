@@ -69,12 +69,12 @@ static void reassign_one(const struct broker *b, struct partitions_work *work,
     const struct view_partition *p = &t->view->partition[index];
     if (in->replicas_n >= 0 && !replicas_valid(b, in->replicas, in->replicas_n)) {
         item->error = WIRE_E_INVALID_REPLICA_ASSIGNMENT;
-        item->message = "replicas are known nodes, each named once";
+        item->message = "replicas must be known nodes, each listed once";
     } else if (in->replicas_n >= 0 && in->replicas_n != replicas_now(p) &&
                (t->view->contract || !req->allow_replication_factor_change)) {
         item->error = WIRE_E_INVALID_REPLICATION_FACTOR;
         item->message =
-            "the number of replicas stays as it is: a contract says it, or this request";
+            "the number of replicas cannot change: it is fixed by a contract or by this request";
     } else {
         struct request_partition *want = partitions_want(work, at, t->view, index);
         int32_t n = in->replicas_n > 0 ? in->replicas_n : 0;

@@ -64,7 +64,7 @@ static void describe_client_quotas_begin(struct broker *b, struct request_row *r
     for (int32_t i = 0; i < req->components_n && !resp.error_code; i++)
         if (!client_quotas_name(&(struct quota){0}, req->components[i].entity_type)) {
             resp.error_code = WIRE_E_INVALID_REQUEST;
-            resp.error_message = SLICE_LIT("quotas are for user, client-id and ip");
+            resp.error_message = SLICE_LIT("quotas apply only to user, client-id and ip");
         }
     if (resp.error_code == WIRE_E_CLUSTER_AUTHORIZATION_FAILED)
         resp.error_message = SLICE_LIT(ACCESS_REFUSED);
@@ -95,14 +95,14 @@ static const char *quota_entity(const struct wire_alter_client_quotas_request_en
     for (int32_t i = 0; i < in->entity_n; i++) {
         const struct slice *own = client_quotas_name(q, in->entity[i].entity_type);
         if (!own)
-            return "quotas are for user, client-id and ip";
+            return "quotas apply only to user, client-id and ip";
         if (own->n)
-            return "the same type of entity twice";
+            return "the same entity type appears twice";
         client_quotas_name_set(
             q, in->entity[i].entity_type,
             client_quotas_own(in->entity[i].entity_type, in->entity[i].entity_name));
     }
-    return in->entity_n > 0 ? NULL : "whom is it for?";
+    return in->entity_n > 0 ? NULL : "the quota has no entity";
 }
 
 /* The document about exactly these names; NULL: there is none. */
@@ -123,7 +123,7 @@ static const char *quota_change(const struct wire_alter_client_quotas_request_op
     double value;
     memcpy(&value, &op->value, sizeof value);
     if (!op->remove && !(value >= 1 && value < 9e15 && value == (double)(int64_t)value))
-        return "a limit is a whole number from 1 on";
+        return "a limit must be a whole number of at least 1";
     return client_quotas_set(q, op->key, op->remove ? -1 : (int64_t)value)
                ? NULL
                : "there is no limit of this name, or it is too large";

@@ -35,8 +35,8 @@ static int16_t beat_refused(struct broker *b, struct request_row *row, const cha
     if (error || b->view->level >= VIEW_LEVEL_ONCE)
         return error;
     /* An older node that took the group over would give its partitions out a second time. */
-    *why = "the new protocol of groups begins when every node of the cluster has been upgraded: "
-           "until then set group.protocol=classic";
+    *why = "the consumer group protocol is available once every node of the cluster has been "
+           "upgraded: until then set group.protocol=classic";
     return WIRE_E_UNSUPPORTED_VERSION;
 }
 

@@ -26,8 +26,9 @@ static int16_t grow_check(const struct broker *b, const struct request_row *row,
         return WIRE_E_POLICY_VIOLATION;
     int32_t now = have->view->partitions_n;
     if (t->count <= now || t->count > BROKER_TOPIC_PARTITIONS_MAX) {
-        *message = arena_printf(a, "the topic has %d partitions; more than that and at most %d",
-                                now, (int)BROKER_TOPIC_PARTITIONS_MAX);
+        *message = arena_printf(
+            a, "the topic has %d partitions; the new count must be larger, and at most %d", now,
+            (int)BROKER_TOPIC_PARTITIONS_MAX);
         return WIRE_E_INVALID_PARTITIONS;
     }
     if (t->assignments_n >= 0 && t->assignments_n != t->count - now) {
@@ -39,7 +40,7 @@ static int16_t grow_check(const struct broker *b, const struct request_row *row,
         int32_t n = t->assignments[k].broker_ids_n;
         if (n >= 1 && (size_t)n <= b->view->nodes_n)
             continue; /* which ones is the catalogue's to judge */
-        *message = arena_printf(a, "partition %d: an assignment names 1 to %zu nodes", now + k,
+        *message = arena_printf(a, "partition %d: an assignment must list 1 to %zu nodes", now + k,
                                 b->view->nodes_n);
         return WIRE_E_INVALID_REPLICA_ASSIGNMENT;
     }

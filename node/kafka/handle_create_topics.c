@@ -22,19 +22,19 @@ static int16_t create_check_assignment(const struct broker *b,
 {
     bool *named = arena_zalloc(a, (size_t)t->assignments_n, sizeof *named);
     if (t->num_partitions != -1 || t->replication_factor != -1) {
-        *message = "with an assignment by hand, partitions and replication factor must be -1";
+        *message = "with a manual assignment, partitions and replication factor must be -1";
         return WIRE_E_INVALID_REQUEST;
     }
     for (int32_t i = 0; i < t->assignments_n; i++) {
         const struct wire_create_topics_request_assignment *as = &t->assignments[i];
         int32_t index = as->partition_index;
         if (index < 0 || index >= t->assignments_n || named[index]) {
-            *message = "an assignment names the partitions 0, 1, 2, ..., each once";
+            *message = "an assignment must list the partitions 0, 1, 2, ..., each once";
             return WIRE_E_INVALID_REPLICA_ASSIGNMENT;
         }
         if (as->broker_ids_n < 1 || (size_t)as->broker_ids_n > b->view->nodes_n) {
-            *message = arena_printf(a, "partition %d: an assignment names 1 to %zu nodes", index,
-                                    b->view->nodes_n);
+            *message = arena_printf(a, "partition %d: an assignment must list 1 to %zu nodes",
+                                    index, b->view->nodes_n);
             return WIRE_E_INVALID_REPLICA_ASSIGNMENT;
         }
         named[index] = true;

@@ -151,8 +151,8 @@ static void describe_one(struct broker *b, struct request_row *row,
             return; /* cluster-wide dynamic settings: there are none */
         o->error_code = WIRE_E_INVALID_REQUEST;
         o->error_message =
-            slice_str(arena_printf(&row->arena, "this is node %s: ask node %.*s itself", self,
-                                   SLICE_FMT(in->resource_name)));
+            slice_str(arena_printf(&row->arena, "this is node %s: send the request to node %.*s",
+                                   self, SLICE_FMT(in->resource_name)));
     } else if (in->resource_type == RESOURCE_GROUP) {
         describe_group(b, row, in, o);
     } else {

@@ -56,7 +56,7 @@ static void describe_partition(const struct broker *b, struct request_row *row, 
         txn_outcomes_each_open(p->outcomes, count_open, &n);
     if (row->arena.used_bytes + n * sizeof *out->active_producers > BROKER_TXN_LISTED_BYTES) {
         out->error_code = WIRE_E_INVALID_REQUEST;
-        out->error_message = SLICE_LIT("the answer would be too large: ask for fewer partitions");
+        out->error_message = SLICE_LIT("the response would be too large: request fewer partitions");
         return;
     }
     out->active_producers = arena_zalloc(&row->arena, n, sizeof *out->active_producers);

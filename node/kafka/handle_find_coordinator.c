@@ -28,7 +28,7 @@ static struct found find_group(const struct broker *b, const struct alive *alive
 {
     const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
     struct found none = {.error = WIRE_E_COORDINATOR_NOT_AVAILABLE,
-                         .message = "nobody coordinates it now",
+                         .message = "no coordinator is available",
                          .node = nowhere};
     if (!groups_id_valid(key, true)) {
         none.error = WIRE_E_INVALID_GROUP_ID;
@@ -56,7 +56,7 @@ static struct found find_transaction(const struct broker *b, const struct reques
     if (row->work)
         return (struct found){WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, row->work, nowhere};
     return (struct found){WIRE_E_COORDINATOR_NOT_AVAILABLE,
-                          "it is not known yet whether every node has transactions", nowhere};
+                          "it is not known yet whether every node supports transactions", nowhere};
 }
 
 static int16_t find_refused(const struct broker *b, const struct request_row *row, struct slice key)

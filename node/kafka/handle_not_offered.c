@@ -52,7 +52,8 @@ static void update_features_begin(struct broker *b, struct request_row *row)
     /* Kafka 4 tells it of the whole request, earlier ones of each feature: clients look at one. */
     if (req->feature_updates_n > 0) {
         resp.error_code = WIRE_E_INVALID_UPDATE_VERSION;
-        resp.error_message = SLICE_LIT("there is nothing to raise: nodes are upgraded one by one");
+        resp.error_message =
+            SLICE_LIT("feature levels cannot be raised this way: upgrade the nodes one by one");
     }
     resp.results_n = req->feature_updates_n;
     resp.results = arena_alloc(&row->arena, (size_t)resp.results_n * sizeof *resp.results);

@@ -146,8 +146,8 @@ static void produce_check_writer(struct produce_part *part, const struct view_to
         return;
     part->error = WIRE_E_INVALID_TOPIC_EXCEPTION;
     part->error_message = view_is_quarantine(t)
-                              ? "a quarantine takes only what its topic has refused"
-                              : "the topic is the cluster's own";
+                              ? "a quarantine accepts only records that its topic rejected"
+                              : "the topic is internal";
     part->partition = NULL;
 }
 

@@ -104,13 +104,14 @@ static void want_upsertion(struct wish *w,
     if (!scram_key_bytes(keys->hash))
         wrong(w, WIRE_E_UNSUPPORTED_SASL_MECHANISM, "no such mechanism");
     else if (u->name.n == 0)
-        wrong(w, WIRE_E_UNACCEPTABLE_CREDENTIAL, "a user has a name");
+        wrong(w, WIRE_E_UNACCEPTABLE_CREDENTIAL, "the user name is empty");
     else if (u->iterations < SCRAM_ITERATIONS_MIN || u->iterations > SCRAM_ITERATIONS_MAX)
-        wrong(w, WIRE_E_UNACCEPTABLE_CREDENTIAL, "4096 to 16384 iterations are possible");
+        wrong(w, WIRE_E_UNACCEPTABLE_CREDENTIAL,
+              "the number of iterations must be from 4096 to 16384");
     else if (u->salt.n == 0 || u->salt.n > SCRAM_SALT_MAX ||
              !scram_keys_of_salted(keys, u->salted_password))
         wrong(w, WIRE_E_UNACCEPTABLE_CREDENTIAL,
-              "the salt has 1 to 128 bytes, the salted password as many as the hash");
+              "the salt must have 1 to 128 bytes, and the salted password the length of the hash");
     if (w->error)
         return;
     memcpy(keys->salt, u->salt.p, u->salt.n);
@@ -148,7 +149,7 @@ static void ask_user(struct broker *b, struct request_row *row, uint32_t item, s
     for (size_t i = 1; i < n; i++)
         if (!w[i].error && w[i].credential.keys.hash == w[i - 1].credential.keys.hash)
             wrong(&w[i], WIRE_E_DUPLICATE_RESOURCE,
-                  "a credential is changed once in a request, not twice");
+                  "a request may change each credential only once");
     for (size_t i = 0; i < n; i++) {
         if (w[i].error) {
             admin_settle(row, item, w[i].error, w[i].message);

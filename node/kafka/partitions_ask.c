@@ -52,14 +52,14 @@ static const struct reason {
      "the new replicas must be nodes of this cluster, each named once, and no fewer than "
      "min.insync.replicas"},
     {"draining", 0,
-     "a node that is being drained gets no replicas and no leadership; writ node undrain "
-     "ID ends that"},
+     "a node that is being drained gets no replicas and no leadership; cancel the drain with writ "
+     "node undrain ID"},
     {"would-be-unclean", 0,
      "none of the replicas that would stay is in sync: acknowledged records would be lost; try "
      "again "
      "when the new ones have caught up"},
     {"partition.unknown", 0, "no such partition"},
-    {"not-needed", 0, "the partition is led already as it should be"},
+    {"not-needed", 0, "the partition already has the requested leader"},
     {"preferred-unavailable", 0,
      "the preferred replica (the first one) is not in sync, or its node is not in service"},
     {"unfit", 0, "the node of the preferred replica is slow or its disk is full"},
@@ -150,7 +150,7 @@ void partitions_expire(struct broker *b, struct request_row *row)
     for (uint32_t k = 0; k < work->asked_n; k++) {
         work->item[work->asked[k]].error = WIRE_E_REQUEST_TIMED_OUT;
         work->item[work->asked[k]].message =
-            "the catalogue has not answered yet; the change may still happen";
+            "the catalogue has not responded yet; the change may still happen";
     }
     work->finish(b, row);
 }

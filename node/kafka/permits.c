@@ -8,7 +8,7 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
 {
     const struct view_topic *t = view_topic_by_name(b->view, name);
     if (view_name_internal(name)) {
-        *message = arena_printf(a, "topic %.*s is the cluster's own", SLICE_FMT(name));
+        *message = arena_printf(a, "topic %.*s is internal", SLICE_FMT(name));
         return true;
     }
     if (t && !t->deleted && t->contract) {

@@ -50,10 +50,9 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
         .contract_version = t ? t->version : 0,
         .count = 1,
     };
-    j.detail = deleted
-                   ? slice_str(verdict_cause(j.code))
-                   : SLICE_LIT("a client asks for it; where names are governed no topic is made by "
-                               "using it, it needs a contract");
+    j.detail = deleted ? slice_str(verdict_cause(j.code))
+                       : SLICE_LIT("a client requested it; topics in a governed namespace are not "
+                                   "created on first use and need a contract");
     log_event(LOG_WARN, "broker", "a client asks for a topic that is not there",
               LOG_S("topic", name), LOG_S("client", row->header.client_id),
               LOG_S("principal", j.principal));

@@ -206,7 +206,8 @@ static int rebuild(struct clean_round *r, const struct wire_batch *b, const stru
     }
     log_batch_patch(r->made.p, b->base_offset, b->partition_leader_epoch);
     if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* no follower would take it */
-        return err_set(&r->err, ERR_LIMIT, "compressed anew it would have %zu bytes", r->made.n);
+        return err_set(&r->err, ERR_LIMIT, "after recompression it would have %zu bytes",
+                       r->made.n);
     }
     return 0;
 }

@@ -136,7 +136,7 @@ static int output_write(struct clean_round *r, struct disk *disk, size_t n)
     if (!o->trial) {
         output_path(r, path);
         if (output_bytes(o) > r->means.room_bytes || output_bytes(o) > LOG_SEGMENT_MAX_BYTES) {
-            return err_set(&r->err, ERR_LIMIT, "no room on the disk for a copy of %s", r->path);
+            return err_set(&r->err, ERR_LIMIT, "no space on the disk for a copy of %s", r->path);
         }
         o->exists = true;
         int e = disk->write(disk, path, o->written, o->tail.p, n);

@@ -31,8 +31,8 @@ struct recovery {
     size_t groups_n;
 };
 
-static const char advice[] = "restore the whole data folder from one copy, or move it away and "
-                             "start empty, knowing that what it held is gone";
+static const char advice[] = "restore the whole data directory from one copy, or move it away and "
+                             "start empty, which loses all of its data";
 
 /* ---- what is there ---- */
 
@@ -125,7 +125,7 @@ static int check_identity(struct recovery *r)
     for (size_t i = 0; i < r->order_n; i++) {
         if (r->file[r->order[i]].h.store_id != id) {
             return err_set(r->err, ERR_CORRUPT,
-                           "journal/%04d.jnl belongs to another data folder: %s", r->order[i],
+                           "journal/%04d.jnl belongs to another data directory: %s", r->order[i],
                            advice);
         }
     }
@@ -170,10 +170,10 @@ static int open_fresh(struct recovery *r)
         return e;
     }
     if (any || r->image) {
-        return err_set(r->err, ERR_CORRUPT,
-                       "the journal's files are missing or unreadable although the folder holds "
-                       "topics: %s",
-                       advice);
+        return err_set(
+            r->err, ERR_CORRUPT,
+            "the journal's files are missing or unreadable although the directory holds topics: %s",
+            advice);
     }
     r->s->journal.store_id = log_journal_salt(r->s) | 1;
     e = make_file(r, 0, true);
@@ -266,7 +266,7 @@ static int read_chain(struct recovery *r)
             return 0;
         }
         if (r->lsn != end || next->h.seq != f->h.seq + 1) {
-            return damaged(r, "a younger file follows");
+            return damaged(r, "a newer file follows");
         }
         r->at++;
     }
@@ -312,7 +312,7 @@ static int look_behind(struct recovery *r, int slot, const struct found *lap, ui
         }
         for (int64_t i = 0; !e && i + LOG_GROUP_HEADER_BYTES <= n; i += LOG_ALIGN) {
             e = is_evidence(r, slot, lap, at + (uint64_t)i, p + i);
-            e = e == 1 ? damaged(r, "a younger group follows") : e;
+            e = e == 1 ? damaged(r, "a newer group follows") : e;
         }
     }
     mem_free(p);

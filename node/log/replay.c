@@ -157,10 +157,11 @@ static int gather(struct log_replay *r, struct plog *p, const struct log_record 
 
 static int disagree(struct err *err, uint32_t plog_no, const char *what)
 {
-    return err_set(err, ERR_CORRUPT,
-                   "the journal and the checkpoint disagree about replica number %u (%s): files in "
-                   "journal/ were exchanged or lost; restore the whole data folder from one copy",
-                   plog_no, what);
+    return err_set(
+        err, ERR_CORRUPT,
+        "the journal and the checkpoint disagree about replica number %u (%s): files in journal/ "
+        "were exchanged or lost; restore the whole data directory from one copy",
+        plog_no, what);
 }
 
 /* The first batch of an empty log may begin below its start: store_append_replica. */
@@ -181,20 +182,20 @@ static int apply_batch(struct log_replay *r, struct plog *p, const struct log_re
                        const uint8_t *bytes /* NULL: in the segment */, struct err *err)
 {
     if (rec->base_offset != p->end.offset && !rebase(r, p, rec)) {
-        return disagree(err, rec->plog_no, "offsets are not dense");
+        return disagree(err, rec->plog_no, "offsets are not contiguous");
     }
     struct log_segment *g = log_active(p);
     if (rec->segment != g->base || rec->generation != g->generation) {
         if (rec->segment != rec->base_offset || rec->segment <= g->base || !g->size ||
             rec->generation != p->generation || p->segments_n == LOG_SEGMENTS_MAX) {
-            return disagree(err, rec->plog_no, "a segment begins elsewhere");
+            return disagree(err, rec->plog_no, "a segment begins at a different position");
         }
         g = log_segment_add(p, rec->segment);
     }
     if (rec->position != g->size || rec->records_n <= 0 ||
         rec->size_bytes > LOG_SEGMENT_MAX_BYTES - g->size ||
         rec->base_offset > INT64_MAX - rec->records_n) {
-        return disagree(err, rec->plog_no, "a batch lies elsewhere");
+        return disagree(err, rec->plog_no, "a batch is at a different position");
     }
     g->new_file |= g->size == 0;
     g->dirty = p->dirty = true;
@@ -257,7 +258,7 @@ static int apply_truncate(struct log_replay *r, struct plog *p, const struct log
                           .max_offset = rec->max_offset,
                           .next_generation = rec->next_generation};
     if (cut.offset < p->start || cut.offset > p->end.offset) {
-        return disagree(err, rec->plog_no, "cut beyond its ends");
+        return disagree(err, rec->plog_no, "truncated outside its range");
     }
     if (cut.segment == -1) {
         log_epochs_cut(p, cut.offset);
@@ -290,7 +291,7 @@ static int apply_reset(struct log_replay *r, struct plog *p, const struct log_re
                        struct err *err)
 {
     if (rec->value < 0 || rec->generation <= p->generation) {
-        return disagree(err, rec->plog_no, "it begins again at an impossible place");
+        return disagree(err, rec->plog_no, "it restarts at an invalid position");
     }
     struct gathered *x = map_get(&r->by_no, slice_of(&p->no, sizeof p->no));
     if (x) {
@@ -398,7 +399,7 @@ static int syncs_do(struct syncs *x, struct err *err)
     x->n = 0;
     if (e == -ENOENT) { /* nothing was replayed into it: the journal only refers to its bytes */
         return err_set(err, ERR_CORRUPT,
-                       "%s is missing: restore it from a copy, or move the data folder away and "
+                       "%s is missing: restore it from a copy, or move the data directory away and "
                        "start empty",
                        x->v[which].path);
     }

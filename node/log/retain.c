@@ -148,10 +148,11 @@ static void count_spared(struct store *s, int64_t now_ms)
     if (all->replicas > s->spared_said && now_ms >= s->spared_say_ms) {
         s->spared_said = all->replicas;
         s->spared_say_ms = now_ms + LOG_SPARED_SAY_MS;
-        log_event(LOG_WARN, "log", "an earlier release kept more than topics say: it goes later",
-                  LOG_I("minutes", (left_ms + 59999) / 60000), LOG_I("records", all->records),
-                  LOG_I("bytes", all->bytes), LOG_I("replicas", all->replicas),
-                  LOG_T("to_keep_it", "give the topics a longer retention before"));
+        log_event(
+            LOG_WARN, "log", "an earlier release kept more than topics say: it goes later",
+            LOG_I("minutes", (left_ms + 59999) / 60000), LOG_I("records", all->records),
+            LOG_I("bytes", all->bytes), LOG_I("replicas", all->replicas),
+            LOG_T("to_keep_it", "to keep the records, increase the topics' retention before then"));
     }
 }
 

@@ -110,7 +110,7 @@ int log_reader_next(struct log_reader *r, struct slice *batch, struct err *err)
         return 1;
     }
     return err_set(err, ERR_CORRUPT,
-                   "%s is damaged at byte %llu: the batch is not as it was written", r->path,
+                   "%s is damaged at byte %llu: the batch differs from what was written", r->path,
                    (unsigned long long)r->position);
 }
 

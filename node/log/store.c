@@ -201,15 +201,15 @@ int store_append_replica(struct store *s, struct plog *p, struct buf *buf, struc
         return err_set(err, ERR_INVALID, "not a whole record batch of magic 2");
     }
     if (b.epoch < 0 || b.epoch < plog_last_epoch(p)) {
-        return err_set(err, ERR_INVALID, "a batch of leader epoch %d behind one of epoch %d",
+        return err_set(err, ERR_INVALID, "a batch of leader epoch %d after one of epoch %d",
                        b.epoch, plog_last_epoch(p));
     }
     if (b.base_offset != p->end.offset && !begins_below(p, &b)) {
-        return err_set(err, ERR_INVALID, "a batch at offset %lld where %lld is the next",
+        return err_set(err, ERR_INVALID, "a batch at offset %lld where %lld is expected",
                        (long long)b.base_offset, (long long)p->end.offset);
     }
     if (bytes.n > store_room(s)) {
-        return err_set(err, ERR_UNAVAILABLE, "no room for %zu bytes", bytes.n);
+        return err_set(err, ERR_UNAVAILABLE, "no space for %zu bytes", bytes.n);
     }
     if (b.base_offset != p->end.offset) {
         log_segment_rebase(p, b.base_offset, p->generation + 1);

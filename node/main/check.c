@@ -195,10 +195,9 @@ static int put_before(struct judge *j)
 {
     struct api_response r = {0};
     answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
-    int rc = r.status == 200
-                 ? 0
-                 : cli_fail(CLI_REFUSED, "%s is no catalogue that can be in force: %.*s",
-                            j->against, SLICE_FMT(bytes_slice(&r.body)));
+    int rc = r.status == 200 ? 0
+                             : cli_fail(CLI_REFUSED, "%s is not a valid catalogue: %.*s",
+                                        j->against, SLICE_FMT(bytes_slice(&r.body)));
     api_response_free(&r);
     return rc;
 }

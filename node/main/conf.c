@@ -110,8 +110,8 @@ static int set_number(struct config *c, const struct conf_key *k, struct slice v
         char least[TIME_TEXT_SIZE], most[TIME_TEXT_SIZE];
         bound_text(k, k->least, least);
         bound_text(k, k->most, most);
-        return err_set(err, ERR_INVALID, "%s: %.*s is out of bounds: %s to %s", k->key,
-                       SLICE_FMT(v), least, k->most == INT64_MAX ? "any" : most);
+        return err_set(err, ERR_INVALID, "%s: %.*s is out of range: %s to %s", k->key, SLICE_FMT(v),
+                       least, k->most == INT64_MAX ? "any" : most);
     }
     memcpy((char *)c + k->offset, &n, sizeof n);
     return 0;
@@ -277,11 +277,12 @@ static int check_join(const struct config *c, struct err *err)
     char host[256];
     int port = 0;
     if (!*c->join != !*c->join_token)
-        return err_set(err, ERR_INVALID, "join and join-token belong together");
+        return err_set(err, ERR_INVALID, "join and join-token must be set together");
     if (c->new_cluster && (*c->join || *c->bundle))
-        return err_set(err, ERR_INVALID,
-                       "new-cluster and %s: a node begins a cluster alone, or with others",
-                       *c->join ? "join" : "bundle");
+        return err_set(
+            err, ERR_INVALID,
+            "new-cluster and %s: a node either starts a cluster alone or with others; set only one",
+            *c->join ? "join" : "bundle");
     const char *address = *c->peer_advertise ? c->peer_advertise : c->peer_listen;
     if (*c->join && (!*c->peer_listen || !address_split(address, host, &port) || !port))
         return err_set(
@@ -308,14 +309,14 @@ static int check_told(const char *key, const char *listen, const char *advertise
         (strcmp(host, "0.0.0.0") != 0 && strcmp(host, "::") != 0))
         return 0;
     return err_set(err, ERR_INVALID,
-                   "%s-listen: %s takes connections at all addresses; %s-advertise must name the "
-                   "one at which others reach this node",
+                   "%s-listen: %s listens on all addresses; set %s-advertise to the address at "
+                   "which others reach this node",
                    key, listen, key);
 }
 
 static int check_data(const struct config *c, struct err *err)
 {
-    return *c->data ? 0 : err_set(err, ERR_INVALID, "data: a data folder must be named");
+    return *c->data ? 0 : err_set(err, ERR_INVALID, "data: a data directory is required");
 }
 
 static int check_log(const struct config *c, struct err *err)
@@ -382,8 +383,8 @@ static int check_listeners(const struct config *c, struct err *err)
             rc = err_set(err, ERR_INVALID, "listener %s: tls=on needs tls-certificate and tls-key",
                          l[i].name);
         else if (l[i].certificates != CERTIFICATES_NONE && !*c->tls_client_ca)
-            rc = err_set(err, ERR_INVALID,
-                         "listener %s: certificates of clients need tls-client-ca", l[i].name);
+            rc = err_set(err, ERR_INVALID, "listener %s: client certificates need tls-client-ca",
+                         l[i].name);
     }
     return !rc && *c->tls_client_crl && !*c->tls_client_ca
                ? err_set(err, ERR_INVALID, "tls-client-crl needs tls-client-ca")
@@ -400,13 +401,15 @@ static int check_oauth(const struct config *c, struct err *err)
             asked |= (l[i].logins & LOGIN_OAUTHBEARER) != 0;
     if (!*c->oauth_issuer)
         return asked || *c->oauth_jwks || *c->oauth_audience
-                   ? err_set(err, ERR_INVALID, "oauth-issuer: who makes the tokens must be named")
+                   ? err_set(err, ERR_INVALID, "oauth-issuer: the token issuer must be set")
                    : 0;
     if (!*c->oauth_audience)
-        return err_set(err, ERR_INVALID,
-                       "oauth-audience: without it tokens for other services would count here");
+        return err_set(
+            err, ERR_INVALID,
+            "oauth-audience: must be set, or tokens for other services would be accepted");
     if (!*c->oauth_jwks && !strstr(c->oauth_issuer, "://"))
-        return err_set(err, ERR_INVALID, "oauth-issuer: %s is no URL; name the keys in oauth-jwks",
+        return err_set(err, ERR_INVALID,
+                       "oauth-issuer: %s is not a URL; set oauth-jwks to the location of the keys",
                        c->oauth_issuer);
     int rc = oidc_check_source(*c->oauth_jwks ? c->oauth_jwks : c->oauth_issuer, err);
     return rc ? err_wrap(err, *c->oauth_jwks ? "oauth-jwks" : "oauth-issuer") : 0;
@@ -432,8 +435,8 @@ static int check_admin(const struct config *c, struct err *err)
         return err_set(err, ERR_INVALID, "admin-certificates needs admin-tls and tls-client-ca");
     if (certificates == CERTIFICATES_REQUIRED && strcmp(c->admin_tls, "optional") == 0)
         return err_set(err, ERR_INVALID,
-                       "admin-certificates: required needs admin-tls: on; with optional, who "
-                       "speaks plain HTTP would come in without a certificate");
+                       "admin-certificates: required needs admin-tls: on; with optional, plain "
+                       "HTTP clients could connect without a certificate");
     return 0;
 }
 

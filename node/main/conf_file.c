@@ -82,7 +82,7 @@ static int read_list(struct reader *r, struct config *c, const char *key)
     while (!rc && r->event.type != YAML_SEQUENCE_END_EVENT) {
         rc = r->event.type == YAML_SCALAR_EVENT
                  ? read_value(r, c, key, r->event.start_mark.line + 1)
-                 : bad(r, "each of the list must be plain text");
+                 : bad(r, "each list item must be plain text");
         if (!rc)
             rc = next(r);
     }
@@ -113,7 +113,7 @@ static int read_pair(struct reader *r, struct config *c, char **seen, size_t *se
     struct slice key = scalar(&r->event);
     int rc = 0;
     for (size_t i = 0; i < *seen_n && !rc; i++)
-        if (slice_eq_str(key, seen[i]) && (rc = note(r, bad(r, "this key stands twice"))))
+        if (slice_eq_str(key, seen[i]) && (rc = note(r, bad(r, "this key appears twice"))))
             return rc;
     if (*seen_n == KEYS_MAX)
         return bad(r, "too many keys");

@@ -25,13 +25,13 @@ static int parse_logins(struct slice v, unsigned *out, struct err *err)
             i++;
         if (i == KNOWN_N)
             return err_set(err, ERR_INVALID,
-                           "\"%.*s\" is no login; there are plain, scram-sha-256, scram-sha-512 "
-                           "and oauthbearer",
+                           "\"%.*s\" is not a login mechanism; use plain, scram-sha-256, "
+                           "scram-sha-512 and oauthbearer",
                            SLICE_FMT(word));
         *out |= known[i].login;
         v = slice_of(v.p + word.n + (comma != NULL), v.n - word.n - (comma != NULL));
     }
-    return *out ? 0 : err_set(err, ERR_INVALID, "login: it names none");
+    return *out ? 0 : err_set(err, ERR_INVALID, "login: no mechanism is given");
 }
 
 static int parse_address(struct slice v, char out[256], struct err *err)
@@ -69,8 +69,8 @@ static int parse_word(struct conf_listener *l, struct slice key, struct slice v,
     if (slice_eq_str(key, "certificates"))
         return conf_certificates(v, &l->certificates)
                    ? 0
-                   : err_set(err, ERR_INVALID, "certificates are none, optional or required");
-    return err_set(err, ERR_INVALID, "\"%.*s=%.*s\" is not understood; after the address come %s",
+                   : err_set(err, ERR_INVALID, "certificates must be none, optional or required");
+    return err_set(err, ERR_INVALID, "\"%.*s=%.*s\" is not understood; the options are %s",
                    SLICE_FMT(key), SLICE_FMT(v), WORDS);
 }
 
@@ -88,8 +88,8 @@ static int parse_first(struct conf_listener *l, struct slice name, struct slice 
 {
     if (!is_name(name))
         return err_set(err, ERR_INVALID,
-                       "it begins with NAME=HOST:PORT; a name has up to %d letters, digits, - and "
-                       "_, and \"kafka\" is that of kafka-listen",
+                       "it must begin with NAME=HOST:PORT; a name has up to %d letters, digits, - "
+                       "and _, and \"kafka\" is reserved for kafka-listen",
                        CONF_LISTENER_NAME_MAX);
     (void)snprintf(l->name, sizeof l->name, "%.*s", SLICE_FMT(name));
     return parse_address(v, l->listen, err);
@@ -105,7 +105,7 @@ static int check_one(struct conf_listener *l, struct err *err)
         memcpy(l->advertise, l->listen, sizeof l->advertise);
     if (address_split(l->advertise, host, &port) && conf_is_any_host(host))
         return err_set(err, ERR_INVALID,
-                       "nobody can connect to %s: advertise= must name the address at which "
+                       "clients cannot connect to %s: advertise= must give the address at which "
                        "clients reach this node",
                        l->advertise);
     return 0;
@@ -139,11 +139,12 @@ int conf_listeners(const struct config *c, struct conf_listener out[CONF_LISTENE
     for (const char *p = c->listener; *p; p = strchr(p, '\n') + 1) {
         struct slice text = slice_of(p, (size_t)(strchr(p, '\n') - p));
         if (*n == CONF_LISTENERS_MAX)
-            return err_set(err, ERR_INVALID, "listener: there may be %d", CONF_LISTENERS_MAX);
+            return err_set(err, ERR_INVALID, "listener: at most %d are allowed",
+                           CONF_LISTENERS_MAX);
         int rc = parse(text, &out[*n], err);
         for (size_t i = 0; i < *n && !rc; i++)
             if (!strcmp(out[i].name, out[*n].name))
-                rc = err_set(err, ERR_INVALID, "the name stands twice");
+                rc = err_set(err, ERR_INVALID, "the name is used twice");
         if (rc) {
             err_wrap(err, "listener: %.*s", SLICE_FMT(text));
             return rc;

@@ -242,8 +242,9 @@ static void alarm_unknown(const struct node *n, struct json_writer *w)
     const struct view *v = admin_view(n->admin);
     const struct view_node *own = v ? view_node_by_id(v, n->folder.node_id) : NULL;
     if (own && !own->fenced && !slice_eq_str(own->listeners, n->doors->others_told))
-        json_put_cstr(w, "the other nodes do not know this one's listeners, because the controller "
-                         "was of an older release when it started: restart it");
+        json_put_cstr(w,
+                      "the other nodes do not know this node's listeners, because the controller "
+                      "ran an older release when this node started: restart this node");
     if (v)
         view_unref(v);
 }
@@ -256,10 +257,9 @@ static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const ch
     if (now_ms < due_ms)
         return;
     time_text(end_ms, end);
-    (void)snprintf(
-        text, sizeof text,
-        "%s %s at %s: put a new one in the place of %s, it is taken up without a restart", what,
-        now_ms < end_ms ? "ends" : "has ended", end, file);
+    (void)snprintf(text, sizeof text,
+                   "%s %s at %s: replace %s; the new one is loaded without a restart", what,
+                   now_ms < end_ms ? "ends" : "has ended", end, file);
     json_put_cstr(w, text);
 }
 

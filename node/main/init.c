@@ -25,36 +25,36 @@ enum {
 };
 
 static const char help[] =
-    "usage: writ init                                       asks, on a terminal\n"
+    "usage: writ init                                       interactive, on a terminal\n"
     "       writ init --hosts HOST[,HOST,HOST] --out DIR    a configuration for each node\n"
-    "       writ init --voters ID@HOST:PORT,... --out DIR   bundles alone, with ports of your own\n"
-    "\n"
-    "Makes what the first nodes of a new cluster need to know each other: for each a file\n"
-    "DIR/node-ID.bundle with the cluster's id and authority, the node's certificate and keys, and\n"
-    "the list of all voters; and DIR/node-ID.conf, its configuration with comments. Three or five\n"
-    "nodes: the cluster goes on while a majority runs. One is enough for trying things out. Other\n"
-    "nodes join later (writ node add).\n"
-    "\n"
-    "  --hosts       a name or address of each node, at which the others and clients reach it; "
-    "its\n"
-    "                listeners get the usual ports (9092 for clients, 9192, 9292 and 9392)\n"
-    "  --data        the data folder on each of them (/var/lib/writ)\n"
+    "       writ init --voters ID@HOST:PORT,... --out DIR   only bundles, with custom ports\n\n"
+    "Creates the files for the first nodes of a new cluster. For each node, DIR/node-ID.bundle "
+    "holds\n"
+    "the cluster's id and certificate authority, the node's certificate and keys, and the list "
+    "of\n"
+    "voters; DIR/node-ID.conf is its commented configuration. Use three or five nodes: the "
+    "cluster\n"
+    "is available while a majority is running. One node is enough for evaluation. More nodes "
+    "can\n"
+    "join later (writ node add).\n\n"
+    "  --hosts       the name or address at which other nodes and clients reach each node; the\n"
+    "                listeners use the default ports (9092 for clients, 9192, 9292 and 9392)\n"
+    "  --data        the data directory on each node (/var/lib/writ)\n"
     "  --governance  on: every topic needs a contract; optional; off (on)\n"
-    "  --restore     keeps clients out of the new cluster until writ restore has brought a backup\n"
-    "  --voters      numbers of the nodes and the addresses at which they reach each other (peer\n"
-    "                listeners, not Kafka's): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292\n"
-    "  --token-file  the operators' token that the cluster shall have, of an earlier cluster "
-    "(writ\n"
-    "                restore --token-out); without it the cluster makes one\n"
-    "  --out         a folder; it is made if it is not there\n"
-    "\n"
-    "A bundle is a secret: copy each to its node only, start the node with\n"
-    "  writ serve --config node-ID.conf --data FOLDER --bundle node-ID.bundle\n"
-    "and delete it. The node has taken it into its data folder. Never use one twice: a node whose\n"
-    "folder was lost joins again with a token (writ node replace).\n"
-    "Keep cluster-id in the configuration: with it a node whose disk is not mounted is refused, "
-    "and\n"
-    "does not begin a cluster of its own.\n";
+    "  --restore     locks clients out of the new cluster until writ restore has finished\n"
+    "  --voters      the node ids and the addresses of their peer listeners (not the Kafka\n"
+    "                listeners): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292\n"
+    "  --token-file  the admin token to use, taken from an earlier cluster (writ\n"
+    "                restore --token-out); by default the cluster generates one\n"
+    "  --out         the output directory; it is created if it does not exist\n\n"
+    "A bundle is a secret. Copy each bundle only to its node, start the node with\n"
+    "  writ serve --config node-ID.conf --data DIR --bundle node-ID.bundle\n"
+    "and then delete the bundle; the node has copied it into its data directory. Never use a "
+    "bundle\n"
+    "twice: a node that has lost its data directory rejoins with a token (writ node replace).\n"
+    "Keep cluster-id in the configuration, so that a node whose disk is not mounted refuses to "
+    "start\n"
+    "instead of starting a new cluster.\n";
 
 /* What a configuration is written from. */
 struct wish {
@@ -78,7 +78,7 @@ int init_voters(const char *text, struct link_voter voter[LINK_VOTERS_MAX], size
         errno = 0;
         long id = strtol(v, &end, 10);
         if (*n == LINK_VOTERS_MAX)
-            return err_set(err, ERR_INVALID, "at most %d voters; three or five are right",
+            return err_set(err, ERR_INVALID, "at most %d voters; three or five are recommended",
                            LINK_VOTERS_MAX);
         if (end == v || *end != '@' || errno || id < 1 || id > INT32_MAX ||
             !address_split(end + 1, host, &port) || !port ||
@@ -86,7 +86,7 @@ int init_voters(const char *text, struct link_voter voter[LINK_VOTERS_MAX], size
             return err_set(err, ERR_INVALID, "--voters: \"%s\" is not id@host:port", v);
         if (conf_is_any_host(host))
             return err_set(err, ERR_INVALID,
-                           "--voters: %s is no address at which the other nodes reach node %ld",
+                           "--voters: %s is not an address at which the other nodes reach node %ld",
                            end + 1, id);
         voter[*n] = (struct link_voter){.node_id = (int32_t)id};
         memcpy(voter[*n].address, end + 1, strlen(end + 1) + 1);
@@ -96,7 +96,7 @@ int init_voters(const char *text, struct link_voter voter[LINK_VOTERS_MAX], size
         return err_set(err, ERR_INVALID, "--voters is empty: id@host:port,...");
     if (*n % 2 == 0)
         return err_set(err, ERR_INVALID,
-                       "%zu voters: an even number survives no more failures than one less; name "
+                       "%zu voters: an even number tolerates no more failures than one fewer; use "
                        "three or five",
                        *n);
     return 0;
@@ -109,7 +109,7 @@ static int write_bundle(int dir_fd, const struct link_bundle *b, struct err *err
     snprintf(name, sizeof name, "node-%d.bundle", b->identity.node_id);
     if (!faccessat(dir_fd, name, F_OK, 0))
         return err_set(err, ERR_CONFLICT,
-                       "%s is there already: it belongs to another cluster; name another folder",
+                       "%s already exists and belongs to another cluster; use another directory",
                        name);
     link_bundle_write(b, &text);
     int rc = small_file_store(dir_fd, name, 0600, bytes_slice(&text), err);
@@ -123,9 +123,12 @@ static void put_first_lines(struct bytes *out, const struct link_bundle *b,
                             const struct link_voter *self)
 {
     bytes_printf(out,
-                 "# For the configuration of node %d: with cluster-id it never begins another "
-                 "cluster,\n# should its disk not be mounted or be lost.\n"
-                 "node: %d\ncluster-id: %s\npeer-listen: \"%s\"\n",
+                 "# For the configuration of node %d: with cluster-id it never starts another "
+                 "cluster\n"
+                 "# if its disk is unmounted or lost.\n"
+                 "node: %d\n"
+                 "cluster-id: %s\n"
+                 "peer-listen: \"%s\"\n",
                  self->node_id, self->node_id, b->identity.cluster_id, self->address);
 }
 
@@ -141,12 +144,12 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
                      {"peer-listen", PEER_PORT},
                      {"replica-listen", 9392}};
     char value[TEXT_MAX];
-    bytes_printf(
-        out,
-        "# Node %zu of %zu: /etc/writ/writ.conf on %s. Made by writ init.\n"
-        "# writ check-config FILE says whether it is right; all other settings, with their "
-        "defaults:\n# writ check-config --print sample\n",
-        i + 1, w->hosts_n, w->host[i]);
+    bytes_printf(out,
+                 "# Node %zu of %zu: /etc/writ/writ.conf on %s. Created by writ init.\n"
+                 "# writ check-config FILE validates this file. To list all settings with their "
+                 "defaults:\n"
+                 "# writ check-config --print sample\n",
+                 i + 1, w->hosts_n, w->host[i]);
     snprintf(value, sizeof value, "%zu", i + 1);
     conf_line(out, "node", value);
     conf_line(out, "cluster-id", b->identity.cluster_id);
@@ -160,7 +163,8 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
         conf_line(out, listeners[k].key, value);
     }
     bytes_printf(out,
-                 "\n# A listener with TLS besides, when the node has a certificate for its clients "
+                 "\n"
+                 "# An additional TLS listener, once the node has a certificate for its clients "
                  "(docs/how-to/tls.md):\n"
                  "#listener: outside=0.0.0.0:9093 advertise=%s:9093 tls=on\n"
                  "#tls-certificate: /etc/writ/tls.crt\n"
@@ -189,13 +193,12 @@ static int write_conf(int dir_fd, const struct link_bundle *b, const struct link
 static int write_policy(int dir_fd, struct err *err)
 {
     static const char text[] =
-        "# What holds for all contracts; a Policy with a longer prefix may say otherwise.\n"
-        "# In force after: writ apply -f policy.yaml\n"
+        "# Rules for all contracts; a Policy with a longer prefix can override them.\n"
+        "# Apply with: writ apply -f policy.yaml\n"
         "kind: Policy\n"
         "name: root\n"
-        "# A new version of a schema keeps valid what was valid, so no producer breaks on the day "
-        "it "
-        "comes.\n"
+        "# A new schema version must accept everything that was valid before, so existing "
+        "producers keep working.\n"
         "compatibility: BACKWARD\n";
     return small_file_store(dir_fd, "policy.yaml", 0644, slice_str(text), err);
 }
@@ -214,7 +217,7 @@ static int take_token(const char *path, struct link_bundle *b, size_t n, struct 
     text[strcspn(text, "\r\n")] = 0;
     if (!read || !base64url_get(slice_str(text), secret, sizeof secret, &got) ||
         got != sizeof secret)
-        return err_set(err, ERR_INVALID, "%s holds no token of a Writ cluster", path);
+        return err_set(err, ERR_INVALID, "%s does not contain a Writ cluster token", path);
     for (size_t i = 0; i < n; i++)
         memcpy(b[i].secret, secret, sizeof secret);
     sodium_memzero(secret, sizeof secret);
@@ -226,7 +229,7 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
 {
     const char *out = w->out;
     if (mkdir(out, 0700) < 0 && errno != EEXIST)
-        return err_set(err, ERR_IO, "%s cannot be made: %s", out, strerror(errno));
+        return err_set(err, ERR_IO, "%s cannot be created: %s", out, strerror(errno));
     int dir_fd = open(out, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd < 0)
         return err_set(err, ERR_IO, "%s cannot be opened: %s", out, strerror(errno));
@@ -309,17 +312,19 @@ static int add_host(struct wish *w, const char *text, struct err *err)
     snprintf(whole, sizeof whole, bare ? "[%s]:%d" : "%s:%d", text, PEER_PORT);
     if (!*text || strlen(text) > HOST_MAX - 8 || strspn(text, letters) != strlen(text) ||
         !address_split(whole, host, &port))
-        return err_set(err, ERR_INVALID, "\"%s\" is no name or address, without a port", text);
+        return err_set(err, ERR_INVALID, "\"%s\" is not a host name or address without a port",
+                       text);
     if (conf_is_any_host(host))
-        return err_set(err, ERR_INVALID, "%s is no address at which others reach a node", text);
+        return err_set(err, ERR_INVALID, "%s is not an address at which others can reach a node",
+                       text);
     if (w->hosts_n == LINK_VOTERS_MAX)
         return err_set(err, ERR_INVALID, "at most %d nodes; others join later", LINK_VOTERS_MAX);
     snprintf(w->host[w->hosts_n], HOST_MAX, bare ? "[%s]" : "%s", text);
     for (size_t i = 0; i < w->hosts_n; i++)
         if (!strcmp(w->host[i], w->host[w->hosts_n]))
             return err_set(err, ERR_INVALID,
-                           "%s is named twice: each node is a machine (several on one, to try "
-                           "things out: deploy/dev-cluster)",
+                           "%s is listed twice: each node needs its own machine (to try several on "
+                           "one, use deploy/dev-cluster)",
                            text);
     w->hosts_n++;
     return 0;
@@ -388,7 +393,7 @@ static bool converse(struct wish *w)
 {
     char text[16] = "";
     size_t n = 0;
-    puts("Three nodes survive the loss of one, five of two. One is enough for trying things out.");
+    puts("Three nodes tolerate one failure, and five tolerate two. One is enough for evaluation.");
     for (int try = 0; try < TRIES_MAX && n != 1 && n != 3 && n != 5; try++) {
         if (!ask("How many nodes: 1, 3 or 5", "3", text, sizeof text))
             return false;
@@ -397,20 +402,20 @@ static bool converse(struct wish *w)
     if (n != 1 && n != 3 && n != 5)
         return false;
     if (n > 1)
-        puts("At which name or address do the others, and clients, reach each of them?");
+        puts("At which name or address do other nodes and clients reach each node?");
     for (size_t i = 0; i < n; i++)
         if (!ask_host(w, i, n))
             return false;
     do
-        if (!ask("Data folder on each node", "/var/lib/writ", w->data, sizeof w->data))
+        if (!ask("Data directory on each node", "/var/lib/writ", w->data, sizeof w->data))
             return false;
     while (!is_folder(w->data));
-    puts("Contracts: on (every topic needs one), optional (those that there are count), or off.");
+    puts("Contracts: on (every topic needs one), optional (existing ones are enforced), or off.");
     do
         if (!ask("Contracts", "on", w->governance, sizeof w->governance))
             return false;
     while (!is_governance(w->governance));
-    return *w->out || ask("Folder for the files", "writ-cluster", w->out, sizeof w->out);
+    return *w->out || ask("Directory for the files", "writ-cluster", w->out, sizeof w->out);
 }
 
 /* ---- the command ---- */
@@ -425,12 +430,12 @@ static void tell_next(const struct wish *w)
     fprintf(stderr,
             "readable by the user writ; then systemctl enable --now writ (or writ serve --config "
             "/etc/writ/writ.conf).\n"
-            "writ status --data %s tells how it goes. Then delete the bundles: they are secrets.\n",
+            "writ status --data %s shows progress. Then delete the bundles: they are secrets.\n",
             w->data);
     if (strcmp(w->governance, "off") != 0)
         fprintf(stderr,
-                "%s/policy.yaml is a first policy: no new schema breaks what was valid (writ apply "
-                "-f).\n",
+                "%s/policy.yaml is a starter policy that requires backward-compatible schemas "
+                "(writ apply -f).\n",
                 w->out);
 }
 
@@ -468,11 +473,11 @@ static int take_flags(int argc, char **argv, struct wish *w, const char **voters
     snprintf(w->data, sizeof w->data, "%s", data ? data : "/var/lib/writ");
     snprintf(w->governance, sizeof w->governance, "%s", governance ? governance : "on");
     if (*voters && *hosts)
-        wrong = "--hosts or --voters, not both";
+        wrong = "use either --hosts or --voters, not both";
     else if (!is_governance(w->governance))
-        wrong = "--governance is on, optional or off";
+        wrong = "--governance must be on, optional or off";
     else if (!is_folder(w->data))
-        wrong = "--data is no folder";
+        wrong = "--data is not a valid directory";
     if (wrong)
         fprintf(stderr, "writ init: %s\n", wrong);
     return wrong ? EXIT_USAGE : 0;
@@ -500,7 +505,7 @@ int init_run(int argc, char **argv)
             return EXIT_USAGE;
         }
     } else if ((!voters && !hosts) || !*w.out) {
-        fprintf(stderr, "writ init: --voters and --out are needed; writ init --help tells more\n");
+        fprintf(stderr, "writ init: --voters and --out are required; see writ init --help\n");
         return EXIT_USAGE;
     }
     if ((hosts && take_hosts(&w, hosts, &err)) || take_voters(&w, voters, voter, &n, &err))

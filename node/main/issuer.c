@@ -55,7 +55,7 @@ void issuer_alarm(const struct node *n, struct json_writer *w)
     time_text(f.fetched_ms, time);
     if (f.keys)
         (void)snprintf(text, sizeof text,
-                       "the issuer's keys cannot be fetched, those of %s still count: %s", time,
+                       "the issuer's keys cannot be fetched, those from %s remain in use: %s", time,
                        f.problem);
     else
         (void)snprintf(text, sizeof text,

@@ -74,8 +74,8 @@ static int run_check_config(int argc, char **argv)
     if (argc != 1 || wants_help(argc, argv)) {
         fprintf(stderr, "usage: writ check-config FILE\n"
                         "       writ check-config --print sample|markdown\n"
-                        "Lists all that is wrong with a configuration; exit code 1 when anything "
-                        "is.\n");
+                        "Lists all errors in a configuration file; the exit code is 1 if there "
+                        "are any.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);
@@ -89,7 +89,7 @@ static int run_check_config(int argc, char **argv)
     if (n > 1)
         fprintf(stderr, "writ check-config: %zu errors\n", n);
     if (!n)
-        printf("%s is right\n", argv[0]);
+        printf("%s is valid", argv[0]);
     return n ? EXIT_REFUSED : 0;
 }
 

@@ -63,7 +63,7 @@ int reach_check(const struct node *n, struct err *err)
         address_close(&doors);
     return rc ? err_set(err, why.code,
                         "peer-listen is missing, and the address by which the other nodes know "
-                        "this one (%s) is not one of this machine: %s",
+                        "this one (%s) does not belong to this machine: %s",
                         known, why.msg)
               : 0;
 }

@@ -86,10 +86,10 @@ static void tell(const struct document *d)
 {
     (void)fprintf(stderr,
                   d->topic.value.references.n > 0
-                      ? "not judged: Topic %.*s: the value's schema, its examples and its "
-                        "compatibility: only a cluster has what value.references names\n"
-                      : "not judged: Topic %.*s: the compatibility of the value's schema: only a "
-                        "cluster has what value.references named before\n",
+                      ? "not validated: Topic %.*s: the value's schema, examples and "
+                        "compatibility: resolving value.references requires a cluster\n"
+                      : "not validated: Topic %.*s: the compatibility of the value's schema: "
+                        "resolving the previous value.references requires a cluster\n",
                   SLICE_FMT(d->name));
 }
 

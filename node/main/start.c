@@ -513,11 +513,11 @@ static int check_raft_folder(const struct node *n, struct err *err)
         closedir(d);
     if (there || !*n->folder.cluster_id)
         return 0;
-    return err_set(err, ERR_CORRUPT,
-                   "the folder raft of %s is lost: restore the whole data folder from one backup, "
-                   "or empty it and let the node join again with a token for its number (writ node "
-                   "replace)",
-                   n->folder.path);
+    return err_set(
+        err, ERR_CORRUPT,
+        "the raft directory of %s is lost: restore the whole data directory from one backup, or "
+        "empty it and let the node join again with a token for its id (writ node replace)",
+        n->folder.path);
 }
 
 static bool stop_is_wanted(void *arg)

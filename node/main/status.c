@@ -42,10 +42,11 @@ void status_reasons(struct node *n, struct bytes *out)
     else if (f.controller < 0)
         reason(out, "the catalogue has no controller");
     if (free_bytes(n) < (uint64_t)n->config.free_space_min_bytes)
-        reason(out, "less disk space than free-space-min is free: writes are refused");
+        reason(out, "free disk space is below free-space-min: writes are refused");
     const struct view *v = admin_view(n->admin);
     if (v && v->restore == RESTORE_ALONE)
-        reason(out, "a backup is being restored: clients are let in when writ restore has ended");
+        reason(out,
+               "a backup is being restored: clients are admitted when writ restore has finished");
     if (v)
         view_unref(v);
 }
@@ -224,7 +225,7 @@ static void alarm_nodes(struct json_writer *w, const struct control_facts *f)
         const struct controller_node *n = &f->node[i];
         if (!n->alive || (!n->full && !n->slow))
             continue;
-        snprintf(text, sizeof text, "%s %d is %s, or was until lately: others lead where they can",
+        snprintf(text, sizeof text, "%s %d is %s, or was recently: other nodes lead where possible",
                  n->full ? "the disk of node" : "node", n->id, n->full ? "full" : "slow");
         json_put_cstr(w, text);
     }
@@ -240,8 +241,8 @@ static void alarm_awaited(struct json_writer *w, const struct control_facts *f,
         if (!view_node_is_awaited(n))
             continue;
         snprintf(text, sizeof text,
-                 "node %d votes and has not started yet: start it with its bundle; if it is lost, "
-                 "writ node replace %d or writ node remove %d",
+                 "node %d is a voter and has not started yet: start it with its bundle; if it is "
+                 "lost, run writ node replace %d or writ node remove %d",
                  n->id, n->id, n->id);
         json_put_cstr(w, text);
     }
@@ -267,25 +268,25 @@ static void alarm_clock(struct json_writer *w, const struct control_facts *f, in
         snprintf(whose, sizeof whose, "that of the controller, node %d", f->controller);
     if (f->clock.sure && (f->clock.wrong || f->clock.jumped))
         snprintf(text, sizeof text,
-                 "this node's clock is %" PRId64 " s %s %s: it uses the time on which the nodes "
-                 "agree; see to its time service",
+                 "this node's clock is %" PRId64
+                 " s %s %s: it uses the time on which the nodes agree; check its time service",
                  seconds(off_ms), ahead_or_behind(off_ms), whose);
     else if (f->clock.jumped)
-        snprintf(
-            text, sizeof text,
-            "this node's clock has jumped %s by %" PRId64 " s, and no other node can tell which "
-            "time is right: for %" PRId64 " min more nothing is deleted by time, then the clock "
-            "is believed; if it is wrong, set it right before",
-            off_ms < 0 ? "back" : "ahead", seconds(off_ms), f->clock.left_ms / 60000 + 1);
+        snprintf(text, sizeof text,
+                 "this node's clock has jumped %s by %" PRId64
+                 " s, and no other node can tell which time is correct: for %" PRId64
+                 " more min nothing is deleted by time, then the clock is trusted; if it is wrong, "
+                 "correct it before then",
+                 off_ms < 0 ? "back" : "ahead", seconds(off_ms), f->clock.left_ms / 60000 + 1);
     else if (apart)
         snprintf(text, sizeof text,
-                 "this node's clock is %" PRId64 " s %s %s: see to the time service of both%s",
+                 "this node's clock is %" PRId64 " s %s %s: check the time service on both%s",
                  seconds(apart_ms), ahead_or_behind(apart_ms), whose,
                  f->clock.sure ? "" : "; until a majority agrees nothing is deleted by time");
     else if (f->clock.doubted_ms > CLOCK_DOUBT_ALARM_MS)
         snprintf(text, sizeof text,
                  "no majority of the voters agrees with this node's clock: nothing is deleted by "
-                 "time here; see to the time service of all nodes");
+                 "time here; check the time service on all nodes");
     if (*text)
         json_put_cstr(w, text);
 }
@@ -311,9 +312,9 @@ static void alarm_spared(struct json_writer *w, const struct node *n)
         return;
     time_text(s.until_ms, until);
     snprintf(text, sizeof text,
-             "an earlier release kept more than topics say: %" PRIu64
-             " bytes go at %s (replicas on this node: %" PRIu64
-             "); to keep them, give the topics a longer retention before",
+             "an earlier release kept more than the topics' retention allows: %" PRIu64
+             " bytes will be deleted at %s (replicas on this node: %" PRIu64
+             "); to keep them, increase the topics' retention before then",
              s.bytes, until, s.replicas);
     json_put_cstr(w, text);
 }
@@ -333,7 +334,7 @@ static void alarm_contracts(struct json_writer *w, const struct view *view)
         return;
     snprintf(text, sizeof text,
              "%zu contracts have a schema that does not compile on this node, the first is that of "
-             "%.*s: their topics take no records here; apply them with a schema that writ plan "
+             "%.*s: their topics accept no records here; apply them with a schema that writ plan "
              "accepts",
              broken, SLICE_FMT(first));
     json_put_cstr(w, text);
@@ -349,8 +350,8 @@ static void alarm_compaction(struct json_writer *w, const struct view *view)
         if (t->compaction.held && held++ < NAMED_MAX)
             bytes_printf(&text, "%s%.*s",
                          held > 1 ? ", "
-                                  : "topics with cleanup.policy=compact that keep every value, "
-                                    "as before there was compaction: ",
+                                  : "topics with cleanup.policy=compact that predate compaction "
+                                    "and still keep every value: ",
                          SLICE_FMT(t->name));
     }
     if (held > NAMED_MAX)
@@ -369,8 +370,8 @@ static void alarm_program(struct json_writer *w)
     ssize_t n = readlink("/proc/self/exe", path, sizeof path);
     size_t end = sizeof deleted - 1;
     if (n > (ssize_t)end && memcmp(path + (size_t)n - end, deleted, end) == 0)
-        json_put_cstr(w, "this node's program was replaced: the old one runs on until the node "
-                         "restarts");
+        json_put_cstr(w, "this node's executable was replaced: the old one keeps running until the "
+                         "node restarts");
 }
 
 static void put_alarms(struct json_writer *w, const struct node *n, const struct control_facts *f,
@@ -378,7 +379,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
 {
     json_name(w, "alarms");
     json_begin_array(w);
-    alarm_partitions(w, "that nobody leads", c->leaderless, &c->first_leaderless,
+    alarm_partitions(w, "without a leader", c->leaderless, &c->first_leaderless,
                      "start the nodes that hold them; if their disks are lost: writ topic elect "
                      "--unclean");
     alarm_partitions(w, "with fewer in-sync replicas than min.insync.replicas", c->under_min_isr,
@@ -397,17 +398,17 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
         json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
                          "audit verify");
     if (f->digests_differ)
-        json_put_cstr(w, "nodes have different catalogues: see heard in the "
-                         "controller's status");
+        json_put_cstr(w,
+                      "nodes have different catalogues: see \"heard\" in the controller's status");
     if (f->ready && voters(view) % 2 == 0) /* told once, by the controller */
-        json_put_cstr(w, "an even number of nodes vote, which is no safer than one less: add a "
-                         "node (writ node add), it gets a vote by itself");
+        json_put_cstr(w, "the number of voters is even, which is no safer than one fewer: add a "
+                         "node (writ node add); it becomes a voter automatically");
     if (f->linked && ends_soon(f->cert_expires_ms))
-        json_put_cstr(w, "this node's certificate ends soon and could not be renewed: see its log, "
-                         "or join it anew (writ node replace)");
+        json_put_cstr(w, "this node's certificate expires soon and could not be renewed: see its "
+                         "log, or rejoin it (writ node replace)");
     if (f->linked && ends_soon(f->authority_expires_ms))
-        json_put_cstr(w, "the certificate of the cluster's authority ends soon: the nodes will not "
-                         "speak to each other any more");
+        json_put_cstr(w, "the cluster's CA certificate expires soon: after that the nodes cannot "
+                         "communicate; run writ rotate authority");
     json_end_array(w);
 }
 
@@ -534,7 +535,7 @@ static void process_metrics(const struct node *n, struct bytes *out)
     gauge(out, "process_open_fds", "Open descriptors.", open_descriptors());
     gauge(out, "process_start_time_seconds", "Start of the process, Unix time.",
           (double)n->started_ms / 1e3);
-    gauge(out, "writ_disk_free_bytes", "Free space in the data folder.", (double)free_bytes(n));
+    gauge(out, "writ_disk_free_bytes", "Free space in the data directory.", (double)free_bytes(n));
 }
 
 static void raft_metrics(const struct raft_node_metrics *r, struct bytes *out)

@@ -162,7 +162,7 @@ int oidc_start(struct oidc **out, const struct oidc_config *c, struct err *err)
     pthread_condattr_destroy(&attributes);
     if (pthread_create(&o->thread, NULL, run, o) != 0) {
         release(o);
-        return err_set(err, ERR_IO, "no thread for the issuer's keys");
+        return err_set(err, ERR_IO, "cannot start a thread to fetch the issuer's keys");
     }
     *out = o;
     return 0;
@@ -212,7 +212,7 @@ int oidc_verify(struct oidc *o, struct slice token, int64_t now_ms, struct jwt_w
     pthread_mutex_unlock(&o->lock);
     *out = (struct jwt_who){0};
     int rc = rules ? jwt_verify(rules, token, now_ms, out, err)
-                   : err_set(err, ERR_UNAVAILABLE, "the issuer's keys are not here yet");
+                   : err_set(err, ERR_UNAVAILABLE, "the issuer's keys have not been fetched yet");
     jwt_rules_drop(rules);
     if (rc)
         tell_refused(o, err);

@@ -41,7 +41,8 @@ int oidc_check_source(const char *source, struct err *err)
     int rc = web_url_parse(&u, source, err);
     if (!rc && !u.tls && !is_this_machine(u.host))
         return err_set(err, ERR_INVALID,
-                       "%s: whoever is between could give other keys; it must be https://", source);
+                       "%s: the URL must use https://, or an attacker could substitute the keys",
+                       source);
     return rc;
 }
 
@@ -86,8 +87,11 @@ static int get(const char *url, const struct source_stop *stop, struct bytes *ou
                     JWT_KEYS_MAX_BYTES, &status, out, err);
     https_free(h);
     if (!rc && status / 100 == 3)
-        return err_set(err, ERR_DENIED, "%s leads to another address, which is not followed", url);
-    return rc || status == 200 ? rc : err_set(err, ERR_UNAVAILABLE, "%s answers %d", url, status);
+        return err_set(err, ERR_DENIED,
+                       "%s redirects to another address; redirects are not followed", url);
+    return rc || status == 200
+               ? rc
+               : err_set(err, ERR_UNAVAILABLE, "%s returned status %d", url, status);
 }
 
 /* OpenID Connect Discovery 1.0, 4: the document must be the issuer's own. */
@@ -104,18 +108,19 @@ static int discover(const char *issuer, const struct source_stop *stop, char key
     arena_init(&a, 0);
     int rc = get(url, stop, &text, err);
     if (!rc && (json_parse(&d, bytes_slice(&text), NULL, NULL) || json_type(&d, 0) != JSON_OBJECT))
-        rc = err_set(err, ERR_INVALID, "%s is no JSON object", url);
+        rc = err_set(err, ERR_INVALID, "%s is not a JSON object", url);
     if (!rc) {
         uint32_t own = json_get(&d, 0, "issuer"), at = json_get(&d, 0, "jwks_uri");
         if (json_type(&d, own) != JSON_STRING || !json_string_is(&d, own, slice_str(issuer)))
-            rc = err_set(err, ERR_DENIED, "%s is of another issuer than oauth-issuer", url);
+            rc = err_set(err, ERR_DENIED, "%s names a different issuer than oauth-issuer", url);
         else if (json_type(&d, at) != JSON_STRING || d.node[at].length >= URL_MAX)
-            rc = err_set(err, ERR_INVALID, "%s does not say where the keys are: jwks_uri", url);
+            rc = err_set(err, ERR_INVALID, "%s does not give the location of the keys: jwks_uri",
+                         url);
         else
             (void)snprintf(keys, URL_MAX, "%s", json_cstr(&d, at, &a));
     }
     if (!rc && !is_url(keys))
-        rc = err_set(err, ERR_INVALID, "%s: its jwks_uri is no URL", url);
+        rc = err_set(err, ERR_INVALID, "%s: its jwks_uri is not a URL", url);
     json_free(&d);
     arena_free(&a);
     bytes_free(&text);

@@ -242,7 +242,7 @@ int kafka_leader(struct kafka *k, struct slice topic, int32_t partition, int32_t
     }
     return rc != 0 ? rc
                    : err_set(err, t != NULL ? ERR_UNAVAILABLE : ERR_NOT_FOUND,
-                             t != NULL ? "%.*s/%d has no leader" : "%.*s/%d is not there",
+                             t != NULL ? "%.*s/%d has no leader" : "%.*s/%d does not exist",
                              SLICE_FMT(topic), partition);
 }
 
@@ -270,7 +270,7 @@ int kafka_error_of(const char *right, int16_t code, const char *what, struct sli
         return 0;
     if (code == WIRE_E_TOPIC_AUTHORIZATION_FAILED || code == WIRE_E_GROUP_AUTHORIZATION_FAILED ||
         code == WIRE_E_CLUSTER_AUTHORIZATION_FAILED)
-        return err_set(err, ERR_DENIED, "you lack the right \"%s\" on %s %.*s", right, what,
+        return err_set(err, ERR_DENIED, "you lack the permission \"%s\" on %s %.*s", right, what,
                        SLICE_FMT(name));
     if (partition >= 0)
         (void)snprintf(number, sizeof number, "/%d", partition);
@@ -323,7 +323,7 @@ int kafka_offset(struct kafka *k, struct slice topic, int32_t partition, int64_t
     if (rc != 0)
         return rc;
     if (r->topics_n != 1 || r->topics[0].partitions_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d answers another question", node);
+        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
     *offset = r->topics[0].partitions[0].offset;
     return kafka_error(r->topics[0].partitions[0].error_code, "topic", topic, partition, err);
 }

@@ -134,7 +134,7 @@ static int advance(struct reader *r, struct reader_partition *p, struct err *err
         p->next = p->end;
     }
     return rc == 0 ? 0
-                   : err_wrap(err, "%s/%d, behind offset %lld", r->topic, p->index,
+                   : err_wrap(err, "%s/%d, after offset %lld", r->topic, p->index,
                               (long long)p->next - 1);
 }
 
@@ -167,7 +167,7 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
         for (int32_t j = 0; j < answer->responses[i].partitions_n && rc == 0; j++) {
             const struct wire_fetch_response_partition *a = &answer->responses[i].partitions[j];
             if (a->partition_index < 0 || a->partition_index >= r->partitions_n)
-                return err_set(err, ERR_CORRUPT, "an answer to another question");
+                return err_set(err, ERR_CORRUPT, "a response to a different request");
             struct reader_partition *p = &r->partition[a->partition_index];
             if (a->error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
                 deleted = p;
@@ -294,7 +294,7 @@ int reader_next(struct reader *r, int64_t wait_ms, const struct reader_record **
         if (rc == 0 && !came && !missing)
             return 0;
         if (rc == 0 && !came)
-            rc = err_set(err, ERR_UNAVAILABLE, "%s: no records come", r->topic);
+            rc = err_set(err, ERR_UNAVAILABLE, "%s: no records are arriving", r->topic);
         if (rc == 0)
             since_ms = 0;
         else if (!kafka_again(r->k, rc, &since_ms))

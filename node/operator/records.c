@@ -38,12 +38,12 @@ static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t
     if (rc != 0)
         return rc;
     if (r->error_code != 0 || r->responses_n != 1 || r->responses[0].partitions_n != 1)
-        return err_set(err, ERR_UNAVAILABLE, "node %d gives no records: %s", node,
+        return err_set(err, ERR_UNAVAILABLE, "node %d returns no records: %s", node,
                        wire_error_name(r->error_code));
     *got = &r->responses[0].partitions[0];
     k->purged_offset = (*got)->purged_offset;
     if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
-        return err_set(err, ERR_LIMIT, "offset %lld is not there", (long long)offset);
+        return err_set(err, ERR_LIMIT, "offset %lld does not exist", (long long)offset);
     return kafka_error_of("read", r->responses[0].partitions[0].error_code, "topic", topic,
                           partition, err);
 }
@@ -134,7 +134,7 @@ int records_produce(struct kafka *k, struct slice topic, int32_t partition, stru
     if (rc != 0)
         return rc;
     if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d answers another question", node);
+        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
     const struct wire_produce_response_partition *o = &r->responses[0].partition_responses[0];
     if (answer != NULL)
         *answer = o;

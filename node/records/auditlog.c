@@ -158,7 +158,7 @@ int auditlog_open(struct auditlog *a, int dir_fd, struct err *err)
     *a = (struct auditlog){.fd = -1};
     struct stat st;
     if (mkdirat(dir_fd, "audit", 0750) < 0 && errno != EEXIST)
-        return err_set(err, ERR_IO, "cannot make the folder audit: %s", strerror(errno));
+        return err_set(err, ERR_IO, "cannot create the audit directory: %s", strerror(errno));
     a->fd = openat(dir_fd, AUDITLOG_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (a->fd < 0 || fstat(a->fd, &st) < 0)
         return err_set(err, ERR_IO, "cannot open " AUDITLOG_PATH ": %s", strerror(errno));
@@ -517,8 +517,8 @@ int auditlog_verify(int dir_fd, const struct audit_head *head, bool *ok, struct 
                      head->seq);
     if (!rc && memcmp(at.hash, head->hash, sizeof at.hash))
         rc = err_set(&why, ERR_CORRUPT,
-                     "record %" PRIu64 " has another hash than the catalogue knows: the file was "
-                     "rewritten",
+                     "record %" PRIu64
+                     " has a different hash than the catalogue: the file was rewritten",
                      at.seq);
     *ok = rc == 0;
     put_verdict(out, &at, rc ? why.msg : NULL);

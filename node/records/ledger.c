@@ -89,7 +89,7 @@ static int try_open(struct ledger *l, struct err *err)
     chmod(l->path, 0640);
     sqlite3_busy_timeout(l->db, 1000);
     if (sqlite3_exec(l->db, schema, NULL, NULL, NULL) != SQLITE_OK)
-        return fail(l, "make its table", err);
+        return fail(l, "create its table", err);
     /* A file of an earlier release has no such column; where it is there this fails. */
     (void)sqlite3_exec(l->db,
                        "ALTER TABLE rejection ADD COLUMN outcome TEXT NOT NULL DEFAULT 'refused'",

@@ -21,7 +21,7 @@ static void deliver(struct conn *c, struct buf *frame)
     conn_mark(c);
     if (c->kind == CONN_DIALLED && !peer_answered(c)) {
         buf_unref(frame);
-        conn_kill(c, "an answer to nothing");
+        conn_kill(c, "an unexpected response");
         return;
     }
     if (c->kind == CONN_DIALLED) {

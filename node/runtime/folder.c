@@ -21,7 +21,7 @@ enum { FORMAT = 1, FILE_MAX = 4096 };
 
 static int io_error(struct err *err, const struct folder *f, const char *what)
 {
-    return err_set(err, ERR_IO, "data folder %s: cannot %s: %s", f->path, what, strerror(errno));
+    return err_set(err, ERR_IO, "data directory %s: cannot %s: %s", f->path, what, strerror(errno));
 }
 
 static int open_dir(struct folder *f, const char *path, struct err *err)
@@ -29,7 +29,7 @@ static int open_dir(struct folder *f, const char *path, struct err *err)
     snprintf(f->path, sizeof f->path, "%s", path);
     f->made = mkdir(path, 0750) == 0;
     if (!f->made && errno != EEXIST)
-        return io_error(err, f, "be made (its parent must exist)");
+        return io_error(err, f, "be created (its parent must exist)");
     if (!realpath(path, f->path))
         return io_error(err, f, "be found");
     f->dir_fd = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -48,8 +48,8 @@ static int take_lock(struct folder *f, struct err *err)
         ssize_t n = pread(f->lock_fd, pid, sizeof pid - 1, 0);
         pid[n > 0 ? strcspn(pid, "\n") : 0] = 0;
         return err_set(err, ERR_CONFLICT,
-                       "data folder %s is in use by another process (pid %s): stop it first, or "
-                       "start this node with a data folder of its own",
+                       "data directory %s is in use by another process (pid %s): stop it first, or "
+                       "start this node with a data directory of its own",
                        f->path, *pid ? pid : "unknown");
     }
     char text[32];
@@ -149,8 +149,8 @@ static int make_node(struct folder *f, const char *log_name, struct err *err)
 {
     if (has_foreign(f, log_name))
         return err_set(err, ERR_INVALID,
-                       "%s is not empty and has no node.json, so it is not a data folder of Writ: "
-                       "name another folder, or empty this one if nothing in it is needed",
+                       "%s is not empty and has no node.json, so it is not a Writ data directory: "
+                       "use another directory, or empty this one if nothing in it is needed",
                        f->path);
     uint8_t raw[FOLDER_INCARNATION_HEX / 2];
     int rc = random_bytes(raw, sizeof raw, err);
@@ -194,8 +194,8 @@ static int parse_node(struct folder *f, struct slice text, int64_t *node_id, str
                      f->path);
     else if (format != FORMAT)
         rc = err_set(err, ERR_UNSUPPORTED,
-                     "data folder %s has format %" PRId64 ", this program knows format %d: use the "
-                     "version of writ that wrote it",
+                     "data directory %s has format %" PRId64
+                     ", but this program supports format %d: use the version of writ that wrote it",
                      f->path, format, FORMAT);
     json_free(&doc);
     return rc;
@@ -220,13 +220,14 @@ static int check_node(struct folder *f, int32_t node_id, const char *expected_cl
             return rc;
     } else if (stored != node_id)
         return err_set(err, ERR_CONFLICT,
-                       "data folder %s belongs to node %" PRId64 ", not to node %d: start it with "
-                       "--node %" PRId64 ", or name the folder of node %d",
+                       "data directory %s belongs to node %" PRId64
+                       ", not to node %d: start it with "
+                       "--node %" PRId64 ", or use the directory of node %d",
                        f->path, stored, node_id, stored, node_id);
     if (*expected_cluster_id && *f->cluster_id && strcmp(expected_cluster_id, f->cluster_id) != 0)
         return err_set(err, ERR_CONFLICT,
-                       "data folder %s belongs to cluster %s, not to %s: name the right folder, or "
-                       "correct the key cluster-id",
+                       "data directory %s belongs to cluster %s, not to %s: use the right "
+                       "directory, or correct the key cluster-id",
                        f->path, f->cluster_id, expected_cluster_id);
     return 0;
 }
@@ -242,8 +243,8 @@ static int load_token(struct folder *f, struct err *err)
         n = strcspn(text, "\r\n");
         if (n != FOLDER_TOKEN_CHARS)
             return err_set(err, ERR_CORRUPT,
-                           "%s/token is not a token: delete the file and a new one is made at the "
-                           "next start",
+                           "%s/token is not a token: delete the file and a new one is created at "
+                           "the next start",
                            f->path);
         memcpy(f->token, text, n);
         return 0;
@@ -323,10 +324,11 @@ int folder_check_cluster(const struct folder *f, const char *cluster_id, struct 
 {
     if (!*f->cluster_id || !strcmp(f->cluster_id, cluster_id))
         return 0;
-    return err_set(err, ERR_CONFLICT,
-                   "data folder %s belongs to cluster %s but its catalogue is of cluster %s: "
-                   "parts of two folders were mixed; restore the whole folder from one backup",
-                   f->path, f->cluster_id, cluster_id);
+    return err_set(
+        err, ERR_CONFLICT,
+        "data directory %s belongs to cluster %s but its catalogue belongs to cluster %s: parts of "
+        "two directories were mixed; restore the whole directory from one backup",
+        f->path, f->cluster_id, cluster_id);
 }
 
 int folder_set_cluster(struct folder *f, const char *cluster_id, struct err *err)

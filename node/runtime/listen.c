@@ -31,7 +31,7 @@ static void make_room(struct listener *l)
 {
     struct net *n = l->net;
     if (n->oldest_proof && (listen_is_full(n, l->kind) || n->proofs_n >= NET_PROOFS_MAX))
-        conn_kill(n->oldest_proof, "too many others in the handshake");
+        conn_kill(n->oldest_proof, "too many other handshakes are in progress");
 }
 
 static void take_connection(struct listener *l, int fd, const struct address *from)

@@ -148,7 +148,7 @@ static const char *overdue(const struct conn *c, uint64_t now_ms)
     if (c->draining)
         return now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
     if (c->proving && c->kind == CONN_REPLICA)
-        return now_ms - c->active_ms > NET_PROOF_MS ? "the handshake takes too long" : NULL;
+        return now_ms - c->active_ms > NET_PROOF_MS ? "the handshake timed out" : NULL;
     if (c->warming)
         return NULL;
     if (c->out_n)
@@ -192,7 +192,7 @@ static void make_room(struct net *n, uint64_t now_ms)
     if (!long_ago || !largest)
         return;
     n->stats.closed_by_limit++;
-    conn_kill(largest, "others wait for memory");
+    conn_kill(largest, "other connections are waiting for memory");
 }
 
 static void on_sweep(uv_timer_t *t)
@@ -207,8 +207,9 @@ static void on_sweep(uv_timer_t *t)
         struct conn *c = n->slot[i];
         if (!c || c->dead)
             continue;
-        const char *why = stands_still(c, now_ms) ? "stands still while others wait for memory"
-                                                  : overdue(c, now_ms);
+        const char *why = stands_still(c, now_ms)
+                              ? "stalled while other connections are waiting for memory"
+                              : overdue(c, now_ms);
         if (!why)
             continue;
         n->stats.closed_by_limit++;
@@ -340,7 +341,7 @@ void net_halt(struct net *n)
 {
     n->halted = true;
     for (struct peer *p = n->peers; p; p = p->next)
-        net_peer_close(n, p->node, "this node stops");
+        net_peer_close(n, p->node, "this node is stopping");
     net_pause(n, true);
     rearm_all(n);
 }

@@ -67,7 +67,7 @@ static void give_up(struct peer *p)
     if (p->conn)
         conn_kill(p->conn, "time-out");
     else
-        lose(p, "its name has no answer yet");
+        lose(p, "its host name has not been resolved yet");
 }
 
 static void on_dial_check(uv_timer_t *t)
@@ -288,7 +288,7 @@ static bool set_address(struct peer *p, struct slice host, int port)
         return true;
     bool lost = p->unanswered > 0;
     if (lost)
-        lose(p, "it has another address now");
+        lose(p, "its address has changed");
     else
         reset(p);
     forget_search(p);
@@ -336,7 +336,7 @@ void net_peer_send(struct net *n, int32_t node, struct slice host, int port,
                 dial(p);
             return;
         }
-        lose(p, "too much waits for it");
+        lose(p, "too much data is queued for it");
     }
     for (size_t i = 0; i < parts_n; i++)
         buf_unref(part[i].buf);

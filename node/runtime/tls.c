@@ -74,8 +74,8 @@ static int on_verify(int ok, X509_STORE_CTX *store)
     if (!node_of(X509_STORE_CTX_get_current_cert(store), &node)) {
         snprintf(s->why, sizeof s->why, "the certificate is not a node's");
     } else if (s->meant != TLS_ANY_NODE && node != s->meant) {
-        snprintf(s->why, sizeof s->why, "the certificate is of node %d, node %d is meant", node,
-                 s->meant);
+        snprintf(s->why, sizeof s->why,
+                 "the certificate belongs to node %d, but node %d was expected", node, s->meant);
     } else {
         s->node = node;
         return 1;
@@ -103,7 +103,7 @@ static int add_authorities(SSL_CTX *ctx, const char *pem, struct err *err)
     }
     BIO_free(in);
     ERR_clear_error(); /* the end of the text */
-    return n ? 0 : err_set(err, ERR_INVALID, "no certificate of the cluster's authority");
+    return n ? 0 : err_set(err, ERR_INVALID, "no certificate from the cluster's authority");
 }
 
 static int use_own(SSL_CTX *ctx, const char *cert_pem, const char *key_pem, struct err *err)
@@ -116,7 +116,7 @@ static int use_own(SSL_CTX *ctx, const char *cert_pem, const char *key_pem, stru
         rc = err_set(err, ERR_INVALID, "cannot read the node's %s: %s",
                      cert ? "key" : "certificate", last_error());
     else if (SSL_CTX_use_certificate(ctx, cert) != 1 || SSL_CTX_use_PrivateKey(ctx, key) != 1)
-        rc = err_set(err, ERR_INVALID, "the node's key and certificate do not fit: %s",
+        rc = err_set(err, ERR_INVALID, "the node's key and certificate do not match: %s",
                      last_error());
     X509_free(cert);
     EVP_PKEY_free(key);
@@ -146,8 +146,8 @@ static int check_own(SSL_CTX *ctx, int32_t node_id, struct err *err)
     else if (!node_of(cert, &node))
         rc = err_set(err, ERR_INVALID, "the node's certificate is not named " NAME_PREFIX "<id>");
     else if (node != node_id)
-        rc = err_set(err, ERR_INVALID, "the certificate is of node %d, this is node %d", node,
-                     node_id);
+        rc = err_set(err, ERR_INVALID, "the certificate belongs to node %d, but this is node %d",
+                     node, node_id);
     X509_STORE_CTX_free(store);
     return rc;
 }

@@ -28,12 +28,13 @@ int wire_batch_parse(struct slice in, struct wire_batch *out, struct err *err)
 {
     const uint8_t *p = in.p;
     if (in.n < AT_CRC)
-        return err_set(err, ERR_INVALID, "a batch of %zu bytes has no whole header", in.n);
+        return err_set(err, ERR_INVALID, "a batch of %zu bytes has an incomplete header", in.n);
     int8_t magic = (int8_t)p[AT_MAGIC];
     if (magic != 2)
-        return err_set(err, ERR_UNSUPPORTED, "message format %d; only format 2 is spoken", magic);
+        return err_set(err, ERR_UNSUPPORTED, "message format %d; only format 2 is supported",
+                       magic);
     if (in.n < WIRE_BATCH_HEADER_BYTES)
-        return err_set(err, ERR_INVALID, "a batch of %zu bytes has no whole header", in.n);
+        return err_set(err, ERR_INVALID, "a batch of %zu bytes has an incomplete header", in.n);
     int32_t length = (int32_t)be32_get(p + AT_LENGTH);
     if (length < WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES ||
         (size_t)length > in.n - WIRE_BATCH_PREFIX_BYTES)
@@ -119,7 +120,7 @@ int wire_batch_check_client(const struct wire_batch *b, struct err *err)
     if (b->attributes & WIRE_BATCH_CONTROL)
         return err_set(err, ERR_INVALID, "clients may not write control batches");
     if (b->attributes & (WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_DELETE_HORIZON))
-        return err_set(err, ERR_INVALID, "attributes 0x%02x are the broker's to set",
+        return err_set(err, ERR_INVALID, "attributes 0x%02x may be set only by the broker",
                        (unsigned)b->attributes);
     if (b->records_count < 1 || b->last_offset_delta != b->records_count - 1)
         return err_set(err, ERR_INVALID, "%d records with a last offset delta of %d",

@@ -138,7 +138,7 @@ static int unsnap_block(struct slice in, struct sink *s, struct err *err)
     if (snappy_uncompressed_length((const char *)in.p, in.n, &n) != SNAPPY_OK)
         return invalid(err, WIRE_CODEC_SNAPPY, "no length");
     if (n / SNAPPY_RATIO_MAX > in.n)
-        return invalid(err, WIRE_CODEC_SNAPPY, "its length is impossible");
+        return invalid(err, WIRE_CODEC_SNAPPY, "its length is invalid");
     if (n > s->limit_bytes - sink_used(s))
         return over_limit(s, err);
     bytes_reserve(s->out, n + 1);
@@ -155,7 +155,7 @@ static int unsnap(struct slice in, struct sink *s, struct err *err)
     const uint8_t *p = in.p + XERIAL_HEADER_BYTES, *end = in.p + in.n;
     while (p < end) {
         if (end - p < 4 || be32_get(p) > (size_t)(end - p - 4))
-            return invalid(err, WIRE_CODEC_SNAPPY, "a block is cut off");
+            return invalid(err, WIRE_CODEC_SNAPPY, "a block is truncated");
         uint32_t n = be32_get(p);
         int rv = unsnap_block(slice_of(p + 4, n), s, err);
         if (rv != 0)
@@ -190,7 +190,7 @@ static int unlz4(struct wire_codec_scratch *c, struct slice in, struct sink *s, 
             return invalid(err, WIRE_CODEC_LZ4, "cut off");
     }
     if (used != in.n)
-        return invalid(err, WIRE_CODEC_LZ4, "bytes behind the frame");
+        return invalid(err, WIRE_CODEC_LZ4, "bytes after the frame");
     return 0;
 }
 

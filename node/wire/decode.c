@@ -47,7 +47,7 @@ static int read_uvarint(struct reader *r, uint32_t *out)
     }
     size_t n = varint_get(r->p, r->end, 5, &v);
     if (n == 0 || v > INT32_MAX)
-        return err_set(r->err, ERR_INVALID, "a length is cut off or too large");
+        return err_set(r->err, ERR_INVALID, "a length is truncated or too large");
     r->p += n;
     *out = (uint32_t)v;
     return 0;
@@ -163,8 +163,9 @@ static int decode_many(struct reader *r, const struct wire_field *f, uint8_t *ou
     size_t size = s ? s->size_bytes : wire_type_size(f->type);
     uint8_t *element = take_memory(r, (size_t)n * size);
     if (!element)
-        return err_set(r->err, ERR_LIMIT, "%s: %d elements need more memory than one request may",
-                       f->name, (int)n);
+        return err_set(r->err, ERR_LIMIT,
+                       "%s: %d elements need more memory than one request may use", f->name,
+                       (int)n);
     memcpy(out + f->offset, &element, sizeof(element));
     for (int32_t i = 0; i < n; i++, element += size) {
         rv = s ? decode_struct(r, s, element) : decode_value(r, f, false, element);
@@ -302,7 +303,7 @@ static int decode_message(int16_t api_key, int16_t version, bool response, struc
     /* Kafka ignores what follows a request, and librdkafka 2 relies on it: its Metadata for all
      * topics has three bytes too many. */
     if (response && r.p != r.end)
-        return err_set(err, ERR_INVALID, "%zu bytes behind the end of the response",
+        return err_set(err, ERR_INVALID, "%zu bytes after the end of the response",
                        (size_t)(r.end - r.p));
     return 0;
 }

@@ -25,7 +25,7 @@ static int skip_tagged(const uint8_t **p, const uint8_t *end, struct err *err)
         n--;
     }
     if (used == 0)
-        return err_set(err, ERR_INVALID, "the header's tagged fields are cut off");
+        return err_set(err, ERR_INVALID, "the header's tagged fields are truncated");
     return 0;
 }
 
@@ -33,7 +33,8 @@ int wire_decode_request_header(struct slice frame, struct wire_request_header *o
                                struct slice *body, struct err *err)
 {
     if (frame.n < WIRE_REQUEST_MIN_BYTES)
-        return err_set(err, ERR_INVALID, "a request of %zu bytes has no whole header", frame.n);
+        return err_set(err, ERR_INVALID, "a request of %zu bytes has an incomplete header",
+                       frame.n);
     const uint8_t *p = frame.p, *end = slice_end(frame);
     out->api_key = (int16_t)be16_get(p);
     out->api_version = (int16_t)be16_get(p + 2);
@@ -107,7 +108,8 @@ int wire_decode_response_header(struct slice frame, int16_t api_key, int16_t ver
                                 int32_t *correlation_id, struct slice *body, struct err *err)
 {
     if (frame.n < 4)
-        return err_set(err, ERR_INVALID, "a response of %zu bytes has no whole header", frame.n);
+        return err_set(err, ERR_INVALID, "a response of %zu bytes has an incomplete header",
+                       frame.n);
     const uint8_t *p = frame.p, *end = slice_end(frame);
     *correlation_id = (int32_t)be32_get(p);
     p += 4;

@@ -123,9 +123,9 @@ int wire_record_next(struct wire_record_iter *it, struct wire_record *out, struc
 {
     if (it->index == it->count) {
         if (it->p != it->end)
-            return bad(err, it, "bytes behind the last record");
+            return bad(err, it, "bytes after the last record");
         if (it->consecutive && it->last_offset_delta != it->max_offset_delta)
-            return bad(err, it, "the last offset delta is not the header's");
+            return bad(err, it, "the last offset delta does not match the header");
         return 0;
     }
     const uint8_t *start = it->p, *p = it->p;

@@ -296,7 +296,7 @@ class Case:
     def check_damaged(self, value: bytes, answer: str) -> list[str]:
         found = read(self.root, value)
         if answer.startswith("!"):
-            beyond = "readers would cut it" in answer  # Google's do, without a word
+            beyond = "readers would truncate it" in answer  # Google's do, without a word
             pieces = "lacks the field" in answer  # a message in two pieces of which one is not whole
             beyond = beyond or WIDE.search(value) is not None
             if found is not None and not has_unknown(found) and not beyond and not pieces:
@@ -387,7 +387,7 @@ def check_pairs(program: str, seed: int, count: int) -> int:
         said["reads"] += reads
         said["takes"] += takes
         found = read(reader, case.good)
-        reads = reads and "is no UTF-8 text" not in verdict  # bytes may become a string if they are one
+        reads = reads and "is not UTF-8 text" not in verdict  # bytes may become a string if they are one
         if (reads and (found is None or loses(found))) or (takes and verdict.startswith("!")):
             failed += 1
             print(brief(case.maker.file), brief(new), answer, verdict[:300], sep="\n  ")

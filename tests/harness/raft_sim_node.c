@@ -78,7 +78,7 @@ static void on_fatal(void *arg, const char *why)
 {
     struct sim_node *x = arg;
 
-    if (strstr(why, "have forgotten") != NULL) /* nobody comes back with an older folder here */
+    if (strstr(why, "have lost entries") != NULL) /* nobody comes back with an older folder here */
         sim_violate(x->sim, "a node is ended for what the others have forgotten", x->number, 0);
     x->dying = true;
 }

@@ -102,9 +102,9 @@ def test_foreign_document():
             return subprocess.run([BINARY, command, "-f", "-", "--data", n.data, *options], input=FOREIGN, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False).stdout
         told = plan("plan")
-        assert "standard input:6: whose topic is shop.placed? Give --team" in told, told
+        assert "standard input:6: the topic shop.placed has no team: pass --team" in told, told
         told = plan("apply", "--team", "orders")
-        for sight in ("correlationId is not taken over", "segment.ms is not taken over", "user.{id} is not taken over",
+        for sight in ("correlationId is not imported", "segment.ms is not imported", "user.{id} is not imported",
                       "create Topic shop.placed"):
             assert sight in told, told
         contract = n.http("GET", "/v1/topics/shop.placed")[1]["document"]

@@ -265,14 +265,14 @@ def test_references():
             alone = {"format": name, "schema": whole, "examples": [{"sum": 1}]}
             refers = {**alone, "schema": part, "references": {"money": "money@1"}}
             status, told = check(refers)
-            assert status == 0 and "not judged: Topic t" in told and "1 to create" in told, told
+            assert status == 0 and "not validated: Topic t" in told and "1 to create" in told, told
             status, told = check(refers, key={"format": "avro", "schema": {"type": "nothing"}})
             assert status == 1 and "/key/schema" in told, told
             for was, value in (alone, refers), (refers, refers), (refers, alone):
                 check(was, partitions=2)
                 os.replace(os.path.join(now, "t.yaml"), os.path.join(before, "t.yaml"))
                 status, told = check(value, "--against", before, partitions=3)
-                assert status == 0 and "not judged" in told and "/value/" not in told, told
+                assert status == 0 and "not validated" in told and "/value/" not in told, told
                 status, told = check(value, "--against", before, partitions=1)
                 assert status == 1 and "/partitions" in told, told
             status, told = check({**alone, "examples": [[]]}, "--against", before, partitions=2)

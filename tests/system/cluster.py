@@ -268,7 +268,7 @@ def test_a_node_that_waits_tells_why():
         wait(lambda: told.append(c.at(1, "GET", "/v1/status")[1]) or told[-1].get("nodes"))
         assert [n["node"] for n in told[-1]["nodes"]] == [1], told[-1]
         shown = c.writ("status", at=1).stdout
-        assert "waits for a majority of the voters" in shown, shown
+        assert "waiting for a majority of the voters" in shown, shown
         status, text, _ = c.at(1, "GET", "/metrics")
         assert status == 200 and "writ_build_info" in text, (status, text)
         c.call("start", "all", "--wait")
@@ -448,7 +448,7 @@ def test_a_copied_folder_is_refused():
         done = subprocess.run([BINARY, "serve", "--data", copy, "--kafka-listen", "127.0.0.1:0",
                                "--admin-listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0"],
                               stderr=subprocess.PIPE, text=True, timeout=60, check=False)
-        assert done.returncode == 1 and "another process runs as this node" in done.stderr, done.stderr
+        assert done.returncode == 1 and "another process is running as this node" in done.stderr, done.stderr
         node = c.http("GET", "/v1/nodes/3")[1]
         assert node["alive"] and node["broker_epoch"] == before, node
 
@@ -478,7 +478,7 @@ def test_who_is_out_is_told():
         shutil.copytree(c.node(4)["data"], copy, ignore=shutil.ignore_patterns("lock", "*.sock", "*.new"))
         wait(lambda: c.http("GET", "/v1/nodes/4")[1]["fenced"])
         token = c.writ("node", "replace", "4").stdout.split()[0]
-        replaced = "another data folder has this node's number now"
+        replaced = "this node's id now belongs to another data directory"
         with serve(os.path.join(c.base, "new"), "--node", "4", "--join", c.me["admin"], "--join-token",
                    token) as new:
             wait(lambda: c.http("GET", "/v1/nodes/4")[1]["alive"] and not c.http("GET", "/v1/nodes/4")[1]["fenced"])

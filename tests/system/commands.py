@@ -159,8 +159,8 @@ def test_avro_values_are_shown_and_given_as_json():
         f.write("contracts/order.avsc", '{"type": "record", "name": "Order", "fields": '
                 '[{"name": "total", "type": "double"}]}')
         plan = f.writ("plan", "-f", "contracts")
-        assert "cannot read new records: at /fields/0/type: is long, and written as double" in plan
-        assert "misread from then on: at /fields/0/type: is double, and was long" in plan
+        assert "cannot read new records: at /fields/0/type: is long, but is written as double" in plan
+        assert "misread: at /fields/0/type: is double, but was long" in plan
 
 
 def test_records():

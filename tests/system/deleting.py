@@ -100,7 +100,7 @@ def test_waits_for_a_second_person() -> None:
         assert "writ change accept 1" in said, said
         assert "delete the topic a" in writ(n, "change", "list")
         assert "/v1/topics/a" in writ(n, "change", "show", "1")
-        assert "another person" in writ(n, "change", "accept", "1", code=1)
+        assert "an authorized person other than" in writ(n, "change", "accept", "1", code=1)
         assert n.consume("a") == ["1"]
         writ(n, "change", "refuse", "1")
         assert "No change waits" in writ(n, "change", "list")
@@ -146,7 +146,7 @@ def test_nobody_gets_round_the_second_person() -> None:
         second = token(n, "second", "administrator")
         n.produce("kept.a", ["1"])
         both = waits(off, {**CONTRACT, "retention": {"time": "1h"}})
-        assert "cut the retention of kept.a" in writ(n, "change", "show", both)
+        assert "shorten the retention of kept.a" in writ(n, "change", "show", both)
         waits(off)
         waits({**policy, "prefix": "other."})
         waits({**off, "name": "narrower", "prefix": "kept.a"})
@@ -159,7 +159,7 @@ def test_nobody_gets_round_the_second_person() -> None:
              by=second)
         for_good = change(writ(n, "delete", "topic", "kept.a", "--now", code=1))
         no_policy = change(writ(n, "delete", "policy", "keep", code=1))
-        assert "another person" in writ(n, "change", "accept", no_policy, code=1)
+        assert "an authorized person other than" in writ(n, "change", "accept", no_policy, code=1)
         writ(n, "change", "accept", no_policy, by=second)
         assert "is kept" in writ(n, "delete", "topic", "kept.a", code=1), "only --now ends it, also without a policy"
         writ(n, "change", "accept", for_good, by=second)

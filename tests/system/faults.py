@@ -148,7 +148,7 @@ def test_a_clock_jumps_among_others():
         n.produce("t", ["kept"])
         for i in n.nodes:
             n.set(8 * DAY, i)
-            node.wait(lambda: [("see to its time service" in a) for a in alarms(n)] == [True])
+            node.wait(lambda: [("check its time service" in a) for a in alarms(n)] == [True])
             time.sleep(1.5)
             n.produce("t", [f"while {i} is wrong"])
             n.set(0, i)

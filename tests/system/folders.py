@@ -39,7 +39,7 @@ def test_wrong_folder():
         os.makedirs(foreign)
         with open(os.path.join(foreign, "thesis.txt"), "w", encoding="utf-8") as f:
             f.write("x")
-        refused(foreign, "not a data folder of Writ")
+        refused(foreign, "not a Writ data directory")
         refused(os.path.join(n.base, "a", "b"), "its parent must exist")
         assert os.listdir(foreign) in (["thesis.txt", "lock"], ["lock", "thesis.txt"])
         n.start()
@@ -53,7 +53,7 @@ def test_a_cluster_that_is_there_is_not_begun():
         assert not os.path.exists(data)
         token = n.http("POST", "/v1/join-tokens", {})[1]["token"]
         n.call("term", "1")
-        refused(n.data, "began a cluster of its own",
+        refused(n.data, "started its own cluster",
                 flags=("--join", n.me["admin"], "--join-token", token, "--peer-listen", "127.0.0.1:9"))
         n.start()
 
@@ -144,7 +144,7 @@ def test_a_node_that_nobody_can_reach_takes_nobody():
 def test_beginning():
     data = "/nonexistent/writ"
     status, err = serve(data, "--join", "http://127.0.0.1:1")
-    assert status == 2 and "belong together" in err, (status, err)
+    assert status == 2 and "must be set together" in err, (status, err)
 
 
 def test_a_refused_join_keeps_nothing():
@@ -155,7 +155,7 @@ def test_a_refused_join_keeps_nothing():
         joins = ("--join", n.me["admin"], "--join-token", wrong, "--peer-listen", "127.0.0.1:9")
         for flags in (joins, ("--node", "2", *joins)):
             status, err = serve(data, *flags)
-            assert status == 1 and "nothing was kept" in err and "make another one" in err, err
+            assert status == 1 and "nothing was kept" in err and "create a new one" in err, err
             assert "urn:" not in err, err  # the sentence, not the whole problem
             assert not os.path.exists(data), os.listdir(data)
         os.mkdir(data)  # one that was there stays, empty
@@ -203,7 +203,7 @@ def test_a_bundle_of_another_node():
                         "1@127.0.0.1:7,2@127.0.0.1:8,3@127.0.0.1:9"],
                        stdout=subprocess.PIPE, check=True, timeout=60)
         bundle = os.path.join(out, "node-2.bundle")
-        refused(os.path.join(base, "data"), f"the bundle {bundle} is node 2's, not node 3's",
+        refused(os.path.join(base, "data"), f"the bundle {bundle} belongs to node 2, not to node 3",
                 flags=("--node", "3", "--bundle", bundle))
         assert not os.path.exists(os.path.join(base, "data"))
 

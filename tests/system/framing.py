@@ -134,11 +134,11 @@ def test_first_contract_beside_what_is_registered() -> None:
         told = planned(n, topic("counts", COUNT, compatibility="FULL"))
         assert "schema" not in told, told
         told = planned(n, topic("counts", {"type": "object"}, format="json", compatibility="FULL", accept="compatible"))
-        assert "breaks-schema" in told and "are refused from then on: it is avro" in told, told
+        assert "breaks-schema" in told and "will be rejected: it is avro" in told, told
         for i in range(8):  # the controller decides nothing else meanwhile
             register(n, "long-value", {**COUNT, "doc": str(i) * 400_000})
         assert "breaks-schema" not in planned(n, topic("long", WIDER, compatibility="BACKWARD"))
-        assert "too much work" in planned(n, topic("long", WIDER, compatibility="BACKWARD_TRANSITIVE"))
+        assert "work limit" in planned(n, topic("long", WIDER, compatibility="BACKWARD_TRANSITIVE"))
 
 
 def test_keys_change_like_values() -> None:

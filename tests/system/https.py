@@ -41,7 +41,7 @@ def test_everything_that_speaks_to_a_node() -> None:
             # The option comes before the environment.
             env["WRIT_CA"] = "/nonexistent"
             assert "shop.orders" in writ("get", "topics", "--ca", ca.path, **env)
-            assert "/nonexistent holds no certificates" in writ("get", "topics", code=3, **env)
+            assert "/nonexistent contains no CA certificates" in writ("get", "topics", code=3, **env)
 
 
 def test_who_is_not_believed() -> None:
@@ -61,7 +61,7 @@ def test_who_is_not_believed() -> None:
         assert "does not speak TLS" in writ("status", "--server", "https://" + plain, "--ca", ca.path, code=3)
         with socket.create_server(("127.0.0.1", 0)) as silent:
             url = f"https://127.0.0.1:{silent.getsockname()[1]}"
-            assert "no TLS handshake in time" in writ("status", "--server", url, "--ca", ca.path, code=3)
+            assert "the TLS handshake timed out" in writ("status", "--server", url, "--ca", ca.path, code=3)
 
 
 def test_a_certificate_is_shown() -> None:

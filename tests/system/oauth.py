@@ -127,7 +127,7 @@ def test_admin_api() -> None:
         assert n.http("PUT", "/v1/access", {"access": "on", "accept": ["no-administrator"]})[0] == 200
         assert '"format":"json"' in topic("bob").replace(" ", "")
         assert "access.denied" in topic("carol")
-        assert "not this cluster's" in topic("bob", aud="other"), topic("bob", aud="other")
+        assert "not valid for this cluster" in topic("bob", aud="other"), topic("bob", aud="other")
 
 
 if __name__ == "__main__":

@@ -82,7 +82,7 @@ def test_health_and_status():
         n.kill()
         done = subprocess.run([node.BINARY, "status", "--data", n.data], stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True, check=False)
-        assert done.returncode == 3 and "no node runs" in done.stderr, done
+        assert done.returncode == 3 and "no node is running" in done.stderr, done
 
 
 def test_not_ready_without_space():

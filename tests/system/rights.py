@@ -210,7 +210,7 @@ def test_a_team_and_the_topics_of_others() -> None:
 
         for word in ("plan", "apply"):
             said = by_bob(word, "-f", "-", "--prune", "--scope", "pay", documents=topic("pay.a", "pay"))
-            assert "the team shop, which answers for the Topic pay.b" in said, said
+            assert "the team shop, which owns the Topic pay.b" in said, said
         header = {"Authorization": f"Bearer {bob['WRIT_TOKEN']}"}
         assert n.http("GET", "/subjects", token=False, headers=header)[1] == ["pay.a-value", "pay.b-value"]
         said = by_bob("apply", "-f", "-", documents={"kind": "Producer", "name": "p", "team": "pay", "topics": ["pay.b"]})
@@ -218,7 +218,7 @@ def test_a_team_and_the_topics_of_others() -> None:
         bob["WRIT_TOKEN"] = writ(n, "token", "add", "vic", "--role", "viewer").stdout.strip()
         said = by_bob("plan", "-f", "-", "--sample", "9", documents=topic("pay.a", "pay") | {"value": {
             "format": "json", "schema": {"type": "object", "title": "A"}}})
-        assert 'lack the right "read"' in said and "/value/schema" in said, "the plan is shown without the sample: " + said
+        assert 'lack the permission "read"' in said and "/value/schema" in said, "the plan is shown without the sample: " + said
         other = writ(n, "token", "add", "eve", "--role", "owner", "--prefix", "eve.").stdout.strip()
         assert n.http("GET", "/v1/changes/1", token=False, headers={"Authorization": f"Bearer {other}"})[0] == 404
         assert n.http("GET", "/v1/changes/1", token=False, headers=header)[0] == 200

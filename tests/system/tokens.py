@@ -187,7 +187,7 @@ def test_backup_has_tokens():
                              for name, ends in (("kept", "30d"), ("lost", "never"), ("brief", "1s")))
         wrong = writ(old, "token", "add", "x", "--role", "reader", check=False).stderr
         assert "administrator, operator, owner, producer, consumer, auditor, viewer" in wrong, wrong
-        wait(lambda: "the token brief has ended on 20" in said(old, brief))
+        wait(lambda: "the token brief expired on 20" in said(old, brief))
         folder = os.path.join(old.base, "backup")
         assert writ(old, "audit", "--action", "access.off").stderr == "None.\n"
         writ(old, "user", "add", "gone")
@@ -198,7 +198,7 @@ def test_backup_has_tokens():
         assert "the token lost was revoked on 20" in said(old, lost)
         runs = writ(old, "token", "add", "runs", "--role", "operator").stdout.strip()
         code, _, why = writ_as(old, runs, "restore", folder, "--beside")
-        assert code == 1 and 'runs lacks the right "alter" on secret' in why, why
+        assert code == 1 and 'runs lacks the permission "alter" on secret' in why, why
         told = writ(old, "restore", folder, "--beside").stderr
         assert "not back, since they have ended or were revoked: lost" in told, told
         assert "gone" in writ(old, "user", "list").stdout and "Users that were removed after 20" in told, told
@@ -206,7 +206,7 @@ def test_backup_has_tokens():
         with Node() as new:
             told = writ(new, "restore", folder).stderr
             assert ": kept, lost. If one was revoked after that" in told, told
-            assert said(new, kept) == said(new, lost) == "" and "not this cluster's" in said(new, brief)
+            assert said(new, kept) == said(new, lost) == "" and "not valid for this cluster" in said(new, brief)
 
 
 def test_revoked_everywhere():
@@ -284,7 +284,7 @@ def test_secrets_change_in_service():
             assert [asked(c, n, old) for n in (1, 2, 3)] == [401] * 3
             before = issuers(c)
             done = c.writ("rotate", "authority", timeout=240).stdout
-            assert "Step 3 of 3: the old authority is forgotten" in done, done
+            assert "Step 3 of 3: the old certificate authority is removed" in done, done
             after = issuers(c)
             assert len(before) == len(after) == 1 and before != after, (before, after)
             assert asked(c, 2, new) == 200

@@ -523,7 +523,7 @@ static void test_optional_waits_for_all_nodes(void **state)
     w->knows =
         "{\"alive\":true,\"node\":1,\"version\":\"0.1.0\"}"; /* as the first release says it */
     call(w, a, "POST", "/v1/apply", set);
-    expect(a, 409, "not known of node 1. ");
+    expect(a, 409, "not confirmed for node 1. ");
     call(w, a, "POST", "/v1/plan", set);
     expect(a, 409, "nodes.older");
     call(w, a, "GET", "/v1/policies/p", "");

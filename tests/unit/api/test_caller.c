@@ -128,8 +128,8 @@ static void test_who_calls(void **state)
     } cases[] = {{NULL, CALLER_LISTENER, "token.required"},
                  {"Bearer wrong", CALLER_LISTENER, "token.wrong"},
                  {NULL, CALLER_CERTIFICATE, "alice has logged in, but"},
-                 {"Bearer secret", CALLER_LISTENER, "admin lacks the right"},
-                 {"Bearer secret", CALLER_CERTIFICATE, "admin lacks the right"}};
+                 {"Bearer secret", CALLER_LISTENER, "admin lacks the permission"},
+                 {"Bearer secret", CALLER_CERTIFICATE, "admin lacks the permission"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct api_outcome out;

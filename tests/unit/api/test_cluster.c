@@ -300,7 +300,7 @@ static void test_unclean_election(void **state)
     assert_int_equal(call(w, "POST", "/v1/topics/shop.orders/partitions/1/elect?unclean=true"),
                      API_ANSWERED);
     expect(w, 422, "\"code\":\"loses-records\"");
-    expect(w, 422, "Node 1 would lead");
+    expect(w, 422, "Node 1 can become leader");
     assert_int_equal(
         call(w, "POST", "/v1/topics/shop.orders/partitions/1/elect?unclean=true&accept=loses"),
         API_ANSWERED);
@@ -416,7 +416,8 @@ static void test_groups_of_this_node(void **state)
     call(w, "GET", "/v1/groups?scope=node&state=sTABLE");
     expect_at(w, "/items/0/name", "s");
     call(w, "GET", "/v1/groups?state=Foo");
-    expect(w, 400, "no state \\\"Foo\\\" of consumer groups; there are: Empty, PreparingRebalance");
+    expect(w, 400,
+           "unknown consumer group state \\\"Foo\\\"; the states are: Empty, PreparingRebalance");
 }
 
 static void test_one_group(void **state)

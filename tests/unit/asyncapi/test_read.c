@@ -53,23 +53,23 @@ static void test_values(void **state)
         "");
     expect("{'messages':{'m':{'payload':{'$ref':'other.yaml'}}}}",
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
-           "\"other.yaml\" leads out of the document, or nowhere; put all into one file first, as "
+           "\"other.yaml\" points outside the document or does not resolve; merge the files first, "
+           "for example with "
            "`asyncapi bundle` does!there is no payload here, so any bytes are taken;");
 }
 
 static void test_rest(void **state)
 {
     (void)state;
-    expect(
-        "{'tags':[{'name':'a:1'},{'name':'a:2'},{'name':'team:x'}],'x-writ':{'value':{'format':'"
-        "bytes'}},"
-        "'bindings':{'kafka':{'topic':'k','topicConfiguration':{'retention.ms':5}},'amqp':{}}}",
-        "{'kind':'Topic','name':'k','value':{'format':'bytes'},'team':'x','tags':{'a':'1'},'"
-        "retention':{'time'"
-        ":'5ms'}}",
-        "a second tag a is not taken over;amqp is not taken over: contracts have no such thing;");
+    expect("{'tags':[{'name':'a:1'},{'name':'a:2'},{'name':'team:x'}],'x-writ':{'value':{'format':'"
+           "bytes'}},"
+           "'bindings':{'kafka':{'topic':'k','topicConfiguration':{'retention.ms':5}},'amqp':{}}}",
+           "{'kind':'Topic','name':'k','value':{'format':'bytes'},'team':'x','tags':{'a':'1'},'"
+           "retention':{'time'"
+           ":'5ms'}}",
+           "a second tag a is not imported;amqp is not imported: contracts have no equivalent;");
     expect("{'address':'a.{b}'}", "",
-           "a.{b} is not taken over: with parameters it is many topics;");
+           "a.{b} is not imported: a channel with parameters stands for many topics;");
 }
 
 /* More messages than a contract can take; in AsyncAPI 2 the last one stands elsewhere. */
@@ -80,7 +80,7 @@ static void test_many_messages(void **state)
     expect("{'publish':{'message':{'oneOf':[" EIGHT "," EIGHT "," EIGHT "," EIGHT "," EIGHT
            "," EIGHT "," EIGHT "," EIGHT "]}},'subscribe':{'message':{'name':'last'}}}",
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
-           "65 messages: a topic takes at most 64!there is no payload here, so any bytes are "
+           "65 messages: a topic can have at most 64!there is no payload here, so any bytes are "
            "taken;");
 #undef EIGHT
 }
@@ -101,15 +101,16 @@ static void test_framing(void **state)
     expect("{'messages':{'m':" BOUND(
                "'schemaIdLocation':'header','schemaLookupStrategy':'RecordNameStrategy'") "}}",
            TOPIC(INT ",'framing':'header'", ""),
-           "schemaLookupStrategy is not taken over: the subject is the topic's;");
+           "schemaLookupStrategy is not imported: the subject is named after the topic;");
     expect("{'messages':{'m':" BOUND("'schemaIdPayloadEncoding':'apicurio-new'") "}}",
-           TOPIC(INT, ""), NO_FRAMING "only the ways of Confluent's serializers are known;");
+           TOPIC(INT, ""),
+           NO_FRAMING "only the framings of Confluent's serializers are supported;");
     expect("{'messages':{'m':" BOUND("") ",'n':" BOUND("'schemaIdLocation':'header'") "}}",
            TOPIC("'format':'avro','schema':'[\\'int\\',\\'int\\']'", ""),
-           NO_FRAMING "the messages differ in it, and a topic has one framing;");
+           NO_FRAMING "the messages differ in this, but a topic has one framing;");
     expect("{'messages':{'m':{'bindings':{'kafka':{'schemaIdLocation':'header'}}}}}",
            TOPIC("'format':'bytes'", ""),
-           "there is no payload here, so any bytes are taken;" NO_FRAMING
+           "there is no payload here, so any bytes are accepted;" NO_FRAMING
            "the values have no schema;");
 }
 
@@ -124,7 +125,7 @@ static void test_traits(void **state)
                                              "key':{'type':'string'}}}}]}}}",
            TOPIC(INT ",'framing':'header'", "'type':'Own','headers':{'required':['trace']},'key':{'"
                                             "format':'string'},'description':'Says',"),
-           "correlationId is not taken over: contracts have no such thing;");
+           "correlationId is not imported: contracts have no equivalent;");
 }
 
 static void test_references_in_other_formats(void **state)
@@ -147,7 +148,7 @@ static void test_references_in_other_formats(void **state)
 #define TIMES_4(s)  s s s s
     expect("{'x-s':[" X "],'messages':{'m':{" AVRO(X) "}}}",
            TOPIC("'format':'avro','schema':'" TIMES_64("[") "null" TIMES_64("]") "'", ""),
-           "this Avro schema has no end, or is too large, with all that it refers to!");
+           "this Avro schema expands without end or is too large with its references!");
     expect("{'x-s':'message M {}','messages':{'m':{'payload':{'schemaFormat':'protobuf','schema':" X
            "}}}}",
            TOPIC("'format':'protobuf','schema':'message M {}'", ""), "");

@@ -30,25 +30,26 @@ static void refused_schemas(void **state)
     } cases[] = {
         {"{", "", "malformed", "at byte 1"},
         {"1", "", "type", "must be a name, an object or a union"},
-        {"\"text\"", "", "type", "there is no type text before this place"},
+        {"\"text\"", "", "type", "the type text is not defined before this point"},
         {"\"record\"", "", "type",
          "record needs an object with its parts: {\"type\": \"record\", ...}"},
-        {"{\"type\":[\"null\"]}", "", "type", "an object needs a type, and that is a name"},
+        {"{\"type\":[\"null\"]}", "", "type", "an object needs a type, which must be a name"},
         {"{\"type\":\"array\"}", "", "items", "an array needs items"},
-        {"{\"type\":\"map\",\"values\":\"x\"}", "/values", "type", "there is no type x"},
+        {"{\"type\":\"map\",\"values\":\"x\"}", "/values", "type", "the type x is not defined"},
         {"[]", "", "type", "a union needs branches"},
         {"[\"int\",\"int\"]", "/1", "name", "the branch int stands there twice"},
-        {"[\"int\",[\"long\"]]", "/1", "type", "a union may not stand in a union"},
+        {"[\"int\",[\"long\"]]", "/1", "type", "a union may not directly contain a union"},
         {"{\"type\":\"fixed\",\"name\":\"F\"}", "", "size", "a fixed needs its size"},
         {"{\"type\":\"fixed\",\"name\":\"F\",\"size\":-1}", "", "size", "a fixed needs its size"},
         {"{\"type\":\"fixed\",\"size\":1}", "", "name", "a fixed needs a name"},
-        {"{\"type\":\"fixed\",\"name\":\"a-b\",\"size\":1}", "/name", "name", "is no name"},
+        {"{\"type\":\"fixed\",\"name\":\"a-b\",\"size\":1}", "/name", "name",
+         "is not a valid name"},
         {"{\"type\":\"fixed\",\"name\":\"int\",\"size\":1}", "/name", "name",
          "is the name of a primitive type"},
         {"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"A\"]}", "/symbols/1", "name",
          "the symbol A stands there twice"},
         {"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\"],\"default\":\"B\"}", "/default",
-         "default", "is none of the symbols"},
+         "default", "is not one of the symbols"},
         {"{\"type\":\"record\",\"name\":\"R\"}", "", "fields", "a record needs an array of fields"},
         {RECORD("{\"name\":\"a\"}"), "/fields/0", "fields", "a field needs a name and a type"},
         {RECORD("{\"name\":\"a\",\"type\":\"int\"},{\"name\":\"a\",\"type\":\"int\"}"),
@@ -56,9 +57,9 @@ static void refused_schemas(void **state)
         {RECORD("{\"name\":\"a\",\"type\":\"int\",\"order\":\"up\"}"), "/fields/0/order", "order",
          "must be ascending"},
         {RECORD("{\"name\":\"a\",\"type\":\"int\",\"default\":\"1\"}"), "/fields/0/default",
-         "default", "does not fit the field's type: must be a whole number of 32 bits"},
+         "default", "does not match the field's type: must be a whole number of 32 bits"},
         {RECORD("{\"name\":\"a\",\"type\":[\"null\",\"int\"],\"default\":\"1\"}"),
-         "/fields/0/default", "default", "fits no branch of the union"},
+         "/fields/0/default", "default", "matches no branch of the union"},
         {RECORD("{\"name\":\"a\",\"type\":{\"type\":\"fixed\",\"name\":\"R\",\"size\":1}}"),
          "/fields/0/type/name", "name", "is defined twice: R"},
     };
@@ -150,7 +151,8 @@ static void references(void **state)
     avro_free(s);
     assert_int_equal(avro_compile(text, refs + 1, 1, &s, &p, NULL), ERR_INVALID);
     assert_string_equal(p.path, "/fields/0/type");
-    assert_string_equal(p.message, "there is no type Money before this place (in reference line)");
+    assert_string_equal(p.message,
+                        "the type Money is not defined before this point (in reference line)");
 }
 
 static void warnings(void **state)
@@ -186,10 +188,10 @@ static void resolution(void **state)
         const char *writer, *reader, *path, *message;
     } cases[] = {
         {"\"int\"", "\"double\"", NULL, NULL},
-        {"\"long\"", "\"int\"", "/", "is int, and written as long"},
+        {"\"long\"", "\"int\"", "/", "is int, but is written as long"},
         {"\"string\"", "\"bytes\"", NULL, NULL},
         {"\"int\"", "[\"null\",\"int\"]", NULL, NULL},
-        {"[\"null\",\"int\"]", "\"int\"", "/", "is int, and written as null"},
+        {"[\"null\",\"int\"]", "\"int\"", "/", "is int, but is written as null"},
         {"[\"null\",\"int\"]", "[\"null\",\"string\"]", "/", "has no branch that reads int"},
         {RECORD(FIELD("a", "\"int\"")), RECORD(""), NULL, NULL},
         {RECORD(""), RECORD(FIELD("a", "\"int\"")), "/",
@@ -199,12 +201,12 @@ static void resolution(void **state)
          RECORD("{\"name\":\"b\",\"type\":\"int\",\"aliases\":[\"a\"]}"), NULL, NULL},
         {RECORD(FIELD("a", "\"int\"") "," FIELD("n", "[\"null\",\"R\"]")),
          RECORD(FIELD("a", "\"boolean\"") "," FIELD("n", "[\"null\",\"R\"]")), "/fields/0/type",
-         "is boolean, and written as int"},
+         "is boolean, but is written as int"},
         {"{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\",\"B\"]}",
          "{\"type\":\"enum\",\"name\":\"E\",\"symbols\":[\"A\"]}", "/",
          "lacks the symbol B, and has no default"},
         {"{\"type\":\"fixed\",\"name\":\"E\",\"size\":1}",
-         "{\"type\":\"fixed\",\"name\":\"F\",\"size\":1}", "/", "is F, and written as E"},
+         "{\"type\":\"fixed\",\"name\":\"F\",\"size\":1}", "/", "is F, but is written as E"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -250,9 +252,8 @@ static void as_they_stand(void **state)
              "n", "[\"null\",\"S\"]") "]}",
          NULL, NULL},
         {ENUM("\"A\",\"B\""), ENUM("\"A\",\"B\",\"C\""), NULL, NULL},
-        {ENUM("\"A\",\"B\""), ENUM("\"B\",\"A\""), "/",
-         "the symbol A does not stand where it stood"},
-        {DECIMAL("2"), DECIMAL("3"), "/", "has the scale 3, and had 2"},
+        {ENUM("\"A\",\"B\""), ENUM("\"B\",\"A\""), "/", "the symbol A has changed position"},
+        {DECIMAL("2"), DECIMAL("3"), "/", "has the scale 3, but had 2"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -124,9 +124,9 @@ static void faults_in_values(void **state)
         {"\"boolean\"", "02", SCHEMA_MALFORMED, "", "boolean",
          "is no boolean, or the value ends within it (byte 0; in the schema /)"},
         {"\"string\"", "02ff", SCHEMA_MALFORMED, "", "string",
-         "is no UTF-8 text (byte 2; in the schema /)"},
+         "is not UTF-8 text (byte 2; in the schema /)"},
         {"[\"null\"]", "02", SCHEMA_MALFORMED, "", "union",
-         "branch 1 is none of 1 (byte 1; in the schema /)"},
+         "branch 1 is out of range (there are 1) (byte 1; in the schema /)"},
         {ORDER, "0200020278", SCHEMA_MALFORMED, "/lines/0/n", "int",
          "the value ends before its int (byte 5; in the schema "
          "/fields/2/type/items/fields/1/type)"},
@@ -143,23 +143,24 @@ static void faults_in_values(void **state)
          "6e6577"
          "0100",
          SCHEMA_MALFORMED, "", "malformed",
-         "begins with the id of a schema registry; the value must stand alone"},
+         "begins with a schema registry id; the contract expects only the value"},
         /* read as it stands, it would be a text that is no UUID */
         {UUID, "0000000001" UUID_VALUE, SCHEMA_MALFORMED, "", "malformed",
-         "begins with the id of a schema registry; the value must stand alone"},
+         "begins with a schema registry id; the contract expects only the value"},
         {UUID, "c3010102030405060708" UUID_VALUE, SCHEMA_MALFORMED, "", "malformed",
-         "begins with a schema's fingerprint (single-object encoding); the value must stand alone"},
+         "begins with a schema's fingerprint (single-object encoding); the contract expects only "
+         "the value"},
         {ORDER, "4f626a0104", SCHEMA_MALFORMED, "", "malformed",
-         "is an Avro file, with its schema in front; the value must stand alone"},
+         "is an Avro container file with an embedded schema; the contract expects only the value"},
         {ORDER, "7b226964223a317d", SCHEMA_MALFORMED, "", "malformed",
          "is JSON text, not Avro's binary encoding"},
         /* a block that says its size must have it: readers that skip it rely on that */
         {"{\"type\":\"array\",\"items\":\"int\"}", "0104020200", SCHEMA_MALFORMED, "", "block",
-         "a block has another size than it says (byte 3; in the schema /)"},
+         "a block's size differs from its declared size (byte 3; in the schema /)"},
         {"{\"type\":\"string\",\"logicalType\":\"uuid\"}", "0261", SCHEMA_INVALID, "",
          "logicalType", "is no UUID (byte 2; in the schema /)"},
         {"{\"type\":\"int\",\"logicalType\":\"time-millis\"}", "01", SCHEMA_INVALID, "",
-         "logicalType", "is no time of a day (byte 1; in the schema /)"},
+         "logicalType", "is not a time of day (byte 1; in the schema /)"},
         {"{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":2}", "0264", SCHEMA_INVALID,
          "", "logicalType", "has more digits than its precision (byte 2; in the schema /)"},
     };
@@ -187,12 +188,12 @@ static void faults_in_json(void **state)
         const char *schema, *json, *path, *message;
     } cases[] = {
         {"\"int\"", "2147483648", "", "must be a whole number of 32 bits"},
-        {"\"string\"", "1", "", "must be a text"},
+        {"\"string\"", "1", "", "must be a string"},
         {"\"bytes\"", "\"\\u0100\"", "",
-         "may have characters up to \\u00ff only, one for each byte"},
+         "may contain only characters up to \\u00ff, one for each byte"},
         {"[\"null\",\"int\",\"string\"]", "1", "", "must name its branch: {\"string\": ...}"},
         {ORDER, "{\"id\":1,\"lines\":[],\"tags\":{},\"total\":2}", "/total",
-         "is no field of shop.Order"},
+         "is not a field of shop.Order"},
         {ORDER, "{\"lines\":[],\"tags\":{}}", "", "needs the field id"},
         {ORDER, "{\"id\":1,\"lines\":[{\"sku\":\"\",\"n\":\"\"}],\"tags\":{}}", "/lines/0/n",
          "must be a whole number of 32 bits"},

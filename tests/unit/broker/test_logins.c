@@ -349,7 +349,7 @@ static void test_limits(void **state)
     test_free((void *)(uintptr_t)large.p);
     world_run_ms(w, BROKER_LOGIN_MS + 100);
     assert_true(world_closed(w, late));
-    assert_string_equal(world_close_reason(w, late), "no login in time");
+    assert_string_equal(world_close_reason(w, late), "the login timed out");
     assert_false(world_closed(w, open));
     world_free(w);
 }

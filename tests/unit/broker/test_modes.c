@@ -273,7 +273,7 @@ static void test_clients_do_not_write_there(void **state)
     apply_mode(&s, "quarantine");
     struct client_outcome o = client_produce_text(s.w, s.conn, REFUSED, 0, "x");
     assert_int_equal(o.error, WIRE_E_INVALID_TOPIC_EXCEPTION);
-    assert_non_null(strstr(o.message, "only what its topic has refused"));
+    assert_non_null(strstr(o.message, "only records that its topic rejected"));
     world_free(s.w);
 }
 

@@ -79,7 +79,7 @@ static void test_values_are_read_as_kafka_does(void **state)
          "bad: index.interval.bytes=2147483648 is outside 0 to 2147483647"},
         {"preallocate", "yes", "bad: preallocate=yes is neither true nor false"},
         {"cleanup.policy", "compact,,delete",
-         "bad: cleanup.policy=compact,,delete is not made of delete and compact"},
+         "bad: cleanup.policy=compact,,delete must consist of delete, compact or both"},
         {"compression.type", "LZ4",
          "bad: compression.type=LZ4 is none of producer, uncompressed, gzip, snappy, lz4, zstd"},
         {"min.cleanable.dirty.ratio", "1.5",
@@ -94,11 +94,11 @@ static void test_values_are_read_as_kafka_does(void **state)
         {"no.such", "1", "bad: unknown setting no.such"},
         {"Retention.ms", "1", "bad: unknown setting Retention.ms"},
         {"remote.storage.enable", "true",
-         "not here: remote.storage.enable=true is not possible here: there is no remote storage, "
-         "all stays on the nodes' disks"},
+         "not here: remote.storage.enable=true is not supported: remote storage is not supported; "
+         "all data stays on the nodes' disks"},
         {"message.timestamp.before.max.ms", "1000",
-         "not here: message.timestamp.before.max.ms=1000 is not possible here: records are not "
-         "refused for being old"},
+         "not here: message.timestamp.before.max.ms=1000 is not supported: records are not "
+         "rejected for being old"},
     };
     struct arena a;
     arena_init(&a, 0);

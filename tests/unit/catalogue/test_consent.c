@@ -310,7 +310,7 @@ static void test_new_topic_tells_who_has_it(void **state)
     r = world_documents(&w, "[{\"kind\":\"Grant\",\"name\":\"all\",\"principals\":[\"app\"],"
                             "\"operations\":[\"write\"],\"topics\":[\"*\"]}]");
     out = world_do(&w, r);
-    assert_non_null(strstr(bytes_cstr(&out.body), "opens every topic to come\""));
+    assert_non_null(strstr(bytes_cstr(&out.body), "opens every future topic\""));
     expect(out, ERR_OK, "");
     r = world_documents(&w, "[" BYTES_TOPIC("new.a", "") "]");
     r->dry_run = true;

@@ -203,8 +203,8 @@ static void test_who_may_write(void **state)
         result_free(&r);
     }
     static const char *const modes[][2] = {
-        {"[" BYTES_TOPIC("ap", "") "]", "every record will be refused"},
-        {"[" BYTES_TOPIC("ap", ",\"mode\":\"shadow\"") "]", "will count as one that breaks"},
+        {"[" BYTES_TOPIC("ap", "") "]", "every record will be rejected"},
+        {"[" BYTES_TOPIC("ap", ",\"mode\":\"shadow\"") "]", "will count as a contract violation"},
         {"[" BYTES_TOPIC("ap", ",\"mode\":\"quarantine\"") "]", "will go to the quarantine"},
     };
     for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {

@@ -339,7 +339,7 @@ static void test_drain_without_room(void **state)
     cluster_topic(&w, "small", 1, 2, 0);
     cluster_topic(&w, "wide", 2, 3, 0);
     refused_with(&w, REQUEST_NODE_DRAIN, 3, "node.nowhere", "topic wide has 3 replicas");
-    refused_with(&w, REQUEST_NODE_REMOVE, 3, "node.nowhere", "only 2 may hold any");
+    refused_with(&w, REQUEST_NODE_REMOVE, 3, "node.nowhere", "only 2 other nodes can hold them");
     state_is(&w, 3, "active");
     cluster_do(&w, cluster_register(&w, 4, true), true); /* fenced: it may come back */
     for (int i = 0; i < 2; i++) {

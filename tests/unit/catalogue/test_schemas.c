@@ -494,7 +494,7 @@ static void test_senders(void **state)
     struct world w;
     world_open(&w);
 #define FRAMED(more, schema) "[" LEVEL_TOPIC("\"framing\":\"confluent\"," more, schema) "]"
-    static const char sent[] = "producers that still send the schema of version 1 are refused";
+    static const char sent[] = "producers that still send the schema of version 1 will be rejected";
     world_must(&w, "[" TEAM("t") "]", true);
     world_must(&w, FRAMED("", REQUIRED), true);
     assert_true(plan_says(&w, FRAMED("", OPTIONAL), sent));
@@ -519,8 +519,8 @@ static void test_levels(void **state)
     struct result r =
         world_apply(&w, "[" LEVEL_TOPIC("\"compatibility\":\"BACKWARD\",", REQUIRED) "]");
     assert_string_equal(r.violations.item[0].detail,
-                        "BACKWARD: at /required: asks for x, which may be missing in what is "
-                        "written; now [\"x\"]; leave it out of required; if that is meant, accept "
+                        "BACKWARD: at /required: requires x, which the writer may "
+                        "omit; now [\"x\"]; leave it out of required; if this is intended, accept "
                         "\"breaks-schema\"");
     result_free(&r);
     /* A policy asks it of all: beside the first version this is no change, the second asked more.

@@ -307,7 +307,7 @@ static void test_bundle(void **state)
                      0); /* deleted, as it should be */
     assert_int_equal(start("alone", "", 0, &f, b, &err), 0);
     assert_int_equal(start("alone", path, 0, &f, b, &err), ERR_CONFLICT);
-    assert_non_null(strstr(err.msg, "name an empty folder"));
+    assert_non_null(strstr(err.msg, "use an empty directory"));
     assert_int_equal(start("new", "/nonexistent", 1, &f, b, &err), ERR_NOT_FOUND);
     assert_int_equal(start("new", path, 3, &f, b, &err), ERR_CONFLICT);
     bytes_free(&text);

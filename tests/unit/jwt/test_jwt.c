@@ -166,22 +166,22 @@ static void test_claims(void **state)
         {"{" SAYS ENDS ",\"nbf\":1700000029.5,\"iat\":1700000000}", NULL},
         {"{" SAYS ",\"exp\":1699999971}", NULL}, /* within the clocks' difference */
         {"{" SAYS ",\"exp\":1699999970}", "expired"},
-        {"{" SAYS "}", "when it ends"},
-        {"{" SAYS ",\"exp\":\"1700000100\"}", "when it ends"},
-        {"{" SAYS ",\"exp\":1e300}", "when it ends"},
-        {"{" SAYS ",\"exp\":-1}", "when it ends"},
+        {"{" SAYS "}", "no expiry time"},
+        {"{" SAYS ",\"exp\":\"1700000100\"}", "no expiry time"},
+        {"{" SAYS ",\"exp\":1e300}", "no expiry time"},
+        {"{" SAYS ",\"exp\":-1}", "no expiry time"},
         {"{" SAYS ENDS ",\"nbf\":1700000031}", "not valid yet"},
         {"{" SAYS ENDS ",\"iat\":1700000031}", "not valid yet"},
-        {"{" SAYS ENDS ",\"nbf\":null}", "is no time"},
+        {"{" SAYS ENDS ",\"nbf\":null}", "is not a time"},
         {"{\"iss\":\"https://issuer/\",\"aud\":\"writ\",\"sub\":\"a\"" ENDS "}", "another issuer"},
         {"{\"aud\":\"writ\",\"sub\":\"a\"" ENDS "}", "another issuer"},
         {"{\"iss\":\"https://issuer\",\"aud\":\"writer\",\"sub\":\"a\"" ENDS "}", "audience"},
         {"{\"iss\":\"https://issuer\",\"aud\":[\"a\",\"writ\"],\"sub\":\"a\"" ENDS "}", NULL},
         {"{\"iss\":\"https://issuer\",\"aud\":[[\"writ\"]],\"sub\":\"a\"" ENDS "}", "audience"},
         {"{\"iss\":\"https://issuer\",\"sub\":\"a\"" ENDS "}", "audience"},
-        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\"" ENDS "}", "no name"},
-        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":\"\"" ENDS "}", "no name"},
-        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":7" ENDS "}", "no name"},
+        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\"" ENDS "}", "not a name"},
+        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":\"\"" ENDS "}", "not a name"},
+        {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":7" ENDS "}", "not a name"},
         {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":\"a\\u0000b\"" ENDS "}", "control"},
         {"{\"sub\":\"bob\"," SAYS ENDS "}", "no JSON"}, /* twice the same member */
         {"[]", "no JSON"},
@@ -199,8 +199,8 @@ static void test_headers(void **state)
     expect("{\"alg\":\"EdDSA\"}", claims, 0, NULL);
     expect("{\"alg\":\"EdDSA\",\"kid\":\"k2\"}", claims, ERR_NOT_FOUND, "\"k2\"");
     expect("{\"alg\":\"ES256\",\"kid\":\"k1\"}", claims, ERR_NOT_FOUND, "for ES256");
-    expect("{\"alg\":\"none\"}", claims, ERR_DENIED, "\"none\" are not taken");
-    expect("{\"alg\":\"HS256\",\"kid\":\"k1\"}", claims, ERR_DENIED, "\"HS256\" are not taken");
+    expect("{\"alg\":\"none\"}", claims, ERR_DENIED, "\"none\" are not accepted");
+    expect("{\"alg\":\"HS256\",\"kid\":\"k1\"}", claims, ERR_DENIED, "\"HS256\" are not accepted");
     expect("{\"alg\":\"eddsa\",\"kid\":\"k1\"}", claims, ERR_DENIED, "not taken");
     expect("{\"kid\":\"k1\"}", claims, ERR_DENIED, "not taken");
     expect("{\"alg\":\"EdDSA\",\"crit\":[\"b64\"],\"b64\":false}", claims, ERR_DENIED, "critical");

@@ -130,7 +130,7 @@ static void test_members_give_what_is_theirs(void **state)
     struct wire_delete_acls_request del = {.filters = &all, .filters_n = 1};
     struct wire_delete_acls_response *kept = world_call(w, c, WIRE_DELETE_ACLS, 3, &del);
     assert_int_equal(kept->filter_results[0].error_code, WIRE_E_CLUSTER_AUTHORIZATION_FAILED);
-    assert_true(says(kept->filter_results[0].error_message, "only its owners"));
+    assert_true(says(kept->filter_results[0].error_message, "only their owners"));
     finds(w, c, NULL, ACL_ANY, "2/3:bank User:eve 3;");
     world_free(w);
 }

@@ -148,13 +148,13 @@ static void test_check(void **state)
         if (!strstr(err.msg, words))                                                               \
             fail_msg("%s", err.msg);                                                               \
     } while (0)
-    BROKEN(id.node_id = 2, "of another node");
-    BROKEN(id.cluster_id[0] ^= 1, "of another cluster");
+    BROKEN(id.node_id = 2, "belongs to another node");
+    BROKEN(id.cluster_id[0] ^= 1, "belongs to another cluster");
     BROKEN(id.cert_pem[100] ^= 1, "");
     BROKEN(id.cert_pem[0] = 0, "not a PEM certificate");
     BROKEN(id.ca_cert_pem[0] = 0, "not a PEM certificate");
     BROKEN(id.key_pem[0] = 0, "not a PEM private key");
-    BROKEN(memcpy(id.key_pem, bundle[1].identity.key_pem, LINK_PEM_MAX), "of another key");
+    BROKEN(memcpy(id.key_pem, bundle[1].identity.key_pem, LINK_PEM_MAX), "does not match its key");
     BROKEN(memcpy(id.ca_cert_pem, other[0].identity.ca_cert_pem, LINK_PEM_MAX), "");
     BROKEN(id.link_secret[5] ^= 8, "link key");
 }
@@ -371,7 +371,7 @@ static void test_token(void **state)
     }
     strcat(text, "A");
     assert_int_equal(link_token_read(text, &back, &err), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "damaged or not complete"));
+    assert_non_null(strstr(err.msg, "damaged or incomplete"));
 
     uint8_t mac[2][32], third[32];
     link_token_mac(&t, 0, SLICE_LIT("body"), mac[0]);

@@ -171,7 +171,7 @@ static void test_damage_and_a_full_disk_change_nothing(void **state)
     m->means.room_bytes = 50;
     model_compact(m);
     assert_int_equal(m->last, CLEAN_FAILED);
-    assert_non_null(strstr(m->err.msg, "no room"));
+    assert_non_null(strstr(m->err.msg, "no space"));
 
     m->means.room_bytes = UINT64_MAX;
     log_path_segment(plog_id(m->p), 0, 0, ".log", path);

@@ -705,7 +705,7 @@ static void test_damage_below_synced_refuses(void **state)
         fill(&fx, p, 6);
         uint64_t at = (uint64_t)(1 + kind / 2) * 4096 + (kind % 2 ? 30 : 150);
         assert_true(sim_disk_poke(fx.sd, "journal/0000.jnl", at, 0x80));
-        expect_refused(&fx, "restore the whole data folder");
+        expect_refused(&fx, "restore the whole data directory");
         fx_free(&fx);
     }
 }
@@ -744,7 +744,7 @@ static void test_foreign_journal_refuses(void **state)
     assert_int_equal(db->read(db, "journal/0000.jnl", 0, file, 64 << 10), 64 << 10);
     assert_int_equal(da->write(da, "journal/0002.jnl", 0, file, 64 << 10), 0);
     mem_free(file);
-    expect_refused(&a, "belongs to another data folder");
+    expect_refused(&a, "belongs to another data directory");
     fx_free(&a);
     fx_free(&b);
 }

@@ -315,7 +315,7 @@ static void test_the_controller_hands_over_or_says_why_not(void **state)
     node[0].draining = node[0].removing = drained = true;
     raft_refuses = ERR_NOT_FOUND;
     tick(10);
-    is_stuck(1, "no other voter answers");
+    is_stuck(1, "no other voter is reachable");
     raft_refuses = ERR_OK;
     tick(1500);
     assert_string_equal(raft_call[0].what, "transfer");

@@ -175,14 +175,14 @@ static void refusals(void **state)
         {"", "malformed", "", "the value ends too early (byte 0)"},
         {"81a26964", "malformed", "", "the value ends too early (byte 4)"},
         {"81a26964a5616161", "malformed", "", "the value ends too early (byte 5)"},
-        {"c1", "malformed", "", "0xc1 begins no value (byte 0)"},
-        {"a2c328", "malformed", "", "a text is not UTF-8 (bytes are written as bin) (byte 1)"},
+        {"c1", "malformed", "", "0xc1 is not a valid type byte (byte 0)"},
+        {"a2c328", "malformed", "", "a string is not UTF-8 (use bin for bytes) (byte 1)"},
         {"c0c0", "malformed", "", "bytes follow the value (byte 1)"},
-        {"8201a161a131a162", "malformed", "", "a map that ends here has a key twice (byte 8)"},
+        {"8201a161a131a162", "malformed", "", "a map that ends here has a duplicate key (byte 8)"},
         {"819001", "malformed", "", "a key is an array, a map or an extension (byte 1)"},
         {"8191c001", "malformed", "", "a key is an array, a map or an extension (byte 1)"},
         {"7b226964223a2261227d", "malformed", "",
-         "begins with \"{\", as JSON does; the contract takes MessagePack"},
+         "begins with \"{\", as JSON does; the contract expects MessagePack"},
     };
     struct schema *s = compile(ORDER);
     struct schema_scratch *scratch = schema_scratch_new();

@@ -221,7 +221,7 @@ static void test_what_is_refused(void **state)
     rotate("k1");
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%d/", issuer.port);
     struct oidc *o = start(url, ""); /* the document says it without the slash */
-    await_problem(o, "another issuer than oauth-issuer");
+    await_problem(o, "a different issuer than oauth-issuer");
     oidc_stop(o);
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%d/keys", issuer.port);
     set_status("302 Found");

@@ -90,7 +90,7 @@ static void test_key_schema(void **state)
     help_refused(TOPIC(",\"key\":{\"format\":\"string\",\"schema\":{}}"), "value.invalid",
                  "/key/schema", "key.format");
     help_refused(TOPIC(",\"key\":{\"examples\":[1]}"), "value.invalid", "/key/examples",
-                 "judged by key.schema");
+                 "validated against key.schema");
 }
 
 static void test_defaults(void **state)

@@ -604,7 +604,7 @@ static void test_typed(void **state)
     b.rec.value = SLICE_LIT("\0\0\0\0\10\2\2\10\1"); /* Order { n: 1 } */
     expect(&b, VERDICT_ACCEPTED);
     b.rec.value = SLICE_LIT("\0\0\0\0\10\0\12\1x"); /* Item { a: "x" } */
-    refused_with(&b, VERDICT_PAYLOAD_INVALID, "value.schema#message", "another message");
+    refused_with(&b, VERDICT_PAYLOAD_INVALID, "value.schema#message", "a different message");
     b.topic->topic.value.framing = FRAMING_NONE;
     b.rec.value = SLICE_LIT("\10\1");
     expect(&b, VERDICT_ACCEPTED);

@@ -137,34 +137,36 @@ static void versions_are_compared(void **state)
         {"message M { optional int64 a = 1; }", "message M { optional int32 a = 1; }", true, true,
          ""},
         {"message M { optional int32 a = 1; }", "message M { optional int64 a = 1; }", true, false,
-         "type /M/a int32 a = 1 | /M/a int64 a = 1: is int32, which does not take all of int64"},
+         "type /M/a int32 a = 1 | /M/a int64 a = 1: is int32, which cannot hold all values of "
+         "int64"},
         {"message M { optional bytes a = 1; }", "message M { optional string a = 1; }", true, true,
          ""},
         {"message M { optional string a = 1; }", "message M { optional int32 b = 1; }", false,
          false, "type /M/a string a = 1 | /M/b int32 b = 1: is string, and is written as int32"},
         {"message M { optional N a = 1; message N { required int32 b = 1; } }",
          "message M { optional N a = 1; message N {} }", false, false,
-         "required /M/N/b required int32 b = 1 | /M/N : is required, and is not written"},
+         "required /M/N/b required int32 b = 1 | /M/N : is required, but is not written"},
         {"message M { }", "message M { optional int32 a = 1; }", true, false,
-         "unknown /M  | /M/a int32 a = 1: is gone, and may still be written"},
+         "unknown /M  | /M/a int32 a = 1: was removed, but may still be written"},
         {"message M { optional int32 a = 2; }", "message M { optional int32 a = 1; }", false, false,
-         "number /M/a int32 a = 2 | /M/a int32 a = 1: has the number 2, and is written with 1"},
+         "number /M/a int32 a = 2 | /M/a int32 a = 1: has the number 2, but is written with 1"},
         {"message M { oneof o { int32 a = 1; int32 b = 2; } }",
          "message M { optional int32 a = 1; optional int32 b = 2; }", false, false,
-         "oneof /M/b int32 b = 2 | /M/b int32 b = 2: is in the oneof o, and may be written "
+         "oneof /M/b int32 b = 2 | /M/b int32 b = 2: is in the oneof o, but may be written "
          "together with a"},
         {"message M { optional E e = 1; enum E { A = 0; } }",
          "message M { optional E e = 1; enum E { A = 0; B = 1; } }", false, false,
-         "enum /M/e E e = 1 | /M/e E e = 1: lacks B = 1, which may be written"},
+         "enum /M/e E e = 1 | /M/e E e = 1: lacks B = 1, which the writer allows"},
         {"syntax = \"proto3\"; message M { E e = 1; enum E { A = 0; } }",
          "syntax = \"proto3\"; message M { E e = 1; enum E { A = 0; B = 1; } }", true, true, ""},
         {"message M { optional int32 a = 1; }", "message M { repeated int32 a = 1; }", false, false,
-         "repeated /M/a int32 a = 1 | /M/a repeated int32 a = 1: is one value, and is written as "
-         "any number of them"},
+         "repeated /M/a int32 a = 1 | /M/a repeated int32 a = 1: is a single value, but is written "
+         "as "
+         "repeated"},
         {"message M { }", "message M { } message N { }", false, false,
          "message   | /N : the message N is not there"},
         {"message M { }", "message M { optional N n = 100; } message N { }", true, false,
-         "unknown /M  | /M/n N n = 100: is gone, and may still be written"},
+         "unknown /M  | /M/n N n = 100: was removed, but may still be written"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct proto_message *newer = compile(cases[i].newer), *older = compile(cases[i].older);

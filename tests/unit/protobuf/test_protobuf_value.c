@@ -118,7 +118,7 @@ static void faults_are_named(void **state)
          "0801"
          "22070a02652f12011a",
          SCHEMA_MALFORMED,
-         "/by_name/e~1: is no field here, or the value ends within it (byte 10; in the schema "
+         "/by_name/e~1: is not a valid field, or the value ends within it (byte 10; in the schema "
          "/Order/Line)"},
         {ORDER,
          "0801"
@@ -126,13 +126,13 @@ static void faults_are_named(void **state)
          SCHEMA_INVALID,
          "/state: 7 is none of shop.Order.State (byte 2; in the schema /Order/state)"},
         {ORDER, "0a0131", SCHEMA_INVALID,
-         "/id: is written as a text, bytes or a message, and is an int64 (byte 0; in the schema "
+         "/id: is written as a string, bytes or a message, but is an int64 (byte 0; in the schema "
          "/Order/id)"},
         {ORDER,
          "0801"
          "2a0301ac",
          SCHEMA_MALFORMED,
-         ": is no field here, or the value ends within it (byte 2; in the schema /Order)"},
+         ": is not a valid field, or the value ends within it (byte 2; in the schema /Order)"},
         {ORDER,
          "0801"
          "2a0201ac",
@@ -143,7 +143,8 @@ static void faults_are_named(void **state)
          "2805"
          "28ffffffff7f",
          SCHEMA_INVALID,
-         "/sizes/1: is no int32: readers would cut it (byte 4; in the schema /Order/sizes)"},
+         "/sizes/1: is not a valid int32: readers would truncate it (byte 4; in the schema "
+         "/Order/sizes)"},
         {ORDER,
          "0801"
          "3b0801",
@@ -157,19 +158,19 @@ static void faults_are_named(void **state)
          "0801"
          "4801",
          SCHEMA_INVALID,
-         ": has the field 9, which the schema does not know (byte 2; in the schema /Order)"},
+         ": has the field 9, which is not in the schema (byte 2; in the schema /Order)"},
         {ORDER,
          "0801"
          "a00101",
          SCHEMA_INVALID,
-         ": has the field 20, which is reserved: it was taken out of the schema (byte 2; in the "
+         ": has the field 20, which is reserved: it was removed from the schema (byte 2; in the "
          "schema /Order)"},
         {PLAIN, "0a02c328", SCHEMA_INVALID,
-         "/text: is no UTF-8 text (byte 0; in the schema /Plain/text)"},
+         "/text: is not UTF-8 text (byte 0; in the schema /Plain/text)"},
         {PLAIN, "7b2274657874223a2278227d", SCHEMA_MALFORMED,
          ": is JSON text, not Protobuf's binary encoding"},
         {PLAIN, "0000000007000a0178", SCHEMA_MALFORMED,
-         ": begins with the id of a schema registry; the value must stand alone"},
+         ": begins with a schema registry id; the contract expects only the value"},
     };
     struct proto_scratch *scratch = proto_scratch_new();
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -216,7 +216,7 @@ static void test_hanging_write_is_fatal(void **state)
     assert_int_equal(raft_node_propose(w->node, SLICE_LIT("hangs"), on_done, w, &e), 0);
     while (w->fatal[0] == '\0')
         uv_run(&w->loop, UV_RUN_ONCE);
-    assert_non_null(strstr(w->fatal, "has not come back"));
+    assert_non_null(strstr(w->fatal, "has not completed"));
     assert_false(raft_node_ready(w->node));
     assert_int_equal(raft_node_propose(w->node, SLICE_LIT("no"), on_done, w, &e), ERR_UNAVAILABLE);
     assert_int_equal(w->done, 1);
@@ -326,7 +326,7 @@ static void test_damage_is_refused(void **state)
     spoil(w, "log-0000000000000001", 300); /* a group in the middle */
     assert_int_equal(raft_node_start(&node, &w->loop, &c, &e), ERR_CORRUPT);
     assert_non_null(strstr(e.msg, "log-0000000000000001 cannot be read"));
-    assert_non_null(strstr(e.msg, "restore the whole data folder"));
+    assert_non_null(strstr(e.msg, "restore the whole data directory"));
     spoil(w, "log-0000000000000001", 300);
     start(w, &c);
     until_ready(w);

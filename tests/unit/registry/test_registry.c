@@ -582,7 +582,7 @@ static void test_large(void **state)
         (void)snprintf(line, sizeof line, "POST /subjects/s%d/versions", i);
         assert_int_equal(ask(*state, line, bytes_cstr(&body)), 200);
     }
-    expect(*state, "GET /schemas", NULL, 422, "ask for fewer at once");
+    expect(*state, "GET /schemas", NULL, 422, "request fewer at once");
     assert_int_equal(ask(*state, "GET /schemas?offset=10&limit=2", NULL), 200);
     bytes_free(&body);
 }

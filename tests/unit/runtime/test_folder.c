@@ -110,7 +110,7 @@ static void test_foreign_folder(void **state)
     assert_int_equal(mkdir(dir, 0755), 0);
     put("letters.txt", "x");
     assert_int_equal(folder_open(&a, dir, 1, "", &err), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "not a data folder"));
+    assert_non_null(strstr(err.msg, "not a Writ data directory"));
     /* A mount point's own folder does not make it foreign. */
     char path[256];
     snprintf(path, sizeof path, "%s/letters.txt", dir);

@@ -248,7 +248,7 @@ static void test_half_a_handshake_is_ended(void **state)
     assert_int_equal(w.b.opened, 0);
     assert_int_equal(net_stats(w.b.net)->handshakes_failed, 2);
     assert_int_equal(refusals, 1); /* one line, not two */
-    assert_string_equal(refused_why, "the handshake takes too long");
+    assert_string_equal(refused_why, "the handshake timed out");
     assert_int_equal(w.a.peer_closed, 1);
     assert_string_equal(lost_why, "time-out");
     close(server);
@@ -363,7 +363,7 @@ static void test_false_servers_are_left(void **state)
     struct authority other;
     pair_set_up(&w, true);
     put_certificate(&w, &w.authority, "writ-node-8", 10);
-    disbelieved(&w, "-quiet", "of node 8, node 7 is meant");
+    disbelieved(&w, "-quiet", "to node 8, but node 7 was expected");
     pair_tear_down(&w);
 
     pair_set_up(&w, true);
@@ -430,9 +430,9 @@ static void test_start(void **state)
     certificate_make(&old, &a, "writ-node-3", -1);
     cannot_start(other.cert_pem, &good, good.key_pem, 3, "certificate");
     cannot_start("nothing", &good, good.key_pem, 3, "authority");
-    cannot_start(a.cert_pem, &good, second.key_pem, 3, "do not fit");
+    cannot_start(a.cert_pem, &good, second.key_pem, 3, "do not match");
     cannot_start(a.cert_pem, &good, "nothing", 3, "key");
-    cannot_start(a.cert_pem, &good, good.key_pem, 4, "is of node 3, this is node 4");
+    cannot_start(a.cert_pem, &good, good.key_pem, 4, "belongs to node 3, but this is node 4");
     cannot_start(a.cert_pem, &misnamed, misnamed.key_pem, 3, "not named");
     cannot_start(a.cert_pem, &old, old.key_pem, 3, "expired");
     assert_int_equal(tls_new(&tls, a.cert_pem, good.cert_pem, good.key_pem, 3, NULL), 0);
