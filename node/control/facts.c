@@ -41,8 +41,7 @@ static enum control_phase phase_of(const struct control *c, const struct member_
     else if (reached <= voters / 2 && caller >= 0)
         snprintf(why, 160,
                  "waiting for a majority of the voters: %zu of %zu reached; node %d, which joined "
-                 "in the meantime, is connecting: copy its " PEERS_FILE
-                 " into this directory and restart",
+                 "later, is connecting: copy its " PEERS_FILE " into this directory and restart",
                  reached, voters, caller);
     else if (reached <= voters / 2)
         snprintf(why, 160, "waiting for a majority of the voters: %zu of %zu reached", reached,

@@ -275,7 +275,7 @@ static void alarm_clock(struct json_writer *w, const struct control_facts *f, in
         snprintf(text, sizeof text,
                  "this node's clock has jumped %s by %" PRId64
                  " s, and no other node can tell which time is correct: for %" PRId64
-                 " more min nothing is deleted by time, then the clock is trusted; if it is wrong, "
+                 " min more nothing is deleted by time, then the clock is trusted; if it is wrong, "
                  "correct it before then",
                  off_ms < 0 ? "back" : "ahead", seconds(off_ms), f->clock.left_ms / 60000 + 1);
     else if (apart)

@@ -596,7 +596,7 @@ class Begun(Cluster):
 def test_a_first_voter_that_never_came():
     with Begun() as c:
         told = c.alarms()
-        assert len(told) == 1 and "node 3 votes and has not started yet" in told[0], told
+        assert len(told) == 1 and "node 3 is a voter and has not started yet" in told[0], told
         node = c.http("GET", "/v1/nodes/3")[1]
         assert (node["state"], node["role"]) == ("joining", "voter"), node
         added = c.http("POST", "/v1/join-tokens", {})[1]

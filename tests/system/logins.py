@@ -37,7 +37,7 @@ def test_logins_while_a_node_dies() -> None:
     with Cluster("--governance", "off", "--set", f"listener=inside=127.0.0.1:{base}%i {LOGIN}") as c:
         password = c.writ("user", "add", "alice").stdout.strip()
         again = c.writ("user", "add", "alice", check=False)
-        assert again.returncode and "exists already" in again.stderr, again
+        assert again.returncode and "already exists" in again.stderr, again
         missing = c.writ("user", "passwd", "bob", check=False)
         assert missing.returncode and "no user named bob" in missing.stderr, missing
         for i, mechanism in enumerate(("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")):

@@ -43,8 +43,9 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
         "key.invalid", "reason.missing", "scope.missing", "idempotency.too-long", "name.mismatch"}
 # What a schema cannot say: it is computed, or hangs on another field.
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
-                    r"one of the two|name both|which ones|names nobody|goes with op|on what|for the whole cluster|"
-                    r"limits nothing|whom is it for|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
+                    r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
+                    r"to the whole cluster|"
+                    r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
 
