@@ -519,7 +519,7 @@ static void test_optional_waits_for_all_nodes(void **state)
                               "\"prefix\":\"shop.\",\"governance\":\"optional\"}]}";
     call(w, a, "PUT", "/v1/policies/p", policy);
     expect(a, 409, "nodes.older");
-    expect(a, 409, "1 (does not answer)");
+    expect(a, 409, "1 (does not respond)");
     w->knows =
         "{\"alive\":true,\"node\":1,\"version\":\"0.1.0\"}"; /* as the first release says it */
     call(w, a, "POST", "/v1/apply", set);

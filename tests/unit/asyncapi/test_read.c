@@ -55,7 +55,7 @@ static void test_values(void **state)
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
            "\"other.yaml\" points outside the document or does not resolve; merge the files first, "
            "for example with "
-           "`asyncapi bundle` does!there is no payload here, so any bytes are taken;");
+           "`asyncapi bundle`!there is no payload here, so any bytes are accepted;");
 }
 
 static void test_rest(void **state)
@@ -81,7 +81,7 @@ static void test_many_messages(void **state)
            "," EIGHT "," EIGHT "," EIGHT "]}},'subscribe':{'message':{'name':'last'}}}",
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
            "65 messages: a topic can have at most 64!there is no payload here, so any bytes are "
-           "taken;");
+           "accepted;");
 #undef EIGHT
 }
 
@@ -90,7 +90,7 @@ static void test_many_messages(void **state)
     "{'kind':'Topic','name':'c','value':{" value "}," rest "'tags':{},'team':'t'}"
 #define INT          "'format':'avro','schema':'\\'int\\''"
 #define BOUND(kafka) "{" AVRO("'int'") ",'bindings':{'kafka':{" kafka "}}}"
-#define NO_FRAMING   "where the schema's id stands is not taken over: "
+#define NO_FRAMING   "the location of the schema id is not imported: "
 
 static void test_framing(void **state)
 {

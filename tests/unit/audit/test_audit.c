@@ -136,7 +136,7 @@ static void test_dropped_swapped_inserted_repeated(void **state)
     memcpy(t, s, sizeof s);
     t[3] = s[2]; /* 3 stands twice */
     assert_int_equal(check(t, LINES, &err), 3);
-    assert_non_null(strstr(err.msg, "twice"));
+    assert_non_null(strstr(err.msg, "duplicated"));
 
     /* A record made by someone who knows the format but not its place in the chain. */
     struct audit_head forged = {.seq = 3};

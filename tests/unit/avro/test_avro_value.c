@@ -118,11 +118,11 @@ static void faults_in_values(void **state)
         {"\"int\"", "", SCHEMA_MALFORMED, "", "int",
          "the value ends before its int (byte 0; in the schema /)"},
         {"\"int\"", "ffffffff1f", SCHEMA_MALFORMED, "", "int",
-         "is no int, or the value ends within it (byte 0; in the schema /)"},
+         "is not a valid int, or the value ends within it (byte 0; in the schema /)"},
         {"\"int\"", "0000", SCHEMA_MALFORMED, "", "malformed",
          "1 bytes follow the value (byte 1; in the schema /)"},
         {"\"boolean\"", "02", SCHEMA_MALFORMED, "", "boolean",
-         "is no boolean, or the value ends within it (byte 0; in the schema /)"},
+         "is not a valid boolean, or the value ends within it (byte 0; in the schema /)"},
         {"\"string\"", "02ff", SCHEMA_MALFORMED, "", "string",
          "is not UTF-8 text (byte 2; in the schema /)"},
         {"[\"null\"]", "02", SCHEMA_MALFORMED, "", "union",
@@ -131,12 +131,12 @@ static void faults_in_values(void **state)
          "the value ends before its int (byte 5; in the schema "
          "/fields/2/type/items/fields/1/type)"},
         {ORDER, "020000020161", SCHEMA_MALFORMED, "/tags", "map",
-         "is no map, or the value ends within it (byte 5; in the schema /fields/3/type)"},
+         "is not a valid map, or the value ends within it (byte 5; in the schema /fields/3/type)"},
         {ORDER,
          "020000020261"
          "07",
          SCHEMA_MALFORMED, "/tags/a", "boolean",
-         "is no boolean, or the value ends within it (byte 6; in the schema "
+         "is not a valid boolean, or the value ends within it (byte 6; in the schema "
          "/fields/3/type/values)"},
         {ORDER,
          "0000000007020002027802000206"
@@ -144,7 +144,7 @@ static void faults_in_values(void **state)
          "0100",
          SCHEMA_MALFORMED, "", "malformed",
          "begins with a schema registry id; the contract expects only the value"},
-        /* read as it stands, it would be a text that is no UUID */
+        /* read as it stands, it would be a text that is not a UUID */
         {UUID, "0000000001" UUID_VALUE, SCHEMA_MALFORMED, "", "malformed",
          "begins with a schema registry id; the contract expects only the value"},
         {UUID, "c3010102030405060708" UUID_VALUE, SCHEMA_MALFORMED, "", "malformed",
@@ -158,7 +158,7 @@ static void faults_in_values(void **state)
         {"{\"type\":\"array\",\"items\":\"int\"}", "0104020200", SCHEMA_MALFORMED, "", "block",
          "a block's size differs from its declared size (byte 3; in the schema /)"},
         {"{\"type\":\"string\",\"logicalType\":\"uuid\"}", "0261", SCHEMA_INVALID, "",
-         "logicalType", "is no UUID (byte 2; in the schema /)"},
+         "logicalType", "is not a UUID (byte 2; in the schema /)"},
         {"{\"type\":\"int\",\"logicalType\":\"time-millis\"}", "01", SCHEMA_INVALID, "",
          "logicalType", "is not a time of day (byte 1; in the schema /)"},
         {"{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":2}", "0264", SCHEMA_INVALID,

@@ -81,7 +81,7 @@ static void test_values_are_read_as_kafka_does(void **state)
         {"cleanup.policy", "compact,,delete",
          "bad: cleanup.policy=compact,,delete must consist of delete, compact or both"},
         {"compression.type", "LZ4",
-         "bad: compression.type=LZ4 is none of producer, uncompressed, gzip, snappy, lz4, zstd"},
+         "bad: compression.type=LZ4 is not one of producer, uncompressed, gzip, snappy, lz4, zstd"},
         {"min.cleanable.dirty.ratio", "1.5",
          "bad: min.cleanable.dirty.ratio=1.5 is outside 0 to 1"},
         {"min.cleanable.dirty.ratio", /* it would be kept as it is */

@@ -443,7 +443,7 @@ static void test_a_broken_group_changes_nothing(void **state)
     wire_batch_builder_add(&bb, T0, bytes_slice(&key), bytes_slice(&value), NULL, 0);
     assert_int_equal(wire_batch_builder_finish(&bb, &batch, &err), 0);
     assert_int_equal(group_shard_load(f.s, bytes_slice(&batch), &err), ERR_INVALID);
-    assert_non_null(strstr(err.msg, "a member twice"));
+    assert_non_null(strstr(err.msg, "a duplicate member"));
     dump_is(&f, bytes_cstr(&before));
     wire_batch_builder_free(&bb);
     bytes_free(&key);

@@ -132,8 +132,8 @@ static void test_voters(void **state)
         {"1@a:0", "not id@host"},
         {"1@a", "not id@host"},
         {"x@a:1", "not id@host"},
-        {"1@0.0.0.0:1,2@a:2,3@a:3", "no address at which the other nodes reach node 1"},
-        {"1@a:1,2@[::]:2,3@a:3", "no address at which the other nodes reach node 2"},
+        {"1@0.0.0.0:1,2@a:2,3@a:3", "not an address at which the other nodes reach node 1"},
+        {"1@a:1,2@[::]:2,3@a:3", "not an address at which the other nodes reach node 2"},
         {"1@a:1,2@a:2,3@a:3,4@a:4,5@a:5,6@a:6,7@a:7,8@a:8", "at most"},
     };
     struct link_voter v[LINK_VOTERS_MAX];

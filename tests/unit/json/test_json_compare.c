@@ -40,11 +40,11 @@ static const struct change changes[] = {
     {"{'properties':{'a':" S ",'b':" I "},'additionalProperties':false}",
      "{'properties':{'a':" S "},'additionalProperties':false}",
      "additionalProperties /additionalProperties: rejects the member b, which the writer "
-     "written"},
+     "allows"},
     {"{'properties':{'a':" S "}}", "{'properties':{'a':" S "},'additionalProperties':false}",
      "additionalProperties /additionalProperties: accepts only the members that it names; the "
      "writer "
-     "may be written"},
+     "allows others"},
     {"{'additionalProperties':" S "}", "{'additionalProperties':" S ",'properties':{'b':" I "}}",
      "type /properties/b/type: rejects string, which the writer allows"},
     {"{'additionalProperties':" S "}", "{'additionalProperties':" S ",'properties':{'b':" S "}}",
@@ -77,7 +77,7 @@ static const struct change changes[] = {
     {"{'type':'string','pattern':'^a'}", "{'type':'string','pattern':'^[ab]'}",
      "pattern /pattern: is a different pattern, which cannot be shown to accept everything that "
      "the writer "
-     "told"},
+     "allows"},
     {"{'items':" I "}", "{'items':" I ",'prefixItems':[" I "]}", NULL},
     {"{'items':" I "}", "{'items':" S "}",
      "type /items/type: rejects whole numbers, which the writer allows"},
@@ -117,7 +117,7 @@ static const struct change changes[] = {
     {"{'allOf':[{'properties':{'a':" S ",'b':" S "}}],'unevaluatedProperties':false}",
      "{'allOf':[{'properties':{'a':" S "}}],'unevaluatedProperties':false}",
      "unevaluatedProperties /unevaluatedProperties: rejects the member b, which the writer "
-     "written"},
+     "allows"},
     {"{'properties':{'a':" S "},'anyOf':[{'properties':{'b':" S "},'required':['b']},{'properties':"
      "{'c':" S "}}],'unevaluatedProperties':false}",
      "{'properties':{'a':" S ",'d':" S "},'anyOf':[{'properties':{'b':" S "},'required':['b']},"

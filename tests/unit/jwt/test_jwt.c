@@ -183,9 +183,9 @@ static void test_claims(void **state)
         {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":\"\"" ENDS "}", "not a name"},
         {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":7" ENDS "}", "not a name"},
         {"{\"iss\":\"https://issuer\",\"aud\":\"writ\",\"sub\":\"a\\u0000b\"" ENDS "}", "control"},
-        {"{\"sub\":\"bob\"," SAYS ENDS "}", "no JSON"}, /* twice the same member */
-        {"[]", "no JSON"},
-        {"", "no JSON"},
+        {"{\"sub\":\"bob\"," SAYS ENDS "}", "not a JSON"}, /* twice the same member */
+        {"[]", "not a JSON"},
+        {"", "not a JSON"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
@@ -201,10 +201,10 @@ static void test_headers(void **state)
     expect("{\"alg\":\"ES256\",\"kid\":\"k1\"}", claims, ERR_NOT_FOUND, "for ES256");
     expect("{\"alg\":\"none\"}", claims, ERR_DENIED, "\"none\" are not accepted");
     expect("{\"alg\":\"HS256\",\"kid\":\"k1\"}", claims, ERR_DENIED, "\"HS256\" are not accepted");
-    expect("{\"alg\":\"eddsa\",\"kid\":\"k1\"}", claims, ERR_DENIED, "not taken");
-    expect("{\"kid\":\"k1\"}", claims, ERR_DENIED, "not taken");
+    expect("{\"alg\":\"eddsa\",\"kid\":\"k1\"}", claims, ERR_DENIED, "not accepted");
+    expect("{\"kid\":\"k1\"}", claims, ERR_DENIED, "not accepted");
     expect("{\"alg\":\"EdDSA\",\"crit\":[\"b64\"],\"b64\":false}", claims, ERR_DENIED, "critical");
-    expect("{\"alg\":\"none\",\"alg\":\"EdDSA\"}", claims, ERR_DENIED, "no JSON");
+    expect("{\"alg\":\"none\",\"alg\":\"EdDSA\"}", claims, ERR_DENIED, "not a JSON");
 }
 
 static void test_forms(void **state)

@@ -118,7 +118,7 @@ static void test_members_give_what_is_theirs(void **state)
     for (int i = 0; i < 3; i++) {
         const struct wire_create_acls_response_result *o = create(w, c, &list[i], 1)->results;
         assert_int_equal(o->error_code, WIRE_E_CLUSTER_AUTHORIZATION_FAILED);
-        assert_true(says(o->error_message, i ? "consent" : "only an administrator"));
+        assert_true(says(o->error_message, i ? "needs approval" : "only an administrator"));
     }
     finds(w, c, NULL, ACL_ANY, "");
     world_apply(w, "[{\"kind\":\"Grant\",\"name\":\"acl.x\",\"principals\":[\"eve\"],"

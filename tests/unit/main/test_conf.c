@@ -80,8 +80,8 @@ static void test_bad_files(void **state)
     } bad[] = {
         {"data: /d\nmemroy: 1GiB\n", ":2: unknown key memroy; did you mean memory?"},
         {"memory: lots\n", ":1: memory: \"lots\" is not a size"},
-        {"memory: 1KiB\n", "out of bounds"},
-        {"node: 0\n", "out of bounds"},
+        {"memory: 1KiB\n", "out of range"},
+        {"node: 0\n", "out of range"},
         {"node: 1x\n", "not a whole number"},
         {"idle-timeout: 5\n", "not a duration"},
         {"governance: maybe\n", "neither on, optional nor off"},
@@ -89,7 +89,7 @@ static void test_bad_files(void **state)
         {"kafka-listen: ::1:9092\n", "not host:port"},
         {"kafka-listen: a:99999\n", "not host:port"},
         {"kafka-listen: \"\"\n", "empty"},
-        {"node: 1\nnode: 2\n", ":2: this key stands twice"},
+        {"node: 1\nnode: 2\n", ":2: this key appears twice"},
         {"node: [1]\n", "not a list"},
         {"node: {a: 1}\n", "not a list or a mapping"},
         {"- node\n", "lines of key: value"},
@@ -123,9 +123,9 @@ static void test_all_errors_at_once(void **state)
     struct bytes problems = {0}, warnings = {0};
     size_t n = conf_examine(path, &problems, &warnings);
     static const char *const want[] = {":1: unknown key memroy",    ":2: memory: \"lots\"",
-                                       ":4: a value must be plain", ":6: this key stands twice",
-                                       "data: a data folder",       "log-level: \"loud\"",
-                                       "kafka-advertise must name"};
+                                       ":4: a value must be plain", ":6: this key appears twice",
+                                       "data: a data directory",    "log-level: \"loud\"",
+                                       "set kafka-advertise to"};
     for (size_t i = 0; i < sizeof want / sizeof *want; i++)
         if (!strstr(bytes_cstr(&problems), want[i]))
             fail_msg("%s is missing in\n%s", want[i], bytes_cstr(&problems));
@@ -173,16 +173,16 @@ static void test_check(void **state)
     static const struct {
         const char *key, *value, *message;
     } bad[] = {
-        {"join", "http://a:1", "belong together"},
-        {"join-token", "t", "belong together"},
+        {"join", "http://a:1", "must be set together"},
+        {"join-token", "t", "must be set together"},
         {"catalogue-lease", "900ms", "twice liveness-timeout"},
         {"log-level", "loud", "log-level"},
         {"memory", "8MiB", "half of memory"},
         {"journal-total", "64MiB", "four times"},
         {"journal-group", "32MiB", "half of journal-file"},
-        {"kafka-listen", "0.0.0.0:9092", "kafka-advertise must name"},
-        {"peer-listen", "[::]:9292", "peer-advertise must name"},
-        {"replica-listen", "0.0.0.0:9392", "replica-advertise must name"},
+        {"kafka-listen", "0.0.0.0:9092", "set kafka-advertise to"},
+        {"peer-listen", "[::]:9292", "set peer-advertise to"},
+        {"replica-listen", "0.0.0.0:9392", "set replica-advertise to"},
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         struct config c;
@@ -298,14 +298,14 @@ static void test_listeners(void **state)
         {"x=a:1 tls=on", "tls-certificate"},
         {"x=a:1 certificates=optional", "need tls=on"},
         {"x=a:1 certificates=maybe", "none, optional or required"},
-        {"x=a:1 login=md5", "\"md5\" is no login"},
-        {"x=a:1 login=", "names none"},
+        {"x=a:1 login=md5", "\"md5\" is not a login"},
+        {"x=a:1 login=", "no mechanism is given"},
         {"x=a:1 colour=red", "advertise, tls, certificates or login"},
-        {"x=0.0.0.0:1", "nobody can connect"},
+        {"x=0.0.0.0:1", "clients cannot connect"},
         {"kafka=a:1", "a name has"},
         {"a:1", "a name has"},
         {"x=a", "not host:port"},
-        {"x=a:1\n  - x=a:2", "stands twice"},
+        {"x=a:1\n  - x=a:2", "is used twice"},
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         char text[256];

@@ -203,7 +203,7 @@ static void test_keys_rotate(void **state)
     /* While the issuer is away, its keys count. */
     set_status("503 Busy");
     await(o, &first, "no such key");
-    await_problem(o, "/keys answers 503");
+    await_problem(o, "/keys returned status 503");
     assert_int_equal(oidc_verify(o, bytes_slice(&second), NOW_MS, &who, &err), 0);
     assert_string_equal(who.principal, "alice");
     assert_int_equal(who.expires_ms, 2000000);

@@ -13,7 +13,7 @@ static bool beyond_schema(const struct document_error *e)
                                           "min is longer",
                                           "later than not_before",
                                           "no meaning with",
-                                          "the cluster's own",
+                                          "is reserved",
                                           "has the same id",
                                           "not a safe Ed25519",
                                           "must be at ",

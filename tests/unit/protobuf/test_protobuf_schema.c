@@ -142,7 +142,7 @@ static void versions_are_compared(void **state)
         {"message M { optional bytes a = 1; }", "message M { optional string a = 1; }", true, true,
          ""},
         {"message M { optional string a = 1; }", "message M { optional int32 b = 1; }", false,
-         false, "type /M/a string a = 1 | /M/b int32 b = 1: is string, and is written as int32"},
+         false, "type /M/a string a = 1 | /M/b int32 b = 1: is string, but is written as int32"},
         {"message M { optional N a = 1; message N { required int32 b = 1; } }",
          "message M { optional N a = 1; message N {} }", false, false,
          "required /M/N/b required int32 b = 1 | /M/N : is required, but is not written"},
@@ -164,7 +164,7 @@ static void versions_are_compared(void **state)
          "as "
          "repeated"},
         {"message M { }", "message M { } message N { }", false, false,
-         "message   | /N : the message N is not there"},
+         "message   | /N : the message N does not exist"},
         {"message M { }", "message M { optional N n = 100; } message N { }", true, false,
          "unknown /M  | /M/n N n = 100: was removed, but may still be written"},
     };

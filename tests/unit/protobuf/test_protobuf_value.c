@@ -124,7 +124,7 @@ static void faults_are_named(void **state)
          "0801"
          "3007",
          SCHEMA_INVALID,
-         "/state: 7 is none of shop.Order.State (byte 2; in the schema /Order/state)"},
+         "/state: 7 is not a value of shop.Order.State (byte 2; in the schema /Order/state)"},
         {ORDER, "0a0131", SCHEMA_INVALID,
          "/id: is written as a string, bytes or a message, but is an int64 (byte 0; in the schema "
          "/Order/id)"},
