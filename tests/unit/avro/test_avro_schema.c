@@ -244,7 +244,7 @@ static void as_they_stand(void **state)
         {RECORD(FIELD("a", "\"int\"")), RECORD(""), "/", "the field a was removed"},
         {RECORD(FIELD("a", "\"int\"") "," FIELD("b", "\"int\"")),
          RECORD(FIELD("b", "\"int\"") "," FIELD("a", "\"int\"")), "/",
-         "the field b stands where a stood"},
+         "the field b is in the former position of a"},
         {RECORD(FIELD("a", "\"int\"")),
          RECORD("{\"name\":\"b\",\"type\":\"int\",\"aliases\":[\"a\"]}"), NULL, NULL},
         {RECORD(FIELD("a", "\"int\"") "," FIELD("n", "[\"null\",\"R\"]")),
