@@ -220,8 +220,7 @@ static void test_check(void **state)
     strcpy(c.peer_listen, "127.0.0.1:9292");
     assert_int_equal(conf_check(&c, &err), 0);
     strcpy(c.bundle, "b");
-    assert_true(conf_check(&c, &err) < 0);
-    assert_non_null(strstr(err.msg, "one of them"));
+    assert_int_equal(conf_check(&c, &err), 0); /* join takes precedence over bundle */
 }
 
 /* Release 0.1.0 ran with all of these. */
