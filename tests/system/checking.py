@@ -294,7 +294,7 @@ def test_the_page():
     lines = "".join(m[2] for m in FENCED.finditer(text_of("docs/how-to/contracts-in-git.md")) if m[1] == "sh")
     with tempfile.TemporaryDirectory() as folder:
         told = typed(lines, folder)
-        assert "1 to create" in told and "BACKWARD: at /required: asks for channel" in told, told
+        assert "1 to create" in told and "BACKWARD: at /required: requires channel" in told, told
 
 
 if __name__ == "__main__":
