@@ -61,7 +61,7 @@ def test_roles_count_on_all_nodes():
             code, refused, _ = writ_as(c, team, "rejections", at=n)
             assert code == 0 and "shop.orders" in refused and "other.orders" not in refused, refused
             code, _, why = writ_as(c, team, "rejections", "--topic", "other.orders", at=n)
-            assert code == 1 and 'lacks the right "describe" on topic other.orders' in why, why
+            assert code == 1 and 'lacks the permission "describe" on topic other.orders' in why, why
             code, _, why = writ_as(c, team, "audit", at=n)
             assert code == 1 and "access.denied" in why, why
         assert writ_as(c, team, "delete", "topic", "shop.orders", "--accept", "loses-records")[0] == 0
