@@ -85,7 +85,7 @@ def test_check_config_tells_all():
             f.write("memroy: 1GiB\nmemory: lots\nlog-level: loud\n")
         done = writ("check-config", place / "conf", check=False)
         assert done.returncode == 1
-        for word in ("conf:1: unknown key", "conf:2: memory", "log-level", "data folder", "4 errors"):
+        for word in ("conf:1: unknown key", "conf:2: memory", "log-level", "data directory", "4 errors"):
             assert word in done.stderr, done.stderr
 
 
