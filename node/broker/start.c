@@ -1,10 +1,10 @@
 /* The log start of a partition. Once told to a client it never goes back, also when another replica
- * leads next (docs/internals/invariants.md, 13). So it has one owner, the leader, who raises his own last:
- * what retention or DeleteRecords ask for is a wish that followers hear with each Fetch; they raise
- * theirs, durably, and tell it with their next one; when all in-sync ones are there the leader
- * follows, and tells clients. A new leader may have raised his start while others had not: until he
- * has heard of all that may lead after him (or the former leader has told that all have it) he
- * tells clients nothing. replica/leader.h has the rules. */
+ * leads next (docs/internals/invariants.md, 13). So it has one owner, the leader, who raises his
+ * own last: what retention or DeleteRecords ask for is a wish that followers hear with each Fetch;
+ * they raise theirs, durably, and tell it with their next one; when all in-sync ones are there the
+ * leader follows, and tells clients. A new leader may have raised his start while others had not:
+ * until he has heard of all that may lead after him (or the former leader has told that all have
+ * it) he tells clients nothing. replica/leader.h has the rules. */
 #include "broker/start.h"
 #include "broker/fetcher.h"
 #include "broker/rebuild.h"
@@ -84,7 +84,7 @@ void start_retain(struct broker *b)
             struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
-            int64_t offset = plog_retention_offset(p->log, b->now_ms);
+            int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
             int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
             start_wish(b, p, offset < stable ? offset : stable);
             start_raise(b, p); /* the ISR may be another one */

@@ -37,8 +37,10 @@ void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset)
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r)
 {
     const struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
-    return r->size_bytes && (g->generation & LOG_GENERATION_CLEANED) &&
-           log_segment_handle(p, g) != r->segment;
+    if (log_segment_handle(p, g) == r->segment) {
+        return r->size_bytes && r->position < g->hole;
+    }
+    return r->size_bytes && (g->generation & LOG_GENERATION_CLEANED);
 }
 
 bool store_clean_prepare(struct store *s)
@@ -138,6 +140,8 @@ static void take_inputs(struct clean_round *r, const struct plog *p, int64_t end
                                            .end = g[1].base,
                                            .generation = g->generation,
                                            .size = g->size,
+                                           .hole = g->hole,
+                                           .hole_offset = g->hole_offset,
                                            .created_ms = g->created_ms,
                                            .appended_ms = g->appended_ms,
                                            .horizon_ms = g->horizon_ms,
@@ -187,7 +191,7 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
     bool spared = false;
     for (const struct clean_input *in = first; in <= last; in++) {
         ASSERT(log_segment_find(p, in->base, in->generation));
-        before += in->size;
+        before += in->size - in->hole;
         spared |= in->spared;
     }
     struct log_swap w = {.cleaned = p->cleaned,
@@ -248,8 +252,10 @@ static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
     if (r->input[r->phase == PHASE_KEYS ? r->at : r->out.first].end <= r->start) {
         return; /* retention has taken it, which also explains an error: the next step goes on */
     }
-    if (r->code) {
-        end_early(r, CLEAN_FAILED);
+    if (r->code) { /* a hole may have been made in what it was reading */
+        const struct clean_input *in = &r->input[r->at];
+        const struct log_segment *g = log_segment_find(p, in->base, in->generation);
+        end_early(r, g && g->hole != in->hole ? CLEAN_GIVEN_UP : CLEAN_FAILED);
     } else if (r->phase == PHASE_MADE && r->input[r->out.first].end <= p->start_wanted) {
         end_early(r, CLEAN_GIVEN_UP); /* a replay would not find what it replaces */
     } else if (r->phase == PHASE_MADE) {

@@ -39,7 +39,7 @@ int64_t plog_cleaned_offset(const struct plog *p);
 /* Tombstones and markers below it may be missing: they went here, or in the log that was copied. */
 int64_t plog_purged_offset(const struct plog *p);
 void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset); /* journalled */
-/* Has a round put another file in the place of the one that this range was given from? */
+/* Has a round replaced the file that this range was given from, or is the range in a hole now? */
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r);
 
 /* The journal needs a file that older programs refuse. False: one is being made, ask again. */

@@ -40,8 +40,8 @@ int64_t clean_keys_get(const struct clean_keys *k, struct clean_hashed key); /* 
 /* A closed segment as it was at the beginning. */
 struct clean_input {
     int64_t base, end;
-    uint32_t generation, size;
-    int64_t created_ms, appended_ms, horizon_ms;
+    uint32_t generation, size, hole;
+    int64_t hole_offset, created_ms, appended_ms, horizon_ms;
     bool spared;
 };
 
@@ -111,6 +111,7 @@ struct clean_round {
     struct clean_keys keys;
 
     char path[DISK_PATH_MAX];
+    uint8_t hole_batch[LOG_BATCH_HEADER_BYTES];
     struct log_reader reader; /* of input `at`, if `reads` */
     bool reads;
     struct clean_output out;

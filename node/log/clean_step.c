@@ -22,6 +22,14 @@ static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batc
                                  .cap = x->cap};
     }
     x->disk = disk;
+    if (x->position < in->hole) { /* an empty batch takes the offsets of the hole */
+        wire_batch_put_empty(r->hole_batch, in->base, in->hole_offset - 1, 0);
+        x->position = in->hole;
+        x->offset = in->hole_offset;
+        r->reads = true;
+        bytes = slice_of(r->hole_batch, sizeof r->hole_batch);
+        return wire_batch_parse(bytes, b, &r->err) ? ERR_CORRUPT : 1;
+    }
     int e = log_reader_next(x, &bytes, &r->err);
     r->reads = e == 1;
     if (e == 0 && x->offset != in->end) {

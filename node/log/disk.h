@@ -66,6 +66,9 @@ enum disk_op_kind {
     DISK_REMOVE,
     DISK_MAKE_DIR,
     DISK_SYNC_DIR,
+    /* Nobody needs the bytes before `offset` any more: as far as the file system can, they take no
+     * space from now on and read as zeros. */
+    DISK_PUNCH,
 };
 
 struct disk_op {

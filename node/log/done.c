@@ -78,6 +78,10 @@ static void touched_done(struct store *s, const struct log_touched *t, struct di
     if (t->mark.offset > p->synced.offset) {
         p->synced = t->mark;
     }
+    if (p->hole_packed) {
+        p->hole_packed = false;
+        p->hole_serial = 0;
+    }
     bool m = p->reset_packed;
     if (p->reset_packed) {
         p->reset_wanted = p->reset_packed = false;

@@ -288,6 +288,7 @@ static void pack_small(struct store *s, struct log_entry *e)
         touch(s, p)->mark = entry_end(e);
         break;
     case LOG_START:
+        p->hole_packed |= e->serial == p->hole_serial;
         if (e->value > p->start_packed) {
             p->start_packed = e->value;
         }

@@ -121,6 +121,11 @@ static void truncate_get(const uint8_t *p, struct log_record *r)
     r->max_offset = (int64_t)be64_get(p + 44);
 }
 
+static bool has_held(const struct log_record *r)
+{
+    return r->kind == LOG_WATERMARK || r->kind == LOG_START;
+}
+
 size_t log_record_put(uint8_t *p, const struct log_record *r)
 {
     p[0] = (uint8_t)r->kind;
@@ -145,7 +150,7 @@ size_t log_record_put(uint8_t *p, const struct log_record *r)
     be64_put(p + 8, (uint64_t)r->value);
     be32_put(p + 16, (uint32_t)r->inline_bytes.n);
     be32_put(p + 20, r->kind == LOG_EPOCH ? (uint32_t)r->epoch : r->generation);
-    be64_put(p + 24, r->kind == LOG_WATERMARK ? (uint64_t)r->held : 0);
+    be64_put(p + 24, has_held(r) ? (uint64_t)r->held : 0);
     if (r->inline_bytes.n) {
         memcpy(p + LOG_RECORD_SMALL_BYTES, r->inline_bytes.p, r->inline_bytes.n);
     }
@@ -186,7 +191,7 @@ size_t log_record_get(struct slice s, struct log_record *r)
     }
     r->generation = be32_get(s.p + 20);
     r->epoch = (int32_t)r->generation;
-    r->held = r->kind == LOG_WATERMARK ? (int64_t)be64_get(s.p + 24) : 0;
+    r->held = has_held(r) ? (int64_t)be64_get(s.p + 24) : 0;
     r->inline_bytes = slice_of(s.p + LOG_RECORD_SMALL_BYTES, n);
     return LOG_RECORD_SMALL_BYTES + n;
 }

@@ -88,7 +88,9 @@ struct log_record {
      * next_generation is that of the segment behind the cut. Segment -1: only epochs go. */
     int64_t max_offset;
     uint32_t next_generation;
-    int64_t held; /* WATERMARK: plog_held_start; 0: none is known */
+    /* WATERMARK: plog_held_start; 0: none is known. START: the offset behind a hole, whose size is
+     * in `generation`; 0: none. */
+    int64_t held;
 };
 size_t log_record_put(uint8_t *p, const struct log_record *r);
 /* Bytes read, 0: malformed or of an unknown kind. */

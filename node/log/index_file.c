@@ -86,7 +86,8 @@ static bool rebuild_visit(void *arg, uint32_t position, const struct log_batch *
 static int index_extend(struct store *s, const struct plog *p, const struct log_segment *g,
                         struct log_index *x, uint32_t limit, struct err *err)
 {
-    if (x->covered == limit) {
+    if (x->covered == limit || g->hole >= limit) {
+        x->covered = limit;
         return 0;
     }
     struct rebuild r = {.s = s, .p = p, .g = g, .x = x, .max = -1};

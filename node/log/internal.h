@@ -45,6 +45,9 @@ struct log_segment {
     uint32_t generation; /* of the replica when it began: base and generation name its file */
     uint32_t size;
     uint32_t snapshot_size;        /* at the last checkpoint's snapshot of this life */
+    uint32_t hole;                 /* the bytes before it may be deallocated (hole.c); 0: none */
+    uint32_t punched;              /* how much of the hole was deallocated since the start */
+    int64_t hole_offset;           /* base offset of the batch behind the hole */
     uint32_t allocated;            /* bytes reserved, 0: none */
     int64_t created_ms;            /* of its first batch's append; 0: empty, not known */
     int64_t appended_ms;           /* of its last one's */
@@ -84,6 +87,16 @@ struct log_gone {
     uint32_t cut; /* the generation that began with the truncation */
 };
 
+/* What overdue.c has found out under the present settings. */
+struct log_overdue {
+    uint32_t generation; /* of the plog */
+    int64_t offset;      /* retention asks for this log start */
+    uint64_t segment;    /* handle and position of the last look by size */
+    uint64_t position;
+    bool timed; /* first_ms is the time of the record at `first` */
+    int64_t first, first_ms, again_ms;
+};
+
 struct plog {
     struct store *store;
     struct plog *prev, *next; /* in the store's list */
@@ -94,6 +107,11 @@ struct plog {
     int64_t start;        /* durable */
     int64_t start_wanted; /* what has been asked for */
     int64_t start_packed; /* what the group under way holds */
+    struct log_overdue overdue;
+    int64_t aged[LOG_AGES_N]; /* end offsets at least so many LOG_AGE_STEP_MS ago */
+    int64_t hole_start;       /* the log start for which a hole was last considered */
+    uint64_t hole_serial;     /* of the entry with a hole that is not synced yet; 0: none */
+    bool hole_packed;
     /* RESET: wanted and packed run ahead of `start` and `stable` until the journal has it. */
     bool reset_wanted, reset_packed;
     struct log_mark end, synced, written, stable;
@@ -345,6 +363,8 @@ struct store {
     struct log_timing timing;
     uint32_t timed_no; /* the replica that had its turn last */
     int64_t times_again_ms;
+    uint32_t hole_looks_left, overdue_looks_left; /* in this tick */
+    int64_t aged_ms;
     struct store_spared spared;
     uint64_t spared_said; /* replicas, in the log */
     int64_t spared_say_ms;
@@ -490,7 +510,8 @@ void log_plog_account(struct store *s, struct plog *p, struct log_segment *g, in
 void log_plog_trim(struct store *s, struct plog *p,
                    void (*gone)(void *arg, const struct log_segment *g), void *arg);
 void log_watermark_push(struct store *s, struct plog *p); /* into the next group, once */
-bool log_plog_settle(struct plog *p); /* stable = min(synced, written); did it move? */
+int64_t log_removable(const struct plog *p); /* only what is on all replicas may be deleted */
+bool log_plog_settle(struct plog *p);        /* stable = min(synced, written); did it move? */
 
 /* ---- roll.c: when a segment is closed ---- */
 void log_roll(struct plog *p);                         /* the next batch begins a segment */
@@ -542,6 +563,10 @@ int log_index_get(struct store *s, struct plog *p, struct log_segment *g, struct
 void log_times_own(struct store *s);
 /* Times the segment now if it is small enough for that. */
 void log_times_settle(struct store *s, struct plog *p, struct log_segment *g);
+
+/* ---- hole.c, overdue.c: for each replica at each tick ---- */
+void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops);
+void log_ages_note(struct plog *p, bool step); /* step: LOG_AGE_STEP_MS have passed */
 
 /* ---- truncate.c ---- */
 /* A place between two batches, and what the books need to end there. position 0: the offset is

@@ -42,6 +42,11 @@ enum {
      * topic's retention; but a few seconds within a minute, and one largest batch, are allowed. */
     LOG_RETENTION_PARTS = 12,
     LOG_RETENTION_SPAN_MS = 50 * 1000,
+    LOG_AGE_STEP_MS = 30 * 1000, /* how often a replica notes its end offset (plog.aged) */
+    LOG_AGES_N = LOG_RETENTION_LEAST_MS / LOG_AGE_STEP_MS + 1,
+    LOG_LOOKS_PER_TICK = 64, /* look-ups within segments, for retention and for holes each */
+    LOG_OVERDUE_STEPS = 100, /* a segment is cut again when this part of retention_bytes has come */
+    LOG_OVERDUE_AGAIN_MS = 5000,
     LOG_BATCH_STANDARD_BYTES = 1 << 20, /* the largest batch of a topic that does not say */
     LOG_SPARE_MS =
         60 * 60 * 1000, /* what an earlier release would have kept stays after an upgrade */

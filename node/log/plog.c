@@ -131,6 +131,11 @@ void log_plog_trim(struct store *s, struct plog *p,
     }
 }
 
+int64_t log_removable(const struct plog *p)
+{
+    return p->watermark >= 0 && p->watermark < p->stable.offset ? p->watermark : p->stable.offset;
+}
+
 bool log_plog_settle(struct plog *p)
 {
     const struct log_mark *m = p->synced.offset < p->written.offset ? &p->synced : &p->written;
@@ -145,6 +150,10 @@ bool log_plog_settle(struct plog *p)
 
 void plog_set_settings(struct plog *p, const struct plog_settings *settings)
 {
+    if (settings->retention_ms != p->settings.retention_ms ||
+        settings->retention_bytes != p->settings.retention_bytes) {
+        p->overdue = (struct log_overdue){0};
+    }
     p->settings = *settings;
 }
 
@@ -192,7 +201,7 @@ uint64_t plog_size_bytes(const struct plog *p)
 {
     uint64_t n = 0;
     for (uint32_t i = 0; i < p->segments_n; i++) {
-        n += p->segment[i].size;
+        n += p->segment[i].size - p->segment[i].hole;
     }
     return n;
 }

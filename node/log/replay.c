@@ -247,6 +247,20 @@ static void apply_delete(struct log_replay *r, struct plog *p)
     log_plog_free(p);
 }
 
+static int apply_hole(struct plog *p, const struct log_record *rec, struct err *err)
+{
+    struct log_segment *g = &p->segment[log_segment_at(p, rec->held)];
+    if (rec->held <= g->base || rec->held > p->start || rec->generation >= g->size) {
+        return disagree(err, rec->plog_no, "a hole that is not below the log start");
+    }
+    g->hole = rec->generation;
+    g->hole_offset = rec->held;
+    if (g == log_active(p)) {
+        log_roll(p);
+    }
+    return 0;
+}
+
 static int apply_truncate(struct log_replay *r, struct plog *p, const struct log_record *rec,
                           struct err *err)
 {
@@ -330,7 +344,7 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
                 log_roll(p);
             }
         }
-        return 0;
+        return rec->generation ? apply_hole(p, rec, err) : 0;
     case LOG_NOTE:
         if (rec->value < 0 || rec->value > p->end.offset) {
             return disagree(err, rec->plog_no, "a note for an offset beyond the end");

@@ -10,12 +10,6 @@ static void raise_start(struct store *s, struct plog *p, int64_t offset)
     log_entry_push(s, LOG_START, p)->value = offset;
 }
 
-/* Nothing that is not everywhere may go. */
-static int64_t removable(const struct plog *p)
-{
-    return p->watermark >= 0 && p->watermark < p->stable.offset ? p->watermark : p->stable.offset;
-}
-
 static void delete_before(struct store *s, struct plog *p, int64_t offset)
 {
     if (offset > p->start_wanted) {
@@ -28,7 +22,7 @@ static void delete_before(struct store *s, struct plog *p, int64_t offset)
 
 int plog_delete_before(struct store *s, struct plog *p, int64_t offset, struct err *err)
 {
-    int64_t most = removable(p);
+    int64_t most = log_removable(p);
     if (offset < 0 || offset > most) {
         return err_set(err, ERR_INVALID, "offset %lld is not within 0 and the high watermark %lld",
                        (long long)offset, (long long)most);
@@ -96,8 +90,8 @@ static int64_t retention_offset(const struct plog *p, int64_t now_ms, bool spare
     if (set->retention_ms < 0 && set->retention_bytes < 0) {
         return start;
     }
-    int64_t most = removable(p);
-    uint64_t total = plog_size_bytes(p);
+    int64_t most = log_removable(p);
+    uint64_t total = plog_size_bytes(p) + p->segment[0].hole;
     for (uint32_t i = 0; i + 1 < p->segments_n; i++) {
         const struct log_segment *g = &p->segment[i];
         int64_t end = p->segment[i + 1].base;
@@ -106,12 +100,15 @@ static int64_t retention_offset(const struct plog *p, int64_t now_ms, bool spare
             continue; /* on its way out */
         }
         bool much = set->retention_bytes >= 0 && total >= (uint64_t)set->retention_bytes;
-        if (end > most || !(much || expired(p, g, time_ms)) ||
+        if (!(much || expired(p, g, time_ms)) ||
             (spares && is_spared(p, g, total + g->size, time_ms))) {
             break;
         }
+        if (end > most) { /* a batch that is not replicated yet keeps only itself */
+            return most > start ? most : start;
+        }
         start = end;
-        *bytes += g->size;
+        *bytes += g->size - g->hole;
     }
     return start;
 }
@@ -185,8 +182,13 @@ void store_tick(struct store *s, int64_t now_ms, struct disk_ops *ops, store_mov
         retry(s, ops, moved, arg);
     }
     bool save = now_ms - s->watermarks_ms >= LOG_WATERMARK_MS;
+    bool step = now_ms - s->aged_ms >= LOG_AGE_STEP_MS;
+    s->aged_ms = step ? now_ms : s->aged_ms;
+    s->hole_looks_left = s->overdue_looks_left = LOG_LOOKS_PER_TICK;
     for (struct plog *p = s->first; p; p = p->next) {
         roll(p, log_time_ms(s, now_ms));
+        log_ages_note(p, step);
+        log_hole_tick(s, p, now_ms, ops);
         if (save && (p->watermark != p->watermark_saved || p->held != p->held_saved)) {
             log_watermark_push(s, p);
             s->watermarks_ms = now_ms;

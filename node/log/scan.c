@@ -4,12 +4,23 @@
 
 #include "base/mem.h"
 
+/* A walk begins behind the segment's hole at the earliest. */
+static void skip_hole(const struct log_segment *g, uint32_t *from, int64_t *offset)
+{
+    if (g->hole && *from <= g->hole) {
+        *from = g->hole;
+        *offset = g->hole_offset;
+    }
+}
+
 int log_headers_scan(struct store *s, const struct plog *p, const struct log_segment *g,
                      uint32_t from, int64_t offset, uint32_t to, log_header_visit visit, void *arg,
                      struct err *err)
 {
     char path[DISK_PATH_MAX];
     log_path_segment(&p->id, g->base, g->generation, ".log", path);
+    skip_hole(g, &from, &offset);
+    to = to > from ? to : from;
     uint32_t cap = to - from < LOG_SCAN_BYTES ? to - from : LOG_SCAN_BYTES;
     uint8_t *chunk = mem_alloc(cap + 1);
     uint32_t chunk_at = 0, chunk_n = 0, want = LOG_ALIGN; /* most scans end within a page or two */
@@ -120,6 +131,7 @@ int log_batches_read(struct store *s, const struct plog *p, const struct log_seg
 {
     char path[DISK_PATH_MAX];
     log_path_segment(&p->id, g->base, g->generation, ".log", path);
+    skip_hole(g, &from, &offset);
     struct log_reader r = {
         .disk = s->disk, .path = path, .position = from, .end = g->size, .offset = offset};
     struct slice batch;

@@ -17,6 +17,7 @@ struct store_config store_config_default(void)
         .stored_from_bytes = 60 << 10,
         .bypass_from_bytes = 128u << 20,
         .recheck_ms = 5000,
+        .hole_least_bytes = 2u << 20,
         .seed = 1,
     };
 }

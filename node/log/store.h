@@ -31,6 +31,8 @@ struct store_config {
     /* A range that was written or checked longer ago is checked again before it is served. Default
      * 5 s; 0: once after each start. */
     int64_t recheck_ms;
+    /* So many bytes below the log start are worth a hole in their segment. Default 2 MiB. */
+    uint64_t hole_least_bytes;
     uint64_t seed; /* of salts */
 };
 struct store_config store_config_default(void);
@@ -143,6 +145,10 @@ int64_t store_deadline_ms(const struct store *s);
  * not go back when another replica leads. At most the high watermark. Ages are judged by
  * store_set_time. */
 int64_t plog_retention_offset(const struct plog *p, int64_t now_ms);
+/* The same, and within the oldest segment where that holds more than the topic's tolerance allows,
+ * as it does after a limit was lowered. May read from the disk, a bounded number of times a tick.
+ */
+int64_t plog_retention_look(struct store *s, struct plog *p, int64_t now_ms);
 /* What waits because an earlier release would have kept it (a folder of one was opened): the offset
  * that retention will ask for when the hour is over, and the bytes up to there. The same as
  * plog_retention_offset: nothing waits. */

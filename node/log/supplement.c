@@ -4,13 +4,14 @@
  *
  * WRCS (4), bytes of a replica (4), bytes of a segment (4), 0 (4), store_spared.until_ms (8); then
  * for each replica held start (8), cleaned and purged offset (8 each), and for each of its segments
- * time of its last append (8), flags (4) and horizon (8). A later release may say more of each: the
- * sizes tell how much to skip. */
+ * time of its last append (8), flags (4), horizon (8), hole (4) and the offset behind it (8). A
+ * later release may say more of each: the sizes tell how much to skip. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 
-enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 20 };
+enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 32 };
+enum { SEGMENT_HORIZON_BYTES = 20 };                     /* before there were holes */
 enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* before there was compaction */
 enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4 };
 static const uint32_t magic = 0x57524353; /* WRCS */
@@ -55,14 +56,22 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
             be32_put(at + 8, (g->timed ? FLAG_TIMED : 0) | (g->belied ? FLAG_BELIED : 0) |
                                  (g->spared ? FLAG_SPARED : 0));
             be64_put(at + 12, (uint64_t)g->horizon_ms);
+            be32_put(at + 20, g->hole);
+            be64_put(at + 24, (uint64_t)g->hole_offset);
         }
     }
     return at;
 }
 
-static void segment_get(struct store *s, struct log_segment *g, const uint8_t *at)
+static void segment_get(struct store *s, struct log_segment *g, const uint8_t *at, size_t n)
 {
     uint32_t flags = be32_get(at + 8);
+    g->horizon_ms = n >= SEGMENT_HORIZON_BYTES ? (int64_t)be64_get(at + 12) : 0;
+    /* Whatever reads a segment from its beginning must start at the hole: before it are zeros. */
+    if (n >= SEGMENT_BYTES && be32_get(at + 20) <= g->size) {
+        g->hole = be32_get(at + 20);
+        g->hole_offset = (int64_t)be64_get(at + 24);
+    }
     g->appended_ms = (int64_t)be64_get(at);
     g->belied = flags & FLAG_BELIED;
     g->spared = flags & FLAG_SPARED;
@@ -94,8 +103,7 @@ void log_supplement_get(struct store *s, struct slice rest)
         }
         at += plog_n;
         for (uint32_t i = 0; i < p->segments_n; i++, at += segment_n) {
-            segment_get(s, &p->segment[i], at);
-            p->segment[i].horizon_ms = segment_n >= SEGMENT_BYTES ? (int64_t)be64_get(at + 12) : 0;
+            segment_get(s, &p->segment[i], at, segment_n);
         }
     }
 }

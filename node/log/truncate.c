@@ -340,6 +340,9 @@ static int find_cut(struct store *s, struct plog *p, int64_t to, struct log_cut 
         cut->max_offset = g->max_offset;
     } else if (cut->position && cut->max_offset < 0) {
         e = find_max_offset(s, p, g, x, cut, err);
+        if (cut->max_offset < 0 || cut->max_offset >= cut->offset) {
+            cut->max_offset = g->base; /* the batch is in the hole */
+        }
     } else if (!cut->position) {
         cut->max_timestamp = cut->max_offset = -1;
     }

@@ -306,6 +306,25 @@ static int execute_allocate(struct files *f, const struct disk_op *op)
     return rc == -EOPNOTSUPP ? 0 : rc;
 }
 
+/* Whole groups of pages only: sockets may still hold pages that were sent (remover.c). A file with
+ * a second name is somebody's copy as well, and stays whole. */
+static int execute_punch(struct files *f, const struct disk_op *op)
+{
+    struct fdcache_file *file = get(f, op->path, false);
+    if (!file)
+        return errno == ENOENT ? 0 : -errno;
+    struct stat st;
+    off_t page = sysconf(_SC_PAGESIZE), huge = page / 8; /* pages that one page table maps */
+    off_t piece = page * (huge < REMOVER_PIECE_PAGES ? huge : REMOVER_PIECE_PAGES);
+    off_t size = (off_t)op->offset / piece * piece;
+    int rc = 0;
+    if (size && fstat(file->fd, &st) == 0 && st.st_nlink == 1 &&
+        fallocate(file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, size) < 0)
+        rc = -errno;
+    fdcache_put(file);
+    return rc == -EOPNOTSUPP ? 0 : rc;
+}
+
 int files_execute(struct files *f, const struct disk_op *op)
 {
     struct disk *d = &f->disk;
@@ -320,6 +339,8 @@ int files_execute(struct files *f, const struct disk_op *op)
         return files_truncate(d, op->path, op->offset);
     case DISK_ALLOCATE:
         return execute_allocate(f, op);
+    case DISK_PUNCH:
+        return execute_punch(f, op);
     case DISK_REMOVE:
         return files_remove(d, op->path);
     case DISK_MAKE_DIR:

@@ -266,6 +266,18 @@ void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t
         conn_mark(c);
 }
 
+void net_close_readers(struct net *n, const char *path, uint64_t below)
+{
+    for (uint32_t i = 0; i < n->slots_n; i++) {
+        struct conn *c = n->slot[i];
+        for (uint32_t k = 0; c && !c->dead && k < c->out_n; k++) {
+            const struct out_part *o = conn_out(c, k);
+            if (o->file && o->position < below && !strcmp(o->file->path, path))
+                conn_kill(c, "the records being sent were deleted");
+        }
+    }
+}
+
 void net_close(struct net *n, uint64_t conn, const char *why)
 {
     struct conn *c = conn_find(n, conn);

@@ -103,6 +103,8 @@ void net_adopt_operator(struct net *n, int fd, struct slice principal);
 void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t parts_n);
 /* Closes after what was queued before has gone. */
 void net_close(struct net *n, uint64_t conn, const char *why);
+/* Ends the connections that still have to be sent bytes of this file below a position. */
+void net_close_readers(struct net *n, const char *path, uint64_t below);
 /* Work for a batch of this connection, of so many bytes and good signatures, has taken so long
  * elsewhere, for nothing: when it was heavy the connection rests like one whose request held the
  * data thread. */

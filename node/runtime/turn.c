@@ -223,6 +223,8 @@ static void do_disk(struct runtime *rt, enum disk_queue queue)
         struct effect *fx = &rt->fx.effect[i];
         if (fx->kind != EFFECT_DISK || fx->op.queue != queue)
             continue;
+        if (fx->op.kind == DISK_PUNCH)
+            net_close_readers(rt->net, fx->op.path, fx->op.offset);
         MEM_ROOM(rt->batch, rt->batch_n, rt->batch_cap, 32);
         rt->batch[rt->batch_n++] = fx->op;
         fx->op.part = NULL; /* taken */

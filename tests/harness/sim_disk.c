@@ -505,6 +505,18 @@ static bool has_bytes_from(const struct inode *f, uint64_t at)
     return f && at < f->size;
 }
 
+/* The bytes read as zeros, and a power cut may keep any of them. */
+static int punch(struct sim_disk *sd, const struct disk_op *op)
+{
+    struct inode *f = file_get(sd, op->path);
+    uint64_t n = f && f->size < op->offset ? f->size : op->offset;
+    if (f && n) {
+        memset(f->now, 0, n);
+        memset(f->dirty, 1, (n - 1) / SECTOR + 1);
+    }
+    return 0;
+}
+
 static int execute(struct sim_disk *sd, const struct disk_op *op)
 {
     struct disk *d = &sd->disk;
@@ -522,6 +534,8 @@ static int execute(struct sim_disk *sd, const struct disk_op *op)
         return d->truncate(d, op->path, op->offset);
     case DISK_ALLOCATE:
         return d->allocate(d, op->path, op->offset);
+    case DISK_PUNCH:
+        return punch(sd, op);
     case DISK_REMOVE:
         return d->remove(d, op->path);
     case DISK_MAKE_DIR:

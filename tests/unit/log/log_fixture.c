@@ -15,6 +15,7 @@ void fx_init(struct fixture *fx, uint64_t seed)
     fx->config.group_max_bytes = 16 << 10;
     fx->config.segment_bytes = 16 << 10;
     fx->config.index_interval_bytes = 512;
+    fx->config.hole_least_bytes = 256;
     fx->config.seed = seed;
 }
 
@@ -74,6 +75,11 @@ void fx_drain(struct fixture *fx)
 void fx_tick(struct fixture *fx)
 {
     store_tick(fx->s, fx->now_ms, &fx->ops, moved, fx);
+    for (size_t i = 0; fx->punches && i < fx->ops.n; i++) {
+        if (fx->ops.op[i].kind == DISK_PUNCH) {
+            fx->punches(fx, &fx->ops.op[i]);
+        }
+    }
     for (struct plog *p = store_next(fx->s, NULL); p; p = store_next(fx->s, p)) {
         int64_t offset = plog_retention_offset(p, fx->now_ms);
         if (offset > plog_start_wanted(p)) {

@@ -19,7 +19,8 @@ struct fixture {
     struct disk_ops ops;
     int64_t now_ms;
     uint64_t moved_n;
-    void (*moved)(struct fixture *fx, struct plog *p); /* may be NULL */
+    void (*moved)(struct fixture *fx, struct plog *p);             /* may be NULL */
+    void (*punches)(struct fixture *fx, const struct disk_op *op); /* may be NULL */
     void *arg;
     struct err err;
 };

@@ -94,6 +94,18 @@ static void held_drop(struct world *w, int plog /* -1: all */)
     }
 }
 
+/* As the runtime does, which ends the connections that such a range is queued for. */
+static void held_punched(struct fixture *fx, const struct disk_op *op)
+{
+    struct world *w = fx->arg;
+    for (struct held *h = w->held; h < w->held + HELD; h++) {
+        if (h->bytes && h->range.position < op->offset && !strcmp(h->range.path, op->path)) {
+            mem_free(h->bytes);
+            h->bytes = NULL;
+        }
+    }
+}
+
 static void held_check(struct world *w, const struct held *h)
 {
     struct disk *d = sim_disk_disk(w->fx.sd);
@@ -175,14 +187,17 @@ static int64_t check_range(struct world *w, const struct model_state *st,
 
 static void check_max(struct world *w, struct plog *p, const struct model_state *st)
 {
-    int64_t offset, max = plog_max_timestamp_ms(p, &offset), want = -1;
+    int64_t offset, max = plog_max_timestamp_ms(p, &offset), want = -1, least = -1;
     for (const struct model_node *n = st->tip; n; n = n->parent) {
         int64_t t = (int64_t)be64_get(n->batch->data + 35);
         if (n->end > p->segment[0].base && n->base >= p->segment[0].base && t > want) {
             want = t;
         }
+        /* A truncation cannot look at the batches in a hole. */
+        least = n->base >= p->segment[0].hole_offset && want == t ? want : least;
     }
-    CHECK(w, max == want, "largest timestamp %lld, not %lld", (long long)max, (long long)want);
+    CHECK(w, max >= least && max <= want, "largest timestamp %lld, not %lld", (long long)max,
+          (long long)want);
 }
 
 static void check_live(struct world *w, struct plog *p, struct model_plog *m)
@@ -400,6 +415,7 @@ static void tick(struct world *w)
         most = m->watermark >= 0 && m->watermark < most ? m->watermark : most;
         l->wanted = most > l->wanted ? most : l->wanted;
     }
+    w->fx.punches = held_punched;
     fx_tick(&w->fx);
 }
 

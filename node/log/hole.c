@@ -1,0 +1,88 @@
+/* Frees the disk space of deleted records in a segment that also holds live ones. A segment is
+ * sized for the retention that applied when it was written, so after a limit was lowered, or after
+ * DeleteRecords, most of a large file may lie below the log start offset.
+ *
+ * The position of the first live batch is journalled first. When that record is synced, the bytes
+ * before it are deallocated. Positions in the file do not change, and every walk over the segment
+ * begins behind the hole. */
+#include "log/internal.h"
+
+struct first_live {
+    int64_t start;
+    uint32_t position;
+    int64_t offset;
+};
+
+static bool find_first_live(void *arg, uint32_t position, const struct log_batch *b)
+{
+    struct first_live *f = arg;
+    f->position = position;
+    f->offset = b->base_offset;
+    return b->base_offset + b->last_delta < f->start;
+}
+
+static int locate(struct store *s, struct plog *p, struct log_segment *g, struct first_live *f)
+{
+    struct log_index *x;
+    int e = log_index_get(s, p, g, &x, NULL);
+    if (e) {
+        return e;
+    }
+    const struct log_index_entry *at = log_index_by_offset(x, (uint32_t)(f->start - g->base));
+    return log_headers_scan(s, p, g, at ? at->position : 0, g->base + (at ? at->offset : 0),
+                            log_readable(p, g, &p->stable), find_first_live, f, NULL);
+}
+
+/* The checkpoint of a directory that release 0.1.0 wrote has no place for a hole. */
+static bool checkpoint_can_hold(const struct store *s, int64_t now_ms)
+{
+    return !s->inherited &&
+           (s->checkpoint.step == CHECKPOINT_NONE || log_time_ms(s, now_ms) >= s->spared.until_ms);
+}
+
+static void plan(struct store *s, struct plog *p, struct log_segment *g)
+{
+    struct first_live f = {.start = p->start};
+    bool active = g == log_active(p);
+    if (p->start != p->start_wanted || (!active && g[1].base <= p->start)) {
+        return; /* a recovery may have dropped the segment before it comes to the record */
+    }
+    if (active && (p->stable.offset != p->end.offset || !log_segment_may_add(p))) {
+        return;
+    }
+    s->hole_looks_left--;
+    p->hole_start = p->start;
+    if (locate(s, p, g, &f) || f.position < (uint64_t)g->hole + s->config.hole_least_bytes) {
+        return;
+    }
+    g->hole = f.position;
+    g->hole_offset = f.offset;
+    if (active) {
+        log_roll(p); /* reserving space ahead would fill the hole again */
+    }
+    struct log_entry *e = log_entry_push(s, LOG_START, p);
+    e->value = p->start;
+    e->generation = f.position;
+    e->held = f.offset;
+    p->hole_serial = e->serial;
+}
+
+void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops)
+{
+    struct log_segment *g = &p->segment[0];
+    if (!g->hole) { /* its segment may have gone while the record was waiting */
+        p->hole_serial = 0;
+        p->hole_packed = false;
+    }
+    if (p->hole_serial || p->reset_wanted || p->start <= g->base) {
+        return;
+    }
+    if (g->punched < g->hole) {
+        char path[DISK_PATH_MAX];
+        log_path_segment(&p->id, g->base, g->generation, ".log", path);
+        disk_ops_add(ops, DISK_BACKGROUND, DISK_PUNCH, path)->offset = g->punched = g->hole;
+    } else if (p->start != p->hole_start && p->start < p->stable.offset && s->hole_looks_left &&
+               g->size - g->hole > s->config.hole_least_bytes && checkpoint_can_hold(s, now_ms)) {
+        plan(s, p, g);
+    }
+}

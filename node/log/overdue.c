@@ -1,0 +1,141 @@
+/* Retention within a segment. Whole segments keep a topic within its tolerance only if they were
+ * sized for its limits. After a limit was lowered the oldest segment may hold far more than the
+ * topic keeps, so the place to cut is looked up in it. */
+#include "log/internal.h"
+
+static bool may_look(struct store *s)
+{
+    if (!s->overdue_looks_left) {
+        return false;
+    }
+    s->overdue_looks_left--;
+    return true;
+}
+
+static void cut_at(struct plog *p, int64_t offset)
+{
+    p->overdue.offset = offset > p->overdue.offset ? offset : p->overdue.offset;
+}
+
+static int64_t segment_end(const struct plog *p, const struct log_segment *g)
+{
+    return g == log_active(p) ? p->stable.offset : g[1].base;
+}
+
+/* ---- by size ---- */
+
+struct by_position {
+    uint64_t position;
+    int64_t offset; /* of the last batch that begins at or before it */
+};
+
+static bool position_visit(void *arg, uint32_t position, const struct log_batch *b)
+{
+    struct by_position *f = arg;
+    if (position <= f->position) {
+        f->offset = b->base_offset;
+    }
+    return (uint64_t)position + b->size_bytes <= f->position;
+}
+
+static void look_by_size(struct store *s, struct plog *p, struct log_segment *g)
+{
+    struct log_overdue *o = &p->overdue;
+    uint64_t keep = (uint64_t)p->settings.retention_bytes, total = 0;
+    if (p->settings.retention_bytes < 0 || g->size <= log_segment_most_bytes(p)) {
+        return;
+    }
+    for (const struct log_segment *x = g; x <= log_active(p); x++) {
+        total += x->size;
+    }
+    struct by_position f = {.position = total > keep ? total - keep : 0, .offset = g->base};
+    uint32_t readable = log_readable(p, g, &p->stable);
+    uint64_t last = o->segment == log_segment_handle(p, g) ? o->position : 0;
+    f.position = f.position < readable ? f.position : readable;
+    struct log_index *x;
+    if (f.position <= last + keep / LOG_OVERDUE_STEPS || !may_look(s) ||
+        log_index_get(s, p, g, &x, NULL)) {
+        return;
+    }
+    o->segment = log_segment_handle(p, g);
+    o->position = f.position;
+    const struct log_index_entry *at = log_index_by_position(x, (uint32_t)f.position);
+    if (f.position == readable) {
+        cut_at(p, g->size == readable ? segment_end(p, g) : g->base);
+    } else if (!log_headers_scan(s, p, g, at ? at->position : 0, g->base + (at ? at->offset : 0),
+                                 readable, position_visit, &f, NULL)) {
+        cut_at(p, f.offset);
+    }
+}
+
+/* ---- by time ---- */
+
+void log_ages_note(struct plog *p, bool step)
+{
+    if (step) {
+        memmove(p->aged + 1, p->aged, (LOG_AGES_N - 1) * sizeof *p->aged);
+        p->aged[0] = p->end.offset;
+    }
+    for (int i = 0; i < LOG_AGES_N && p->aged[i] > p->end.offset; i++) {
+        p->aged[i] = p->end.offset; /* a truncation */
+    }
+}
+
+/* The records below this offset were appended long enough ago to go, whatever their timestamps. */
+static int64_t aged_offset(const struct plog *p, const struct log_segment *g, int64_t time_ms)
+{
+    int64_t keep_ms = p->settings.retention_ms;
+    int64_t least_ms = keep_ms < LOG_RETENTION_LEAST_MS ? keep_ms : LOG_RETENTION_LEAST_MS;
+    int64_t aged = p->aged[(least_ms + LOG_AGE_STEP_MS - 1) / LOG_AGE_STEP_MS];
+    return time_ms - g->appended_ms > least_ms || aged > segment_end(p, g) ? segment_end(p, g)
+                                                                           : aged;
+}
+
+static void look_by_time(struct store *s, struct plog *p, struct log_segment *g, int64_t from,
+                         int64_t now_ms)
+{
+    struct log_overdue *o = &p->overdue;
+    int64_t keep_ms = p->settings.retention_ms, time_ms = log_time_ms(s, now_ms), offset;
+    if (keep_ms < 0 || s->time_doubted || !g->timed || g->max_timestamp < 0 ||
+        now_ms < o->again_ms || aged_offset(p, g, time_ms) <= from) {
+        return;
+    }
+    if (!o->timed || o->first != from) {
+        if (!may_look(s)) {
+            return;
+        }
+        o->first = from;
+        o->timed = !plog_time_at(s, p, from, &o->first_ms, NULL);
+        o->again_ms = o->timed ? 0 : now_ms + LOG_OVERDUE_AGAIN_MS;
+    }
+    /* In a segment that was sized for this limit no record gets so old. */
+    if (!o->timed || o->first_ms < 0 ||
+        time_ms - o->first_ms - log_segment_retention_ms(p) <= keep_ms || !may_look(s)) {
+        return;
+    }
+    int64_t aged = aged_offset(p, g, time_ms);
+    o->again_ms = now_ms + LOG_OVERDUE_AGAIN_MS;
+    if (!plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
+        cut_at(p, offset < 0 || offset > aged ? aged : offset);
+    }
+}
+
+/* ---- */
+
+int64_t plog_retention_look(struct store *s, struct plog *p, int64_t now_ms)
+{
+    int64_t from = plog_retention_offset(p, now_ms), most = log_removable(p);
+    if (p->overdue.generation != p->generation) {
+        p->overdue = (struct log_overdue){.generation = p->generation};
+    }
+    from = from > p->overdue.offset ? from : p->overdue.offset;
+    struct log_segment *g = &p->segment[log_segment_at(p, from)];
+    bool spared = g->spared && log_time_ms(s, now_ms) < s->spared.until_ms;
+    if (from < most && !spared && !p->reset_wanted) {
+        look_by_size(s, p, g);
+        look_by_time(s, p, g, from, now_ms);
+    }
+    from = from > p->overdue.offset ? from : p->overdue.offset;
+    from = from < most ? from : most;
+    return from > p->start_wanted ? from : p->start_wanted;
+}
