@@ -91,6 +91,8 @@ static void decide_kind(struct plan *p)
         [REQUEST_AUTHORITY] = decide_authority,
         [REQUEST_GROUP_SETTINGS] = decide_group_settings,
         [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
+        [REQUEST_GROUP_RESET] = decide_audited,
+        [REQUEST_TRANSACTION_ABORTED] = decide_audited,
         [REQUEST_LEVEL] = decide_level,
     };
     if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])

@@ -31,3 +31,26 @@ void decide_groups_deleted(struct plan *p)
     if (r->config_n == 1)
         p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->config[0].name)));
 }
+
+void decide_audited(struct plan *p)
+{
+    const struct request *r = p->r;
+    const char *action = r->kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
+    struct json_writer w;
+    struct row now;
+    p->action = action;
+    if (!plan_all_newer(p))
+        return;
+    p->target = arena_copy(&p->arena, r->name);
+    bytes_add_str(&p->detail, ",\"values\":");
+    json_writer_init(&w, &p->detail);
+    json_begin_object(&w);
+    for (size_t i = 0; i < r->config_n; i++) {
+        json_name_slice(&w, r->config[i].name);
+        json_put_string(&w, r->config[i].value);
+    }
+    json_end_object(&w);
+    bool found = meta_get(p->c, "audited", &now);
+    struct row row = meta_row("audited", r->now_ms, slice_str(action));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+}

@@ -5,5 +5,7 @@
 #include "catalogue/plan.h"
 
 void decide_groups_deleted(struct plan *p);
+/* Records a reset of offsets or an aborted transaction, which a broker has carried out. */
+void decide_audited(struct plan *p);
 
 #endif

@@ -70,6 +70,9 @@ enum request_kind {
                              * deleted. Only for the audit log */
     REQUEST_LEVEL,          /* every node can what this program can: view_level */
     REQUEST_GROUP_SETTINGS, /* name: a consumer group; config and replace_configs as for a topic */
+    /* Only for the audit log. name: the target, as "Group/billing"; config: its new values. */
+    REQUEST_GROUP_RESET,
+    REQUEST_TRANSACTION_ABORTED,
     REQUEST_KINDS
 };
 

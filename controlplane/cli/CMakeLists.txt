@@ -1,6 +1,6 @@
 writ_room(NAME cli
           SOURCES
-                  commands_access.c commands_backup.c commands_cluster.c commands_contracts.c commands_records.c
+                  commands_access.c commands_backup.c commands_cluster.c commands_consumers.c commands_contracts.c commands_records.c
                   access.c display.c fields.c fields_avro.c fields_json.c fields_protobuf.c summary.c table.c group.c
                   bundle.c bundle_avro.c bundle_json.c bundle_protobuf.c
                   answer.c args.c asyncapi.c audit.c change.c cli.c client.c commands.c compact.c context.c diff.c documents.c explain.c

@@ -15,7 +15,8 @@ struct cli_section {
     const struct cli_command *builtin; /* listed first; main() runs them. Ends with a NULL path. */
 };
 
-extern const struct cli_section cli_contracts, cli_records, cli_access, cli_cluster, cli_backup;
+extern const struct cli_section cli_contracts, cli_records, cli_consumers, cli_access, cli_cluster,
+    cli_backup;
 extern const struct cli_section *const cli_sections[]; /* ends with NULL */
 
 /* clang-format off */

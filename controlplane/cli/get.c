@@ -152,11 +152,11 @@ static void mark_idle(cJSON *topics)
 }
 
 /* Any text can name a group; what would mean something else in a path goes into the query. */
-static void path_of(struct bytes *path, const struct kind *k, const char *name)
+void kind_path(struct bytes *path, const char *many, const char *name)
 {
-    bool in_query = strcmp(k->one, "group") == 0 &&
+    bool in_query = strcmp(many, "groups") == 0 &&
                     (!*name || strcmp(name, ".") == 0 || strcmp(name, "..") == 0);
-    bytes_printf(path, "/v1/%s", k->many);
+    bytes_printf(path, "/v1/%s", many);
     path_add(path, in_query ? "-" : name);
     query_add(path, "group", in_query ? name : NULL);
 }
@@ -165,7 +165,7 @@ static int get_one(struct cli *c, const struct kind *k, const char *name)
 {
     struct bytes path = {0};
     struct answer a;
-    path_of(&path, k, name);
+    kind_path(&path, k->many, name);
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && c->format != CLI_TABLE) {
         rc = output_value(c, bytes_slice(&a.body));
@@ -316,7 +316,7 @@ static int describe_object(struct cli *c, const struct kind *k, const char *name
     }
     struct bytes path = {0};
     struct answer a;
-    path_of(&path, k, name);
+    kind_path(&path, k->many, name);
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && topic)
         summary_topic(a.json, mode_note(a.json));
@@ -377,7 +377,7 @@ int cli_delete(struct cli *c)
         return CLI_USAGE;
     if (!k->document && strcmp(k->one, "group") != 0)
         return cli_usage(c, "a node is not deleted by this command");
-    path_of(&path, k, c->argument[1]);
+    kind_path(&path, k->many, c->argument[1]);
     for (size_t i = 0; (guard = cli_value_at(c, "accept", i)) != NULL; i++)
         bytes_printf(&accept, "%s%s", i > 0 ? "," : "", guard);
     if (cli_flag(c, "now"))

@@ -17,23 +17,6 @@ static void put_line(const cJSON *group, const char *title, const char *path, co
     bytes_free(&cell);
 }
 
-/* "orders:0,1 payments:2" beside what the API says. */
-static void add_assigned(cJSON *member)
-{
-    struct bytes text = {0};
-    const cJSON *topic;
-    cJSON_ArrayForEach(topic, cJSON_GetObjectItemCaseSensitive(member, "assignment"))
-    {
-        bytes_add_str(&text, text.n ? " " : "");
-        output_cell(topic, "topic", &text);
-        bytes_add_u8(&text, ':');
-        output_cell(topic, "partitions", &text);
-    }
-    if (text.n)
-        cJSON_AddStringToObject(member, "assigned", bytes_cstr(&text));
-    bytes_free(&text);
-}
-
 int group_print(const cJSON *group)
 {
     static const struct column members[] = {{"CLIENT", "client_id"},
@@ -60,7 +43,7 @@ int group_print(const cJSON *group)
     put_line(group, "Lag", "lag", " records");
     put_line(group, "Waiting for", "lag_seconds", " s");
     (void)printf("\nMembers\n");
-    cJSON_ArrayForEach(member, list) add_assigned(member);
+    cJSON_ArrayForEach(member, list) output_add_partitions(member, "assignment", "assigned");
     if (cJSON_GetArraySize(list) == 0)
         (void)printf("none\n");
     else

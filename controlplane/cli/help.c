@@ -109,6 +109,8 @@ static const struct {
              "not need to be drained.\n"},
     {"topic", "Topics are created and changed with writ apply. These commands cover other "
               "operations on a topic.\n"},
+    {"group", "To list, inspect or delete consumer groups, use writ get groups, writ describe "
+              "group and writ delete group.\n"},
     {"proposal",
      "When an application registers a schema that is not in the topic's contract, the schema "
      "becomes a proposal. The team that owns the topic accepts or rejects it.\n"},

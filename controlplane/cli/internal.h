@@ -119,6 +119,7 @@ bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next
 int answer_known(const struct cli *c, const char *kinds, const char *name);
 /* Path pieces, percent-encoded. */
 void path_add(struct bytes *path, const char *text);
+void kind_path(struct bytes *path, const char *many, const char *name);  /* get.c: /v1/KINDS/NAME */
 void query_add(struct bytes *path, const char *name, const char *value); /* NULL value: nothing */
 
 /* output.c: a cell is the text of a member found by a dotted path ("document.team"). */
@@ -128,6 +129,8 @@ struct column {
 };
 const cJSON *output_member(const cJSON *item, const char *path); /* NULL: there is none */
 void output_cell(const cJSON *item, const char *path, struct bytes *out);
+/* Adds the member `name`, such as "orders:0,1 payments:2", from a list of {topic, partitions}. */
+void output_add_partitions(cJSON *item, const char *from, const char *name);
 /* On a terminal the table has units and fits the width (table.h). */
 void output_table(const cJSON *items, const struct column *columns, size_t n);
 /* Prints text as json or yaml, whichever c wants (not CLI_TABLE). */

@@ -195,6 +195,9 @@ static const char *const actions[] = {"apply",
                                       "redrive",
                                       "bootstrap",
                                       "config.set",
+                                      "group.delete",
+                                      "group.reset",
+                                      "transaction.abort",
                                       "key.add",
                                       "key.revoke",
                                       "access.on",
@@ -247,8 +250,9 @@ static const char *const actions[] = {"apply",
 /* Filters whose value may be misspelt: then an empty list is no good news. */
 int ledger_none(struct cli *c)
 {
-    static const char *const kinds[] = {"Topic", "Team", "Producer", "Policy",  "Grant",
-                                        "Quota", "Key",  "Node",     "Cluster", "ProducerIds"};
+    static const char *const kinds[] = {"Topic",   "Team",        "Producer", "Policy",
+                                        "Grant",   "Quota",       "Key",      "Node",
+                                        "Cluster", "ProducerIds", "Group",    "TransactionalId"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));

@@ -63,6 +63,22 @@ void output_cell(const cJSON *item, const char *path, struct bytes *out)
     put_cell(output_member(item, path), out);
 }
 
+void output_add_partitions(cJSON *item, const char *from, const char *name)
+{
+    struct bytes text = {0};
+    const cJSON *topic;
+    cJSON_ArrayForEach(topic, cJSON_GetObjectItemCaseSensitive(item, from))
+    {
+        bytes_add_str(&text, text.n ? " " : "");
+        output_cell(topic, "topic", &text);
+        bytes_add_u8(&text, ':');
+        output_cell(topic, "partitions", &text);
+    }
+    if (text.n)
+        cJSON_AddStringToObject(item, name, bytes_cstr(&text));
+    bytes_free(&text);
+}
+
 static size_t width_of(const struct bytes *cell)
 {
     return utf8_valid(bytes_slice(cell)) ? utf8_length(bytes_slice(cell)) : cell->n;

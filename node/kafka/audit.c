@@ -59,6 +59,47 @@ int16_t audit_cluster_refused(struct broker *b, const struct request_row *row)
     return refused;
 }
 
+/* The chain is for ever, and who has not logged in could add to it without end. */
+static const struct conn *audited_client(struct broker *b, const struct request_row *row)
+{
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    return c && (c->node == PEER_OPERATOR || strcmp(c->principal, "anonymous") != 0) ? c : NULL;
+}
+
+/* ---- resets and aborts ---- */
+
+static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
+                      const struct result *r)
+{
+    (void)b;
+    (void)row;
+    if (!r || r->code)
+        log_event(
+            LOG_WARN, "broker", "an action is missing from the audit log",
+            LOG_T("action", kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort"),
+            LOG_T("why", r ? r->message : "too many changes are in progress"));
+}
+
+void audit_done(struct broker *b, const struct request_row *row, enum request_kind kind,
+                const char *target_kind, struct slice name, const struct view_config *value,
+                size_t n)
+{
+    const struct conn *c = audited_client(b, row);
+    if (!c)
+        return;
+    struct request *r = request_new(kind);
+    struct view_config *copy = arena_zalloc(&r->arena, n, sizeof *copy);
+    for (size_t i = 0; i < n; i++)
+        copy[i] = (struct view_config){arena_copy(&r->arena, value[i].name),
+                                       arena_copy(&r->arena, value[i].value)};
+    name.n = name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES;
+    r->name = slice_str(arena_printf(&r->arena, "%s/%.*s", target_kind, SLICE_FMT(name)));
+    r->config = copy;
+    r->config_n = n;
+    if (!catalogue_tell(b, r, c, kind, done_told))
+        done_told(b, NULL, kind, NULL);
+}
+
 /* ---- deleted groups ---- */
 
 static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
@@ -74,9 +115,8 @@ static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n)
 {
-    /* The chain is for ever, and who has not logged in could add to it without end. */
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
-    if (!c || (c->node != PEER_OPERATOR && !strcmp(c->principal, "anonymous")))
+    const struct conn *c = audited_client(b, row);
+    if (!c)
         return;
     for (size_t i = 0; i < n;) {
         if (error[i]) {

@@ -3,6 +3,7 @@
 #define KAFKA_AUDIT_H
 
 #include "broker/conn.h"
+#include "catalogue/request.h"
 
 /* One request's refused changes. */
 struct audit_refusals {
@@ -21,5 +22,15 @@ int16_t audit_cluster_refused(struct broker *b, const struct request_row *row);
  * and nobody waits for it. */
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n);
+/* Whether the request comes from the command line, through the admin listener. */
+static inline bool audit_by_admin_listener(const struct request_row *row)
+{
+    return row->conn && (row->conn->by_api || row->conn->node == PEER_OPERATOR);
+}
+/* Adds an entry to the chained log for something that this client has done, without waiting for
+ * it. kind is REQUEST_GROUP_RESET or REQUEST_TRANSACTION_ABORTED; the values are copied. */
+void audit_done(struct broker *b, const struct request_row *row, enum request_kind kind,
+                const char *target_kind, struct slice name, const struct view_config *value,
+                size_t n);
 
 #endif

@@ -2,12 +2,47 @@
  * not exist is refused alone (3). */
 #include "broker/groups.h"
 #include "broker/restore.h"
+#include "kafka/audit.h"
 #include "kafka/handlers.h"
+#include "wire/client_ids.h"
+
+enum { RESET_OFFSETS_AUDITED = 100 };
 
 struct commit_work {
     struct group_commit_item *item; /* in the order of the request */
     size_t n;
+    bool reset; /* by writ group reset */
 };
+
+static int16_t first_error(const struct commit_work *work)
+{
+    for (size_t i = 0; i < work->n; i++)
+        if (work->item[i].error)
+            return work->item[i].error;
+    return 0;
+}
+
+static void audit_reset(struct broker *b, struct request_row *row, int16_t error)
+{
+    const struct wire_offset_commit_request *req = row->request;
+    const struct commit_work *work = row->work;
+    struct view_config value[RESET_OFFSETS_AUDITED + 1];
+    size_t n = 0;
+    if (error || first_error(work)) {
+        audit_refused(&(struct audit_refusals){.b = b, .row = row}, "Group", req->group_id,
+                      first_error(work) ? first_error(work) : error,
+                      error == WIRE_E_UNKNOWN_MEMBER_ID ? "the group has active members" : NULL);
+        return;
+    }
+    value[n++] = (struct view_config){SLICE_LIT("partitions"),
+                                      slice_str(arena_printf(&row->arena, "%zu", work->n))};
+    for (const struct group_commit_item *i = work->item; n <= work->n && n <= RESET_OFFSETS_AUDITED;
+         i++)
+        value[n++] = (struct view_config){
+            slice_str(arena_printf(&row->arena, "%.*s/%d", SLICE_FMT(i->topic), i->partition)),
+            slice_str(arena_printf(&row->arena, "%lld", (long long)i->offset))};
+    audit_done(b, row, REQUEST_GROUP_RESET, "Group", req->group_id, value, n);
+}
 
 /* error: of all items that have none of their own. */
 static void commit_answer(struct broker *b, struct request_row *row, int16_t error)
@@ -32,6 +67,8 @@ static void commit_answer(struct broker *b, struct request_row *row, int16_t err
             o->partitions[k].error_code = item->error ? item->error : error;
         }
     }
+    if (work->reset)
+        audit_reset(b, row, error);
     row_answer(b, row, &resp);
 }
 
@@ -71,6 +108,10 @@ static void commit_begin(struct broker *b, struct request_row *row)
     struct commit_work *work = row->work = commit_items(b, row, refused);
     struct coordinator *c;
     int16_t error = refused ? refused : groups_find(b, req->group_id, true, &c);
+    work->reset = audit_by_admin_listener(row) &&
+                  slice_eq_str(row->header.client_id, WIRE_CLIENT_GROUP_RESET);
+    if (!error && work->reset && first_error(work))
+        error = WIRE_E_OPERATION_NOT_ATTEMPTED;
     if (!error && work->n > GROUP_ITEMS_MAX)
         error = WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
     if (error) {

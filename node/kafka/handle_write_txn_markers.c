@@ -1,8 +1,11 @@
 /* WriteTxnMarkers (27). Of a node: messages about transactions, without an answer. Of an operator
  * (kafka-transactions abort): the coordinator is asked to abort the whole transaction, so that
  * nothing of it commits elsewhere. Only where none has done so after a while is the marker written
- * here alone. */
+ * here alone. A marker without topics (writ transaction abort) is for this node's coordinators; its
+ * result is one partition of a topic without a name. */
+#include "broker/groups.h"
 #include "broker/txn_markers.h"
+#include "kafka/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -32,6 +35,21 @@ static struct partition *item_partition(const struct broker *b, const struct ite
                           &i->answer->error_code);
 }
 
+static void ask_to_abort(struct broker *b, const asked_marker *m)
+{
+    struct wire_txn_post post = wire_txn_post_default;
+    post.kind = TXN_CANCEL;
+    post.producer_id = m->producer_id;
+    post.producer_epoch = m->producer_epoch;
+    txn_out_post(&b->txn->out, &post);
+}
+
+static struct view_config number_value(struct request_row *row, const char *name, int64_t value)
+{
+    return (struct view_config){slice_str(name),
+                                slice_str(arena_printf(&row->arena, "%lld", (long long)value))};
+}
+
 static void item_begin(struct broker *b, struct item *i, int16_t refused)
 {
     const asked_marker *m = i->marker;
@@ -50,11 +68,7 @@ static void item_begin(struct broker *b, struct item *i, int16_t refused)
         i->first_offset = -1;
         return;
     }
-    struct wire_txn_post post = wire_txn_post_default;
-    post.kind = TXN_CANCEL;
-    post.producer_id = m->producer_id;
-    post.producer_epoch = m->producer_epoch;
-    txn_out_post(&b->txn->out, &post);
+    ask_to_abort(b, m);
     log_event(LOG_WARN, "transactions", "an operator aborts a transaction",
               LOG_S("topic", i->topic), LOG_I("partition", p->index),
               LOG_I("producer_id", m->producer_id), LOG_I("offset", i->first_offset));
@@ -87,19 +101,73 @@ static bool item_look(struct broker *b, struct item *i, int64_t waited_ms)
     return waited_ms >= GIVE_UP_MS;
 }
 
+static void audit_item(struct broker *b, struct request_row *row, const struct item *i)
+{
+    struct view_config value[] = {number_value(row, "producer_id", i->marker->producer_id),
+                                  number_value(row, "partition", i->answer->partition_index),
+                                  number_value(row, "start_offset", i->first_offset)};
+    if (!i->answer->error_code)
+        audit_done(b, row, REQUEST_TRANSACTION_ABORTED, "Topic", i->topic, value, 3);
+}
+
 static void abort_look(struct broker *b, struct request_row *row)
 {
     struct abort_work *work = row->work;
     bool waits = false;
     for (struct item *i = work->item; i != work->item + work->n; i++) {
-        if (i->first_offset >= 0 && item_look(b, i, b->now_ms - row->received_ms))
+        if (i->first_offset >= 0 && item_look(b, i, b->now_ms - row->received_ms)) {
+            audit_item(b, row, i);
             i->first_offset = -1;
+        }
         waits |= i->first_offset >= 0;
     }
     if (waits)
         row_set_deadline(b, row, LOOK_MS);
     else
         row_answer(b, row, &work->resp);
+}
+
+struct search {
+    const asked_marker *marker;
+    struct slice id; /* NULL: not found */
+};
+
+static void match_ongoing(void *arg, const struct txn_fact *f)
+{
+    struct search *s = arg;
+    if (f->producer_id == s->marker->producer_id && f->epoch == s->marker->producer_epoch &&
+        strcmp(f->state, "Ongoing") == 0)
+        s->id = f->id;
+}
+
+static int16_t abort_at_coordinator(struct broker *b, struct request_row *row,
+                                    const asked_marker *m)
+{
+    struct search s = {.marker = m};
+    for (const struct coordinator *c = b->coordinators; c; c = c->next)
+        if (c->transactions)
+            txn_each(c->transactions, match_ongoing, &s);
+    if (!s.id.p) /* the client asks again who coordinates it, and what became of it */
+        return WIRE_E_NOT_COORDINATOR;
+    struct view_config producer = number_value(row, "producer_id", m->producer_id);
+    log_event(LOG_WARN, "transactions", "an operator aborts a transaction",
+              LOG_S("transactional_id", s.id), LOG_I("producer_id", m->producer_id));
+    audit_done(b, row, REQUEST_TRANSACTION_ABORTED, "TransactionalId", s.id, &producer, 1);
+    ask_to_abort(b, m);
+    return 0;
+}
+
+static void whole_begin(struct broker *b, struct request_row *row, const asked_marker *m,
+                        struct wire_write_txn_markers_response_marker *o, int16_t refused)
+{
+    o->producer_id = m->producer_id;
+    o->topics_n = 1;
+    o->topics = arena_zalloc(&row->arena, 1, sizeof *o->topics);
+    o->topics->partitions_n = 1;
+    o->topics->partitions = arena_zalloc(&row->arena, 1, sizeof *o->topics->partitions);
+    o->topics->partitions->error_code = refused                 ? refused
+                                        : m->transaction_result ? WIRE_E_INVALID_TXN_STATE
+                                                                : abort_at_coordinator(b, row, m);
 }
 
 static void marker_begin(struct broker *b, struct request_row *row, const asked_marker *m,
@@ -136,7 +204,7 @@ static void markers_begin(struct broker *b, struct request_row *row)
         return;
     }
     struct abort_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
-    int16_t refused = access_cluster_refused(b, row, ACCESS_ALTER);
+    int16_t refused = audit_cluster_refused(b, row);
     size_t n = 0;
     for (int32_t i = 0; i < req->markers_n; i++)
         for (int32_t k = 0; k < req->markers[i].topics_n; k++)
@@ -146,7 +214,10 @@ static void markers_begin(struct broker *b, struct request_row *row)
     work->resp.markers =
         arena_zalloc(&row->arena, (size_t)req->markers_n, sizeof *work->resp.markers);
     for (int32_t i = 0; i < req->markers_n; i++)
-        marker_begin(b, row, &req->markers[i], &work->resp.markers[i], refused);
+        if (req->markers_n == 1 && req->markers[i].topics_n == 0 && audit_by_admin_listener(row))
+            whole_begin(b, row, &req->markers[i], &work->resp.markers[i], refused);
+        else
+            marker_begin(b, row, &req->markers[i], &work->resp.markers[i], refused);
     abort_look(b, row);
 }
 

@@ -8,6 +8,7 @@
 #include "main/conf.h"
 #include "main/init.h"
 #include "main/serve.h"
+#include "read/admin.h"
 #include "read/plan.h"
 #include "read/read.h"
 
@@ -120,10 +121,16 @@ int main(int argc, char **argv)
         printf("writ %s\nbuild %s\n", writ_version, writ_build);
         return 0;
     }
-    static const struct cli_tool tools[] = {
-        {"plan", plan_run},       {"check", check_run},
-        {"delete", delete_run},   {"backup", backup_run},
-        {"restore", restore_run}, {"registry import", registry_import_run},
-        {"redrive", redrive_run}, {"read", read_run}};
+    static const struct cli_tool tools[] = {{"plan", plan_run},
+                                            {"check", check_run},
+                                            {"delete", delete_run},
+                                            {"backup", backup_run},
+                                            {"restore", restore_run},
+                                            {"registry import", registry_import_run},
+                                            {"redrive", redrive_run},
+                                            {"read", read_run},
+                                            {"group reset", group_reset_run},
+                                            {"transaction list", transaction_list_run},
+                                            {"transaction abort", transaction_abort_run}};
     return cli_main_with(argc, argv, tools, sizeof tools / sizeof *tools);
 }

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from cluster import Cluster
-from confluent_kafka import Consumer, ConsumerGroupType, Producer, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupType, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 from node import main
@@ -154,6 +154,38 @@ def test_the_protocol_changes_while_the_group_reads() -> None:
         assert sum(p.offset for p in committed) == g.sent
         reader.close()
         g.admin.delete_consumer_groups(["g"], request_timeout=60)["g"].result()
+
+
+def test_reset_and_abort() -> None:
+    """writ group reset with the new protocol, and the abort of a transaction that has only offsets."""
+    with Cluster(*FLAGS) as c:
+        c.produce("orders", ["0", "1", "2"], "-p", "0")
+        settings = {"bootstrap.servers": c.kafka, "log_level": 0}
+
+        def first_record() -> tuple[Any, bytes]:
+            consumer = Consumer({**settings, **NEW, "group.id": "billing", "auto.offset.reset": "earliest"})
+            consumer.subscribe(["orders"])
+            return consumer, consumer.poll(120).value()
+
+        consumer, value = first_record()
+        reset = ("group", "reset", "billing", "--to", "2", "--topic", "orders:0", "--execute")
+        assert value == b"0" and "has active members" in c.writ(*reset, check=False).stderr
+        producer = Producer({**settings, "transactional.id": "offsets-only", "transaction.timeout.ms": 900000})
+        producer.init_transactions(120)
+        producer.begin_transaction()
+        producer.send_offsets_to_transaction([TopicPartition("orders", 0, 3)], consumer.consumer_group_metadata(), 120)
+        c.writ("transaction", "abort", "offsets-only")
+        consumer.close()
+        c.writ(*reset)
+        try:
+            producer.commit_transaction(120)
+        except KafkaException:
+            pass
+        else:
+            raise AssertionError("an aborted transaction has committed")
+        consumer, value = first_record()
+        consumer.close()
+        assert value == b"2"
 
 
 if __name__ == "__main__":

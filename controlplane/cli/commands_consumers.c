@@ -1,0 +1,59 @@
+/* Commands for consumer groups and transactions. */
+#include "cli/commands.h"
+
+static const struct cli_option reset_options[] = {
+    {"to", 0, "WHERE",
+     "earliest, latest, an offset, a time (2026-12-21T10:00:00Z), a date, or a duration before now "
+     "(2h)"},
+    {"shift", 0, "N", "move the committed offsets by N; a negative number moves them back"},
+    {"topic", 't', "TOPIC[:0,1]",
+     "only this topic, or these partitions of it; can be repeated (default: all topics with "
+     "committed offsets)"},
+    {"execute", 0, NULL, "reset the offsets"},
+    {"dry-run", 0, NULL, "only show the new offsets (default)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option list_options[] = {
+    {"topic", 't', "TOPIC",
+     "list the transactions that are open in this topic, with their start offsets"},
+    {"all", 0, NULL, "include transactional ids that have no open transaction"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option abort_options[] = {
+    {"topic", 't', "TOPIC", "instead of ID: a topic in which the transaction is open"},
+    {"partition", 'p', "N", "with --topic: the partition"},
+    {"start-offset", 0, "OFFSET", "with --topic: the offset at which the transaction starts"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_command commands[] = {
+    {"group reset", "GROUP", 1, 1, reset_options, true, true, NULL,
+     "reset the offsets of a consumer group",
+     "Shows the current and the new offset of each partition. Nothing is changed unless you add "
+     "--execute, which requires that the group has no members. An offset outside the range of a "
+     "partition is replaced by the nearest valid one.\n\n"
+     "You need the read permission on the group and on the topics. The audit log records the reset "
+     "as group.reset.\n\n"
+     "  writ group reset billing --to earliest\n"
+     "  writ group reset billing --to 2026-12-21T10:00:00Z --execute\n"
+     "  writ group reset billing --topic shop.orders:2 --shift 1 --execute\n"},
+    {"transaction list", "", 0, 0, list_options, true, true, NULL, "list open transactions",
+     "Lists the oldest transaction first, and only transactional ids on which you have the "
+     "describe permission. With --topic, the partitions are asked directly, which also finds "
+     "transactions whose coordinator is unavailable. This requires the read permission on the "
+     "topic.\n\n"
+     "  writ transaction list\n"
+     "  writ transaction list --topic shop.payments\n"},
+    {"transaction abort", "[ID]", 0, 1, abort_options, true, true, NULL,
+     "abort an open transaction",
+     "Aborts the transaction of the transactional id ID in all of its partitions and fences its "
+     "producer. If the coordinator is unavailable, identify the transaction by topic, partition "
+     "and start offset. It is then aborted in that partition only.\n\n"
+     "You need the alter permission on the cluster. The audit log records the abort as "
+     "transaction.abort.\n\n"
+     "  writ transaction abort invoicer-1\n"
+     "  writ transaction abort -t shop.payments -p 0 --start-offset 4711\n"},
+};
+
+const struct cli_section cli_consumers =
+    CLI_SECTION("Consumer groups and transactions", commands, NULL);
