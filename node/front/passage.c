@@ -216,6 +216,8 @@ static bool drain(struct backlog *b, int fd)
 static bool send_sealed(struct passage *s)
 {
     struct bytes *b = &s->scratch->sealed;
+    if (b->n == 0)
+        return true;
     ssize_t sent = s->out.n ? 0 : push(s->client.fd, b->p, b->n);
     if (sent >= 0)
         keep(&s->out, b->p + sent, b->n - (size_t)sent);

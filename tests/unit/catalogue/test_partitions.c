@@ -514,7 +514,7 @@ static void test_leaf(void **state)
     const struct view_topic *y = view_topic_by_name(after, slice_str("j"));
     assert_ptr_not_equal(x, y);
     assert_ptr_equal(x->contract, y->contract);
-    struct schema *s, *t;
+    struct schema *s = NULL, *t = NULL;
     assert_true(view_topic_schema(x, &s) && view_topic_schema(y, &t));
     assert_ptr_equal(s, t);
     assert_int_equal(x->version, y->version);

@@ -551,9 +551,12 @@ static void test_status(void **state)
     one(reply("200 OK",
               "{\"nodes\":[" AT("1", "3", "aa") "," AT("2", "3", "aa") "," AT("3", "4", "bb") "]}"),
         "status", 0,
-        "1     -      r     3        3         7        agrees  -       -     -      -\n"
-        "2     -      r     3        3         7        agrees  -       -     -      -\n"
-        "3     -      r     4        3         7        -       -       -     -      -\n",
+        "1     -      r     3        3         7        agrees  -       -     -      -      -      "
+        "  -\n"
+        "2     -      r     3        3         7        agrees  -       -     -      -      -      "
+        "  -\n"
+        "3     -      r     4        3         7        -       -       -     -      -      -      "
+        "  -\n",
         "");
     one(reply("200 OK", "{\"nodes\":[" AT("1", "3", "aa") "," AT("2", "3", "ab") "]}"), "status", 0,
         "2     -      r     3        3         7        DIFFERS", "");

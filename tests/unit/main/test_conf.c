@@ -322,8 +322,8 @@ static void test_listeners(void **state)
         "admin-certificates: optional\n",
         "admin-tls: on\ntls-certificate: c\ntls-key: k\nadmin-certificates: some\n",
         "admin-tls: on\ntls-certificate: c\ntls-key: k\nadmin-certificates: optional\n",
-        "admin-tls: optional\ntls-certificate: c\ntls-key: k\ntls-client-ca: a\n"
-        "admin-certificates: required\n",
+        ("admin-tls: optional\ntls-certificate: c\ntls-key: k\ntls-client-ca: a\n"
+         "admin-certificates: required\n"),
     };
     for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
         set_all(&c, refused[i]);

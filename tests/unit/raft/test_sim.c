@@ -86,11 +86,11 @@ static void test_the_replay_command_says_all(void **state)
     int n = 0;
 
     (void)state;
+    memcpy(&again, &o, sizeof o); /* with the padding, which is compared too */
     everything(&o);
     o.guard_off = 2;
     o.loss_ppm = 0;
     raft_sim_replay(&o, text, sizeof text);
-    again = raft_sim_defaults(7, 4);
     for (word = strtok(text, " "); word != NULL; word = strtok(NULL, " "))
         if (++n > 4)
             assert_true(raft_sim_set(&again, word));
