@@ -11,8 +11,9 @@ static bool tell_unchecked(const cJSON *access)
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(access, "unchecked");
     if (cJSON_GetArraySize(items) == 0)
         return false;
-    (void)printf("\nThese grants and passwords were changed by Kafka's requests while everybody "
-                 "could do so:\n");
+    (void)printf("\n"
+                 "These grants and passwords were changed through the Kafka protocol while access "
+                 "control was off:\n");
     output_table(items, columns, sizeof columns / sizeof columns[0]);
     return true;
 }
@@ -26,7 +27,7 @@ static void tell_administrators(const cJSON *access)
         (void)printf("%s%s", before, cJSON_GetStringValue(who));
         before = ", ";
     }
-    (void)printf(*before == ',' ? ".\n" : "Nobody is an administrator.\n");
+    (void)printf(*before == ',' ? ".\n" : "There is no administrator.\n");
 }
 
 static int tell(struct cli *c, struct answer *a)
@@ -37,8 +38,8 @@ static int tell(struct cli *c, struct answer *a)
     bool on = strcmp(answer_text(a->json, "access"), "on") == 0;
     int n = cJSON_IsNumber(grants) ? grants->valueint : 0;
     (void)printf("Access is %s: %s.\n%d grant%s. ", on ? "on" : "off",
-                 on ? "who has no right is refused"
-                    : "everybody may do everything that needs no token",
+                 on ? "requests without permission are denied"
+                    : "every operation that needs no token is allowed",
                  n, n == 1 ? "" : "s");
     tell_administrators(a->json);
     (void)tell_unchecked(a->json);
@@ -57,10 +58,10 @@ static int ask(struct cli *c, bool *accepts)
     int rc = answer_get(c, "GET", "/v1/access", NULL, &a);
     if (rc == 0 && tell_unchecked(a.json)) {
         tell_administrators(a.json);
-        (void)printf("Shall they count from now on? [y/N] ");
+        (void)printf("Keep these changes? [y/N] ");
         (void)fflush(stdout);
         *accepts = fgets(said, sizeof said, stdin) != NULL && (said[0] == 'y' || said[0] == 'Y');
-        rc = *accepts ? 0 : cli_fail(CLI_REFUSED, "access stays off");
+        rc = *accepts ? 0 : cli_fail(CLI_REFUSED, "access control remains off");
     }
     answer_free(&a);
     return rc;
@@ -129,18 +130,17 @@ int cli_access_preview(struct cli *c)
     } else if (rc == 0) {
         if (cJSON_GetArraySize(items) > 0)
             output_table(items, columns, sizeof columns / sizeof columns[0]);
-        (void)printf("%s%d of %d things that clients did in the last 24 hours would be refused.\n",
+        (void)printf("%s%d of %d client operations in the last 24 hours would be denied.\n",
                      cJSON_GetArraySize(items) > 0 ? "\n" : "",
                      cJSON_IsNumber(refused) ? refused->valueint : 0,
                      cJSON_IsNumber(seen) ? seen->valueint : 0);
         const char *last = answer_text(a.json, "anonymous_last");
-        (void)printf(*last != '\0'
-                         ? "A client without a login (anonymous) did something last at %s.\n"
-                         : "No client without a login (anonymous) did anything.%s\n",
+        (void)printf(*last != '\0' ? "A client without a login (anonymous) was last active at %s.\n"
+                                   : "No client without a login (anonymous) was active.%s\n",
                      last);
-        cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(a.json, "missing"))(void)
-            fprintf(stderr, "writ: node %d did not answer: what its clients did is missing\n",
-                    node->valueint);
+        cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(a.json, "missing"))(void) fprintf(
+            stderr, "writ: node %d did not respond, so the operations of its clients are missing\n",
+            node->valueint);
     }
     answer_free(&a);
     return rc;
@@ -190,7 +190,7 @@ int cli_can(struct cli *c)
                      answer_text(a.json, "why"),
                      strcmp(answer_text(a.json, "access"), "on") == 0
                          ? ""
-                         : " (Access is off: nobody is refused yet.)");
+                         : " (Access is off: permissions are not enforced yet.)");
     if (rc == 0 && !cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "allowed")))
         rc = CLI_REFUSED;
     answer_free(&a);

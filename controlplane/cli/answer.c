@@ -58,10 +58,11 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
         answer_free(out);
     }
     if (rc == ERR_UNAVAILABLE)
-        return cli_fail(CLI_UNREACHABLE,
-                        "%s\nIs the node running? Name it with --server http://HOST:PORT, or set "
-                        "WRIT_SERVER.",
-                        err.msg);
+        return cli_fail(
+            CLI_UNREACHABLE,
+            "%s\n"
+            "Is the node running? Specify it with --server http://HOST:PORT, or set WRIT_SERVER.",
+            err.msg);
     if (rc != 0)
         return cli_fail(CLI_UNREACHABLE, "%s", err.msg);
     return 0;
@@ -77,14 +78,14 @@ int answer_tell(const struct answer *a)
 {
     const char *detail = answer_text(a->json, "detail"), *code = answer_text(a->json, "code");
     if (a->status == 401)
-        return cli_fail(
-            CLI_REFUSED,
-            "%s\nThe cluster's own is in a node's data folder: --token-file DATA/token, "
-            "--data DATA, or WRIT_TOKEN.",
-            detail[0] != '\0' ? detail : "a token is needed");
+        return cli_fail(CLI_REFUSED,
+                        "%s\n"
+                        "The admin token is in the data directory of each node. Use --token-file "
+                        "DATA/token, --data DATA or WRIT_TOKEN.",
+                        detail[0] != '\0' ? detail : "a token is required");
     if (a->json == NULL || detail[0] == '\0')
         return cli_fail(a->status >= 500 ? CLI_UNREACHABLE : CLI_REFUSED,
-                        "the node answered %d without a reason", a->status);
+                        "the node returned status %d without details", a->status);
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, code);
     const cJSON *e;
     cJSON_ArrayForEach(e, cJSON_GetObjectItemCaseSensitive(a->json, "errors"))
@@ -105,7 +106,9 @@ int answer_get(const struct cli *c, const char *method, const char *path, const 
     if (out->status < 200 || out->status > 299)
         return answer_tell(out);
     if (out->status != 204 && out->json == NULL)
-        return cli_fail(CLI_UNREACHABLE, "the answer is not JSON: is this Writ's admin address?");
+        return cli_fail(
+            CLI_UNREACHABLE,
+            "the response is not JSON; check that this is the admin address of a Writ node");
     return 0;
 }
 
@@ -143,7 +146,7 @@ static void tell_missing(const struct answer *a, struct bytes *told)
     if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(a->json, "missing")) > 0) {
         output_cell(a->json, "missing", &ids);
         if (!slice_eq(bytes_slice(&ids), bytes_slice(told)))
-            (void)fprintf(stderr, "No answer from node %s: what it alone knows is not shown.\n",
+            (void)fprintf(stderr, "No answer from node %s: the results may be incomplete.\n",
                           bytes_cstr(&ids));
         bytes_clear(told);
         bytes_add_slice(told, bytes_slice(&ids));
@@ -165,7 +168,9 @@ int answer_list(const struct cli *c, const char *path, struct bytes *items)
             query_add(&at, "cursor", bytes_cstr(&next));
         rc = answer_get(c, "GET", bytes_cstr(&at), NULL, &a);
         if (rc == 0 && !answer_page(&a, &found, &next))
-            rc = cli_fail(CLI_UNREACHABLE, "the answer is no list: is this Writ's admin address?");
+            rc = cli_fail(
+                CLI_UNREACHABLE,
+                "the response is not a list; check that this is the admin address of a Writ node");
         if (items->n > 1 && found.n > 0)
             bytes_add_u8(items, ',');
         bytes_add_slice(items, bytes_slice(&found));

@@ -43,7 +43,10 @@ int cli_usage(const struct cli *c, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vfprintf(stderr, fmt, ap);
     va_end(ap);
-    (void)fprintf(stderr, "\nUsage: writ %s%s%s [options]; writ %s --help teaches it.\n",
+    (void)fprintf(stderr,
+                  "\n"
+                  "Usage: writ %s%s%s [options]\n"
+                  "Run 'writ %s --help' for details.\n",
                   c->command->path, c->command->arguments[0] != '\0' ? " " : "",
                   c->command->arguments, c->command->path);
     return CLI_USAGE;
@@ -62,8 +65,8 @@ int cli_known(const struct cli *c, const char *what, struct slice word, const ch
         }
     }
     return least == 0 ? 0
-                      : cli_usage(c, "no %s \"%.*s\"; did you mean \"%s\"?", what, SLICE_FMT(word),
-                                  nearest);
+                      : cli_usage(c, "unknown %s \"%.*s\"; did you mean \"%s\"?", what,
+                                  SLICE_FMT(word), nearest);
 }
 
 const char *cli_value_at(const struct cli *c, const char *name, size_t i)
@@ -148,12 +151,12 @@ static int take_option(struct cli *c, int argc, char **argv, int *i)
         inside = word[2 + n] == '=' ? word + 3 + n : NULL;
         o = option_find(c->command, word + 2, n, 0, &nearest);
         if (o == NULL)
-            return cli_usage(c, "no option %s; did you mean --%s?", word, nearest);
+            return cli_usage(c, "unknown option %s; did you mean --%s?", word, nearest);
     } else {
         inside = word[2] != '\0' ? word + 2 : NULL;
         o = option_find(c->command, "", 0, word[1], &nearest);
         if (o == NULL)
-            return cli_usage(c, "no option -%c", word[1]);
+            return cli_usage(c, "unknown option -%c", word[1]);
     }
     if (o->value == NULL)
         return inside != NULL ? cli_usage(c, "--%s takes no value", o->name) : take(c, o, "");
@@ -171,7 +174,7 @@ static int take_format(struct cli *c)
     if (name == NULL || strcmp(name, "table") == 0)
         return 0;
     if (strcmp(name, "json") != 0 && strcmp(name, "yaml") != 0)
-        return cli_usage(c, "-o is json, yaml or table, not %s", name);
+        return cli_usage(c, "-o must be json, yaml or table, not %s", name);
     c->format = name[0] == 'j' ? CLI_JSON : CLI_YAML;
     return 0;
 }
@@ -188,8 +191,9 @@ int cli_parse(struct cli *c, int argc, char **argv)
                 return rc;
         } else if (c->arguments_n == c->command->most) {
             return c->command->most == 0
-                       ? cli_usage(c, "takes no arguments, but there is \"%s\"", argv[i])
-                       : cli_usage(c, "one argument too many: \"%s\"", argv[i]);
+                       ? cli_usage(c, "this command takes no arguments, but \"%s\" was given",
+                                   argv[i])
+                       : cli_usage(c, "unexpected argument: \"%s\"", argv[i]);
         } else {
             c->argument[c->arguments_n++] = argv[i];
         }

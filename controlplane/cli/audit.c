@@ -70,7 +70,9 @@ static int load(struct cli *c, struct source *s, bool ascending)
     if (s->ended)
         return rc;
     if (json_parse(&s->doc, bytes_slice(&s->page.body), NULL, NULL) != 0)
-        return cli_fail(CLI_UNREACHABLE, "the answer is no list: is this Writ's admin address?");
+        return cli_fail(
+            CLI_UNREACHABLE,
+            "the response is not a list; check that this is the admin address of a Writ node");
     s->list = json_get(&s->doc, 0, "items");
     if (json_type(&s->doc, s->list) == JSON_ARRAY)
         s->item = json_first(&s->doc, s->list);
@@ -217,7 +219,7 @@ static int list(struct cli *c)
     struct source s[2];
     int64_t last = 0;
     if (limit != NULL && (!cli_is_number(limit) || (left = strtoul(limit, NULL, 10)) == 0))
-        return cli_usage(c, "--limit is a number above zero, not %s", limit);
+        return cli_usage(c, "--limit must be a positive number, not %s", limit);
     open_sources(s, left);
     int rc = collect(c, s, left, &items, &taken, &last);
     bool more = next_of(s, false) != NULL || !s[0].ended || !s[1].ended;
@@ -233,8 +235,8 @@ static int list(struct cli *c)
     } else if (rc == 0 && taken > 0) {
         print_table(&items);
         if (more)
-            (void)fprintf(stderr,
-                          "There are more: --limit N shows N, --since and --until narrow.\n");
+            (void)fprintf(stderr, "There are more entries. Use --limit to show more, or --since "
+                                  "and --until to narrow the range.\n");
     } else if (rc == 0) {
         rc = ledger_none(c);
     }
@@ -321,7 +323,7 @@ static int begin_chain(struct chain *k, struct slice line, struct err *err)
          n == sizeof k->head.hash;
     json_free(&doc);
     if (!ok)
-        return err_set(err, ERR_CORRUPT, "the first record is none of an audit log");
+        return err_set(err, ERR_CORRUPT, "the first record is not an audit log entry");
     k->first = (uint64_t)seq;
     k->head.seq = (uint64_t)seq - 1;
     if (seq == 1)
@@ -384,15 +386,17 @@ static int verify_file(const char *path)
     if (!is_input)
         (void)fclose(in);
     if (rc != 0)
-        return cli_fail(CLI_REFUSED,
-                        "%s: %s\nWhole are logs of a data folder (audit/audit.log), and what "
-                        "\"writ audit --all -o json\" prints without other filters.",
-                        path, err.msg);
+        return cli_fail(
+            CLI_REFUSED,
+            "%s: %s\n"
+            "Only a complete log can be verified: audit/audit.log from a data directory, or the "
+            "output of \"writ audit --all -o json\" without other filters.",
+            path, err.msg);
     if (k.first == 0)
         return cli_fail(CLI_REFUSED, "%s has no audit records", path);
     struct bytes hex = {0};
     hex_add(&hex, slice_of(k.head.hash, sizeof k.head.hash));
-    (void)printf("Records %" PRIu64 " to %" PRIu64 " are whole: each follows from the one before.\n"
+    (void)printf("Records %" PRIu64 " to %" PRIu64 " are intact: the hash chain is unbroken.\n"
                  "head: %s\n",
                  k.first, k.head.seq, bytes_cstr(&hex));
     bytes_free(&hex);
@@ -408,7 +412,7 @@ int cli_audit_verify(struct cli *c)
     if (rc == 0) {
         bool ok = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "ok"));
         if (c->format == CLI_TABLE && ok)
-            (void)printf("The audit log is whole: every record follows from the one before.\n");
+            (void)printf("The audit log is intact: the hash chain is unbroken.\n");
         if (c->format == CLI_TABLE && !ok)
             (void)printf("THE AUDIT LOG WAS ALTERED OR DAMAGED.\n");
         if (c->format == CLI_TABLE)

@@ -89,10 +89,10 @@ static void print_summary(const struct cli *c, const cJSON *plan, bool applied)
     const cJSON *s = cJSON_GetObjectItemCaseSensitive(plan, "summary");
     double version = number_of(plan, "version");
     if (c->instead != NULL) /* writ check: there is no catalogue that has a version */
-        (void)printf("%.0f to create, %.0f to update, %.0f unchanged: all is in order.\n",
+        (void)printf("%.0f to create, %.0f to update, %.0f unchanged: no problems found.\n",
                      number_of(s, "created"), number_of(s, "updated"), number_of(s, "unchanged"));
     else if (!cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(plan, "changed")))
-        (void)printf("Nothing to change: the catalogue is as asked (version %.0f).\n", version);
+        (void)printf("Nothing to change: the catalogue already matches (version %.0f).\n", version);
     else if (applied && !s) /* the next controller knows no more than that it is made */
         (void)printf("Applied: all documents; the catalogue's version is %.0f.\n", version);
     else if (applied)
@@ -113,12 +113,12 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
     const char *path, *name, *version = cli_value(c, "if-version");
     struct json_writer w;
     if (cli_value(c, "file") == NULL)
-        return cli_usage(c, "name a folder or a file with -f");
+        return cli_usage(c, "specify a directory or a file with -f");
     if (cli_flag(c, "prune") != (cli_value(c, "scope") != NULL))
-        return cli_usage(c, "--prune deletes what the documents do not name, within --scope "
-                            "PREFIX: give both");
+        return cli_usage(c, "--prune and --scope PREFIX must be used together; they delete the "
+                            "documents with that prefix that are not in the input");
     if (version != NULL && (version[0] == '\0' || strspn(version, "0123456789") != strlen(version)))
-        return cli_usage(c, "--if-version is a number, not %s", version);
+        return cli_usage(c, "--if-version must be a number, not %s", version);
     d->team = cli_value(c, "team");
     for (size_t i = 0; (path = cli_value_at(c, "file", i)) != NULL; i++) {
         if (documents_add(d, path, &err) != 0)
@@ -199,7 +199,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         return rc;
     }
     (void)fflush(stdout);
-    (void)fprintf(stderr, "writ: this would be refused:\n");
+    (void)fprintf(stderr, "writ: this change would be rejected:\n");
     tell_errors(d, violations);
     return rc;
 }
@@ -283,7 +283,8 @@ static int print_documents(struct slice json)
     bytes_free(&out);
     json_free(&doc);
     return ok ? CLI_DONE
-              : cli_fail(CLI_UNREACHABLE, "the answer is no catalogue: is this Writ's address?");
+              : cli_fail(CLI_UNREACHABLE, "the response is not a catalogue; check that this is the "
+                                          "admin address of a Writ node");
 }
 
 int cli_export(struct cli *c)
@@ -292,8 +293,8 @@ int cli_export(struct cli *c)
     if (cli_flag(c, "asyncapi"))
         return cli_export_asyncapi(c);
     if (cli_value(c, "team") || cli_value(c, "topic"))
-        return cli_usage(c, "--team and --topic belong to --asyncapi; a part of the catalogue: "
-                            "writ get topics --team TEAM -o yaml");
+        return cli_usage(c, "--team and --topic require --asyncapi; to print part of the "
+                            "catalogue, use writ get topics --team TEAM -o yaml");
     int rc = answer_get(c, "GET", "/v1/catalogue", NULL, &a);
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&a.body))

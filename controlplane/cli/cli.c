@@ -44,8 +44,8 @@ static int unknown(int argc, char **argv)
         unsigned d = text_distance(slice_str(argv[1]), slice_of(list[i].path, first));
         if (strncmp(list[i].path, argv[1], first) == 0 && argv[1][first] == '\0') {
             if (!half)
-                (void)fprintf(stderr, "writ: %s what?%s%s\n", argv[1], argc > 2 ? " Not " : "",
-                              argc > 2 ? argv[2] : "");
+                (void)fprintf(stderr, "writ: %s requires a subcommand%s%s\n", argv[1],
+                              argc > 2 ? "; unknown subcommand: " : "", argc > 2 ? argv[2] : "");
             (void)fprintf(stderr, "  writ %s %s\n", list[i].path, list[i].arguments);
             half = true;
         } else if (d < least) {
@@ -53,9 +53,11 @@ static int unknown(int argc, char **argv)
             nearest = list[i].path;
         }
     }
-    return half ? CLI_USAGE
-                : cli_fail(CLI_USAGE, "no command %s; did you mean writ %s? writ --help lists all",
-                           argv[1], nearest);
+    return half
+               ? CLI_USAGE
+               : cli_fail(CLI_USAGE,
+                          "unknown command %s; did you mean writ %s? Run 'writ --help' for a list.",
+                          argv[1], nearest);
 }
 
 static bool wants_help(int argc, char **argv)
@@ -75,7 +77,7 @@ static int run(struct cli *c, const struct cli_tool *tool, size_t tools_n)
             return tool[i].run(c);
     if (c->command->run != NULL)
         return c->command->run(c);
-    return cli_fail(CLI_USAGE, "this program cannot do that: take the one that runs nodes");
+    return cli_fail(CLI_USAGE, "this command is available only in the full writ program");
 }
 
 int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t tools_n)
@@ -111,7 +113,7 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
         return CLI_DONE;
     }
     if (sodium_init() < 0)
-        return cli_fail(CLI_USAGE, "the system gives no random numbers");
+        return cli_fail(CLI_USAGE, "cannot initialise the random number generator");
     int rc = cli_parse(&c, argc - 1 - words, argv + 1 + words);
     if (rc == 0)
         rc = run(&c, tool, tools_n);

@@ -15,8 +15,8 @@ static int parse_one(struct client_target *t, const char *server, struct err *er
     if (web_url_parse(&u, server, err) != 0)
         return err_set(err, ERR_INVALID, "%s (try http://127.0.0.1:9192)", err->msg);
     if (*u.path != '\0' && strcmp(u.path, "/") != 0)
-        return err_set(err, ERR_INVALID, "a server is http://host:port, without a path: %s",
-                       server);
+        return err_set(err, ERR_INVALID,
+                       "a server must be given as http://host:port, without a path: %s", server);
     t->tls = u.tls;
     t->name[0] = '\0';
     (void)snprintf(t->host, sizeof t->host, "%s", u.host);
@@ -114,8 +114,8 @@ static int send_all(const struct client_target *t, struct stream *s, struct slic
     /* The server may have answered and closed already. */
     if (stream_write(s, text, deadline_ms) || errno == EPIPE || errno == ECONNRESET)
         return 0;
-    return unreachable(t, errno == ETIMEDOUT ? "the request was not taken in time" : stream_why(s),
-                       err);
+    return unreachable(
+        t, errno == ETIMEDOUT ? "timed out while sending the request" : stream_why(s), err);
 }
 
 static int receive_all(const struct client_target *t, struct stream *s, int64_t deadline_ms,
@@ -132,14 +132,15 @@ static int receive_all(const struct client_target *t, struct stream *s, int64_t 
         if (n > 0) {
             out->n += (size_t)n;
             if (out->n > CLI_ANSWER_MAX_BYTES + CLI_ANSWER_HEAD_MAX_BYTES)
-                rc = err_set(err, ERR_LIMIT, "the answer is larger than %d MiB",
+                rc = err_set(err, ERR_LIMIT, "the response is larger than %d MiB",
                              CLI_ANSWER_MAX_BYTES >> 20);
         } else if (n == 0 || (errno == ECONNRESET && out->n > 0)) {
             break;
         } else if (errno != ETIMEDOUT) {
             rc = unreachable(t, stream_why(s), err);
         } else if (clock_monotonic_ms() >= deadline_ms || is_stopped(t)) {
-            rc = unreachable(t, "no answer in time; what was asked may still happen", err);
+            rc = unreachable(
+                t, "timed out waiting for the response; the request may still take effect", err);
         }
     }
     progress_end(&p);
@@ -166,17 +167,18 @@ static int take_answer(const struct client_target *t, struct bytes *raw, int *st
     const char *text = bytes_cstr(raw);
     char *end = strstr(text, "\r\n\r\n");
     if (raw->n == 0)
-        return unreachable(t, "it closed the connection without an answer", err);
+        return unreachable(t, "the server closed the connection without a response", err);
     if (end == NULL || strncmp(text, "HTTP/1.1 ", 9) != 0 || field(text, "transfer-encoding:"))
         return err_set(err, ERR_CORRUPT,
-                       "%s does not answer as Writ does: is it the admin address?", where(t, name));
+                       "%s does not respond like a Writ node; check that this is the admin address",
+                       where(t, name));
     size_t head_n = (size_t)(end - text) + 4;
     *end = '\0';
     *status = atoi(text + 9);
     const char *length = field(text, "content-length:");
     size_t body_n = length != NULL ? (size_t)strtoull(length, NULL, 10) : 0;
     if (body_n != raw->n - head_n)
-        return unreachable(t, "the answer was cut off", err);
+        return unreachable(t, "the response was truncated", err);
     bytes_clear(answer);
     bytes_add(answer, raw->p + head_n, body_n);
     return 0;
@@ -198,7 +200,7 @@ static int connect_living(const struct client_target *t, struct stream **out, st
     stream_close(*out);
     *out = NULL;
     return lives ? connect_to(t, out, err)
-                 : unreachable(t, "it does not answer: is its process stopped?", err);
+                 : unreachable(t, "the node does not respond; its process may be suspended", err);
 }
 
 size_t client_target_count(const struct client_target *t)
@@ -283,9 +285,9 @@ static int receive_head(const struct client_target *t, struct stream *s, struct 
         uint8_t byte;
         ssize_t n = stream_read(s, &byte, 1, deadline_ms);
         if (n < 0 && errno == ETIMEDOUT)
-            return unreachable(t, "no answer in time", err);
+            return unreachable(t, "timed out waiting for the response", err);
         if (n != 1 || out->n > CLI_ANSWER_HEAD_MAX_BYTES)
-            return unreachable(t, "it closed the connection", err);
+            return unreachable(t, "the server closed the connection", err);
         bytes_add_u8(out, byte);
     }
     return 0;
@@ -306,7 +308,7 @@ static int why_denied(struct stream *s, struct bytes *head, struct err *err)
     }
     cJSON *json = cJSON_ParseWithLength(body, got);
     const char *why = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "detail"));
-    int rc = err_set(err, ERR_DENIED, "%s", why != NULL ? why : "a right lacks");
+    int rc = err_set(err, ERR_DENIED, "%s", why != NULL ? why : "permission denied");
     cJSON_Delete(json);
     return rc;
 }
@@ -338,8 +340,8 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
     else if (rc == 0 && status == 403)
         rc = why_denied(s, &answer, err);
     else if (rc == 0 && status != 101)
-        rc = err_set(err, status == 503 ? ERR_UNAVAILABLE : ERR_DENIED, "%s answers %d to %s",
-                     where(t, name), status, path);
+        rc = err_set(err, status == 503 ? ERR_UNAVAILABLE : ERR_DENIED,
+                     "%s returned status %d for %s", where(t, name), status, path);
     if (rc == 0)
         *out = s;
     else
@@ -358,12 +360,13 @@ int client_status(const char *folder, struct bytes *answer, struct err *err)
     struct stream_to to = {.host = path, .timeout_ms = CLI_CONNECT_TIMEOUT_MS};
     int rc = stream_open(&to, &s, err);
     if (rc == ERR_UNAVAILABLE)
-        return err_wrap(err, "no node runs on %s", folder);
+        return err_wrap(err, "no node is running on %s", folder);
     if (rc != 0)
         return err_wrap(err, "%s", folder);
     rc = receive_all(&t, s, clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS, answer, err);
     if (rc == ERR_UNAVAILABLE)
-        (void)err_set(err, rc, "the node on %s does not answer: is its process stopped?", folder);
+        (void)err_set(err, rc, "the node on %s does not respond; its process may be suspended",
+                      folder);
     stream_close(s);
     return rc;
 }

@@ -34,7 +34,7 @@ static int say_all(struct cli *c)
         said++;
     }
     if (rc == 0 && said == 0 && c->format == CLI_TABLE)
-        (void)printf("No topic waits for this.\n");
+        (void)printf("No topics are waiting for compaction to be enabled.\n");
     cJSON_Delete(list);
     bytes_free(&items);
     return rc;
@@ -43,6 +43,6 @@ static int say_all(struct cli *c)
 int cli_topic_compact(struct cli *c)
 {
     if (cli_flag(c, "all") == (c->arguments_n > 0))
-        return cli_usage(c, "name one topic, or give --all");
+        return cli_usage(c, "specify either one topic or --all");
     return c->arguments_n > 0 ? say(c, c->argument[0]) : say_all(c);
 }

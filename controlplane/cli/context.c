@@ -8,11 +8,11 @@ static int token_take(struct client_target *t, const char *text, size_t n, const
     while (n > 0 && (text[n - 1] == '\n' || text[n - 1] == '\r' || text[n - 1] == ' '))
         n--;
     if (n == 0 || n >= sizeof t->token)
-        return cli_fail(CLI_USAGE, "%s holds no token", whence);
+        return cli_fail(CLI_USAGE, "%s contains no token", whence);
     bool pair = memchr(text, ':', n) != NULL; /* user:password */
     for (size_t i = 0; i < n && !pair; i++) {
         if (text[i] <= ' ' || text[i] > '~') /* it goes into a header line */
-            return cli_fail(CLI_USAGE, "%s holds more than a token", whence);
+            return cli_fail(CLI_USAGE, "%s contains more than a token", whence);
     }
     memcpy(t->token, text, n);
     t->token[n] = '\0';
@@ -87,8 +87,8 @@ static int context_file(struct client_target *t, bool want_server, bool want_tok
     const cJSON *file = cJSON_GetObjectItemCaseSensitive(json, "token_file");
     const cJSON *ca = cJSON_GetObjectItemCaseSensitive(json, "ca");
     if (!cJSON_IsObject(json))
-        rc = cli_fail(CLI_USAGE, "%s is not JSON: it must hold {\"server\": ..., \"token\": ...}",
-                      path);
+        rc = cli_fail(CLI_USAGE,
+                      "%s is not JSON: it must contain {\"server\": ..., \"token\": ...}", path);
     struct client_target own = {0};
     if (rc == 0 && cJSON_IsString(server))
         rc = server_take(&own, server->valuestring);
@@ -124,7 +124,7 @@ static int data_folder(struct client_target *t, const char *folder)
     admin = admin != NULL ? admin : told;
     int rc = admin != NULL
                  ? server_take(t, admin)
-                 : cli_fail(CLI_UNREACHABLE, "the node on %s does not tell its address", folder);
+                 : cli_fail(CLI_UNREACHABLE, "the node on %s did not report its address", folder);
     /* Its certificate is of the name that others are told. */
     struct client_target others = {0};
     if (rc == 0 && t->tls && told != NULL && client_target_parse(&others, told, &err) == 0)
@@ -165,10 +165,11 @@ static int reason_take(struct client_target *t, const char *text)
 {
     size_t n = strlen(text);
     if (n >= sizeof t->reason)
-        return cli_fail(CLI_USAGE, "--reason has at most %zu bytes", sizeof t->reason - 1);
+        return cli_fail(CLI_USAGE, "--reason must not be longer than %zu bytes",
+                        sizeof t->reason - 1);
     for (size_t i = 0; i < n; i++) {
         if ((unsigned char)text[i] < ' ' || text[i] == 127) /* it goes into a header line */
-            return cli_fail(CLI_USAGE, "--reason is one line of text");
+            return cli_fail(CLI_USAGE, "--reason must be a single line of text");
     }
     memcpy(t->reason, text, n + 1);
     return 0;

@@ -52,8 +52,8 @@ static int check_json(const char *name, struct slice text, struct err *err)
     int rc = json_parse(&doc, text, &schema_limits, NULL);
     if (rc == ERR_INVALID && (ends_with(name, ".yaml") || ends_with(name, ".yml")))
         rc = err_set(err, rc,
-                     "%s is YAML, and a file that a path names must be JSON; YAML can stand in "
-                     "place of the path",
+                     "%s is YAML, but a referenced file must be JSON; YAML can be written inline "
+                     "instead of the path",
                      name);
     else if (rc == ERR_INVALID)
         rc = text_refuse_json(name, &doc, err);
@@ -87,7 +87,7 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
                     slice_starts(path, SLICE_LIT("./")) ? slice_of(path.p + 2, path.n - 2) : path);
     int rc = 0;
     if (memchr(path.p, 0, path.n) != NULL)
-        rc = err_set(err, ERR_INVALID, "a path with a NUL");
+        rc = err_set(err, ERR_INVALID, "the path contains a NUL character");
     else
         rc = file_read(bytes_cstr(&name), CLI_FILE_MAX_BYTES, &text, err);
     if (rc == 0 && (l->json_values || is_schema))
@@ -129,10 +129,10 @@ static int refuse_bare_name(struct loading *l, size_t line, struct slice s, stru
     bytes_add(&path, s.p + skip, s.n - skip);
     for (size_t i = 0; i < path.n; i++)
         path.p[i] = path.p[i] == '\\' ? '/' : path.p[i];
-    int rc = err_set(err, ERR_INVALID,
-                     "%s:%zu: %.*s is taken for the JSON itself; the path of a file begins with ./ "
-                     "(./%s)",
-                     l->file, line, SLICE_FMT(s), bytes_cstr(&path));
+    int rc =
+        err_set(err, ERR_INVALID,
+                "%s:%zu: %.*s is treated as inline JSON; a file path must begin with ./ (./%s)",
+                l->file, line, SLICE_FMT(s), bytes_cstr(&path));
     bytes_free(&path);
     return rc;
 }
@@ -312,7 +312,7 @@ static int add_asyncapi(struct loading *l, const struct json_doc *doc, struct er
         refused |= r.note[i].refused;
     }
     if (refused)
-        rc = err_set(err, ERR_INVALID, "%s: its channels cannot be taken as topics", l->file);
+        rc = err_set(err, ERR_INVALID, "%s: its channels cannot be converted to topics", l->file);
     for (size_t i = 0; i < r.topics_n && rc == 0; i++)
         rc = add_taken(l, r.topic[i].json, l->line[r.topic[i].node], err);
     asyncapi_reading_free(&r);
@@ -478,7 +478,7 @@ static int add_folder(struct loading *l, const char *folder, unsigned depth, str
 {
     struct dirent **entry;
     if (depth == CLI_FOLDER_DEPTH_MAX)
-        return err_set(err, ERR_LIMIT, "%s: folders nested too deep", folder);
+        return err_set(err, ERR_LIMIT, "%s: directories are nested too deeply", folder);
     int n = scandir(folder, &entry, wanted, alphasort);
     if (n < 0)
         return err_set(err, ERR_IO, "%s: %s", folder, strerror(errno));
@@ -516,7 +516,7 @@ int documents_add(struct documents *d, const char *path, struct err *err)
     int rc = add_path(&l, path, 0, err);
     progress_end(&l.progress);
     if (rc == 0 && d->n == before)
-        return err_set(err, ERR_NOT_FOUND, "%s holds no documents%s",
+        return err_set(err, ERR_NOT_FOUND, "%s contains no documents%s",
                        strcmp(path, "-") == 0 ? "standard input" : path,
                        d->files_n > files_before ? "" : " (files named *.yaml)");
     return rc;

@@ -24,7 +24,9 @@ static int fetch(struct cli *c, struct bytes *out)
     query_add(&path, "topic", cli_value(c, "topic"));
     int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && json_parse(&doc, bytes_slice(&a.body), &limits, NULL) != 0)
-        rc = cli_fail(CLI_UNREACHABLE, "the answer is no document: is this Writ's admin address?");
+        rc = cli_fail(
+            CLI_UNREACHABLE,
+            "the response is not a document; check that this is the admin address of a Writ node");
     if (rc == 0) {
         asyncapi_read(&doc, NULL, &r);
         for (size_t i = 0; i < r.topics_n; i++) {
@@ -46,7 +48,7 @@ static int read_files(struct cli *c, struct bytes *out)
     const char *path;
     int rc = 0;
     if (cli_value(c, "topic") != NULL)
-        return cli_usage(c, "--topic chooses among the cluster's topics; with -f name the files");
+        return cli_usage(c, "--topic selects topics of the cluster and cannot be combined with -f");
     for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
         if (documents_add(&d, path, &err) != 0)
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
@@ -165,14 +167,14 @@ int cli_generate_python(struct cli *c)
     int rc = cli_value(c, "file") != NULL ? read_files(c, &text) : fetch(c, &text);
     bytes_add_u8(&text, ']');
     if (rc == 0 && json_parse(&doc, bytes_slice(&text), &limits, NULL) != 0)
-        rc = cli_fail(CLI_REFUSED, "the documents are nested too deep");
+        rc = cli_fail(CLI_REFUSED, "the documents are nested too deeply");
     if (rc == 0) {
         generate_python(&doc, package != NULL ? slice_str(package) : last_name(folder), &g);
         for (size_t i = 0; i < g.notes_n; i++)
             (void)fprintf(stderr, "%s\n", g.note[i]);
-        rc = g.topics_n > 0
-                 ? write_all(folder, &g)
-                 : cli_fail(CLI_REFUSED, "there are no topics with a contract to make it of");
+        rc = g.topics_n > 0 ? write_all(folder, &g)
+                            : cli_fail(CLI_REFUSED,
+                                       "there are no topics with a contract to generate code from");
         generated_free(&g);
     }
     json_free(&doc);

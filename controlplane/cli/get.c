@@ -104,8 +104,8 @@ const struct kind *kind_find(const struct cli *c, const char *word)
     const struct kind *nearest = NULL;
     unsigned least = UINT32_MAX;
     if (strcasecmp(word, "schema") == 0 || strcasecmp(word, "schemas") == 0) {
-        (void)cli_usage(c, "a schema is part of its topic's contract in this version: writ get "
-                           "topic NAME -o yaml");
+        (void)cli_usage(
+            c, "a schema is part of its topic's contract; use writ get topic NAME -o yaml");
         return NULL;
     }
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
@@ -119,7 +119,7 @@ const struct kind *kind_find(const struct cli *c, const char *word)
         }
     }
     (void)cli_usage(c,
-                    "no kind \"%s\"; did you mean %s? (topics, teams, producers, policies, "
+                    "unknown kind \"%s\"; did you mean %s? (topics, teams, producers, policies, "
                     "grants, quotas, nodes, groups)",
                     word, nearest->many);
     return NULL;
@@ -147,8 +147,8 @@ static void mark_idle(cJSON *topics)
     }
     if (any)
         (void)fprintf(stderr,
-                      "idle: the contract is not looked at, because governance is off for "
-                      "the topic's name; a Policy with governance: optional turns it on.\n");
+                      "idle: the contract is not enforced, because governance is off for the "
+                      "topic's name; a Policy with governance: optional turns it on.\n");
 }
 
 /* Any text can name a group; what would mean something else in a path goes into the query. */
@@ -261,7 +261,7 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
         struct bytes ids = {0};
         output_cell(a.json, "missing", &ids);
         if (cJSON_GetArraySize(missing) > 0)
-            (void)printf("No answer from node %s: what it alone knows is not shown.\n",
+            (void)printf("No answer from node %s: the results may be incomplete.\n",
                          bytes_cstr(&ids));
         bytes_free(&ids);
     }
@@ -274,16 +274,16 @@ static const char *mode_note(const cJSON *topic)
 {
     const char *mode = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(topic, "mode"));
     if (is_idle(topic))
-        return "THE CONTRACT IS IDLE: governance is off for this name, so records are not judged "
-               "by it.\nA Policy for the name with governance: optional, or on, puts it into "
-               "force.";
+        return "THE CONTRACT IS IDLE: governance is off for this name, so records are not "
+               "validated.\n"
+               "To enforce it, apply a Policy for the name with governance: optional or on.";
     if (mode != NULL && strcmp(mode, "shadow") == 0)
-        return "MODE SHADOW: every record is stored. What mode: enforce would refuse is counted "
-               "(metric\nwrit_shadow_verdicts_total) and stands below with the outcome \"shadow\".";
+        return "MODE SHADOW: every record is stored. Records that mode: enforce would reject are "
+               "counted in writ_shadow_verdicts_total and listed below with the outcome "
+               "\"shadow\".";
     if (mode != NULL && strcmp(mode, "quarantine") == 0)
-        return "MODE QUARANTINE: records that break the contract go to the topic of this name with "
-               "\".quarantine\"\nbehind it, and say why in their headers. Producers hear of no "
-               "error.";
+        return "MODE QUARANTINE: records that violate the contract are written to "
+               "TOPIC.quarantine, with the reason in their headers. Producers receive no error.";
     return NULL;
 }
 
@@ -353,14 +353,15 @@ int cli_describe(struct cli *c)
     int rc = describe_object(c, k, name);
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
-    rc = describe_list(
-        c, "Partitions (lag: records that each replica lacks, in the order of replicas)", name,
-        "partitions", COLUMNS(partitions));
+    rc =
+        describe_list(c, "Partitions (LAG: records that each replica is missing, in replica order)",
+                      name, "partitions", COLUMNS(partitions));
     if (rc == 0)
         rc = describe_list(c, "Offsets", name, "offsets", COLUMNS(offsets));
     if (rc == 0)
-        rc = describe_list(c, "Who may write and read it (writ access status: are rules enforced?)",
-                           name, "rights", COLUMNS(rights));
+        rc = describe_list(
+            c, "Who may write and read it (writ access status shows whether this is enforced)",
+            name, "rights", COLUMNS(rights));
     if (rc == 0)
         rc = describe_list(c, "Last refusals (writ rejections --topic NAME has more)", name,
                            "rejections?limit=5", COLUMNS(refused));
@@ -376,7 +377,7 @@ int cli_delete(struct cli *c)
     if (k == NULL)
         return CLI_USAGE;
     if (!k->document && strcmp(k->one, "group") != 0)
-        return cli_usage(c, "a node is not deleted by this command");
+        return cli_usage(c, "this command cannot delete a node; use writ node remove");
     kind_path(&path, k->many, c->argument[1]);
     for (size_t i = 0; (guard = cli_value_at(c, "accept", i)) != NULL; i++)
         bytes_printf(&accept, "%s%s", i > 0 ? "," : "", guard);

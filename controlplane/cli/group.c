@@ -56,13 +56,15 @@ int group_print(const cJSON *group)
         output_table(list, offsets, sizeof offsets / sizeof offsets[0]);
     const cJSON *unknown = cJSON_GetObjectItemCaseSensitive(group, "lag_unknown");
     if (cJSON_IsNumber(unknown) && unknown->valuedouble > 0)
-        (void)printf("\nOf %.0f partitions no leader has said how far it is.\n",
-                     unknown->valuedouble);
+        (void)printf(
+            "\n"
+            "The end offsets of %.0f partitions are unknown, because no leader reported them.\n",
+            unknown->valuedouble);
     const cJSON *uncommitted = cJSON_GetObjectItemCaseSensitive(group, "uncommitted");
     if (cJSON_IsNumber(uncommitted) && uncommitted->valuedouble > 0)
-        (void)printf(
-            "\nNothing is committed for %.0f partitions that have records: how much of them "
-            "is read is not known.\n",
-            uncommitted->valuedouble);
+        (void)printf("\n"
+                     "Nothing is committed for %.0f partitions that have records, so their lag is "
+                     "unknown.\n",
+                     uncommitted->valuedouble);
     return CLI_DONE;
 }

@@ -32,7 +32,7 @@ int key_file_read(const char *path, struct key_file *k, struct err *err)
     if (type == NULL || strcmp(type, "OKP") != 0 || curve == NULL ||
         strcmp(curve, "Ed25519") != 0 || !take_member(json, "x", k->public_key)) {
         rc = err_set(err, ERR_INVALID,
-                     "%s is not an Ed25519 key (a JWK, RFC 8037): writ key new makes one", path);
+                     "%s is not an Ed25519 key (a JWK, RFC 8037): writ key new creates one", path);
     } else if (cJSON_GetObjectItemCaseSensitive(json, "d") != NULL) {
         uint8_t derived[32];
         k->has_secret = take_member(json, "d", seed);
@@ -40,7 +40,7 @@ int key_file_read(const char *path, struct key_file *k, struct err *err)
             crypto_sign_ed25519_seed_keypair(derived, k->secret, seed);
         if (!k->has_secret || memcmp(derived, k->public_key, sizeof derived) != 0)
             rc =
-                err_set(err, ERR_CORRUPT, "%s: the secret part does not fit the public part", path);
+                err_set(err, ERR_CORRUPT, "%s: the secret key does not match the public key", path);
     }
     if (kid != NULL && strlen(kid) < sizeof k->kid)
         (void)snprintf(k->kid, sizeof k->kid, "%s", kid);
@@ -94,8 +94,10 @@ static int write_secret(const char *path, const struct bytes *text)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 && errno == EEXIST)
-        return cli_fail(CLI_REFUSED, "%s exists; a key is never overwritten: choose another --out",
-                        path);
+        return cli_fail(
+            CLI_REFUSED,
+            "%s already exists, and a key is never overwritten; choose another file with --out",
+            path);
     if (fd < 0)
         return cli_fail(CLI_USAGE, "%s: %s", path, strerror(errno));
     bool ok = write(fd, text->p, text->n) == (ssize_t)text->n && fsync(fd) == 0;
@@ -138,7 +140,7 @@ int cli_key_new(struct cli *c)
     if (path == NULL)
         path = "writ.key";
     if (kid != NULL && (strchr(kid, '/') == NULL || strlen(kid) > 128))
-        return cli_usage(c, "--kid is PRODUCER/KEY, such as shop/k1");
+        return cli_usage(c, "--kid must be PRODUCER/KEY, such as shop/k1");
     randombytes_buf(seed, sizeof seed);
     crypto_sign_ed25519_seed_keypair(public_key, secret, seed);
     put_jwk(&jwk, kid, seed, public_key);
@@ -205,9 +207,8 @@ int cli_key_add(struct cli *c)
     struct bytes path = {0}, body = {0}, text = {0};
     struct json_writer w;
     if (public_text == NULL)
-        return cli_usage(c,
-                         "name the public key with --public KEY, or the key's file with --public "
-                         "FILE (only its public part is sent)");
+        return cli_usage(c, "specify the public key with --public KEY, or a key file with --public "
+                            "FILE (only its public part is sent)");
     if (public_key_read(public_text, &key, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     sodium_memzero(key.secret, sizeof key.secret);
@@ -233,7 +234,7 @@ int cli_key_revoke(struct cli *c)
     struct bytes path = {0}, body = {0};
     struct json_writer w;
     if (reason == NULL || reason[0] == '\0')
-        return cli_usage(c, "say why with --reason; it stands in the audit record");
+        return cli_usage(c, "--reason is required; it is recorded in the audit log");
     json_writer_init(&w, &body);
     json_begin_object(&w);
     put_member(&w, "reason", reason);

@@ -44,8 +44,8 @@ static int put_time(const struct cli *c, const char *option, struct bytes *path)
         return 0;
     if (!time_read(given, clock_now_ms(), strcmp(option, "until") == 0, &ms))
         return cli_usage(c,
-                         "--%s takes a time (2026-12-01T09:00:00Z), a day (2026-12-01, today, "
-                         "yesterday; UTC) or how long ago (90m, 2d), not \"%s\"",
+                         "--%s must be a time (2026-12-01T09:00:00Z), a date (2026-12-01, today, "
+                         "yesterday; UTC) or a duration before now (90m, 2d), not \"%s\"",
                          option, given);
     time_text(ms, text);
     query_add(path, option, text);
@@ -103,7 +103,9 @@ static int print_page(const struct cli *c, const struct ledger *l, const struct 
     const cJSON *items = cJSON_GetObjectItemCaseSensitive(a->json, "items");
     if (json_parse(&doc, bytes_slice(&a->body), NULL, NULL) != 0) {
         json_free(&doc);
-        return cli_fail(CLI_UNREACHABLE, "the answer is no list: is this Writ's admin address?");
+        return cli_fail(
+            CLI_UNREACHABLE,
+            "the response is not a list; check that this is the admin address of a Writ node");
     }
     uint32_t list = json_get(&doc, 0, "items");
     for (int i = 0; i < n; i++) {
@@ -159,7 +161,7 @@ static void tell_missing(const struct answer *a, struct bytes *told)
     if (cJSON_GetArraySize(missing) > 0)
         output_cell(a->json, "missing", &now);
     if (now.n > 0 && !slice_eq(bytes_slice(&now), bytes_slice(told)))
-        (void)fprintf(stderr, "writ: no answer from node %s: what it has is not shown\n",
+        (void)fprintf(stderr, "writ: no answer from node %s: the results may be incomplete\n",
                       bytes_cstr(&now));
     bytes_free(told);
     *told = now;
@@ -303,7 +305,9 @@ static int take_page(struct cli *c, const struct ledger *l, struct pages *p, str
         p->taken += n;
         p->left -= n < p->left ? n : p->left;
         if (!answer_page(&a, &p->items, &p->next))
-            rc = cli_fail(CLI_UNREACHABLE, "the answer is no list: is this Writ's admin address?");
+            rc = cli_fail(
+                CLI_UNREACHABLE,
+                "the response is not a list; check that this is the admin address of a Writ node");
     }
     answer_free(&a);
     return rc;
@@ -316,7 +320,8 @@ static void print_found(const struct ledger *l, const struct pages *p)
     cJSON *items = cJSON_ParseWithLength((const char *)text.p, text.n);
     output_table(items, l->columns, l->columns_n);
     if (p->next.n > 0)
-        (void)fprintf(stderr, "There are more: --limit N shows N, --since and --until narrow.\n");
+        (void)fprintf(stderr, "There are more entries. Use --limit to show more, or --since and "
+                              "--until to narrow the range.\n");
     cJSON_Delete(items);
     bytes_free(&text);
 }
@@ -348,7 +353,7 @@ static int list(struct cli *c, const struct ledger *l)
     if (cli_flag(c, "follow"))
         return follow(c, l);
     if (limit != NULL && (!cli_is_number(limit) || (p.left = strtoul(limit, NULL, 10)) == 0))
-        return cli_usage(c, "--limit is a number above zero, not %s", limit);
+        return cli_usage(c, "--limit must be a positive number, not %s", limit);
     int rc;
     while ((rc = take_page(c, l, &p, &missing)) == 0 && p.next.n > 0 && p.left > 0) {
         if (c->format != CLI_JSON)

@@ -21,7 +21,8 @@ static int post(struct cli *c, const char *id, const char *what, const struct by
     struct bytes path = {0};
     *a = (struct answer){0};
     if (!cli_is_number(id))
-        return cli_usage(c, "a node has a number, not \"%s\"; writ node list shows them", id);
+        return cli_usage(
+            c, "a node id must be a number, not \"%s\"; writ node list shows the nodes", id);
     bytes_printf(&path, "/v1/nodes/%s/%s", id, what);
     int64_t until_ms = clock_monotonic_ms() + CLI_MOVED_MAX_MS;
     int rc = answer_any(c, "POST", bytes_cstr(&path), body, a);
@@ -119,8 +120,8 @@ static int wait_for(struct cli *c, const char *job, const char *id, int64_t time
     if (fail != 0 || state == 0)
         return fail;
     return cli_fail(state < 0 ? CLI_UNREACHABLE : CLI_REFUSED,
-                    "%s goes on, but it had not ended when this command stopped waiting; the same "
-                    "command waits again, writ node undrain %s ends it",
+                    "%s is still in progress; run the same command to keep waiting, or writ node "
+                    "undrain %s to cancel it",
                     job, id);
 }
 
@@ -157,7 +158,7 @@ static int begin(struct cli *c, const char *what, const char *begun, const char 
     int64_t timeout_ms = CLI_JOB_TIMEOUT_MS;
     struct answer a;
     if (timeout != NULL && (!duration_parse(slice_str(timeout), &timeout_ms) || timeout_ms <= 0))
-        return cli_usage(c, "--timeout is a duration such as 90s or 10m, not %s", timeout);
+        return cli_usage(c, "--timeout must be a duration such as 90s or 10m, not %s", timeout);
     int rc = post(c, id, what, NULL, &a);
     if (rc == 0 && cli_flag(c, "wait")) {
         if (strcmp(what, "remove") == 0)
@@ -176,14 +177,16 @@ static int begin(struct cli *c, const char *what, const char *begun, const char 
 
 int cli_node_drain(struct cli *c)
 {
-    return begin(c, "drain", "Node %s is being drained; --wait waits for it.\n",
-                 "Node %s holds nothing any more.\n");
+    return begin(c, "drain", "Node %s is being drained; use --wait to wait for completion.\n",
+                 "Node %s no longer holds any replicas.\n");
 }
 
 int cli_node_remove(struct cli *c)
 {
     return begin(
-        c, "remove", "Node %s is being drained and then leaves the cluster; --wait waits for it.\n",
+        c, "remove",
+        "Node %s is being drained and will then leave the cluster; use --wait to wait for "
+        "completion.\n",
         "Node %s has left the cluster: its process may be stopped and its data removed.\n");
 }
 
@@ -213,7 +216,7 @@ int cli_node_undrain(struct cli *c)
     if (c->format == CLI_TABLE && cli_is_number(c->argument[0]))
         rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
     if (cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "removing")))
-        done = "Node %s may hold replicas again; its removal is called off.\n";
+        done = "Node %s may hold replicas again; its removal is cancelled.\n";
     else if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(a.json, "draining")))
         done = "Node %s was neither being drained nor removed: nothing has changed.\n";
     answer_free(&a);
@@ -227,9 +230,10 @@ static void tell_even(struct cli *c)
     int rc = answer_any(c, "GET", "/v1/cluster", NULL, &a);
     int voters = (int)number_of(cJSON_GetObjectItemCaseSensitive(a.json, "nodes"), "voters");
     if (rc == 0 && voters > 0 && voters % 2 == 0)
-        (void)printf("%d nodes vote now, which is no safer than %d: the next node that is ready "
-                     "gets a vote, too. If there is none, add one (writ node add).\n",
-                     voters, voters - 1);
+        (void)printf(
+            "There are now %d voters, which tolerate no more failures than %d. The next node that "
+            "is ready will become a voter too. If there is none, add one (writ node add).\n",
+            voters, voters - 1);
     answer_free(&a);
 }
 
@@ -254,15 +258,15 @@ static void tell_token(const struct cli *c, const struct answer *a)
     const char *token = answer_text(a->json, "token");
     (void)printf("%s\n", token);
     (void)fflush(stdout);
-    (void)fprintf(stderr,
-                  "It is good for one join, as node %d, until %s:\n"
-                  "  writ serve --node %d --data DIR --join %s://ANY-NODE:9192 --join-token %s \\\n"
-                  "             --peer-listen HOST:9292 --kafka-listen HOST:9092 "
-                  "--admin-listen HOST:9192\n"
-                  "HOST is its own address, at which the other nodes and clients reach it. Later "
-                  "starts need these\nlisteners too, but neither join nor token.\n",
-                  node, answer_text(a->json, "expires_at"), node, c->target->tls ? "https" : "http",
-                  token);
+    (void)fprintf(
+        stderr,
+        "The token is valid for one join, as node %d, until %s:\n"
+        "  writ serve --node %d --data DIR --join %s://ANY-NODE:9192 --join-token %s \\\n"
+        "             --peer-listen HOST:9292 --kafka-listen HOST:9092 --admin-listen HOST:9192\n"
+        "HOST is the address at which other nodes and clients reach the new node. Later starts "
+        "need the same\n"
+        "listeners, but not --join or --join-token.\n",
+        node, answer_text(a->json, "expires_at"), node, c->target->tls ? "https" : "http", token);
 }
 
 static int token(struct cli *c, const char *id)
@@ -273,7 +277,7 @@ static int token(struct cli *c, const char *id)
     struct answer a = {0};
     int rc = 0;
     if (node != NULL && !cli_is_number(node))
-        return cli_usage(c, "--node is a number, not %s", node);
+        return cli_usage(c, "--node must be a number, not %s", node);
     json_writer_init(&w, &body);
     json_begin_object(&w);
     if (lifetime != NULL) {
@@ -312,7 +316,7 @@ static int revoke_token(struct cli *c, const char *text)
     path_add(&path, id);
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && c->format == CLI_TABLE)
-        (void)printf("Revoked: nobody joins with the token %s any more.\n", id);
+        (void)printf("Revoked: the join token %s is no longer valid.\n", id);
     answer_free(&a);
     bytes_free(&path);
     return rc;

@@ -135,7 +135,9 @@ int output_value(const struct cli *c, struct slice json)
     }
     if (json_parse(&doc, json, &limits, NULL) != 0) {
         json_free(&doc);
-        return cli_fail(CLI_UNREACHABLE, "the answer is not JSON: is this Writ's admin address?");
+        return cli_fail(
+            CLI_UNREACHABLE,
+            "the response is not JSON; check that this is the admin address of a Writ node");
     }
     yaml_write(&doc, 0, &out);
     (void)fwrite(out.p, 1, out.n, stdout);

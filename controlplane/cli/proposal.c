@@ -56,11 +56,10 @@ static void tell_files(const cJSON *plan)
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "changes"))
     {
         if (strcmp(answer_text(change, "kind"), "Topic") == 0)
-            (void)printf(
-                "If the contract stands in files too, put the schema there: else the next "
-                "apply takes it back.\nwrit get topic %s -o yaml prints the contract as it "
-                "is now.\n",
-                answer_text(change, "name"));
+            (void)printf("If you keep the contract in files, add the schema there too. Otherwise "
+                         "the next apply reverts it.\n"
+                         "writ get topic %s -o yaml prints the current contract.\n",
+                         answer_text(change, "name"));
     }
 }
 
@@ -73,7 +72,8 @@ static int decide(struct cli *c, bool dry_run)
     make_body(c, dry_run, &body);
     int rc = answer_any(c, "POST", bytes_cstr(&path), &body, &a);
     if (rc == 0 && dry_run && a.status == 403) /* who proposed it may see it, and no more */
-        (void)printf("change the contract. The topic's team decides, and is shown how.\n");
+        (void)printf(
+            "change the contract. Only the topic's team can see the details and accept it.\n");
     else if (rc == 0)
         rc = cli_tell_change(c, &a, !dry_run);
     if (rc == 0 && !dry_run && c->format == CLI_TABLE)
@@ -126,7 +126,7 @@ int cli_proposal_refuse(struct cli *c)
     make_path(c, "/refuse", &path);
     int rc = answer_get(c, "POST", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && c->format == CLI_TABLE)
-        (void)printf("Refused: proposal %s is gone. The application can propose it again.\n",
+        (void)printf("Refused: proposal %s was removed. The application can propose it again.\n",
                      c->argument[0]);
     answer_free(&a);
     bytes_free(&path);

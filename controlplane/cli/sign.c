@@ -17,7 +17,7 @@ int record_take(const struct cli *c, struct record *rec)
         if (i == CLI_HEADERS_MAX)
             return cli_usage(c, "more than %d headers", CLI_HEADERS_MAX);
         if (equals == NULL)
-            return cli_usage(c, "--header is NAME=VALUE, as kcat's -H: %s", header);
+            return cli_usage(c, "--header must be NAME=VALUE, like -H in kcat: %s", header);
         rec->header[i].name = slice_of(header, (size_t)(equals - header));
         rec->header[i].value = slice_str(equals + 1);
         rec->r.headers_n++;
@@ -29,7 +29,8 @@ static int take_topic(const struct cli *c, struct record *rec)
 {
     const char *topic = cli_value(c, "topic");
     if (topic == NULL)
-        return cli_usage(c, "name the topic with --topic: a signature holds for one topic");
+        return cli_usage(c,
+                         "specify the topic with --topic; a signature is valid for one topic only");
     rec->r.topic = slice_str(topic);
     return 0;
 }
@@ -49,7 +50,7 @@ static int take_signer(const struct cli *c, struct signer *s)
     struct err err = {0};
     const char *path = cli_value(c, "key"), *name, *when = cli_value(c, "time");
     if (path == NULL)
-        return cli_usage(c, "name the secret key's file with --key; writ key new makes one");
+        return cli_usage(c, "specify the secret key file with --key; writ key new creates one");
     int rc = record_take(c, &s->rec);
     if (rc == 0)
         rc = take_topic(c, &s->rec);
@@ -58,17 +59,18 @@ static int take_signer(const struct cli *c, struct signer *s)
     if (key_file_read(path, &s->key, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     if (!s->key.has_secret)
-        return cli_fail(CLI_USAGE, "%s holds a public key; signing needs the secret one", path);
+        return cli_fail(CLI_USAGE, "%s contains a public key; signing requires the secret key",
+                        path);
     s->time_ms = -1;
     s->id = cli_value(c, "id");
     if (s->id != NULL && cli_flag(c, "batch"))
-        return cli_usage(c, "--id is of one record, and --batch signs many");
+        return cli_usage(c, "--id identifies one record and cannot be combined with --batch");
     if (when != NULL && !time_parse(slice_str(when), &s->time_ms))
-        return cli_usage(c, "--time is a time such as 2026-11-25T09:00:00Z, not %s", when);
+        return cli_usage(c, "--time must be a time such as 2026-11-25T09:00:00Z, not %s", when);
     s->kid = cli_value(c, "kid") != NULL ? cli_value(c, "kid") : s->key.kid;
     if (strchr(s->kid, '/') == NULL)
-        return cli_usage(c,
-                         "name the key with --kid PRODUCER/KEY, as the producer's document does");
+        return cli_usage(
+            c, "specify the key with --kid PRODUCER/KEY, as named in the Producer document");
     for (size_t i = 0; (name = cli_value_at(c, "sign-header", i)) != NULL; i++) {
         if (i == SIGN_SH_MAX)
             return cli_usage(c, "a signature covers at most %d headers", SIGN_SH_MAX);
@@ -171,7 +173,7 @@ static int sign_batch(const struct cli *c, struct signer *s)
     free(line);
     bytes_free(&out);
     if (rc == 0 && fflush(stdout) != 0)
-        rc = cli_fail(CLI_USAGE, "the output was not taken");
+        rc = cli_fail(CLI_USAGE, "the output could not be written");
     return rc;
 }
 
@@ -208,12 +210,13 @@ static int judge(const struct cli *c, const struct record *rec, struct slice hea
     if (!sign_public_key_ok(key->public_key))
         return refused("key.invalid", "the public key is of small order or not canonical");
     if (kid != NULL && !slice_eq_str(e.kid, kid))
-        return refused("signature.key-unknown", "it was made by another key than --kid says");
+        return refused("signature.key-unknown", "the signature names a different key than --kid");
     if (sign_check_context(&e, &rec->r) != SIGN_OK)
-        return refused("signature.context",
-                       "it was made for another topic, key or header value (or null value)");
+        return refused(
+            "signature.context",
+            "the signature was made for a different topic, key or header value (or null value)");
     if (sign_verify(&e, rec->r.value, key->public_key) != SIGN_OK)
-        return refused("signature.invalid", "it does not fit the value and the key");
+        return refused("signature.invalid", "the signature does not match the value and the key");
     time_text(e.iat_ms, when);
     (void)printf("ok: signed by %.*s at %s", SLICE_FMT(e.kid), when);
     for (size_t i = 0; i < e.sh_n; i++)
@@ -235,7 +238,7 @@ int cli_verify(struct cli *c)
     if (rc != 0)
         return rc;
     if (public_text == NULL || signature == NULL)
-        return cli_usage(c, "--public KEY (or FILE) and --signature VALUE are needed");
+        return cli_usage(c, "--public KEY (or FILE) and --signature VALUE are required");
     if (public_key_read(public_text, &key, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     if (strncmp(signature, SIGN_HEADER_NAME "=", sizeof SIGN_HEADER_NAME) == 0)

@@ -95,7 +95,7 @@ static void tell_cluster(const cJSON *status)
     output_cell(status, "controller", &cell);
     table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))
-        table_note("ALARM: nodes at the same version of the catalogue do not agree on it");
+        table_note("ALARM: nodes have different contents at the same catalogue version");
     bytes_clear(&cell);
     if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(status, "missing")) > 0) {
         output_cell(status, "missing", &cell);

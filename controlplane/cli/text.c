@@ -61,8 +61,9 @@ static const char *known_file(struct slice s)
     } known[] = {
         {"\x1f\x8b", 2, "is compressed with gzip; unpack it first"},
         {"\x28\xb5\x2f\xfd", 4, "is compressed with zstd; unpack it first"},
-        {"PK\x03\x04", 4, "is a zip archive (as spreadsheets and documents are), not a text"},
-        {"%PDF-", 5, "is a PDF, not a text"},
+        {"PK\x03\x04", 4,
+         "is a zip archive (such as a spreadsheet or an office document), not a text file"},
+        {"%PDF-", 5, "is a PDF, not a text file"},
         {"\xff\xfe\0\0", 4, "is UTF-32; save it as UTF-8"},
         {"\0\0\xfe\xff", 4, "is UTF-32; save it as UTF-8"},
     };
@@ -155,19 +156,19 @@ static const char *json_hint(struct slice s, size_t at)
     static const struct {
         const char *start, *hint;
     } hints[] = {
-        {"'", "; texts stand in double quotes"},
+        {"'", "; strings must be in double quotes"},
         {"//", "; JSON has no comments"},
         {"/*", "; JSON has no comments"},
         {"#", "; JSON has no comments"},
-        {"\xE2\x80\x9C", "; these are typographic quotes, JSON's are \""},
-        {"\xE2\x80\x9D", "; these are typographic quotes, JSON's are \""},
-        {"\xE2\x80\x9E", "; these are typographic quotes, JSON's are \""},
-        {"\xC2\xA0", "; this is a space that does not break, as web pages have it"},
+        {"\xE2\x80\x9C", "; these are typographic quotes; JSON requires \""},
+        {"\xE2\x80\x9D", "; these are typographic quotes; JSON requires \""},
+        {"\xE2\x80\x9E", "; these are typographic quotes; JSON requires \""},
+        {"\xC2\xA0", "; this is a non-breaking space, often copied from a web page"},
         {"<", "; this looks like HTML or XML"},
         {"NaN", "; JSON has neither NaN nor Infinity"},
         {"Infinity", "; JSON has neither NaN nor Infinity"},
         {"-Infinity", "; JSON has neither NaN nor Infinity"},
-        {"```", "; this line belongs to Markdown"},
+        {"```", "; this line is Markdown"},
     };
     struct slice rest = slice_of(s.p + at, s.n - at);
     if (s.n == 0)
@@ -180,7 +181,7 @@ static const char *json_hint(struct slice s, size_t at)
     while (before > 0 && isspace(s.p[before - 1]))
         before--;
     bool closes = rest.n > 0 && (rest.p[0] == '}' || rest.p[0] == ']');
-    return closes && before > 0 && s.p[before - 1] == ',' ? "; the comma before it is too many"
+    return closes && before > 0 && s.p[before - 1] == ',' ? "; remove the trailing comma before it"
                                                           : "";
 }
 

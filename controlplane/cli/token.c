@@ -31,8 +31,8 @@ int cli_token_add(struct cli *c)
     struct bytes body = {0};
     struct answer a;
     if (cli_value(c, "role") == NULL)
-        return cli_usage(c, "--role says what the token may do, e.g. viewer; docs/how-to/permissions.md has "
-                            "the roles");
+        return cli_usage(c, "--role is required, for example --role viewer; "
+                            "docs/how-to/permissions.md describes the roles");
     make_body(c, &body);
     int rc = answer_get(c, "POST", "/v1/tokens", &body, &a);
     if (rc == 0 && c->format != CLI_TABLE) {
@@ -42,8 +42,9 @@ int cli_token_add(struct cli *c)
         (void)printf("%s\n", answer_text(a.json, "token"));
         (void)fprintf(stderr,
                       "This is the only time that the token is shown. It %s%s; writ token revoke "
-                      "%s ends it at once.\n",
-                      ends[0] != '\0' ? "is good until " : "does not expire", ends, c->argument[0]);
+                      "%s revokes it immediately.\n",
+                      ends[0] != '\0' ? "is valid until " : "does not expire", ends,
+                      c->argument[0]);
     }
     answer_free(&a);
     bytes_free(&body);
@@ -67,7 +68,7 @@ int cli_token_revoke(struct cli *c)
     path_add(&path, c->argument[0]);
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && c->format == CLI_TABLE)
-        (void)printf("Revoked: no node takes the token %s any more.\n", c->argument[0]);
+        (void)printf("Revoked: the token %s is no longer valid.\n", c->argument[0]);
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -84,14 +85,14 @@ int cli_rotate_token(struct cli *c)
     int rc = answer_get(c, end ? "DELETE" : "POST", "/v1/rotate/token",
                         keep != NULL && !end ? &body : NULL, &a);
     if (rc == 0 && end && c->format == CLI_TABLE) {
-        (void)printf("The old admin token is not taken any more.\n");
+        (void)printf("The old admin token is no longer valid.\n");
     } else if (rc == 0 && !end && c->format != CLI_TABLE) {
         rc = output_value(c, bytes_slice(&a.body));
     } else if (rc == 0 && !end) {
         (void)printf("%s\n", answer_text(a.json, "token"));
         (void)fprintf(stderr,
-                      "The data folders of the nodes have it, too. The old token is good until %s; "
-                      "writ rotate token --end-old ends it before.\n",
+                      "The new token is also in the data directory of each node. The old token is "
+                      "valid until %s; writ rotate token --end-old revokes it earlier.\n",
                       answer_text(a.json, "old_until"));
     }
     answer_free(&a);

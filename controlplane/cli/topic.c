@@ -21,7 +21,7 @@ static void tell_ends(const cJSON *p)
         if (cJSON_IsNumber(end))
             (void)fprintf(stderr, "its log ends at %.0f\n", end->valuedouble);
         else
-            (void)fprintf(stderr, "does not answer; what it has is not known\n");
+            (void)fprintf(stderr, "does not respond, so its log end is unknown\n");
     }
 }
 
@@ -52,8 +52,8 @@ static void tell_elected(const struct answer *a, const char *topic, const char *
 {
     const cJSON *leader = cJSON_GetObjectItemCaseSensitive(a->json, "leader");
     bool elected = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a->json, "elected"));
-    (void)printf(elected ? "Partition %s of %s is led by node %d now.\n"
-                         : "Partition %s of %s is led by node %d already.\n",
+    (void)printf(elected ? "Partition %s of %s is now led by node %d.\n"
+                         : "Partition %s of %s is already led by node %d.\n",
                  number, topic, cJSON_IsNumber(leader) ? leader->valueint : -1);
 }
 
@@ -63,9 +63,10 @@ int cli_topic_elect(struct cli *c)
     struct bytes path = {0};
     struct answer a;
     if (!cli_is_number(number))
-        return cli_usage(c,
-                         "a partition has a number, not \"%s\"; writ describe topic %s shows them",
-                         number, topic);
+        return cli_usage(
+            c,
+            "a partition must be a number, not \"%s\"; writ describe topic %s shows the partitions",
+            number, topic);
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, topic);
     bytes_printf(&path, "/partitions/%s/elect", number);
@@ -107,7 +108,7 @@ int cli_topic_list(struct cli *c)
     } else if (rc == 0) {
         cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
         if (cJSON_GetArraySize(list) == 0)
-            (void)printf("No deleted topic is kept.\n");
+            (void)printf("No deleted topics can be restored.\n");
         else
             output_table(list, columns, sizeof columns / sizeof columns[0]);
         cJSON_Delete(list);
@@ -129,7 +130,7 @@ void cli_tell_kept(const struct cli *c, const char *topic)
         cJSON_ArrayForEach(t, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
         {
             if (strcmp(answer_text(t, "name"), topic) == 0)
-                (void)printf("It is kept until %s, and comes back with: writ topic undelete %s\n",
+                (void)printf("It is kept until %s. To restore it, run: writ topic undelete %s\n",
                              answer_text(t, "kept_until"), topic);
         }
     answer_free(&a);
@@ -147,8 +148,8 @@ int cli_topic_undelete(struct cli *c)
     if (rc == 0 && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0)
-        (void)printf("Topic %s is back. Its retention counts again: what is older goes within "
-                     "minutes.\n",
+        (void)printf("Topic %s is restored. Its retention applies again, so expired records will "
+                     "be deleted within minutes.\n",
                      c->argument[0]);
     answer_free(&a);
     bytes_free(&path);

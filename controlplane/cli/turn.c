@@ -19,11 +19,11 @@ static int own_number(const struct cli *c, char *id, size_t size)
 {
     struct answer a;
     if (cli_value(c, "data") == NULL)
-        return cli_usage(c, "which node? Its number, or --data with its folder");
+        return cli_usage(c, "specify a node id, or the node's data directory with --data");
     int rc = answer_get(c, "GET", "/healthz", NULL, &a);
     const cJSON *node = cJSON_GetObjectItemCaseSensitive(a.json, "node");
     if (rc == 0 && !cJSON_IsNumber(node))
-        rc = cli_fail(CLI_UNREACHABLE, "the node does not tell its number");
+        rc = cli_fail(CLI_UNREACHABLE, "the node did not report its id");
     if (rc == 0)
         (void)snprintf(id, size, "%d", node->valueint);
     answer_free(&a);
@@ -64,16 +64,15 @@ static int ask(struct turn *t)
     for (;;) {
         struct answer a;
         int rc = answer_any(t->cli, "POST", bytes_cstr(&t->path), NULL, &a);
-        bool again = rc == CLI_UNREACHABLE   ? later(t, "no node answers")
+        bool again = rc == CLI_UNREACHABLE   ? later(t, "no node responds")
                      : rc == 0 && passes(&a) ? later(t, answer_text(a.json, "detail"))
                                              : false;
         if (!again && rc == 0 && lacks(&a))
             rc = t->may_lack
                      ? 0
-                     : cli_fail(
-                           CLI_REFUSED,
-                           "the cluster's controller is of a release that gives no turns: restart "
-                           "the nodes yourself, each when the one before is in sync again");
+                     : cli_fail(CLI_REFUSED, "the controller runs a release that does not "
+                                             "coordinate restarts; restart the nodes one at a "
+                                             "time, each after the previous one is in sync again");
         else if (!again && rc == 0 && (a.status < 200 || a.status > 299))
             rc = answer_tell(&a);
         if (!again && rc == 0 && t->cli->format != CLI_TABLE)
@@ -99,13 +98,14 @@ int cli_node_turn(struct cli *c)
     int64_t timeout_ms = CLI_JOB_TIMEOUT_MS;
     char own[16] = "";
     if (timeout != NULL && (!duration_parse(slice_str(timeout), &timeout_ms) || timeout_ms <= 0))
-        return cli_usage(c, "--timeout is a duration such as 90s or 10m, not %s", timeout);
+        return cli_usage(c, "--timeout must be a duration such as 90s or 10m, not %s", timeout);
     const char *id = c->arguments_n > 0 ? c->argument[0] : own;
     int rc = c->arguments_n > 0 ? 0 : own_number(c, own, sizeof own);
     if (rc != 0)
         return rc;
     if (!cli_is_number(id))
-        return cli_usage(c, "a node has a number, not \"%s\"; writ node list shows them", id);
+        return cli_usage(
+            c, "a node id must be a number, not \"%s\"; writ node list shows the nodes", id);
     struct turn t = {.cli = c,
                      .until_ms = cli_flag(c, "wait") ? clock_monotonic_ms() + timeout_ms : 0};
     bytes_printf(&t.path, "/v1/nodes/%s/turn", id);

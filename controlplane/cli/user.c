@@ -64,7 +64,7 @@ static int take_password(struct cli *c, struct bytes *password, bool *made)
         password->n--;
     if (password->n && !memchr(password->p, '\n', password->n) && utf8_valid(bytes_slice(password)))
         return 0;
-    return cli_fail(CLI_USAGE, "%s holds no password: one line of UTF-8", path);
+    return cli_fail(CLI_USAGE, "%s contains no password; expected one line of UTF-8 text", path);
 }
 
 static void wipe(struct bytes *b)
@@ -82,7 +82,7 @@ static int put_password(struct cli *c, bool is_new)
     struct answer a = {0};
     bool made;
     if (iterations && !cli_is_number(iterations))
-        return cli_usage(c, "--iterations takes a number from 4096 to 16384");
+        return cli_usage(c, "--iterations must be a number from 4096 to 16384");
     int rc = take_password(c, &password, &made);
     if (rc == 0) {
         json_writer_init(&w, &body);
@@ -105,7 +105,7 @@ static int put_password(struct cli *c, bool is_new)
         (void)printf("%s\n", bytes_cstr(&password));
     if (rc == 0)
         (void)fprintf(stderr, "%s %s%s\n", is_new ? "added user" : "changed the password of",
-                      c->argument[0], made ? "; the password above is shown only now" : "");
+                      c->argument[0], made ? "; the password above is shown only once" : "");
     wipe(&password);
     wipe(&body);
     bytes_free(&path);
@@ -131,7 +131,7 @@ int cli_user_remove(struct cli *c)
     query_add(&path, "accept", cli_value(c, "accept"));
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0)
-        (void)fprintf(stderr, "removed user %s; its connections have ended\n", c->argument[0]);
+        (void)fprintf(stderr, "removed user %s; its connections are closed\n", c->argument[0]);
     answer_free(&a);
     bytes_free(&path);
     return rc;

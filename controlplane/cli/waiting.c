@@ -42,7 +42,7 @@ static void take_member(struct waiting_node *n, const cJSON *item)
     n->gone = strcmp(state, "gone") == 0;
     take_host(answer_text(item, "admin"), n->host);
     if (cJSON_IsTrue(member(item, "fenced")))
-        (void)snprintf(n->why, sizeof n->why, "it does not serve (%s)", state);
+        (void)snprintf(n->why, sizeof n->why, "it is not serving clients (%s)", state);
 }
 
 /* What it says of itself. */
@@ -116,7 +116,7 @@ int waiting_look(const struct cli *c, struct waiting_node *list, size_t *n, bool
         }
         for (size_t i = 0; i < *n; i++) {
             if (!list[i].answers && list[i].why[0] == '\0')
-                (void)snprintf(list[i].why, sizeof list[i].why, "it does not answer");
+                (void)snprintf(list[i].why, sizeof list[i].why, "it does not respond");
             list[i].in_sync = list[i].answers && list[i].why[0] == '\0';
         }
     }
@@ -131,7 +131,7 @@ int waiting_look(const struct cli *c, struct waiting_node *list, size_t *n, bool
 static bool is_there(const struct waiting_for *w, struct waiting_node *n)
 {
     if (n->answers && n->broker_epoch <= w->after_epoch)
-        (void)snprintf(n->why, sizeof n->why, "it has not been started again");
+        (void)snprintf(n->why, sizeof n->why, "it has not been restarted");
     else if (!n->answers || w->release == NULL || release_satisfies(&n->runs, w->release))
         return n->in_sync;
     else if (strcmp(n->runs.version, w->release->version) != 0)
@@ -156,7 +156,7 @@ int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiti
     int rc;
     (void)snprintf(what, sizeof what, "waiting for node %d", w->node);
     progress_start(&p, what);
-    *out = (struct waiting_node){.why = "the cluster does not answer"};
+    *out = (struct waiting_node){.why = "the cluster does not respond"};
     for (;;) {
         rc = waiting_look(c, list, &n, true);
         if (rc != 0 && rc != CLI_UNREACHABLE) {
@@ -178,7 +178,8 @@ int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiti
     progress_end(&p);
     const struct waiting_node *last = waiting_find(list, n, w->node);
     if (rc == 0 && (last == NULL || last->gone))
-        return cli_fail(CLI_REFUSED, "there is no node %d; writ node list shows them", w->node);
+        return cli_fail(CLI_REFUSED, "there is no node %d; writ node list shows the nodes",
+                        w->node);
     if (rc == 0 && is_there(w, out))
         return 0;
     return cli_fail(rc != 0 ? CLI_UNREACHABLE : CLI_REFUSED, "node %d is not in sync: %s", w->node,
@@ -191,7 +192,7 @@ bool waiting_timeout(const struct cli *c, int64_t *ms)
     *ms = CLI_JOB_TIMEOUT_MS;
     if (text == NULL || (duration_parse(slice_str(text), ms) && *ms >= 0))
         return true;
-    (void)cli_usage(c, "--timeout is a duration such as 90s or 10m, not %s", text);
+    (void)cli_usage(c, "--timeout must be a duration such as 90s or 10m, not %s", text);
     return false;
 }
 
@@ -211,7 +212,8 @@ int cli_node_wait(struct cli *c)
     struct waiting_node node;
     const char *id = c->argument[0];
     if (!cli_is_number(id))
-        return cli_usage(c, "a node has a number, not \"%s\"; writ node list shows them", id);
+        return cli_usage(
+            c, "a node id must be a number, not \"%s\"; writ node list shows the nodes", id);
     if (!waiting_timeout(c, &w.timeout_ms) ||
         (w.release != NULL && !waiting_release(c, "version", &release)))
         return CLI_USAGE;

@@ -34,7 +34,7 @@ int cli_change_list(struct cli *c)
     } else if (rc == 0) {
         cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
         if (cJSON_GetArraySize(list) == 0)
-            (void)printf("No change waits.\n");
+            (void)printf("No changes are waiting for approval.\n");
         join_lines(list);
         if (cJSON_GetArraySize(list) > 0)
             output_table(list, columns, sizeof columns / sizeof columns[0]);
@@ -79,10 +79,10 @@ static int decide(struct cli *c, const char *how, const char *said)
 
 int cli_change_accept(struct cli *c)
 {
-    return decide(c, "/accept", "Accepted: change %s is made.\n");
+    return decide(c, "/accept", "Accepted: change %s was applied.\n");
 }
 
 int cli_change_refuse(struct cli *c)
 {
-    return decide(c, "/refuse", "Refused: change %s is gone, and nothing was changed.\n");
+    return decide(c, "/refuse", "Refused: change %s was removed, and nothing was changed.\n");
 }

@@ -99,7 +99,7 @@ static int put_scalar(struct reader *r, const yaml_node_t *node, enum place plac
 {
     const char *tag = (const char *)node->tag;
     if (strcmp(tag, YAML_STR_TAG) != 0)
-        return refuse(r, node, "tags are not known here; leave it out, or quote a text");
+        return refuse(r, node, "YAML tags are not supported; remove the tag, or quote the string");
     if (node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
         return put_plain(r, node, place);
     json_put_string(&r->w, scalar_text(r, node));
@@ -181,14 +181,14 @@ static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_p
     char what[160];
     const yaml_node_t *key = yaml_document_get_node(&r->doc, pair->key);
     if (key->type != YAML_SCALAR_NODE)
-        return refuse(r, key, "a key must be a text");
+        return refuse(r, key, "a key must be a string");
     struct slice name = slice_of(key->data.scalar.value, key->data.scalar.length);
     if (slice_eq_str(name, "<<") && key->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
-        return refuse(r, key, "merge keys (<<) are not known here; write the fields out");
+        return refuse(r, key, "merge keys (<<) are not supported; write the fields out");
     for (const yaml_node_pair_t *p = map->data.mapping.pairs.start; p < pair; p++) {
         const yaml_node_t *other = yaml_document_get_node(&r->doc, p->key);
         if (slice_eq(slice_of(other->data.scalar.value, other->data.scalar.length), name)) {
-            (void)snprintf(what, sizeof what, "%.*s stands there twice",
+            (void)snprintf(what, sizeof what, "%.*s appears twice",
                            (int)(name.n < 100 ? name.n : 100), (const char *)name.p);
             return refuse(r, key, what);
         }
@@ -222,7 +222,7 @@ static int put_node(struct reader *r, int index, enum place place)
     if (++r->nodes > CLI_YAML_NODES_MAX)
         return refuse(r, node, "too many values (aliases multiply them)");
     if (r->depth == CLI_YAML_DEPTH_MAX)
-        return refuse(r, node, "nested too deep");
+        return refuse(r, node, "nested too deeply");
     r->depth++;
     put_line(r, node);
     int rc = node->type == YAML_SCALAR_NODE     ? put_scalar(r, node, place)
@@ -263,13 +263,13 @@ static int refuse_syntax(const char *name, struct slice text, const yaml_parser_
     static const struct {
         const char *problem, *hint;
     } hints[] = {
-        {"alphabetic or numeric", "; a text that begins with * or & needs quotes"},
-        {"cannot start any token", "; indent with spaces, and put a text that begins with %, @ or "
-                                   "` in quotes"},
-        {"mapping values are not allowed", "; put a text with \": \" in quotes, and look at the "
-                                           "indentation"},
-        {"undefined alias", "; a text that begins with * needs quotes"},
-        {"invalid Unicode character escape", "; \\ud800 to \\udfff only stand in pairs"},
+        {"alphabetic or numeric", "; a string that begins with * or & needs quotes"},
+        {"cannot start any token",
+         "; indent with spaces, and put a string that begins with %, @ or ` in quotes"},
+        {"mapping values are not allowed",
+         "; put a string that contains \": \" in quotes, and check the indentation"},
+        {"undefined alias", "; a string that begins with * needs quotes"},
+        {"invalid Unicode character escape", "; \\ud800 to \\udfff are valid only in pairs"},
     };
     const char *problem = parser->problem != NULL ? parser->problem : "not YAML", *hint = "";
     bool unread = parser->error == YAML_READER_ERROR; /* which sets no mark */
@@ -279,7 +279,7 @@ static int refuse_syntax(const char *name, struct slice text, const yaml_parser_
             hint = hints[i].hint;
     }
     if (has_odd_space(text, line))
-        hint = "; the line has a space that does not break (U+00A0), as web pages have it";
+        hint = "; the line has a non-breaking space (U+00A0), often copied from a web page";
     return err_set(err, ERR_INVALID, "%s:%zu: %s%s", name, line, problem, hint);
 }
 
@@ -287,7 +287,7 @@ static int read_all(struct reader *r, struct slice text, yaml_document each, voi
 {
     yaml_parser_t parser;
     if (!yaml_parser_initialize(&parser))
-        return err_set(r->err, ERR_LIMIT, "%s: no memory", r->name);
+        return err_set(r->err, ERR_LIMIT, "%s: out of memory", r->name);
     yaml_parser_set_input_string(&parser, text.p, text.n);
     int rc = 0;
     for (bool more = true; more && rc == 0;) {

@@ -95,7 +95,7 @@ int last_find(struct reader *r, size_t n,
         part[i].start = r->partition[i].next;
         part[i].end = part[i].seen = r->partition[i].end;
     }
-    progress_start(&progress, "looking for the last ones");
+    progress_start(&progress, "finding the last records");
     while (rc == 0 && m.n < n && step_back(r, part, window)) {
         const struct reader_record *found;
         while ((rc = reader_next(r, 0, &found, err)) == 1) {

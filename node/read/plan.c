@@ -225,7 +225,7 @@ int plan_run(struct cli *c)
     const char *sample = cli_value(c, "sample");
     if (sample != NULL && (!cli_is_number(sample) || (p.sample = strtoul(sample, NULL, 10)) == 0 ||
                            p.sample > SAMPLE_MAX))
-        return cli_usage(c, "--sample is a number from 1 to %d, not %s", SAMPLE_MAX, sample);
+        return cli_usage(c, "--sample must be a number from 1 to %d, not %s", SAMPLE_MAX, sample);
     c->instead = answer;
     c->of = &p;
     int rc = cli_plan(c);

@@ -91,7 +91,7 @@ static void add_shown(struct bytes *out, enum shown kind, struct slice s)
     if (part.n < s.n) {
         char size[TIME_TEXT_SIZE];
         size_text((int64_t)s.n, size);
-        bytes_printf(out, " ... (%s in all; -o json has them)", size);
+        bytes_printf(out, " ... (%s in total; use -o json to see all of it)", size);
     }
 }
 

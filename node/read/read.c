@@ -54,15 +54,15 @@ static int take_options(struct look *l)
     l->partition = -1;
     if (partition != NULL &&
         (!cli_is_number(partition) || (l->partition = (int32_t)strtol(partition, NULL, 10)) < 0))
-        return cli_usage(l->c, "--partition is a number, not %s", partition);
+        return cli_usage(l->c, "--partition must be a number, not %s", partition);
     if (limit != NULL && (!cli_is_number(limit) || (l->limit = strtoul(limit, NULL, 10)) == 0))
-        return cli_usage(l->c, "--limit is a number above zero, not %s", limit);
+        return cli_usage(l->c, "--limit must be a positive number, not %s", limit);
     l->last = from == NULL;
     if (l->last && limit == NULL)
         l->limit = LAST_N;
     l->follow = cli_flag(l->c, "follow") || (from != NULL && strcmp(from, "end") == 0);
     if (l->follow && cli_value(l->c, "to") != NULL)
-        return cli_usage(l->c, "--follow has no end: without --to");
+        return cli_usage(l->c, "--to cannot be combined with --follow");
     if (key != NULL)
         l->key = slice_str(key);
     return 0;
@@ -87,16 +87,18 @@ static int find_place(struct look *l, const char *option, const char *text,
     if (is_offset(text)) {
         *out = strtoll(text, NULL, 10);
         return l->partition < 0 && l->r.partitions_n > 1
-                   ? cli_usage(l->c,
-                               "offset %s of which partition? The topic has %d: add --partition",
-                               text, l->r.partitions_n)
+                   ? cli_usage(
+                         l->c,
+                         "offset %s requires --partition, because the topic has %d partitions",
+                         text, l->r.partitions_n)
                    : 0;
     }
     if (!time_read(text, clock_now_ms(), strcmp(option, "to") == 0, &time_ms))
-        return cli_usage(l->c,
-                         "--%s takes how long ago (10m, 2h), a time (2026-12-21T10:00:00Z), a day "
-                         "(today, yesterday, 2026-12-21; UTC), an offset, start or end, not \"%s\"",
-                         option, text);
+        return cli_usage(
+            l->c,
+            "--%s must be a duration before now (10m, 2h), a time (2026-12-21T10:00:00Z), a date "
+            "(today, yesterday, 2026-12-21; UTC), an offset, start or end, not \"%s\"",
+            option, text);
     do
         rc = records_offset_at(&l->k, l->p.topic, p->index, time_ms, out, &err);
     while (kafka_again(&l->k, rc, &since_ms));
@@ -135,7 +137,7 @@ static int find_start(struct look *l)
     if (rc != 0)
         return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     if (l->partition >= l->r.partitions_n)
-        return cli_usage(l->c, "%s has the partitions 0 to %d", l->c->argument[0],
+        return cli_usage(l->c, "%s has only partitions 0 to %d", l->c->argument[0],
                          l->r.partitions_n - 1);
     for (int32_t i = 0; i < l->r.partitions_n && rc == 0; i++)
         rc = seek_partition(l, &l->r.partition[i]);
@@ -211,11 +213,12 @@ static void tell_none(const struct look *l)
     for (int32_t i = 0; i < l->r.partitions_n; i++)
         any |= l->r.partition[i].next > 0;
     if (l->key.p != NULL)
-        (void)fprintf(stderr, "None with this key.\n");
+        (void)fprintf(stderr, "No records with this key.\n");
     else if (l->last)
-        (void)fprintf(stderr, any ? "None, or none any more.\n" : "None yet.\n");
+        (void)fprintf(stderr, any ? "No records; any earlier ones have been deleted.\n"
+                                  : "No records yet.\n");
     else
-        (void)fprintf(stderr, "None there.\n");
+        (void)fprintf(stderr, "No records in this range.\n");
 }
 
 static void tell_undecided(const struct look *l)
@@ -223,8 +226,8 @@ static void tell_undecided(const struct look *l)
     for (int32_t i = 0; i < l->r.partitions_n; i++)
         if (l->r.partition[i].undecided)
             (void)fprintf(stderr,
-                          "writ: partition %d has a transaction that is open: what lies behind its "
-                          "first record is not shown yet\n",
+                          "writ: partition %d has an open transaction; records from its start "
+                          "onwards are not shown yet\n",
                           i);
 }
 

@@ -92,8 +92,7 @@ static int partition_of(const struct wire_batch *b, int32_t *out, struct err *er
         *out = (int32_t)strtol(number, NULL, 10);
         if (!cli_is_number(number))
             rc = err_set(err, ERR_CORRUPT,
-                         "offset %" PRId64 " of the quarantine says not where "
-                         "it comes from",
+                         "offset %" PRId64 " of the quarantine does not name its source partition",
                          b->base_offset);
     }
     wire_codec_scratch_free(codec);
@@ -106,10 +105,11 @@ static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, s
 {
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->topic);
     *out = from;
-    return t != NULL ? 0
-                     : err_set(err, ERR_NOT_FOUND,
-                               "there is no topic %.*s: it is made when the group subscribes to it",
-                               SLICE_FMT(r->topic));
+    return t != NULL
+               ? 0
+               : err_set(err, ERR_NOT_FOUND,
+                         "there is no topic %.*s: it is created when the group subscribes to it",
+                         SLICE_FMT(r->topic));
 }
 
 static int hand_over_once(struct redrive *r, int32_t partition,
@@ -137,7 +137,7 @@ static int hand_over_once(struct redrive *r, int32_t partition,
         return rc;
     const struct wire_produce_response *got = response;
     if (got->responses_n != 1 || got->responses[0].partition_responses_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d answers another question", node);
+        return err_set(err, ERR_CORRUPT, "node %d sent an unexpected response", node);
     *answer = &got->responses[0].partition_responses[0];
     rc = kafka_error_of("alter", (*answer)->error_code, "topic", r->topic, partition, err);
     return rc == ERR_CONFLICT && (*answer)->error_message.n > 0
@@ -264,11 +264,12 @@ static int redrive_all(struct redrive *r, struct err *err)
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
     if (t == NULL && r->group != NULL)
         return err_set(err, ERR_NOT_FOUND,
-                       "there is no topic %s: the group has handed nothing back", r->quarantine);
+                       "there is no topic %s: the group has not returned any records for retry",
+                       r->quarantine);
     if (t == NULL)
         return err_set(err, ERR_NOT_FOUND,
-                       "%.*s has no quarantine: nothing was ever put aside. A group's dead "
-                       "letters: --group GROUP",
+                       "%.*s has no quarantine: no record was ever quarantined. For the dead "
+                       "letters of a group, use --group GROUP",
                        SLICE_FMT(r->topic));
     int32_t n = t->partitions_n;
     int64_t *start = mem_zalloc((size_t)n, sizeof *start),
@@ -355,7 +356,8 @@ static void tell(const struct redrive *r)
     for (size_t i = 0; i < r->reasons_n; i++)
         (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
     if (r->undecided > 0)
-        (void)printf("Up to %" PRIu64 " more wait for a transaction that is open: run this again\n",
+        (void)printf("Up to %" PRIu64
+                     " more are waiting for an open transaction; run this command again later\n",
                      r->undecided);
 }
 
@@ -369,7 +371,7 @@ static int find_names(struct redrive *r)
         l.group = ladder_group_spell(slice_str(r->group), spelled);
         r->topic = ladder_name_of(&l, 1, r->rung);
         if (l.group.n == 0 || r->topic.p == NULL)
-            return cli_usage(r->c, "--group is the name of a group that has retry topics");
+            return cli_usage(r->c, "--group must name a group that has retry topics");
         bytes_add_slice(&name, ladder_name_of(&l, LADDER_DEAD, dead));
     } else {
         bytes_printf(&name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(r->topic));
@@ -403,7 +405,7 @@ int redrive_run(struct cli *c)
             rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     }
     if (stopped != 0) {
-        (void)fprintf(stderr, "Stopped; the same command goes on from here.\n");
+        (void)fprintf(stderr, "Stopped. Run the same command to resume.\n");
         rc = CLI_REFUSED;
     }
     kafka_close(&r.k);

@@ -75,7 +75,7 @@ static void producer_of(const struct reader_record *r, char out[80])
     if (slash)
         (void)snprintf(out, 80, "%.*s", (int)(slash - e.kid.p), (const char *)e.kid.p);
     else
-        (void)snprintf(out, 80, "senders that do not sign");
+        (void)snprintf(out, 80, "unsigned producers");
 }
 
 static void count(struct sample *s, const struct reader_record *r)
@@ -191,7 +191,7 @@ int sample_topic(struct cli *c, struct document *now, uint64_t most, struct byte
         kafka_close(&k);
     }
     if (rc == 0 && takens.named.unanswered)
-        rc = cli_fail(CLI_UNREACHABLE, "no sample of %.*s: the registry does not give its schemas",
+        rc = cli_fail(CLI_UNREACHABLE, "no sample of %.*s: the registry did not return its schemas",
                       SLICE_FMT(now->name));
     *refused = (int64_t)s.refused;
     if (rc == 0)

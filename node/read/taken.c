@@ -139,10 +139,11 @@ int takens_open(struct takens *t, const struct cli *c, struct document *now)
     bool ok = named_put_references(&t->named, now) &&
               document_compile(now, &t->part[0].schema, &errors) == 0 &&
               document_compile_key(now, &t->part[1].schema, &errors) == 0;
-    int rc = ok ? 0
-                : cli_fail(CLI_REFUSED, "no sample of %.*s: %s", SLICE_FMT(k->name),
-                           errors.n > 0 ? errors.item[0].detail
-                                        : "the registry does not give what its schema refers to");
+    int rc =
+        ok ? 0
+           : cli_fail(CLI_REFUSED, "no sample of %.*s: %s", SLICE_FMT(k->name),
+                      errors.n > 0 ? errors.item[0].detail
+                                   : "the registry did not return the references of its schema");
     document_errors_free(&errors);
     bool older = k->value.accept == ACCEPT_COMPATIBLE;
     if (ok && t->part[1].schema && (older || k->key.framing != FRAMING_NONE))
@@ -181,7 +182,7 @@ void takens_find(void *arg, bool is_key, const struct frame_name *name, struct j
         (void)snprintf(id, sizeof id, " (%d)", name->id);
     (void)snprintf(out->detail, sizeof out->detail, "the %s names a schema%s that %s",
                    is_key ? "key" : "value", id,
-                   its.schema ? "the contract would not take" : "this cluster does not know");
+                   its.schema ? "the contract would not accept" : "this cluster does not know");
 }
 
 struct schema *takens_older(void *arg, bool is_key, size_t i)

@@ -27,8 +27,8 @@ static void take_contract(struct values *v, struct slice answer)
         }
         if (errors.n > 0)
             (void)fprintf(stderr,
-                          "writ: the contract's schema cannot be used here, so values are shown "
-                          "without it: %s\n",
+                          "writ: the contract's schema cannot be compiled by this program, so "
+                          "values are shown without it: %s\n",
                           errors.item[0].detail);
     }
     document_errors_free(&errors);

@@ -107,7 +107,7 @@ def taken_back(n, path):
     """As documents it changes nothing."""
     told = subprocess.run([node.BINARY, "plan", "-f", path, "--data", n.data], timeout=60, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False).stdout
-    assert "Nothing to change" in told or "holds no documents" in told, f"{path}: {told[:2000]}"
+    assert "Nothing to change" in told or " no documents" in told, f"{path}: {told[:2000]}"
 
 
 def main(folder):

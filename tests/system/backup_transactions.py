@@ -25,7 +25,7 @@ def test_only_what_is_committed() -> None:
                     assert left_open.stdin
                     left_open.stdin.write(b"aborted\n" * 2000)  # kcat reads in pieces
                     left_open.stdin.flush()
-                    node.wait(lambda: "transaction that is open" in writ(a, "read", "t", "--from", "start"))
+                    node.wait(lambda: "has an open transaction" in writ(a, "read", "t", "--from", "start"))
                 finally:
                     left_open.kill()
             a.produce("t", ["two"])

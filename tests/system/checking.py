@@ -100,7 +100,7 @@ principals: [anonymous]
         status, told = run("plan", "-f", folder, "--sample", "100", **env)
         assert status == 1 and "breaks-schema" in told, told
         assert "of the last 100 records the new contract would refuse " in told, told
-        assert "of senders that do not sign; the first is at partition " in told, told
+        assert "of unsigned producers; the first is at partition " in told, told
         assert readers in told, told
         status, told = run("delete", "topic", "shop.t7", **env)
         assert status == 1 and "200 records" in told and readers in told, told

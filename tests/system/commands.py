@@ -220,7 +220,7 @@ def test_audit():
         assert listed[0].split()[:7] == ["SEQ", "TIME", "WHO", "ACTION", "TARGET", "RESULT", "VERSION"], listed
         assert listed[1].split()[3] == "key.revoke", listed
         assert "node.register" in f.writ("audit", "--action", "node.register")
-        assert "whole" in f.writ("audit", "verify")
+        assert "intact" in f.writ("audit", "verify")
         with subprocess.Popen([BINARY, "audit", "--follow", "-o", "json", "--data", n.data],
                               stdout=subprocess.PIPE, text=True) as follow:
             seen = [json.loads(follow.stdout.readline())["seq"] for _ in range(2)]

@@ -103,7 +103,7 @@ def test_waits_for_a_second_person() -> None:
         assert "an authorized person other than" in writ(n, "change", "accept", "1", code=1)
         assert n.consume("a") == ["1"]
         writ(n, "change", "refuse", "1")
-        assert "No change waits" in writ(n, "change", "list")
+        assert "No changes are waiting" in writ(n, "change", "list")
         second = token(n, "second", "administrator")
         writ(n, "delete", "topic", "a", "--accept", "loses-records", code=1)
         writ(n, "change", "accept", "2", by=second)

@@ -189,7 +189,7 @@ def test_a_join_passes_silent_nodes_over():
             node.wait(lambda: any(x["id"] == 4 and x["state"] == "active"
                                   for x in n.http("GET", "/v1/nodes")[1]["items"]))
             p.send_signal(signal.SIGTERM)
-            assert "does not answer" in p.communicate(timeout=60)[1] and p.returncode == 0
+            assert "does not respond" in p.communicate(timeout=60)[1] and p.returncode == 0
 
 
 def test_a_bundle_of_another_node():

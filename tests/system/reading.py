@@ -70,7 +70,7 @@ def test_what_a_topic_holds() -> None:
         between = r.read("shop.orders", "--from", one[0]["time"], "--to", everything[-1]["time"])
         assert 0 < len(between) < 40 and one[0] in between
         assert r.read("shop.orders", "--from", "1h") == everything
-        assert "add --partition" in r.run("read", "shop.orders", "--from", "5", code=2)
+        assert "requires --partition" in r.run("read", "shop.orders", "--from", "5", code=2)
         assert "  trace: abc\n" in r.run("read", "shop.orders", "--key", "gzip-3")
 
 

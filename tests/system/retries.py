@@ -162,10 +162,10 @@ def test_transactions() -> None:
                     assert left_open.stdin
                     left_open.stdin.write(b'{"total": 2}\n' * 1000)  # kcat reads in pieces
                     left_open.stdin.flush()
-                    node.wait(lambda t=topic: "transaction that is open" in writ(n, "read", t, "--from", "start"))
+                    node.wait(lambda t=topic: "has an open transaction" in writ(n, "read", t, "--from", "start"))
                     if topic == DEAD:
                         told = writ(n, "redrive", TOPIC, "--group", "billing")
-                        assert "1 record went" in told and "more wait for a transaction" in told, told
+                        assert "1 record went" in told and "more are waiting for an open transaction" in told, told
                 finally:
                     left_open.kill()
             n.produce(topic, ['{"total": 3}'], *words)  # its successor aborts that one

@@ -247,7 +247,7 @@ def test_who_is_refused_is_told() -> None:
         everything = {"principals": ["anonymous"], "role": "owner", "topics": ["*"], "groups": ["*"]}
         assert n.http("PUT", "/v1/grants/all", everything)[0] == 201
         said = writ(n, "access", "preview").stdout
-        assert "without a login (anonymous) did something last at 20" in said, "it still comes"
+        assert "without a login (anonymous) was last active at 20" in said, "it still comes"
 
 
 PASSWORD = "correct horse"

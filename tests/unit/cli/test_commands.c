@@ -35,28 +35,28 @@ static void test_usage(void **state)
     help_expect("get topics --help", 0, "--prefix PREFIX", "");
     help_expect("aply", 2, "", "did you mean writ apply");
     help_expect("key", 2, "", "writ key revoke PRODUCER ID");
-    help_expect("key nw", 2, "", "Not nw");
+    help_expect("key nw", 2, "", "unknown subcommand: nw");
     help_expect("get", 2, "", "an argument is missing");
-    help_expect("get topics a b", 2, "", "one argument too many: \"b\"");
+    help_expect("get topics a b", 2, "", "unexpected argument: \"b\"");
     help_expect("status x", 2, "", "takes no arguments");
     help_expect("get topics --prefx a", 2, "", "did you mean --prefix");
     help_expect("get topics --prefix", 2, "", "needs a value");
     help_expect("get topics -o xml", 2, "", "json, yaml or table");
-    help_expect("get topics -x", 2, "", "no option -x");
+    help_expect("get topics -x", 2, "", "unknown option -x");
     help_expect("get schemas", 2, "", "part of its topic's contract");
     help_expect("get teems", 2, "", "did you mean teams");
     help_expect("apply", 2, "", "-f");
     help_expect("apply -f none", 2, "", "none: No such file");
     help_expect("plan -f none --prune", 2, "", "--scope");
-    help_expect("plan -f none --if-version x", 2, "", "is a number");
+    help_expect("plan -f none --if-version x", 2, "", "must be a number");
     help_expect("audit --follow=yes", 2, "", "takes no value");
     help_expect("get topics --server http://a/b", 2, "", "without a path");
     help_expect("get topics --server a:b", 2, "", "not a port");
     help_expect("get topics --token-file none", 2, "", "none: No such file");
-    help_expect("get topics --data .", 3, "", "no node runs on .");
+    help_expect("get topics --data .", 3, "", "no node is running on .");
     help_expect("completion tcsh", 2, "", "for bash, zsh and fish");
     /* What is typed, and comes back in a message, does not reach the terminal as it is. */
-    help_expect("a\x1b]0;x\x07", 2, "", "no command a\\x1b]0;x\\x07;");
+    help_expect("a\x1b]0;x\x07", 2, "", "unknown command a\\x1b]0;x\\x07;");
     help_expect("get a\xc2\x9b\x7f\r\xff\xc3\xa4", 2, "", "a\\u009b\\u007f\\x0d\\xff\xc3\xa4");
 }
 
@@ -214,7 +214,7 @@ static void test_damaged_key_files(void **state)
     help_file("a.key", "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"a/b\","
                        "\"x\":\"03Uf7xOM-y6zwJWN8JT8pHm46zKv3m3603gQNxjuy1s\","
                        "\"d\":\"nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A\"}");
-    help_expect("sign --key a.key --topic t", 2, "", "does not fit");
+    help_expect("sign --key a.key --topic t", 2, "", "does not match");
     help_file("a.key", "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"a/b\","
                        "\"x\":\"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo\","
                        "\"d\":\"nWGxne_9WmC6hEr0kuwsxERJxWl7MmkZcDusAxyuf2A\"}");

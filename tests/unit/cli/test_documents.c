@@ -113,15 +113,15 @@ static void test_refused(void **state)
     (void)state;
     refused("none", "none: No such file");
     assert_int_equal(mkdir("empty", 0700), 0);
-    refused("empty", "holds no documents");
+    refused("empty", "contains no documents");
     help_file("list.yaml", "a: 1\n---\n- 1\n");
     refused("list.yaml", "list.yaml:3: a document must be a map");
     help_file("broken.yaml", "a: 1\nb: [\n");
     refused("broken.yaml", "broken.yaml:3: ");
     help_file("comment.yaml", "# nothing\n");
-    refused("comment.yaml", "holds no documents");
+    refused("comment.yaml", "contains no documents");
     help_file("dup.yaml", "a:\n  b: 1\n  b: 2\n");
-    refused("dup.yaml", "dup.yaml:3: b stands there twice");
+    refused("dup.yaml", "dup.yaml:3: b appears twice");
 }
 
 static void written(const char *name, const char *text, size_t n)
@@ -147,13 +147,13 @@ static void test_json_anywhere(void **state)
     loaded("d.yaml", "{\"a\":1},{\"b\":2}");
     help_file("e.JSON", "{\"a\":1}\n{\"a\":\n1,}\n");
     refused("e.JSON", "e.JSON:3: not JSON: ");
-    refused("e.JSON", "the comma before it is too many");
+    refused("e.JSON", "remove the trailing comma");
     help_file("f.yaml", "kind: Team\nd: \"\\ud83d\\ude00\"\ne: '\\uD83D\\ude00'\n"
                         "f: |\n  \\\\ \\udBff\\udfff\n");
     loaded("f.yaml", "{\"kind\":\"Team\",\"d\":\"\xF0\x9F\x98\x80\",\"e\":\"\\\\uD83D\\\\ude00\","
                      "\"f\":\"\\\\\\\\ \\\\udbff\\\\udfff\\n\"}");
     help_file("g.yaml", "d: \"\\ud83d\"\n");
-    refused("g.yaml", "only stand in pairs");
+    refused("g.yaml", "valid only in pairs");
 }
 
 static void test_encodings(void **state)
@@ -180,7 +180,7 @@ static void test_encodings(void **state)
     help_file("upper/B.Yaml", "b: 1\n");
     loaded("upper", "{\"a\":1},{\"b\":1}");
     help_file("marks.yaml", "\xFF\xFE");
-    refused("marks.yaml", "marks.yaml holds no documents");
+    refused("marks.yaml", "marks.yaml contains no documents");
     help_file("space.yaml", "kind:\xC2\xA0Team\nname: a\n");
     refused("space.yaml", "space.yaml:2: ");
     help_file("nan.json", "{\"a\":\nNaN}");
@@ -201,20 +201,20 @@ static void test_sources(void **state)
     (void)state;
     assert_int_equal(mkdir("c", 0700), 0);
     help_file("c/a.yaml", "kind: Topic\nvalue:\n  format: json\n  schema: orders.json\n");
-    refused("c/a.yaml", "c/a.yaml:4: orders.json is taken for the JSON itself; the path of a file "
-                        "begins with ./ (./orders.json)");
+    refused("c/a.yaml", "c/a.yaml:4: orders.json is treated as inline JSON; a file path must "
+                        "begin with ./ (./orders.json)");
     help_file("c/a.yaml", "value:\n  format: json\n  examples:\n  - '{}'\n  - .\\x\\y.JSON\n");
-    refused("c/a.yaml", "c/a.yaml:5: .\\x\\y.JSON is taken");
+    refused("c/a.yaml", "c/a.yaml:5: .\\x\\y.JSON is treated");
     refused("c/a.yaml", "(./x/y.JSON)");
     help_file("c/a.yaml", "value: {format: bytes, examples: [x.json]}\n"); /* as good as any */
     loaded("c/a.yaml", "{\"value\":{\"format\":\"bytes\",\"examples\":[\"x.json\"]}}");
     help_file("c/s.yaml", "type: object\n");
     help_file("c/b.yml", "value:\n  schema: ./s.yaml\n  format: json\n");
-    refused("c/b.yml", "c/b.yml:2: c/s.yaml is YAML, and a file that a path names must be JSON");
+    refused("c/b.yml", "c/b.yml:2: c/s.yaml is YAML, but a referenced file must be JSON");
     help_file("c/s.json", "{\n 'type': 1}\n");
     help_file("c/b.yml", "value: {schema: ./s.json, format: json}\n");
     refused("c/b.yml", "c/b.yml:1: c/s.json:2: not JSON: ");
-    refused("c/b.yml", "texts stand in double quotes");
+    refused("c/b.yml", "strings must be in double quotes");
 }
 
 static void placed(const struct documents *d, const char *pointer, const char *text)

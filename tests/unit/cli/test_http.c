@@ -162,7 +162,7 @@ static void test_missing_nodes(void **state)
     assert_int_equal(o.rc, 0);
     assert_non_null(strstr(bytes_cstr(&o.out), " 97780212.5 "));
     assert_string_equal(bytes_cstr(&o.err),
-                        "No answer from node 2,3: what it alone knows is not shown.\n");
+                        "No answer from node 2,3: the results may be incomplete.\n");
     outcome_free(&o);
     one(reply("200 OK", "{\"items\":[],\"next\":null,\"missing\":[2]}"), "get groups -o json", 0,
         "[]", "No answer from node 2");
@@ -191,7 +191,7 @@ static void test_problems(void **state)
         1, "", "--token-file");
     one(reply("503 Busy", "{\"code\":\"away\",\"detail\":\"no leader\"}"), "get team x", 3, "",
         "no leader");
-    one(reply("500 Oops", "oops"), "get team x", 3, "", "answered 500");
+    one(reply("500 Oops", "oops"), "get team x", 3, "", "returned status 500");
     one(reply("200 OK", "oops"), "get team x", 3, "", "not JSON");
     one(reply("200 OK", "{}[]"), "get team x", 3, "", "not JSON");
 }
@@ -199,15 +199,15 @@ static void test_problems(void **state)
 static void test_broken_answers(void **state)
 {
     (void)state;
-    one("", "status", 3, "", "without an answer");
+    one("", "status", 3, "", "without a response");
     one("hello", "status", 3, "", "admin address");
     one("SSH-2.0-x\r\n\r\n", "status", 3, "", "admin address");
-    one("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}", "status", 3, "", "cut off");
-    one("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n{}", "status", 3, "", "cut off");
+    one("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}", "status", 3, "", "truncated");
+    one("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n{}", "status", 3, "", "truncated");
     one("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "status", 3,
         "", "admin address");
     one("HTTP/1.1 200 OK\r\nContent-Length: 99999999999999999999\r\n\r\n{}", "status", 3, "",
-        "cut off");
+        "truncated");
     /* Nobody listens where the last server was. */
     help_expect("status", 3, "", "Connection refused");
     help_expect("status --server http://no.such.host.invalid", 3, "", "cannot reach");
@@ -268,7 +268,7 @@ static void test_changes(void **state)
          "only in the cluster: Topic a.old\n");
     diff(plan_refused, NONE, 4, "");
     one(reply("200 OK", plan_same), "apply -f c.yaml", 0,
-        "Nothing to change: the catalogue is as asked (version 4).", "");
+        "Nothing to change: the catalogue already matches (version 4).", "");
     one(reply("200 OK", plan_refused), "plan -f c.yaml", 1, "",
         "c.yaml:5 /name: does not match (policy.naming)");
     one(reply("422 No",
@@ -372,7 +372,7 @@ static void test_ledgers(void **state)
     assert_non_null(
         strstr(server.asked[0], "GET /v1/rejections?topic=t&key_id=a%2Fb&limit=5 HTTP"));
     one(reply("200 OK", "{\"ok\":false   }"), "audit verify", 1, "ALTERED", "");
-    one(reply("200 OK", "{\"ok\":true    }"), "audit verify", 0, "whole", "");
+    one(reply("200 OK", "{\"ok\":true    }"), "audit verify", 0, "intact", "");
     /* Following: the newest first page is turned round, then what comes after the largest number.
      * Refusals are a list of their own. */
     const char *none = reply("200 OK", "{\"items\":[],\"next\":null}");
@@ -392,7 +392,7 @@ static void test_elect(void **state)
 {
     (void)state;
     one(reply("200 OK", "{\"leader\":2,\"elected\":true}"),
-        "topic elect shop.orders 0 --unclean --accept loses-records", 0, "is led by node 2 now",
+        "topic elect shop.orders 0 --unclean --accept loses-records", 0, "is now led by node 2",
         "");
     assert_non_null(strstr(server.asked[0], "POST /v1/topics/shop.orders/partitions/0/elect"
                                             "?unclean=true&accept=loses-records HTTP"));
@@ -403,7 +403,7 @@ static void test_elect(void **state)
     help_expect("topic elect shop.orders 0 --unclean", 1, "", "node 1: its log ends at 7");
     stop();
     assert_non_null(strstr(server.asked[1], "GET /v1/topics/shop.orders/partitions HTTP"));
-    help_expect("topic elect shop.orders x", 2, "", "a partition has a number");
+    help_expect("topic elect shop.orders x", 2, "", "a partition must be a number");
 }
 
 /* It says what it has ended, which the node tells before. */
@@ -423,13 +423,13 @@ static void test_nodes(void **state)
     (void)state;
     one(job, "node drain 3", 0, "being drained", "");
     assert_non_null(strstr(server.asked[0], "POST /v1/nodes/3/drain HTTP"));
-    help_expect("node drain x", 2, "", "a node has a number");
+    help_expect("node drain x", 2, "", "a node id must be a number");
     help_expect("node drain 3 --wait --timeout soon", 2, "", "");
     /* Waiting: over a job under way and a cluster without controller, until it has ended. */
     start(4, job, reply("200 OK", "{\"id\":\"drain-3\",\"total\":4,\"done\":1,\"ended\":false}"),
           reply("503 Busy", "{\"code\":\"controller.unknown\",\"detail\":\"no\"}"),
           reply("200 OK", "{\"id\":\"drain-3\",\"total\":4,\"done\":4,\"ended\":true}"));
-    help_expect("node drain 3 --wait", 0, "holds nothing", "");
+    help_expect("node drain 3 --wait", 0, "no longer holds any replicas", "");
     stop();
     assert_non_null(strstr(server.asked[3], "GET /v1/jobs/drain-3 HTTP"));
     /* A forgotten removal has succeeded when the node has gone. */
@@ -440,7 +440,7 @@ static void test_nodes(void **state)
     stop();
     start(3, job, reply("200 OK", "{\"id\":\"drain-3\",\"ended\":false}"),
           reply("200 OK", "{\"id\":\"drain-3\",\"ended\":false}"));
-    help_expect("node drain 3 --wait --timeout 200ms", 1, "", "goes on");
+    help_expect("node drain 3 --wait --timeout 200ms", 1, "", "still in progress");
     stop();
     one(reply("409 Conflict", "{\"code\":\"node.gone\",\"detail\":\"gone\"}"), "node remove 4", 1,
         "", "node.gone");
@@ -455,10 +455,10 @@ static void test_nodes(void **state)
     help_expect("node promote 4", 0, "Node 4 is a voter.\n", "");
     stop();
     start(2, reply("200 OK", "{}"), reply("200 OK", "{\"nodes\":{\"voters\":4}}"));
-    help_expect("node promote 4", 0, "4 nodes vote now, which is no safer than 3", "");
+    help_expect("node promote 4", 0, "4 voters, which tolerate no more failures than 3", "");
     stop();
     undrain("{\"draining\":true,\"removing\":false}", "voter", "Node 4 may hold replicas again.\n");
-    undrain("{\"draining\":true,\"removing\":true}", "voter", "its removal is called off");
+    undrain("{\"draining\":true,\"removing\":true}", "voter", "its removal is cancelled");
     undrain("{\"draining\":false,\"removing\":false}", "voter", "nothing has changed");
     undrain("{\"draining\":true,\"removing\":true}", "observer",
             "writ node promote 4 makes it a voter");
@@ -468,7 +468,8 @@ static void test_nodes(void **state)
                 "{\"id\":\"drain-3\",\"total\":4,\"done\":1,\"ended\":false,\"stuck\":true,"
                 "\"message\":\"3 have nowhere to go\"}"),
           reply("200 OK", "{\"id\":\"drain-3\",\"total\":4,\"done\":4,\"ended\":true}"));
-    help_expect("node drain 3 --wait", 0, "holds nothing", "waiting: 3 have nowhere to go");
+    help_expect("node drain 3 --wait", 0, "no longer holds any replicas",
+                "waiting: 3 have nowhere to go");
     stop();
     help_expect("node --help", 0, "To add a node", "");
     help_expect("help node", 0, "node promote ID", "");
@@ -525,7 +526,7 @@ static void test_frozen_server(void **state)
     help_expect("get teams", 0, "orders", "");
     assert_speed(clock_monotonic_ms() - from_ms < 2 * CLI_CONNECT_TIMEOUT_MS);
     stop();
-    help_expect("get teams", 3, "", "is its process stopped?");
+    help_expect("get teams", 3, "", "its process may be suspended");
     (void)close(fd);
 }
 
@@ -539,7 +540,7 @@ static void test_status(void **state)
               "\"reasons\":[\"asleep\"]}]}"),
         "status", 0,
         "Cluster c1, controller: node 2\n"
-        "ALARM: nodes at the same version of the catalogue do not agree on it\n"
+        "ALARM: nodes have different contents at the same catalogue version\n"
         "No answer from node 3\nALARM on node 1: fire\n"
         "ALARM on node 1, 2: water\nNode 2 is not ready: asleep\n",
         "");

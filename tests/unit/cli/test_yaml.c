@@ -171,10 +171,10 @@ static void test_bounds(void **state)
     refused(bytes_cstr(&deep), "deep");
     bytes_free(&deep);
     refused("a: 1\nb: 010\n", "t:2: 010 begins with 0");
-    refused("a: 1\na: 2\n", "t:2: a stands there twice");
+    refused("a: 1\na: 2\n", "t:2: a appears twice");
     refused("x:\n  <<: {a: 1}\n", "merge");
     refused("a: !ruby/object x\n", "tags");
-    refused("[1]: 2\n", "a key must be a text");
+    refused("[1]: 2\n", "a key must be a string");
     refused("a: [", "t:");
 }
 
