@@ -175,6 +175,9 @@ static int fetch_committed(struct reset *r, struct err *err)
     struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
     void *response = NULL;
     int32_t node;
+    if (!r->exists) /* looking for a coordinator could create the offsets topic, even in a preview
+                     */
+        return 0;
     req.group_id = r->group;
     req.topics_n = -1;
     int rc = kafka_coordinator(&r->k, r->group, &node, err);

@@ -58,6 +58,8 @@ def open_transaction(n, name, topic):
 def test_reset():
     with Cluster(*FLAGS) as c:
         c.create("other")
+        writ(c, "group", "reset", "billing", "--to", "0", "-t", "other")
+        assert c.http("GET", "/v1/topics/__consumer_offsets/partitions")[0] == 404  # a preview creates nothing
         producer = KafkaProducer(bootstrap_servers=c.kafka.split(","), acks="all", retries=100, max_in_flight_requests_per_connection=1)
         hour = int(time.time() * 1000) - 10 * 3600_000
         for i in range(5):
