@@ -24,8 +24,13 @@ endif()
 find_package(Threads REQUIRED)
 
 add_compile_definitions(_GNU_SOURCE)
-add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes> -Werror
-                    -fno-strict-aliasing -fno-common -fstack-protector-strong)
+add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes>)
+# Warnings are errors with the compilers of the gate, Debian 12's. A warning that only a newer compiler
+# gives must not stop a user's build.
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS 13 OR (CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 15))
+  add_compile_options(-Werror)
+endif()
+add_compile_options(-fno-strict-aliasing -fno-common -fstack-protector-strong)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU") # clang does not know the warning
   add_compile_options(-Wno-format-truncation) # messages are cut to their field on purpose
 endif()

@@ -142,7 +142,7 @@ def test_commands():
         for line in commands_in(text):
             words = line.split()[1:]
             name = " ".join(words[:2]) if " ".join(words[:2]) in there else words[0]
-            if name.isupper() or (words == [name] and name in families):  # writ COMMAND --help; writ rotate
+            if name.isupper() or words == ["--help"] or (words == [name] and name in families):  # writ COMMAND --help; writ rotate
                 continue
             if name in there and name not in helps:
                 helps[name] = help_of(*name.split()) + "--help"
