@@ -155,13 +155,13 @@ def test_topics_of_before_wait_for_a_word_also_after_a_restore() -> None:
         put(n, "c", [1], "")
         put(n, "c", [4], "v")
         node.wait(lambda: len(read(n, "c")) == 3)
-        assert "compaction: a, b; " in str(n.http("GET", "/v1/status")[1]) and len(read(n, "a")) == 6
+        assert "keep every value: a, b; " in str(n.http("GET", "/v1/status")[1]) and len(read(n, "a")) == 6
 
         writ(n, "backup", backup, by=operator)  # it has not seen the tombstone
         writ(n, "backup", backup, "--verify")
         writ(other, "restore", backup)
         assert read(other, "c") == read(n, "c") and len(read(other, "a")) == 6
-        assert "compaction: a, b; " in str(other.http("GET", "/v1/status")[1])
+        assert "keep every value: a, b; " in str(other.http("GET", "/v1/status")[1])
 
         assert writ(n, "topic", "compact", "a") == "Topic a is compacted from now on.\n"
         assert writ(n, "topic", "compact", "--all") == "Topic b is compacted from now on.\n"
