@@ -137,6 +137,16 @@ groups:
         expr: writ_catalogue_state_bytes > 120 * 1024 * 1024
         labels: {severity: ticket}
         annotations: {summary: "the catalogue uses {{ $value | humanize1024 }}B of 160 MiB"}
+      - alert: WritBackupOld
+        expr: min(writ_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the last complete backup finished {{ $value | humanizeDuration }} ago"}
+      - alert: WritRestoreOpen
+        expr: max(writ_restore_open) == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations: {summary: "a restore has been open for an hour; compaction and redrive are paused"}
       - alert: WritRefusalsNotWritten
         expr: increase(writ_ledger_dropped_total[5m]) > 0
         labels: {severity: ticket}

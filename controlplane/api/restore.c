@@ -2,6 +2,8 @@
  * rights, and the state in which records are taken at their old offsets. */
 #include "api/internal.h"
 
+#include "catalogue/decide_restore.h"
+
 /* What is answered to a connection that the shell has taken over goes nowhere. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
@@ -74,7 +76,7 @@ void api_begin_restore(struct api_ctx *x)
         } else {
             struct request *r = api_request_new(x, REQUEST_RESTORE);
             r->name = arena_copy(&r->arena, json_string(&doc, id, x->arena));
-            r->count = 1;
+            r->count = RESTORE_STEP_BEGIN;
             r->enable = json_type(&doc, stay) != JSON_TRUE;
             ask_restore(x, r);
         }
@@ -82,7 +84,7 @@ void api_begin_restore(struct api_ctx *x)
     json_free(&doc);
 }
 
-static void on_registry(struct api_ctx *x, struct api_pending *p, const struct result *r)
+static void on_piece(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     (void)p;
     if (r->code) {
@@ -105,10 +107,71 @@ void api_restore_registry(struct api_ctx *x)
         r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
         r->subject->change = SUBJECT_RESTORE;
         r->subject->text = arena_copy(&r->arena, doc.text);
-        p->on_result = on_registry;
+        p->on_result = on_piece;
         api_ask_catalogue(x, r, p);
     }
     json_free(&doc);
+}
+
+void api_save_catalogue(struct api_ctx *x)
+{
+    if (api_may_back_up(x))
+        api_get_catalogue(x);
+}
+
+static bool take_flag(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
+{
+    uint32_t i = json_get(doc, 0, name);
+    *out = json_type(doc, i) == JSON_TRUE;
+    if (i == JSON_NONE || *out || json_type(doc, i) == JSON_FALSE)
+        return true;
+    api_problem(x, 422, "value.invalid", "\"%s\" must be true or false", name);
+    return false;
+}
+
+static bool take_units(struct api_ctx *x, const struct json_doc *doc, struct slice *out)
+{
+    uint32_t list = json_get(doc, 0, "units");
+    bool good = json_type(doc, list) == JSON_ARRAY;
+    for (uint32_t i = good ? json_first(doc, list) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(doc, list, i))
+        good &= json_type(doc, i) == JSON_OBJECT;
+    if (good)
+        *out = json_raw(doc, list);
+    else
+        api_problem(x, 422, list == JSON_NONE ? "field.missing" : "value.invalid",
+                    "\"units\" must be an array of objects, as a saved catalogue has them");
+    return good;
+}
+
+void api_restore_catalogue(struct api_ctx *x)
+{
+    static const char *const members[] = {"units", "dry_run", "clients_stay"};
+    struct json_doc doc = {0};
+    struct slice units;
+    bool dry_run, stay;
+    if (api_may_back_up(x) && api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3) &&
+        take_units(x, &doc, &units) && take_flag(x, &doc, "dry_run", &dry_run) &&
+        take_flag(x, &doc, "clients_stay", &stay)) {
+        struct request *r = api_request_new(x, REQUEST_RESTORE);
+        struct api_pending *p = api_pending_new(x);
+        r->count = RESTORE_STEP_UNITS;
+        r->units = arena_copy(&r->arena, units);
+        r->dry_run = dry_run;
+        r->enable = !stay;
+        p->on_result = on_piece;
+        api_ask_catalogue(x, r, p);
+    }
+    json_free(&doc);
+}
+
+void api_note_backup(struct api_ctx *x)
+{
+    if (!api_may_back_up(x))
+        return;
+    struct request *r = api_request_new(x, REQUEST_RESTORE);
+    r->count = RESTORE_STEP_SAVED;
+    ask_restore(x, r);
 }
 
 void api_end_restore(struct api_ctx *x)

@@ -133,6 +133,9 @@ static const struct api_route routes[] = {
     {"POST", "/v1/restore/tokens", api_restore_token, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "restoreToken", "backup", "Restore a named token from a backup, unless it was revoked or its name is in use", NULL, "TokenExport", NULL, 204, false, API_CONTROLLER},
     {"POST", "/v1/restore/registry", api_restore_registry, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "restoreRegistry", "backup", "Restore schema registry subjects with their schema ids from a catalogue export", NULL, "RegistryExport", "RegistryRestored", 200, false, API_CONTROLLER},
     {"DELETE", "/v1/restore", api_end_restore, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "endRestore", "backup", "End or abandon a restore and admit clients", NULL, NULL, NULL, 204, false, API_CONTROLLER},
+    {"GET", "/v1/restore/catalogue", api_save_catalogue, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "saveCatalogue", "backup", "Export the catalogue with all state that a backup saves, including password verifiers", NULL, NULL, "SavedCatalogue", 200, false, API_HERE},
+    {"POST", "/v1/restore/catalogue", api_restore_catalogue, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "restoreCatalogue", "backup", "Add units of a saved catalogue while a restore is open; nothing that exists is replaced", NULL, "RestoreUnits", "RestoredUnits", 200, false, API_CONTROLLER},
+    {"POST", "/v1/backups", api_note_backup, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "noteBackup", "backup", "Record that a complete backup has just finished", NULL, NULL, NULL, 204, false, API_CONTROLLER},
 
 /* Last, and in this order: api.c counts on it. */
 #define REGISTRY_ROUTE(operation, method, path, access, right, id, summary, query, request, response) \

@@ -538,9 +538,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     struct row r;
     int64_t number = meta_number(c, "governance_off", 0);
     full->v.governance = number >= 0 && number <= 2 ? governances[number] : GOVERNANCE_OFF;
-    number = meta_number(c, "restoring", RESTORE_NONE);
-    full->v.restore =
-        number >= 0 && number <= RESTORE_BESIDE ? (enum view_restore)number : RESTORE_NONE;
+    build_restore(c, &full->v);
     if (meta_get(c, "cluster_id", &r)) {
         size_t n = r.cell[META_CONTENT].b.n;
         ASSERT(n < sizeof full->cluster_id);

@@ -17,7 +17,7 @@
  * has read documents, and means those. */
 static bool version_holds(struct catalogue *c, const struct request *r, struct result *out)
 {
-    struct row documents = meta_row("documents", 0, SLICE_NULL);
+    struct row documents = meta_row(META_KEY_DOCUMENTS, 0, SLICE_NULL);
     uint64_t changed = rows_rev(&c->rows, &documents);
     if (!r->if_version || (r->if_version >= changed && r->if_version <= c->version))
         return true;

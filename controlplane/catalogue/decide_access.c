@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-static const char row_name[] = "access";
+static const enum meta_key row_key = META_KEY_ACCESS;
 
 /* One that Kafka's requests bring. NULL: it is none, and *errors or *err say why. */
 static struct document *parse_document(struct slice json, struct document_errors *errors,
@@ -238,7 +238,8 @@ static void guard_unchecked(struct plan *p)
 void decide_access(struct plan *p)
 {
     struct row now;
-    bool found = meta_get(p->c, row_name, &now), on = found && now.cell[META_NUMBER].i != 0;
+    bool found = meta_get(p->c, meta_name(row_key), &now),
+         on = found && now.cell[META_NUMBER].i != 0;
     p->action = p->r->enable ? "access.on" : "access.off";
     if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->enable || !plan_all_newer(p))
         return;
@@ -246,7 +247,7 @@ void decide_access(struct plan *p)
         guard(p);
         guard_unchecked(p);
     }
-    struct row row = meta_row(row_name, p->r->enable, SLICE_LIT(""));
+    struct row row = meta_row(row_key, p->r->enable, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = SLICE_LIT("Access/cluster");
 }

@@ -28,12 +28,12 @@ void decide_bootstrap(struct plan *p)
     struct slice name = r->name.n ? r->name : arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     struct row rows[] = {
-        meta_row("cluster_id", 0, name),
-        meta_row("governance_off",
+        meta_row(META_KEY_CLUSTER_ID, 0, name),
+        meta_row(META_KEY_GOVERNANCE,
                  r->governance_off + (r->governance_off && r->governance_optional), SLICE_LIT("")),
-        meta_row("next_producer_id", 1, SLICE_LIT("")),
-        meta_row("ca_cert", 0, r->ca_cert_pem),
-        meta_row("ca_key", 0, r->ca_key_pem),
+        meta_row(META_KEY_NEXT_PRODUCER_ID, 1, SLICE_LIT("")),
+        meta_row(META_KEY_CA_CERT, 0, r->ca_cert_pem),
+        meta_row(META_KEY_CA_KEY, 0, r->ca_key_pem),
     };
     size_t n = sizeof rows / sizeof rows[0] - (r->ca_cert_pem.n ? 0 : 2);
     for (size_t i = 0; i < r->voters_n; i++)
@@ -42,7 +42,7 @@ void decide_bootstrap(struct plan *p)
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
     if (r->enable) { /* whichever backup comes first */
-        struct row restoring = meta_row("restoring", RESTORE_ALONE, SLICE_LIT(""));
+        struct row restoring = meta_row(META_KEY_RESTORING, RESTORE_ALONE, SLICE_LIT(""));
         facts_put(&p->facts, &restoring, 0);
     }
     for (size_t i = 0; i < r->voters_n; i++)
@@ -66,7 +66,7 @@ void decide_producer_ids(struct plan *p)
         outcome_set(p->out, ERR_LIMIT, "producer-ids.exhausted", "no producer ids are left");
         return;
     }
-    struct row after = meta_row("next_producer_id", first + n, SLICE_LIT(""));
+    struct row after = meta_row(META_KEY_NEXT_PRODUCER_ID, first + n, SLICE_LIT(""));
     facts_put(&p->facts, &after, found ? next.rev : 0);
     p->first_producer_id = first;
     p->target = slice_str(arena_printf(&p->arena, "ProducerIds/%.*s", SLICE_FMT(number(p, first))));

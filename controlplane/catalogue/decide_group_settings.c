@@ -75,8 +75,8 @@ void decide_group_settings(struct plan *p)
     for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++)
         if (g.ms[s])
             bytes_printf(&p->detail, ",\"%s\":%d", view_group_setting_name(s), g.ms[s]);
-    struct row row = meta_row(arena_printf(&p->arena, META_GROUP "%.*s", SLICE_FMT(r->name)),
-                              number_of(&g), SLICE_LIT(""));
+    struct row row = meta_row_named(arena_printf(&p->arena, META_GROUP "%.*s", SLICE_FMT(r->name)),
+                                    number_of(&g), SLICE_LIT(""));
     if (number_of(&g))
         facts_put_any(&p->facts, &row);
     else

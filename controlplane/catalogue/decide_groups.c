@@ -26,7 +26,7 @@ void decide_groups_deleted(struct plan *p)
     }
     /* An entry without a fact would be no change, and leave no record. */
     bool found = meta_get(p->c, "groups_deleted", &now);
-    struct row row = meta_row("groups_deleted", r->now_ms, SLICE_LIT(""));
+    struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
     if (r->config_n == 1)
         p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->config[0].name)));
@@ -51,6 +51,6 @@ void decide_audited(struct plan *p)
     }
     json_end_object(&w);
     bool found = meta_get(p->c, "audited", &now);
-    struct row row = meta_row("audited", r->now_ms, slice_str(action));
+    struct row row = meta_row(META_KEY_AUDITED, r->now_ms, slice_str(action));
     facts_put(&p->facts, &row, found ? now.rev : 0);
 }

@@ -8,7 +8,7 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
         return true;
     if (!plan_none_older(p, &p->c->below_level, what))
         return false;
-    struct row row = meta_row("level", VIEW_LEVEL_LAST, SLICE_LIT(""));
+    struct row row = meta_row(META_KEY_LEVEL, VIEW_LEVEL_LAST, SLICE_LIT(""));
     facts_put_any(&p->facts, &row);
     p->level_raised = true;
     return true;

@@ -141,7 +141,7 @@ static void put_listeners(struct plan *p)
     struct row was;
     const char *name = arena_printf(&p->arena, META_LISTENERS "%d", p->r->node.id);
     bool found = meta_get(p->c, name, &was);
-    struct row row = meta_row(name, 0, p->r->name.n ? p->r->name : SLICE_LIT(""));
+    struct row row = meta_row_named(name, 0, p->r->name.n ? p->r->name : SLICE_LIT(""));
     if (!slice_eq(found ? was.cell[META_CONTENT].b : SLICE_NULL, p->r->name))
         facts_put(&p->facts, &row, found ? was.rev : 0);
 }

@@ -56,7 +56,7 @@ static void put_new(struct plan *p, const struct view_topic *t, bool is_key)
     bool found = meta_get(p->c, "next_proposal_id", &next);
     int64_t id = found ? next.cell[META_NUMBER].i : 1;
     uint64_t rev = found ? next.rev : 0;
-    next = meta_row("next_proposal_id", id + 1, SLICE_LIT(""));
+    next = meta_row(META_KEY_NEXT_PROPOSAL_ID, id + 1, SLICE_LIT(""));
     facts_put(&p->facts, &next, rev);
     references_pack(r->reference, r->references_n, &refs);
     row.cell[PROPOSAL_ID].i = id;

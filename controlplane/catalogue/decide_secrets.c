@@ -39,7 +39,7 @@ void decide_admin_token(struct plan *p)
     if (!r->token.n && !found)
         return; /* there is no old one */
     struct row row =
-        meta_row(token_row, r->now_ms + r->lifetime_ms,
+        meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->lifetime_ms,
                  r->token.n ? r->token : arena_copy(&p->arena, now.cell[META_CONTENT].b));
     if (!r->token.n && now.cell[META_NUMBER].i <= r->now_ms)
         return;
@@ -48,7 +48,7 @@ void decide_admin_token(struct plan *p)
 
 static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t rev)
 {
-    struct row row = meta_row(next_row, step, cert);
+    struct row row = meta_row(META_KEY_AUTHORITY_NEXT, step, cert);
     facts_put(&p->facts, &row, rev);
 }
 
@@ -56,7 +56,8 @@ static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t r
 static void begin_authority(struct plan *p)
 {
     const struct request *r = p->r;
-    struct row key = meta_row(key_row, 0, r->ca_key_pem), id = meta_row(id_row, 0, r->name);
+    struct row key = meta_row(META_KEY_AUTHORITY_NEXT_KEY, 0, r->ca_key_pem),
+               id = meta_row(META_KEY_AUTHORITY_NEXT_ID, 0, r->name);
     if (!r->ca_cert_pem.n || !r->ca_key_pem.n || r->ca_cert_pem.n > PEM_MAX ||
         r->ca_key_pem.n > PEM_MAX || r->name.n > 24) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
@@ -77,12 +78,13 @@ static void end_authority(struct plan *p, const struct row *next)
     bool found = meta_get(p->c, key_row, &key);
     if (!found)
         return;
-    struct row to[] = {meta_row("ca_cert", 0, cert_pem),
-                       meta_row("ca_key", 0, arena_copy(&p->arena, key.cell[META_CONTENT].b))};
+    struct row to[] = {
+        meta_row(META_KEY_CA_CERT, 0, cert_pem),
+        meta_row(META_KEY_CA_KEY, 0, arena_copy(&p->arena, key.cell[META_CONTENT].b))};
     for (size_t i = 0; i < 2; i++)
         facts_put(&p->facts, &to[i], rows_rev(&p->c->rows, &to[i]));
     for (size_t i = 0; i < 3; i++) {
-        struct row row = meta_row(gone[i], 0, SLICE_NULL);
+        struct row row = meta_row_named(gone[i], 0, SLICE_NULL);
         facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
     }
 }

@@ -5,7 +5,7 @@
 
 /* The row of meta that names who has the turn: "<node> <its broker epoch>", and until when. Who has
  * registered since has had its turn. Older programs pass the row on and do not look at it. */
-static const char ROW[] = "restart_turn";
+static const enum meta_key row_key = META_KEY_RESTART_TURN;
 enum {
     TURN_MS = 5 * 60 * 1000, /* for who took it and did not restart */
     /* From one turn to the next: librdkafka waits up to 10 s before it connects to a node again,
@@ -104,10 +104,10 @@ void decide_node_turn(struct plan *p)
         return;
     }
     struct row turn;
-    bool found = meta_get(p->c, ROW, &turn);
+    bool found = meta_get(p->c, meta_name(row_key), &turn);
     if ((found && !is_free(p, &turn, n->id)) || !voters_spare(p, n) || !replicas_spare(p, n->id))
         return;
-    struct row row = meta_row(ROW, r->now_ms + TURN_MS, claim_of(p, n));
+    struct row row = meta_row(row_key, r->now_ms + TURN_MS, claim_of(p, n));
     facts_put(&p->facts, &row, found ? turn.rev : 0);
     node_target(p, n->id);
     p->strict = true; /* nobody may have left meanwhile */

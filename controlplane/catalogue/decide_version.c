@@ -10,7 +10,7 @@
  */
 
 /* The row of meta: how far the contracts are that were there before. */
-static const char row_name[] = "registry";
+static const enum meta_key row_key = META_KEY_REGISTRY;
 enum { REGISTRY_BEGINS = 1, REGISTRY_COMPLETE = 2 };
 
 static bool has_contracts(const struct view *v)
@@ -24,7 +24,7 @@ static bool has_contracts(const struct view *v)
 bool catalogue_subjects_due(struct catalogue *c)
 {
     return c->rows.later_allowed && !c->applying &&
-           meta_number(c, row_name, 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
+           meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
 }
 
 /* Where no contract is there yet, the first entry that needs the registry begins it. */
@@ -33,11 +33,11 @@ bool registry_is_on(struct plan *p)
     struct row now;
     if (p->registry_on)
         return true;
-    if (meta_get(p->c, row_name, &now))
+    if (meta_get(p->c, meta_name(row_key), &now))
         return p->registry_on = true;
     if (!p->c->rows.later_allowed || has_contracts(p->v))
         return false;
-    struct row row = meta_row(row_name, REGISTRY_COMPLETE, SLICE_LIT(""));
+    struct row row = meta_row(row_key, REGISTRY_COMPLETE, SLICE_LIT(""));
     facts_put(&p->facts, &row, 0);
     return p->registry_on = true;
 }
@@ -437,13 +437,13 @@ void contract_versions_end(struct plan *p, const struct view_topic *t)
     }
 }
 
-/* Those that were deleted by this entry; others were deleted by hand, before or since. */
+/* Those that were deleted by this entry (0: any); others were deleted by hand, before or since. */
 static void return_versions(struct plan *p, struct subject_edit *s, uint64_t deleted_by)
 {
     bool any = false;
     for (size_t i = 0; s->is && i < s->is->versions_n; i++) {
         struct row row = version_row(s, &s->is->version[i]);
-        if (!s->is->version[i].deleted || rows_rev(&p->c->rows, &row) != deleted_by)
+        if (!s->is->version[i].deleted || (deleted_by && rows_rev(&p->c->rows, &row) != deleted_by))
             continue;
         row.cell[VERSION_DELETED].i = 0;
         facts_put_any(&p->facts, &row);
@@ -466,6 +466,40 @@ void contract_versions_return(struct plan *p, const struct view_topic *kept)
     }
 }
 
+/* If the last version has this schema, and was deleted with its topic. */
+static bool revive(struct plan *p, struct subject_edit *s, int32_t id)
+{
+    const struct view_subject *is = s->is, *file;
+    const struct view_version *last =
+        is && is->versions_n ? &is->version[is->versions_n - 1] : NULL;
+    if (!last || !last->deleted || !last->since || last->schema->id != id)
+        return false;
+    struct row row = version_row(s, last);
+    uint64_t deleted_by = rows_rev(&p->c->rows, &row);
+    for (size_t k = 0; (file = view_subject_file(p->v, is->name, k)) != NULL; k++) {
+        struct subject_edit f = subject_open(p, SLICE_NULL, file->name);
+        return_versions(p, &f, 0);
+    }
+    return_versions(p, s, deleted_by);
+    return true;
+}
+
+void contract_version_restore(struct plan *p, const struct request_document *d,
+                              const struct text_part *part, int32_t id)
+{
+    const struct contract *k = &d->document->topic;
+    bool has_key = contract_key_schema(k) != SCHEMA_BYTES;
+    if (!registry_is_on(p) || (!id && !has_key))
+        return;
+    struct subject_edit value = open_subject(p, k->name, false);
+    struct subject_edit key = open_subject(p, k->name, true);
+    if (id && !revive(p, &value, id) && add_value(p, &value, d, NULL, part, id))
+        subject_close(p, &value, 1);
+    if (has_key && !revive(p, &key, contract_key_id(p, key.is, k, NULL)) &&
+        add_key(p, &key, k, NULL))
+        subject_close(p, &key, 1);
+}
+
 /* --- contracts from before -----------------------------------------------------------------------
  */
 
@@ -474,7 +508,7 @@ enum { ADOPT_VERSIONS = 100, ADOPT_TOPICS = 2000 };
 void subjects_adopt(struct plan *p)
 {
     struct row now;
-    bool begun = meta_get(p->c, row_name, &now);
+    bool begun = meta_get(p->c, meta_name(row_key), &now);
     size_t written = 0, looked = 0, i = begun ? view_topic_find(p->v, now.cell[META_CONTENT].b) : 0;
     if (begun && now.cell[META_NUMBER].i == REGISTRY_COMPLETE)
         return;
@@ -493,7 +527,7 @@ void subjects_adopt(struct plan *p)
             subject_close(p, &key, 1);
     }
     bool complete = i == p->v->topics_n;
-    struct row row = meta_row(row_name, complete ? REGISTRY_COMPLETE : REGISTRY_BEGINS,
+    struct row row = meta_row(row_key, complete ? REGISTRY_COMPLETE : REGISTRY_BEGINS,
                               complete ? SLICE_LIT("") : view_topic_at(p->v, i)->name);
     facts_put(&p->facts, &row, begun ? now.rev : 0);
     bytes_printf(&p->body, "\"adopted\":%zu,\"complete\":%s}", written,

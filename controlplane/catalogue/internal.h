@@ -5,6 +5,7 @@
 #include "catalogue/catalogue.h"
 #include "catalogue/facts.h"
 #include "catalogue/limits.h"
+#include "catalogue/meta.h"
 #include "catalogue/rows.h"
 #include "catalogue/sorted.h"
 
@@ -262,11 +263,12 @@ struct view_node node_of(const struct row *r, struct arena *a);
 void build_access(struct catalogue *c, struct view_full *full, const struct view_full *old,
                   const struct touched *t);
 
+void build_restore(struct catalogue *c, struct view *v); /* view_restore.c */
+
 /* meta (state.c) */
 bool meta_get(struct catalogue *c, const char *name, struct row *out); /* arena: c->scratch */
 int64_t meta_number(struct catalogue *c, const char *name, int64_t otherwise);
 #define META_LISTENERS "listeners/" /* and a node's number: view_node.listeners */
-struct row meta_row(const char *name, int64_t number, struct slice content);
 void head_load(struct catalogue *c, uint64_t digest[4]);
 void head_store(struct catalogue *c, const uint64_t digest[4]);
 
@@ -293,6 +295,10 @@ void prepared_free(struct request_prepared *p);
 /* Puts them back; digests of 0 bytes: none. Asserts that the texts exist. */
 struct slice text_join(struct catalogue *c, struct slice skeleton, struct slice schema_digest,
                        struct slice examples_digest, struct arena *a);
+/* The same with the texts themselves (0 bytes: none). A skeleton that is not a JSON object is
+ * returned as it is. */
+struct slice text_splice(struct slice skeleton, struct slice schema, struct slice examples,
+                         struct arena *a);
 /* A row of text, in c->scratch; none for a digest of 0 bytes. */
 struct packed_text text_of_row(const struct row *r); /* borrows */
 struct packed_text text_find(struct catalogue *c, struct slice digest);

@@ -431,7 +431,7 @@ static void final_body(struct plan *p, bool changed)
 {
     bytes_clear(&p->out->body);
     bytes_printf(&p->out->body, "{\"version\":%llu,", (unsigned long long)p->c->version);
-    if (p->r->kind == REQUEST_SUBJECT)
+    if (p->r->kind == REQUEST_SUBJECT || p->r->units.n)
         bytes_add_slice(&p->out->body, bytes_slice(&p->body));
     else
         write_body(p, changed, &p->out->body);
@@ -473,26 +473,26 @@ int64_t plan_schema_number(struct plan *p)
 static void put_bookkeeping(struct plan *p)
 {
     if (p->next_schema_id) {
-        struct row r =
-            meta_row(schema_numbers_name(p, p->schema_context), p->next_schema_id, SLICE_LIT(""));
+        struct row r = meta_row_named(schema_numbers_name(p, p->schema_context), p->next_schema_id,
+                                      SLICE_LIT(""));
         facts_put(&p->facts, &r, p->schema_ids_rev);
     }
     if (p->policies_moved || p->policies_checked) {
-        struct row r = meta_row("policies", 0, SLICE_LIT(""));
+        struct row r = meta_row(META_KEY_POLICIES, 0, SLICE_LIT(""));
         uint64_t rev = rows_rev(&p->c->rows, &r);
         if (p->policies_moved)
             facts_put(&p->facts, &r, rev);
         else
             facts_check(&p->facts, &r, rev);
     }
-    struct row documents = meta_row("documents", 0, SLICE_LIT(""));
+    struct row documents = meta_row(META_KEY_DOCUMENTS, 0, SLICE_LIT(""));
     if (p->r->if_version)
         facts_check(&p->facts, &documents, rows_rev(&p->c->rows, &documents));
     if (p->facts.documents)
         facts_put_any(&p->facts, &documents);
     /* All nodes take parts now. Later controllers need not hear each of them to know it. */
     if (p->facts.part_bytes && !catalogue_had_parts(p->c)) {
-        struct row parts = meta_row("parts", 1, SLICE_LIT(""));
+        struct row parts = meta_row(META_KEY_PARTS, 1, SLICE_LIT(""));
         facts_put_any(&p->facts, &parts);
     }
     if (p->r->idempotency_key.n == 0)

@@ -180,6 +180,9 @@ void decide_credentials(struct plan *p);
 int32_t contract_value_id(struct plan *p, const struct request_document *d);
 void contract_version(struct plan *p, const struct request_document *d,
                       const struct view_topic *old, const struct text_part *part, int32_t id);
+/* The same for the contract of a backup. Versions that were deleted with its topic live again. */
+void contract_version_restore(struct plan *p, const struct request_document *d,
+                              const struct text_part *part, int32_t id);
 void proposal_accepted(struct plan *p);                                 /* request.proposal */
 void contract_versions_end(struct plan *p, const struct view_topic *t); /* it is deleted */
 /* A deleted topic is brought back: those that went with it live again. */

@@ -351,7 +351,7 @@ static void put_change(struct plan *p)
     size_t part_bytes = p->facts.part_bytes;
     facts_free(&p->facts);
     p->facts = (struct facts){.part_bytes = part_bytes};
-    next = meta_row("next_change_id", id + 1, SLICE_LIT(""));
+    next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
     facts_put(&p->facts, &next, rev);
     row.cell[CHANGE_ID].i = id;
     row.cell[CHANGE_KIND].b = slice_str(p->action);

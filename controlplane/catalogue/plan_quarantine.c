@@ -182,7 +182,7 @@ void decide_redrive(struct plan *p)
     }
     plan_owner(p, -1, t->contract->team);
     bool found = meta_get(p->c, "redriven", &now);
-    struct row row = meta_row("redriven", p->r->now_ms, t->name);
+    struct row row = meta_row(META_KEY_REDRIVEN, p->r->now_ms, t->name);
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
     if (of) /* a group's dead letters; the name of a topic needs no escapes */

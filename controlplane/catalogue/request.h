@@ -47,10 +47,9 @@ enum request_kind {
     REQUEST_GROUPS_TOPIC,    /* partitions: makes the internal topic of consumer groups
                               * (VIEW_GROUPS_TOPIC) on up to three nodes; there already:
                               * min.insync.replicas becomes 2 when it has three in sync now */
-    REQUEST_RESTORE,   /* a backup (name: its id) begins to be restored (count 1), with clients
-                        * kept out (enable) or not, or no more (count 0) */
-    REQUEST_NODE_TURN, /* node.id: may it restart now? No other one may until it is back */
-    REQUEST_SUBJECT,   /* subject: a change of the schema registry (subjects.h) */
+    REQUEST_RESTORE,         /* count: a step of a restore (decide_restore.h) */
+    REQUEST_NODE_TURN,       /* node.id: may it restart now? No other one may until it is back */
+    REQUEST_SUBJECT,         /* subject: a change of the schema registry (subjects.h) */
     REQUEST_REDRIVE, /* name: what this topic has refused is judged again. Only for the audit log */
     REQUEST_ACCESS,  /* enable: who may do what is enforced from now on, or not */
     REQUEST_UNDELETE, /* name: a deleted topic that is kept comes back */
@@ -178,6 +177,7 @@ struct request {
     const struct request_partition *partition;
     size_t partitions_n;
 
+    struct slice units; /* REQUEST_RESTORE (decide_restore.h); not encoded, like `subject` */
     struct request_subject *subject; /* REQUEST_SUBJECT; not encoded: it goes with its HTTP call */
 
     const struct request_credential *credential; /* CREDENTIALS */

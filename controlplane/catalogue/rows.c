@@ -86,6 +86,11 @@ static bool is_absent(const struct rows *s, enum table_id id)
     return id >= TABLE_LATER && !(id >= TABLE_NEWER ? s->newer : s->later);
 }
 
+bool rows_has_table(const struct rows *s, enum table_id id)
+{
+    return !is_absent(s, id);
+}
+
 void rows_make_later(struct rows *s)
 {
     rows_exec(s, CATALOGUE_LATER_SQL);

@@ -9,7 +9,7 @@
 
 #include <sqlite3.h>
 
-/* Part of the facts' format: never renumber. */
+/* Part of the facts' format: never renumber. saved.h says what a backup does with each. */
 enum table_id {
     TABLE_META = 1,
     TABLE_TEAM = 2,
@@ -247,6 +247,7 @@ void rows_open(struct rows *s);
 void rows_close(struct rows *s);
 void rows_make_later(struct rows *s); /* the tables from TABLE_LATER to TABLE_NEWER */
 void rows_make_newer(struct rows *s); /* those from TABLE_NEWER on */
+bool rows_has_table(const struct rows *s, enum table_id id);
 /* Sets later and newer by what is in the database. */
 void rows_find_later(struct rows *s);
 void rows_exec(struct rows *s, const char *sql);

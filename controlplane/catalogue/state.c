@@ -3,18 +3,9 @@
 #include "catalogue/internal.h"
 #include "catalogue/schema.sql.h"
 
-struct row meta_row(const char *name, int64_t number, struct slice content)
-{
-    struct row r = row_new(TABLE_META);
-    r.cell[META_NAME].b = slice_str(name);
-    r.cell[META_NUMBER].i = number;
-    r.cell[META_CONTENT].b = content;
-    return r;
-}
-
 bool meta_get(struct catalogue *c, const char *name, struct row *out)
 {
-    *out = meta_row(name, 0, SLICE_NULL);
+    *out = meta_row_named(name, 0, SLICE_NULL);
     return rows_get(&c->rows, out, &c->scratch);
 }
 
@@ -79,6 +70,6 @@ size_t catalogue_size_bytes(struct catalogue *c)
 
 bool catalogue_had_parts(struct catalogue *c)
 {
-    struct row parts = meta_row("parts", 0, SLICE_NULL);
+    struct row parts = meta_row(META_KEY_PARTS, 0, SLICE_NULL);
     return rows_rev(&c->rows, &parts) != 0;
 }

@@ -191,25 +191,32 @@ struct slice text_unpack(const struct packed_text *t, struct arena *a)
     return slice_of(p, t->n);
 }
 
+struct slice text_splice(struct slice skeleton, struct slice schema, struct slice examples,
+                         struct arena *a)
+{
+    struct json_doc doc = {0};
+    struct slice cut[2], with[2], out = skeleton;
+    bool is_schema[2];
+    if ((schema.n || examples.n) && json_parse(&doc, skeleton, NULL, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_OBJECT &&
+        json_type(&doc, json_get(&doc, 0, "value")) == JSON_OBJECT) {
+        size_t n = find_cuts(&doc, cut, is_schema);
+        for (size_t i = 0; i < n; i++) {
+            struct slice text = is_schema[i] ? schema : examples;
+            with[i] = text.n ? text : cut[i];
+        }
+        out = splice(skeleton, cut, with, n, a);
+    }
+    json_free(&doc);
+    return out;
+}
+
 struct slice text_join(struct catalogue *c, struct slice skeleton, struct slice schema_digest,
                        struct slice examples_digest, struct arena *a)
 {
-    if (schema_digest.n == 0 && examples_digest.n == 0)
-        return skeleton;
-    struct json_doc doc = {0};
-    int rc = json_parse(&doc, skeleton, NULL, NULL);
-    ASSERT(rc == 0);
-    struct slice cut[2], with[2];
-    bool is_schema[2];
-    size_t n = find_cuts(&doc, cut, is_schema);
-    for (size_t i = 0; i < n; i++) {
-        struct slice digest = is_schema[i] ? schema_digest : examples_digest;
-        struct packed_text packed = text_find(c, digest);
-        with[i] = digest.n ? text_unpack(&packed, a) : cut[i];
-    }
-    struct slice out = splice(skeleton, cut, with, n, a);
-    json_free(&doc);
-    return out;
+    struct packed_text schema = text_find(c, schema_digest);
+    struct packed_text examples = text_find(c, examples_digest);
+    return text_splice(skeleton, text_unpack(&schema, a), text_unpack(&examples, a), a);
 }
 
 bool text_used(struct catalogue *c, struct slice digest)

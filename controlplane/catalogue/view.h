@@ -186,6 +186,9 @@ struct view {
     struct slice cluster_id;    /* 22 characters, base64url of 16 bytes */
     enum governance governance; /* of the whole cluster, where no policy says anything else */
     enum view_restore restore;
+    uint64_t restore_version;  /* the change that began it */
+    int64_t producer_ids_from; /* lower ids may belong to producers of a restored cluster */
+    int64_t backup_ms;         /* when the last complete backup finished; 0: there was none */
     enum view_level level;
     const struct access_rules *access; /* who may do what; NULL: access is off */
     uint64_t access_version;           /* the change that switched it last; 0: none */
@@ -291,6 +294,13 @@ bool view_name_internal(struct slice topic_name);
 enum governance view_governance(const struct view *v, struct slice topic_name);
 /* May a topic of this name exist without a contract? */
 bool view_name_ungoverned(const struct view *v, struct slice topic_name);
+
+/* ---- topics that an open restore has added to a cluster in use (view_restore.c) ---- */
+
+/* Clients cannot use such a topic until the restore has ended. */
+bool view_topic_is_restoring(const struct view *v, const struct view_topic *t);
+/* Makes the id of a new topic that of such a topic, if such a restore is open. */
+void view_mark_restoring(const struct view *v, struct topic_id *id);
 
 /* ---- topics of retry ladders (view_ladder.c): they follow the contract of the topic that their
  * records come from ---- */

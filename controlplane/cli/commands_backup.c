@@ -2,44 +2,45 @@
 #include "cli/commands.h"
 
 static const struct cli_option backup_options[] = {
-    {"topic", 't', "PATTERN",
-     "topics like this one, e.g. 'shop.*'; may be repeated (default: all)"},
-    {"verify", 0, NULL, "read the whole backup and compare it with its digests; needs no node"},
-    {"secrets", 0, NULL, "save the operators' token, too, encrypted with a passphrase"},
-    {"passphrase-file", 0, "FILE", "holds the passphrase (default: it is asked for)"},
-    {"forget-deleted", 0, NULL, "let go of topics that the cluster does not have any more"},
+    {"topic", 't', "PATTERN", "save the records of matching topics only; may be repeated"},
+    {"verify", 0, NULL, "check every file and try the restore in memory; needs no node"},
+    {"secrets", 0, NULL, "also save the admin token, encrypted with a passphrase"},
+    {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
+    {"forget-deleted", 0, NULL, "remove topics that the cluster no longer has from the backup"},
     END_OF_OPTIONS,
 };
 static const struct cli_option restore_options[] = {
-    {"beside", 0, NULL, "into a cluster that has topics: what it lacks, while clients go on"},
-    {"give-up", 0, NULL, "end a restore that was interrupted as it is, and let clients in"},
-    {"token-out", 0, "FILE", "only write the saved operators' token there; needs no node"},
-    {"passphrase-file", 0, "FILE", "holds the passphrase (default: it is asked for)"},
+    {"beside", 0, NULL, "add what a cluster in use lacks, while its clients continue"},
+    {"dry-run", 0, NULL, "show what would be restored, and change nothing"},
+    {"topic", 't', "PATTERN", "restore matching topics only, and no permissions; may be repeated"},
+    {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
+    {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},
+    {"governance", 0, "MODE", "set the cluster's governance to on, optional or off"},
+    {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
+    {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},
+    {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
     END_OF_OPTIONS,
 };
 
 static const struct cli_command commands[] = {
     {"backup", "DIR|s3://BUCKET/FOLDER", 1, 1, backup_options, true, false, NULL,
-     "saves contracts, keys, records and groups' offsets, while the cluster works",
-     "Run it again into the same place: it adds what is new. It may be killed at any moment; the "
-     "last\n"
-     "backup that was finished stays whole. Topics keep their offsets, times and headers. The "
-     "audit\n"
-     "log is saved, too, to be read; secrets only with --secrets.\n\n"
+     "save the catalogue, records and group offsets of a running cluster",
+     "Each run into the same location adds what is new. A run may be killed at any moment;\n"
+     "the last finished backup stays intact. Every transaction is saved completely or not at\n"
+     "all. If partitions cannot be reached, the rest is saved and the exit code is not 0.\n\n"
      "  writ backup /backup/week-51\n"
      "  writ backup s3://backups/writ --topic 'shop.*'\n"
      "  writ backup /backup/week-51 --verify\n\n"
-     "s3:// takes AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for any other store\n"
-     "than Amazon's, AWS_ENDPOINT_URL.\n"},
+     "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store other\n"
+     "than Amazon S3, AWS_ENDPOINT_URL.\n"},
     {"restore", "DIR|s3://BUCKET/FOLDER", 0, 1, restore_options, true, false, NULL,
-     "brings a backup back into an empty cluster",
-     "Every record gets its old offset, time and headers, and every group its place; signatures "
-     "stay\n"
-     "good. Clients are kept out until it has ended, then they go on where they were. If it is\n"
-     "interrupted run it again: it goes on.\n\n"
+     "restore a backup into an empty cluster, or add what a cluster lacks",
+     "Records keep their offsets, timestamps and headers, and groups their positions. An empty\n"
+     "cluster keeps clients out until the restore has ended. With --beside, nothing that the\n"
+     "cluster has is deleted or replaced. If a restore is interrupted, run it again.\n\n"
      "  writ restore /backup/week-51\n"
-     "  writ restore /backup/week-51 --beside      # what was deleted, into a cluster that "
-     "lives\n"},
+     "  writ restore /backup/week-51 --beside --dry-run\n"
+     "  writ restore /backup/week-51 --beside --topic shop.orders\n"},
 };
 
 const struct cli_section cli_backup = CLI_SECTION("Backup", commands, NULL);

@@ -1,5 +1,6 @@
 /* Topics as this node has them, their earlier contracts, and the whole catalogue. */
 #include "admin/ask.h"
+#include "catalogue/archive.h"
 
 #include "base/codec.h"
 #include "broker/broker.h"
@@ -61,6 +62,11 @@ int answer_offsets(struct ask *a, struct broker *b, struct err *err)
 int answer_history(struct ask *a, struct catalogue *c, struct err *err)
 {
     return catalogue_topic_history(c, a->question->name, &a->reply->body, err);
+}
+
+int answer_saved_catalogue(struct ask *a, struct catalogue *c, struct err *err)
+{
+    return catalogue_save(c, &a->reply->body, err);
 }
 
 int answer_catalogue(struct ask *a, struct catalogue *c, struct err *err)

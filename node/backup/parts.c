@@ -1,5 +1,7 @@
 #include "backup/parts.h"
 
+#include "base/codec.h"
+
 #include <fnmatch.h>
 
 int parts_fail(const struct err *err)
@@ -16,6 +18,14 @@ bool parts_selected(const struct cli *c, const char *topic)
         if (fnmatch(pattern, topic, 0) == 0)
             return true;
     return false;
+}
+
+bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id)
+{
+    uint8_t bytes[sizeof now->topic_id];
+    size_t n = 0;
+    return base64url_get(slice_str(id), bytes, sizeof bytes, &n) && n == sizeof bytes &&
+           memcmp(bytes, now->topic_id, n) == 0;
 }
 
 int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err)

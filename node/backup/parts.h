@@ -18,6 +18,8 @@ enum {
 int parts_fail(const struct err *err);
 /* Whether the options --topic select this topic; all are selected if there is none. */
 bool parts_selected(const struct cli *c, const char *topic);
+/* Whether the cluster's topic has this id of the manifest. */
+bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);
 /* Adds the offsets of the manifest's groups to *out. */
 int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err);
 /* Appends the batches of a file as they are restored: without producer ids, and with the withheld

@@ -3,6 +3,7 @@
 #define BACKUP_RESTORE_H
 
 #include "backup/load.h"
+#include "backup/saved.h"
 
 /* What has become of a topic of the manifest. */
 enum restore_topic {
@@ -20,15 +21,26 @@ struct restore {
     struct load l;
     struct reach reach;
     struct manifest m;
-    enum restore_topic *state;   /* of each topic of m */
-    struct bytes text, now_text; /* the catalogue of the backup, and of the cluster */
-    struct json_doc doc, now;
-    size_t left; /* subjects that are not restored */
+    struct saved saved;
+    struct archive_selection selection;
+    enum restore_topic *state; /* of each topic of m */
     size_t documents, topics, groups;
     size_t failures;    /* things that could not be restored; each has been reported */
     size_t unreachable; /* of these, because a node or the backup could not be reached */
     size_t tolerable;   /* of these, such that clients are let in all the same */
 };
+
+/* The functions that return an int without an err return an exit code, after a message. */
+
+/* restore_check.c: finds all that can be known before anything is changed, and completes the
+ * archive with what the options ask for. */
+int restore_check(struct restore *r);
+
+/* restore_catalogue.c */
+/* Sends one list of units. The caller frees *a. */
+int restore_send_units(struct restore *r, struct slice units, bool dry_run, struct answer *a);
+/* Sends all of the archive, and sets the state of each topic. */
+int restore_catalogue(struct restore *r);
 
 /* restore_records.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */

@@ -2,7 +2,6 @@
  * and a topic that fails does not stop the others. */
 #include "backup/restore.h"
 
-#include "base/codec.h"
 #include "base/mem.h"
 
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why)
@@ -17,14 +16,6 @@ struct target {
     struct bound *bound;
     size_t n;
 };
-
-static bool has_id(const struct wire_metadata_response_topic *now, const char *id)
-{
-    uint8_t bytes[sizeof now->topic_id];
-    size_t n = 0;
-    return base64url_get(slice_str(id), bytes, sizeof bytes, &n) && n == sizeof bytes &&
-           memcmp(bytes, now->topic_id, n) == 0;
-}
 
 static bool is_wanted(const struct restore *r, size_t i)
 {
@@ -48,7 +39,7 @@ static int find_targets(struct restore *r, struct target *target, struct bound *
         const struct wire_metadata_response_topic *now = kafka_topic(k, slice_str(t->name));
         if (now == NULL || !is_wanted(r, i))
             continue;
-        if (has_id(now, t->id))
+        if (parts_has_id(now, t->id))
             r->state[i] = TOPIC_RELATED;
         n += target[i].n = (size_t)now->partitions_n;
     }
@@ -111,6 +102,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
                      "it has %zu partitions in the cluster and %zu in the backup; to get the saved "
                      "topic back, delete the other one first",
                      to->n, t->partitions_n);
+    if (rc == 0 && !yes && !r->beside)
+        rc = err_set(err, ERR_CONFLICT, "it already has other records than the backup");
     if (rc == 0 && !yes) {
         (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
                       t->name);

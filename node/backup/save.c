@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-enum { CUTS_MAX = 10 };
+enum { CUTS_MAX = 10, NOTE_TIMEOUT_MS = 10000 };
 
 /* ---- the catalogue ---- */
 
@@ -35,13 +35,19 @@ static int read_catalogue(struct save *s)
 {
     struct answer a = {0};
     struct err err;
-    int exit = answer_get(s->c, "GET", "/v1/catalogue", NULL, &a);
+    int exit = answer_any(s->c, "GET", "/v1/restore/catalogue", NULL, &a);
+    if (exit == 0 && a.status == 404) { /* release 0.2.0: a restore converts its export */
+        answer_free(&a);
+        exit = answer_any(s->c, "GET", "/v1/catalogue", NULL, &a);
+    }
+    if (exit == 0 && a.status / 100 != 2)
+        exit = answer_tell(&a);
     if (exit == 0 && !cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(a.json, "ungoverned_topics")))
         exit = cli_fail(CLI_UNREACHABLE, "the server did not return a catalogue");
     bytes_clear(&s->catalogue);
     bytes_add_slice(&s->catalogue, bytes_slice(&a.body));
     answer_free(&a);
-    if (exit == 0)
+    if (exit == 0) /* as release 0.2.0 expects them, whose writ restore can read this backup too */
         exit = add_resource(s, "/v1/restore/users", NULL);
     if (exit == 0)
         exit = add_resource(s, "/v1/access", "rights");
@@ -90,9 +96,32 @@ static int save_all(struct save *s)
     progress_end(&s->progress);
     if (rc == 0)
         rc = save_audit(s, &err);
+    /* A file may be missing because a run that has overtaken this one has deleted it. */
+    struct err why;
+    if (rc == ERR_CORRUPT && s->place->guard != NULL &&
+        save_checkpoint(s, true, &why) == ERR_CONFLICT)
+        err = why;
     if (rc == 0)
         rc = save_commit(s, &err);
     return rc != 0 ? parts_fail(&err) : 0;
+}
+
+/* For the metric of the backup's age. The backup itself does not depend on it. */
+static void note_complete(struct save *s)
+{
+    struct client_target *t = s->c->target;
+    struct bytes response = {0};
+    struct err err = {.msg = "the request was rejected"};
+    int status = 0;
+    if (s->m.missing_n > 0 || cli_value(s->c, "topic") != NULL || s->c->instead != NULL)
+        return;
+    t->answer_timeout_ms = NOTE_TIMEOUT_MS;
+    if (client_call(t, "POST", "/v1/backups", NULL, &status, &response, &err) != 0 ||
+        (status / 100 != 2 && status != 404))
+        (void)fprintf(stderr,
+                      "Warning: the cluster has not recorded the time of this backup: %s.\n",
+                      err.msg);
+    bytes_free(&response);
 }
 
 static int tell_done(const struct save *s, const char *where)
@@ -132,6 +161,8 @@ static int save_run(struct save *s, const char *where)
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)
         exit = save_all(s);
+    if (exit == 0)
+        note_complete(s);
     return exit != 0 ? exit : tell_done(s, where);
 }
 

@@ -25,7 +25,8 @@ struct save {
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t checkpoint_ms;
-    size_t refused; /* of m.missing, those that will not go away when nodes return */
+    bool transaction_hung; /* one did not end in time; the run waits for no other */
+    size_t refused;        /* of m.missing, those that will not go away when nodes return */
 };
 
 struct save_topic {

@@ -55,7 +55,8 @@ int save_await_transactions(struct save *s, struct err *err)
                 b[open++] = b[i];
         /* With nodes missing, the coordinator that could end it may be among them. */
         bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
-        n = waited_ms < OPEN_WAIT_MS && !degraded ? open : 0;
+        s->transaction_hung = open > 0 && waited_ms >= OPEN_WAIT_MS;
+        n = !s->transaction_hung && !degraded ? open : 0;
         for (size_t i = 0; i < n && !told && waited_ms >= OPEN_TOLD_MS; i++)
             tell_waiting(&b[i], b[i].offset[BOUND_STABLE]);
         told |= waited_ms >= OPEN_TOLD_MS;
@@ -68,15 +69,16 @@ int save_await_transactions(struct save *s, struct err *err)
 
 static int await_transaction(struct copy *c, struct err *err)
 {
-    const struct save *s = c->s;
+    struct save *s = c->s;
     bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
+    int64_t patience_ms = s->transaction_hung ? 0 : degraded ? BOUNDS_FAILOVER_MS : OPEN_WAIT_MS;
     if (c->open_since_ms == 0) {
         c->open_since_ms = clock_monotonic_ms();
         tell_waiting(c->bound, c->chunk.end);
     }
-    if (clock_monotonic_ms() - c->open_since_ms < OPEN_WAIT_MS &&
-        clock_now_ms() - s->m.began_ms < (degraded ? BOUNDS_FAILOVER_MS : INT64_MAX))
+    if (clock_monotonic_ms() - c->open_since_ms < patience_ms)
         return 0;
+    s->transaction_hung = true;
     return err_set(err, ERR_UNAVAILABLE, "the transaction at offset %lld does not end",
                    (long long)c->chunk.end);
 }

@@ -43,6 +43,27 @@ static int read_manifests(struct save *s, struct err *err)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+/* A whole run may have passed between reading the manifests and the claim, leaving no trace of its
+ * own claim. */
+static int confirm_base(struct save *s, struct err *err)
+{
+    struct manifest done;
+    manifest_init(&done);
+    done.run = "";
+    int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
+    bool same = strcmp(done.run, s->m.base) == 0;
+    manifest_free(&done);
+    if (rc != 0 && rc != ERR_NOT_FOUND)
+        return rc;
+    if (same)
+        return 0;
+    (void)s->place->remove(s->place, MANIFEST_WORK, err);
+    return err_set(
+        err, ERR_CONFLICT,
+        "another run of writ backup has just finished; this run stops, and the backup is "
+        "intact");
+}
+
 int save_claim(struct save *s, const char *cluster_id, struct err *err)
 {
     struct manifest *m = &s->m;
@@ -67,7 +88,8 @@ int save_claim(struct save *s, const char *cluster_id, struct err *err)
     m->began_ms = clock_now_ms();
     m->finished_ms = 0;
     m->missing_n = 0;
-    return save_checkpoint(s, true, err);
+    rc = save_checkpoint(s, true, err);
+    return rc != 0 || s->place->guard == NULL ? rc : confirm_base(s, err);
 }
 
 int save_checkpoint(struct save *s, bool now, struct err *err)

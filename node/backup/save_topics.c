@@ -2,6 +2,7 @@
  * records, their definition and the offsets of their groups. */
 #include "backup/save.h"
 
+#include "backup/saved.h"
 #include "base/codec.h"
 #include "base/mem.h"
 
@@ -156,6 +157,69 @@ static void mark_deleted(struct save *s)
     manifest_sweep(&s->m);
 }
 
+/* The catalogue that is about to be replaced is the last one that has their definitions. */
+static int keep_definitions(struct save *s, struct err *err)
+{
+    struct archive *last = NULL;
+    struct bytes text = {0};
+    int rc = 0;
+    for (size_t i = 0; i < s->m.topics_n && rc == 0 && s->m.catalogue.name[0] != '\0'; i++) {
+        struct manifest_topic *t = &s->m.topic[i];
+        if (!t->deleted || t->definition.name[0] != '\0')
+            continue;
+        if (last == NULL && (rc = saved_open_last(s->place, &s->m, &last, err)) != 0)
+            break;
+        if (!t->governed)
+            (void)saved_add_topic(last, t);
+        bytes_clear(&text);
+        if (archive_definition(last, slice_str(t->name), &text))
+            rc = manifest_put_own(s->place, &s->m, &t->definition, "deleted/topic",
+                                  bytes_slice(&text), err);
+    }
+    archive_free(last);
+    bytes_free(&text);
+    return rc;
+}
+
+static void list_names(struct save *s, const char *member, struct map *out)
+{
+    const struct json_doc *d = &s->doc;
+    uint32_t list = json_get(d, 0, member);
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        uint32_t kind = json_get(d, i, "kind");
+        if (kind == JSON_NONE || json_string_is(d, kind, SLICE_LIT("Topic")))
+            map_put(out, json_string(d, json_get(d, i, "name"), &s->arena), s);
+    }
+}
+
+/* The catalogue was read after the list of topics. One that it lacks has been deleted since. */
+static void drop_vanished(struct save *s)
+{
+    struct map defined;
+    size_t n = 0;
+    map_init(&defined, 0);
+    list_names(s, "documents", &defined);
+    list_names(s, "ungoverned_topics", &defined);
+    for (size_t i = 0; i < s->topics_n; i++)
+        if (map_get(&defined, slice_str(s->topic[i].name)) != NULL)
+            s->topic[n++] = s->topic[i];
+    s->topics_n = n;
+    for (size_t i = 0; i < s->m.topics_n; i++)
+        if (map_get(&defined, slice_str(s->m.topic[i].name)) == NULL)
+            map_remove(&s->present, slice_str(s->m.topic[i].name));
+    map_free(&defined);
+}
+
+/* With --topic, a topic that is not saved now may have been replaced under its name as well. */
+static void mark_replaced(struct save *s)
+{
+    for (size_t i = 0; i < s->m.topics_n; i++) {
+        struct manifest_topic *t = &s->m.topic[i];
+        const struct wire_metadata_response_topic *now = kafka_topic(&s->k, slice_str(t->name));
+        t->deleted |= !t->seen && now != NULL && !parts_has_id(now, t->id);
+    }
+}
+
 /* ---- groups ---- */
 
 /* Whether the backup keeps the records that an earlier run saved, and none of this run. */
@@ -201,13 +265,17 @@ static int write_groups(struct save *s, struct err *err)
 int save_definitions(struct save *s, struct err *err)
 {
     int rc = 0;
+    drop_vanished(s);
     for (size_t i = 0; i < s->topics_n && rc == 0; i++)
         rc = take_topic(s, &s->topic[i], err);
     if (rc != 0)
         return rc;
     take_settings(s);
     mark_deleted(s);
-    rc = write_groups(s, err);
+    mark_replaced(s);
+    rc = keep_definitions(s, err);
+    if (rc == 0)
+        rc = write_groups(s, err);
     return rc != 0 ? rc
                    : manifest_put_own(s->place, &s->m, &s->m.catalogue, "catalogue",
                                       bytes_slice(&s->catalogue), err);

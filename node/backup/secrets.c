@@ -31,7 +31,7 @@ static int ask(const char *question, char out[PASSPHRASE_BYTES])
         if (fd >= 0)
             (void)close(fd);
         return cli_fail(CLI_USAGE,
-                        "there is no terminal to ask for the passphrase: --passphrase-file");
+                        "there is no terminal to ask for the passphrase; use --passphrase-file");
     }
     silent = before;
     silent.c_lflag &= ~(tcflag_t)ECHO;
@@ -65,9 +65,9 @@ static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES
     } else {
         rc = ask("Passphrase of the backup's secrets: ", out);
         if (rc == 0 && twice)
-            rc = ask("Once more: ", again);
+            rc = ask("Repeat the passphrase: ", again);
         if (rc == 0 && twice && strcmp(out, again) != 0)
-            rc = cli_fail(CLI_USAGE, "these are two different passphrases");
+            rc = cli_fail(CLI_USAGE, "the passphrases do not match");
         sodium_memzero(again, sizeof again);
     }
     return rc == 0 && out[0] == '\0' ? cli_fail(CLI_USAGE, "the passphrase is empty") : rc;
@@ -78,7 +78,7 @@ static int derive(const char *text, const uint8_t *salt, uint8_t key[crypto_secr
     if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, text, strlen(text), salt,
                       crypto_pwhash_OPSLIMIT_MODERATE, crypto_pwhash_MEMLIMIT_MODERATE,
                       crypto_pwhash_ALG_ARGON2ID13) != 0)
-        return cli_fail(CLI_REFUSED, "the key needs %zu MiB of memory",
+        return cli_fail(CLI_REFUSED, "deriving the key needs %zu MiB of memory",
                         (size_t)crypto_pwhash_MEMLIMIT_MODERATE >> 20);
     return 0;
 }
@@ -126,8 +126,8 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
     if (strchr(token, ':') != NULL || strncmp(token, "writ_", 5) == 0)
-        return cli_fail(CLI_USAGE,
-                        "--secrets seals the cluster's own token, and needs it: --data DIR");
+        return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
+                                   "that token; use --data DIR");
     int rc = passphrase(c, true, text);
     randombytes_buf(s.salt, sizeof s.salt);
     randombytes_buf(s.nonce, sizeof s.nonce);
@@ -190,14 +190,14 @@ int secrets_restore(struct place *p, const struct manifest *m, const struct cli 
     char text[PASSPHRASE_BYTES], token[TOKEN_BYTES + 1] = "";
     if (m->secrets.name[0] == '\0')
         return cli_fail(CLI_REFUSED,
-                        "this backup has no secrets: they are saved with --secrets alone");
+                        "this backup has no secrets: they are saved only with --secrets");
     int rc = read_sealed(p, m, &s);
     if (rc == 0)
         rc = passphrase(c, false, text);
     if (rc == 0)
         rc = derive(text, s.salt, key);
     if (rc == 0 && crypto_secretbox_open_easy((uint8_t *)token, s.box, s.box_n, s.nonce, key) != 0)
-        rc = cli_fail(CLI_REFUSED, "the passphrase is not the one of this backup");
+        rc = cli_fail(CLI_REFUSED, "the passphrase is wrong for this backup");
     if (rc == 0)
         rc = write_token(cli_value(c, "token-out"), token);
     sodium_memzero(key, sizeof key);

@@ -1,6 +1,6 @@
-/* writ backup --verify: every file is read and compared with its digest, and every batch with its
- * own checksum. Needs no node. */
-#include "backup/parts.h"
+/* writ backup --verify: compares every file with its digest and every batch with its checksum, and
+ * restores the catalogue in memory. Needs no node. */
+#include "backup/saved.h"
 
 #include "base/codec.h"
 #include "wire/batch.h"
@@ -60,6 +60,35 @@ static void add_size(void *total, const struct manifest_file *f, const struct ma
     *(uint64_t *)total += f->size_bytes;
 }
 
+/* Whether all but the records can be restored, and each partition has a place for its records. */
+static bool restores(struct place *p, const struct manifest *m)
+{
+    static const struct archive_selection everything;
+    struct offsets offsets;
+    struct saved s;
+    struct err err;
+    offsets_init(&offsets);
+    int rc = saved_try(&s, p, m, &everything, GOVERNANCE_UNSET, &err);
+    if (rc == 0)
+        rc = parts_offsets(p, m, &offsets, &err);
+    for (size_t i = 0; i < m->topics_n && rc == 0 && s.failures == 0; i++) {
+        const struct view_topic *t = view_topic_by_name(s.view, slice_str(m->topic[i].name));
+        if (t == NULL || (size_t)t->partitions_n < m->topic[i].partitions_n)
+            rc = err_set(&err, ERR_CORRUPT, "the catalogue has no room for the records of %s",
+                         m->topic[i].name);
+    }
+    if (rc == 0 && archive_is_converted(s.archive))
+        (void)fprintf(stderr,
+                      "This backup has the format of release 0.2.0, which lacks the setting "
+                      "governance. writ restore says what it assumes.\n");
+    if (rc != 0)
+        (void)parts_fail(&err);
+    bool whole = rc == 0 && s.failures == 0;
+    offsets_free(&offsets);
+    saved_close(&s);
+    return whole;
+}
+
 int verify_run(struct place *p, const struct cli *c)
 {
     struct verify v = {.place = p};
@@ -79,12 +108,17 @@ int verify_run(struct place *p, const struct cli *c)
     manifest_each_file(&m, check_file, &v);
     progress_end(&v.progress);
     time_text(m.finished_ms, when);
-    if (v.damaged == 0)
+    int exit = CLI_DONE;
+    if (v.damaged > 0)
+        exit = cli_fail(CLI_REFUSED, "%llu of %llu files are damaged or missing",
+                        (unsigned long long)v.damaged, (unsigned long long)v.files);
+    else if (!restores(p, &m))
+        exit = cli_fail(CLI_REFUSED, "all files are intact, but the trial restore failed");
+    else
         (void)printf("Whole: %llu files with %llu records of %zu topics, as of %s.\n",
                      (unsigned long long)v.files, (unsigned long long)v.records, m.topics_n, when);
+    saved_tell_missing(&m);
     bytes_free(&v.data);
     manifest_free(&m);
-    return v.damaged == 0 ? CLI_DONE
-                          : cli_fail(CLI_REFUSED, "%llu of %llu files are damaged or missing",
-                                     (unsigned long long)v.damaged, (unsigned long long)v.files);
+    return exit;
 }

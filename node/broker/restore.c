@@ -11,6 +11,7 @@
 #include "broker/lead.h"
 #include "broker/lease.h"
 #include "broker/offsets.h"
+#include "broker/partition.h"
 #include "broker/rebuild.h"
 #include "broker/start.h"
 
@@ -21,6 +22,24 @@
 bool restore_by(const struct broker *b, const struct request_row *row)
 {
     return b->view->restore != RESTORE_NONE && row->conn && row->conn->node == PEER_OPERATOR;
+}
+
+bool restore_hides(const struct broker *b, const struct request_row *row,
+                   const struct view_topic *t)
+{
+    /* A Produce with acks=0 has only the connection's id; the node's own requests have none. */
+    return view_topic_is_restoring(b->view, t) && row->conn_id != 0 &&
+           (!row->conn || row->conn->node == PEER_CLIENT);
+}
+
+struct partition *restore_find_partition(const struct broker *b, const struct request_row *row,
+                                         struct topic_row *t, int32_t index, int16_t *error)
+{
+    struct partition *p = partition_find(b, t, index, error);
+    if (!p || b->view->restore != RESTORE_BESIDE || !restore_hides(b, row, t->view))
+        return p;
+    *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    return NULL;
 }
 
 /* Are these whole batches without gaps? *end: the offset behind the last one. */

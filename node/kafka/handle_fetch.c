@@ -10,6 +10,7 @@
 #include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/quotas.h"
+#include "broker/restore.h"
 #include "broker/start.h"
 #include "broker/visible.h"
 #include "kafka/fetch.h"
@@ -265,7 +266,7 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
     part->epoch = in->current_leader_epoch;
     part->last_epoch = in->last_fetched_epoch;
     part->has_readers = in->has_readers && work->follower >= 0;
-    part->partition = partition_find(b, t, in->partition, &part->error);
+    part->partition = restore_find_partition(b, part->row, t, in->partition, &part->error);
     if (part->partition)
         part->error = partition_check_epoch(part->partition, part->epoch);
     else if (!t && part->row->header.api_version >= FETCH_BY_ID)

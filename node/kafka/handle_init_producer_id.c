@@ -80,6 +80,7 @@ static void ids_arrived(struct broker *b, struct request_row *none, uint32_t par
 /* False: the row waits in line for the next block. */
 static bool ids_take(struct broker *b, struct request_row *row, int64_t *id)
 {
+    txn_ids_drop_below(&b->ids, b->view->producer_ids_from);
     bool has = txn_ids_left(&b->ids) > 0;
     if (has) {
         *id = txn_ids_take(&b->ids);

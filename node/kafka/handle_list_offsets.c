@@ -1,5 +1,6 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
+#include "broker/restore.h"
 #include "broker/start.h"
 #include "broker/visible.h"
 #include "kafka/handlers.h"
@@ -100,8 +101,8 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
                               const struct wire_list_offsets_request_partition *in,
                               struct wire_list_offsets_response_partition *out)
 {
-    struct partition *p =
-        partition_find(b, topic_by_name(b, topic), in->partition_index, &out->error_code);
+    struct partition *p = restore_find_partition(b, row, topic_by_name(b, topic),
+                                                 in->partition_index, &out->error_code);
     if (!p)
         return out->error_code;
     int16_t error = partition_check_epoch(p, in->current_leader_epoch);

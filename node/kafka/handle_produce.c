@@ -208,7 +208,8 @@ static void produce_begin(struct broker *b, struct request_row *row)
             part->base_offset = part->start_offset = part->append_time_ms = -1;
             part->error = refused;
             if (!refused)
-                part->partition = partition_find(b, t, in->partition_data[j].index, &part->error);
+                part->partition =
+                    restore_find_partition(b, row, t, in->partition_data[j].index, &part->error);
             if (part->partition)
                 produce_check_writer(part, t->view, restores, quarantines);
             if (part->partition) {

@@ -3,6 +3,7 @@
 #include "main/doors.h"
 #include "main/issuer.h"
 #include "main/node.h"
+#include "main/status_backup.h"
 
 #include "base/codec.h"
 #include "base/json.h"
@@ -394,6 +395,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
     alarm_compaction(w, view);
+    status_backup_alarms(w, view, thread_wall_ms());
     if (f->audit_damaged)
         json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
                          "audit verify");
@@ -657,4 +659,8 @@ void status_metrics(struct node *n, struct bytes *out)
     http_metrics(n, out);
     issuer_metrics(n, out);
     control_lag_metrics(n->control, out);
+    const struct view *view = admin_view(n->admin);
+    status_backup_metrics(view, thread_wall_ms(), out);
+    if (view)
+        view_unref(view);
 }

@@ -34,6 +34,15 @@ int64_t txn_ids_take(struct txn_ids *ids)
     return lowest < 0 ? -1 : ids->block[lowest].next++;
 }
 
+void txn_ids_drop_below(struct txn_ids *ids, int64_t first)
+{
+    for (int i = 0; i < TXN_ID_BLOCKS_MAX; i++) {
+        if (ids->block[i].next < first) {
+            ids->block[i].next = first < ids->block[i].end ? first : ids->block[i].end;
+        }
+    }
+}
+
 int64_t txn_ids_left(const struct txn_ids *ids)
 {
     int64_t n = 0;

@@ -21,6 +21,9 @@ void txn_ids_init(struct txn_ids *ids);
  * It ends the asking. False: no room for it (the block is lost, not harmful). */
 bool txn_ids_add(struct txn_ids *ids, int64_t first, int64_t n);
 int64_t txn_ids_take(struct txn_ids *ids); /* -1: none left, ask for a block */
+/* Discards the ids below `first`: after a restore they may belong to producers of the old cluster.
+ */
+void txn_ids_drop_below(struct txn_ids *ids, int64_t first);
 int64_t txn_ids_left(const struct txn_ids *ids);
 /* True once when fewer than `low` are left and no block is on its way: ask the catalogue now. */
 bool txn_ids_ask(struct txn_ids *ids, int64_t low);

@@ -49,7 +49,7 @@ ROOMS = {
     "oidc": ("node", False, ["base", "jwt", "web"]),
     "operator": ("node", False, ["base", "web", "cli", "wire"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "web", "cli", "wire", "operator",
-                               "txn", "group"]),
+                               "txn", "group", "catalogue"]),
     "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "operator"]),
     "identity": ("node", False, ["base", "link", "cli", "runtime"]),
     "records": ("node", False, ["base", "policy", "audit", "catalogue", "broker", "runtime"]),

@@ -34,6 +34,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
+    "RestoreUnits": {"units": [], "dry_run": True, "clients_stay": True},
     "RestoreRequest": {"backup": "b", "clients_stay": True}, "ChangeRequest": {"documents": []}, "ExplainRequest": {"value": {}},
     "RegistryRequest": {"schema": '"int"'}, "RegistryConfigRequest": {"compatibility": "FULL"}, "RegistryMode": {"mode": "READWRITE"},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}

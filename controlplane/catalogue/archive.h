@@ -1,0 +1,82 @@
+/* The catalogue in a backup: writing it, and turning it into the requests that restore it. What is
+ * saved is declared in saved.h and meta.h. Pure, so that the same requests can be tried on a
+ * catalogue in memory, without a node. */
+#ifndef CATALOGUE_ARCHIVE_H
+#define CATALOGUE_ARCHIVE_H
+
+#include "catalogue/catalogue.h"
+
+/* The export of catalogue_export with the member "state", the list of units. It has password
+ * verifiers and the digests of tokens. ERR_UNAVAILABLE: an entry is being applied. */
+int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err);
+
+/* The response to a piece has "items": objects with kind, name, outcome and perhaps a note. */
+#define ARCHIVE_ADDED    "added"
+#define ARCHIVE_RELATED  "related"  /* the cluster has this very topic, or one restored from it */
+#define ARCHIVE_FOREIGN  "foreign"  /* it has another topic of this name */
+#define ARCHIVE_WITHHELD "withheld" /* on purpose, such as a token that has been revoked */
+#define ARCHIVE_FAILED   "failed"
+/* Kinds besides those of documents: */
+#define ARCHIVE_PLAIN_TOPIC "UngovernedTopic"
+#define ARCHIVE_USER        "User"
+#define ARCHIVE_TOKEN       "Token"
+#define ARCHIVE_KEY         "Key"
+#define ARCHIVE_GROUP       "GroupSettings"
+#define ARCHIVE_SETTING     "Setting"
+
+struct archive;
+
+/* Copies the text: that of catalogue_save, or the catalogue of a backup by release 0.2.0, which is
+ * converted. time_ms: when the backup was taken. ERR_CORRUPT. */
+int archive_open(struct slice text, int64_t time_ms, struct archive **out, struct err *err);
+void archive_free(struct archive *a); /* NULL is allowed */
+bool archive_is_converted(const struct archive *a);
+
+/* Appends what is needed to restore this topic after a later catalogue has lost it. False: the
+ * archive does not have the topic. */
+bool archive_definition(struct archive *a, struct slice topic, struct bytes *out);
+/* Adds such a definition; it replaces a topic of the same name. ERR_CORRUPT. */
+int archive_add_definition(struct archive *a, struct slice topic, struct slice text,
+                           struct err *err);
+
+/* A topic as the list of a backup's records describes it. */
+struct archive_topic {
+    struct slice name;
+    int32_t partitions, replicas;
+    bool had_contract;
+    const struct view_config *config;
+    size_t config_n;
+};
+/* Makes sure that the topic is restored with at least so many partitions. If the archive does not
+ * have it, it is added without a contract: true. */
+bool archive_add_topic(struct archive *a, const struct archive_topic *t);
+/* The topic is restored without a limit on the age of its records. */
+void archive_hold(struct archive *a, struct slice topic);
+void archive_set_governance(struct archive *a, enum governance governance);
+
+struct archive_selection {
+    /* NULL: everything. Otherwise only the topics that it selects, with their quarantine and retry
+     * topics, teams and subjects. */
+    bool (*topic)(const void *arg, const char *name);
+    const void *arg;
+    bool no_permissions; /* no Grant, user or token; implied by `topic` */
+};
+/* Starts, or starts again, the sequence of requests. Call it after all changes to the archive. */
+void archive_select(struct archive *a, const struct archive_selection *s);
+
+enum archive_piece {
+    ARCHIVE_END,
+    ARCHIVE_REGISTRY, /* for POST /v1/restore/registry */
+    ARCHIVE_STATE,    /* a list of units, for POST /v1/restore/catalogue */
+};
+/* Replaces *body with the next request. Each may be repeated. */
+enum archive_piece archive_next(struct archive *a, struct bytes *body);
+
+/* Restores the selection into an empty catalogue in memory, with this setting of governance and
+ * enough nodes. Calls `tell` with the response to each piece. *out is the resulting view, for
+ * view_unref. Fails if a request is rejected. */
+int archive_try(struct archive *a, const struct archive_selection *s, enum governance governance,
+                void (*tell)(void *arg, struct slice response), void *arg, const struct view **out,
+                struct err *err);
+
+#endif

@@ -1,0 +1,52 @@
+/* An archive in memory; shared by the files archive*.c. */
+#ifndef CATALOGUE_ARCHIVE_UNITS_H
+#define CATALOGUE_ARCHIVE_UNITS_H
+
+#include "catalogue/archive.h"
+#include "catalogue/saved.h"
+
+struct unit {
+    enum table_id table;
+    const struct json_doc *doc;
+    uint32_t node;
+    struct slice name;   /* its first cell, NUL-terminated; of a Grant or Quota its kind */
+    size_t position;     /* in the order in which units were added */
+    struct slice team;   /* of a topic */
+    struct slice parent; /* of a quarantine or retry topic */
+    bool has_contract, from_definition, replaced, hold;
+    int32_t at_least; /* partitions */
+    bool selected;
+    size_t piece; /* of a text: the last piece that has it */
+};
+
+struct archive {
+    struct arena arena;    /* owns texts, units and the structs of documents */
+    struct json_doc **doc; /* the first is the catalogue */
+    size_t docs_n, docs_cap;
+    struct unit **unit;
+    size_t units_n, units_cap;
+    struct map by_name[TABLE_ID_END]; /* of meta, team, text and topic: name -> struct unit */
+    bool converted;
+    int64_t time_ms;
+    struct map plain; /* if converted: name -> its node in "ungoverned_topics" */
+    /* The sequence of requests: */
+    bool everything;     /* is selected */
+    struct map subjects; /* else these: name -> anything */
+    size_t member;       /* of the registry */
+    uint32_t next_node;  /* within it; 0: at its start */
+    size_t next_unit, pieces;
+};
+
+/* Parses a copy of {"state": [...]} and adds its units. A unit whose name is taken is dropped,
+ * unless it is the topic `replacing` or a row of meta. */
+int archive_add_units(struct archive *a, struct slice text, struct slice replacing,
+                      struct err *err);
+static inline struct unit *archive_unit(const struct archive *a, enum table_id table,
+                                        struct slice name)
+{
+    return map_get(&a->by_name[table], name);
+}
+/* Appends the unit to a list, preceded by the texts that it names and this piece lacks. */
+void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *list);
+
+#endif

@@ -1,0 +1,172 @@
+/* Sends the catalogue of a backup to the cluster piece by piece, and reports what became of it. */
+#include "backup/restore.h"
+
+#include "base/codec.h"
+
+enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
+
+/* Names, separated by commas, for the closing notes. */
+struct report_lists {
+    struct bytes grants, users, tokens, revoked, others, deleted;
+    size_t subjects_left;
+};
+
+/* Every piece may be repeated, so a change of the controller does not end the restore. */
+static int post(struct restore *r, const char *path, const struct bytes *body, struct answer *a)
+{
+    int64_t since_ms = clock_monotonic_ms();
+    int exit;
+    while ((exit = answer_any(r->c, "POST", path, body, a)) == 0 && a->status == 503 &&
+           clock_monotonic_ms() - since_ms < UNAVAILABLE_MAX_MS) {
+        answer_free(a);
+        clock_pause_ms(UNAVAILABLE_PAUSE_MS);
+    }
+    return exit;
+}
+
+int restore_send_units(struct restore *r, struct slice units, bool dry_run, struct answer *a)
+{
+    struct bytes body = {0};
+    bytes_printf(&body,
+                 "{\"dry_run\":%s,\"clients_stay\":%s,\"units\":", dry_run ? "true" : "false",
+                 r->beside ? "true" : "false");
+    bytes_add_slice(&body, units);
+    bytes_add_u8(&body, '}');
+    int exit = post(r, "/v1/restore/catalogue", &body, a);
+    bytes_free(&body);
+    return exit;
+}
+
+static void list_add(struct bytes *list, const char *kind, const char *name)
+{
+    bytes_printf(list, "%s%s%s%s", list->n > 0 ? ", " : "", kind, kind[0] != '\0' ? "/" : "", name);
+}
+
+static void note_added(struct restore *r, struct report_lists *lists, const char *kind,
+                       const char *name)
+{
+    enum document_kind document;
+    bool is_document = document_kind_parse(slice_str(kind), &document);
+    r->documents += is_document;
+    if (r->dry_run)
+        (void)printf("Would add %s %s.\n", kind, name);
+    else if (strcmp(kind, ARCHIVE_USER) == 0)
+        list_add(&lists->users, "", name);
+    else if (strcmp(kind, ARCHIVE_TOKEN) == 0)
+        list_add(&lists->tokens, "", name);
+    else if (r->beside && is_document && document == DOCUMENT_GRANT)
+        list_add(&lists->grants, "", name);
+    else if (r->beside)
+        list_add(&lists->others, strcmp(kind, ARCHIVE_PLAIN_TOPIC) == 0 ? "Topic" : kind, name);
+}
+
+static void take_item(struct restore *r, struct report_lists *lists, const cJSON *item)
+{
+    const char *kind = answer_text(item, "kind"), *name = answer_text(item, "name");
+    const char *outcome = answer_text(item, "outcome"), *note = answer_text(item, "note");
+    bool added = strcmp(outcome, ARCHIVE_ADDED) == 0, failed = strcmp(outcome, ARCHIVE_FAILED) == 0;
+    bool is_topic = strcmp(kind, "Topic") == 0 || strcmp(kind, ARCHIVE_PLAIN_TOPIC) == 0;
+    const struct manifest_topic *t = is_topic ? manifest_topic(&r->m, name) : NULL;
+    if (t != NULL)
+        r->state[t - r->m.topic] = added                                   ? TOPIC_CREATED
+                                   : failed                                ? TOPIC_FAILED
+                                   : strcmp(outcome, ARCHIVE_RELATED) == 0 ? TOPIC_RELATED
+                                                                           : TOPIC_FOREIGN;
+    if (added)
+        note_added(r, lists, kind, name);
+    if (added && t != NULL && t->deleted && !r->beside)
+        list_add(&lists->deleted, "", name);
+    if (failed) {
+        struct err why;
+        (void)err_set(&why, ERR_CONFLICT, "%s", note);
+        restore_failed(r, is_topic ? "the topic" : kind, slice_str(name), &why);
+        r->tolerable += t != NULL && t->deleted; /* the saved cluster ran without it too */
+    } else if (strcmp(kind, ARCHIVE_TOKEN) == 0 && strstr(note, "revoked") != NULL) {
+        list_add(&lists->revoked, "", name);
+    } else if (note[0] != '\0') {
+        (void)fprintf(stderr, "%s: %s %s: %s.\n",
+                      strcmp(outcome, ARCHIVE_WITHHELD) == 0 ? "Left out" : "Note",
+                      is_topic ? "the topic" : kind, name, note);
+    }
+}
+
+static int send_piece(struct restore *r, enum archive_piece kind, const struct bytes *body,
+                      struct report_lists *lists)
+{
+    struct answer a = {0};
+    const cJSON *item;
+    if (kind == ARCHIVE_REGISTRY && r->dry_run)
+        return 0;
+    int exit = kind == ARCHIVE_REGISTRY ? post(r, "/v1/restore/registry", body, &a)
+                                        : restore_send_units(r, bytes_slice(body), r->dry_run, &a);
+    if (exit == 0 && a.status / 100 != 2)
+        exit = answer_tell(&a);
+    const cJSON *left = cJSON_GetObjectItemCaseSensitive(a.json, "left");
+    lists->subjects_left += cJSON_IsNumber(left) ? (size_t)left->valueint : 0;
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
+    {
+        take_item(r, lists, item);
+    }
+    answer_free(&a);
+    return exit;
+}
+
+/* What was withdrawn after the backup, only people know. */
+static void tell_lists(const struct restore *r, struct report_lists *l)
+{
+    char when[TIME_TEXT_SIZE];
+    time_text(r->m.began_ms, when);
+    if (l->others.n > 0)
+        (void)fprintf(stderr, "Added: %s.\n", bytes_cstr(&l->others));
+    if (l->deleted.n > 0)
+        (void)fprintf(stderr,
+                      "Topics that had been deleted, and that the backup kept, are back: %s.\n",
+                      bytes_cstr(&l->deleted));
+    if (l->grants.n > 0)
+        (void)fprintf(stderr,
+                      "Grants are back as they were on %s: %s. If one was deleted on purpose, "
+                      "delete it again (writ delete grant NAME).\n",
+                      when, bytes_cstr(&l->grants));
+    if (l->users.n > 0)
+        (void)fprintf(stderr,
+                      "Users are back with their passwords: %s. Users that were removed after %s "
+                      "must be removed again (writ user remove NAME).\n",
+                      bytes_cstr(&l->users), when);
+    if (l->tokens.n > 0)
+        (void)fprintf(stderr,
+                      "Named tokens are back as they were on %s: %s. If one was revoked after "
+                      "that, revoke it again (writ token revoke NAME).\n",
+                      when, bytes_cstr(&l->tokens));
+    if (l->revoked.n > 0)
+        (void)fprintf(
+            stderr, "Named tokens that are not back, since they have ended or were revoked: %s.\n",
+            bytes_cstr(&l->revoked));
+    if (l->subjects_left > 0)
+        (void)fprintf(stderr,
+                      "Left out: %zu subjects of the schema registry, whose schema ids belong to "
+                      "other schemas in this cluster.\n",
+                      l->subjects_left);
+}
+
+int restore_catalogue(struct restore *r)
+{
+    struct report_lists lists = {0};
+    struct bytes body = {0};
+    struct progress progress;
+    enum archive_piece kind;
+    uint64_t pieces = 0;
+    int exit = 0;
+    archive_select(r->saved.archive, &r->selection);
+    progress_start(&progress, "restoring the catalogue");
+    while (exit == 0 && (kind = archive_next(r->saved.archive, &body)) != ARCHIVE_END) {
+        exit = send_piece(r, kind, &body, &lists);
+        progress_step(&progress, ++pieces, 0);
+    }
+    progress_end(&progress);
+    tell_lists(r, &lists);
+    struct bytes *all[] = {&body,          &lists.grants, &lists.users,  &lists.tokens,
+                           &lists.revoked, &lists.others, &lists.deleted};
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
+        bytes_free(all[i]);
+    return exit;
+}

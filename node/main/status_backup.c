@@ -1,0 +1,38 @@
+#include "main/status_backup.h"
+
+#include "base/codec.h"
+
+#include <stdio.h>
+
+enum { BACKUP_OLD_MS = 26 * 3600 * 1000 }; /* a daily backup with some slack; as in alarms.yaml */
+
+void status_backup_alarms(struct json_writer *w, const struct view *v, int64_t now_ms)
+{
+    char text[160], when[TIME_TEXT_SIZE];
+    if (v && v->restore == RESTORE_BESIDE)
+        json_put_cstr(w, "a restore is open: compaction and redrive are paused, and clients cannot "
+                         "use the topics that it adds. If it was interrupted, run writ restore "
+                         "again, or end it with writ restore --give-up");
+    if (!v || !v->backup_ms || now_ms - v->backup_ms <= BACKUP_OLD_MS)
+        return;
+    time_text(v->backup_ms, when);
+    (void)snprintf(text, sizeof text,
+                   "the last complete backup finished at %s, more than 26 hours ago", when);
+    json_put_cstr(w, text);
+}
+
+static void put_gauge(struct bytes *out, const char *name, const char *help, int64_t value)
+{
+    bytes_printf(out, "# HELP %s %s\n# TYPE %s gauge\n%s %lld\n", name, help, name, name,
+                 (long long)value);
+}
+
+void status_backup_metrics(const struct view *v, int64_t now_ms, struct bytes *out)
+{
+    int64_t at_ms = v ? v->backup_ms : 0;
+    put_gauge(out, "writ_backup_age_seconds",
+              "Time since the last complete backup finished; -1 if there has been none.",
+              !at_ms ? -1 : (now_ms > at_ms ? now_ms - at_ms : 0) / 1000);
+    put_gauge(out, "writ_restore_open", "1 while a restore has begun and not ended.",
+              v && v->restore != RESTORE_NONE);
+}

@@ -1,0 +1,146 @@
+"""writ restore --beside adds what a cluster in use lacks, and touches nothing else."""
+import json
+import subprocess
+import sys
+from typing import Any
+
+from backup import Place, backup, json_of, restore, writ
+from backup_transactions import position
+from raw_client import PRODUCE, Client, batch, produce_request
+
+import node
+
+TEAM = {"kind": "Team", "name": "shop"}
+WEB = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}
+ORDERS = {"kind": "Topic", "name": "shop.orders", "team": "shop", "mode": "quarantine",
+          "value": {"format": "json", "schema": {"type": "object"}}}
+
+
+def apply(n: node.Node, *documents: dict[str, Any]) -> None:
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": documents})
+    assert status == 200, body
+
+
+def run(n: node.Node, *words: str) -> str:
+    return str(writ(*words, "--data", n.data).stdout)
+
+
+def delete(n: node.Node, *topics: str) -> None:
+    for topic in topics:
+        run(n, "delete", "topic", topic, "--accept", "loses-records")
+
+
+def metric(n: node.Node, name: str) -> float:
+    return next(float(line.split()[1]) for line in n.http("GET", "/metrics")[1].splitlines() if line.startswith(name + " "))
+
+
+def test_live_records_are_never_deleted() -> None:
+    """The saved topic was empty at offset 5, or began within a batch; and a topic that fails stops no other."""
+    with Place() as place, node.Node("--governance", "off") as n, Client(n) as client:
+        for topic in "a_b", "emptied", "cut", "wanted":
+            n.produce(topic, ["old"] * 5)
+        client.delete_before("emptied", 0, 5)
+        client.delete_before("cut", 0, 3)
+        client.commit("g", "emptied", 0, 5)
+        backup(n, place / "b")
+        delete(n, "a_b", "emptied", "cut", "wanted")
+        n.produce("a.b", ["collides"])
+        n.produce("emptied", ["new"] * 8)
+        n.produce("cut", ["new"] * 2)
+        done = restore(n, place / "b", "--beside", check=False)
+        assert done.returncode == 1 and "Not restored: the topic a_b" in done.stderr, done
+        assert "Left as it is: emptied" in done.stderr and "Left as it is: cut" in done.stderr, done.stderr
+        assert [n.consume(t) for t in ("emptied", "cut", "wanted")] == [["new"] * 8, ["new"] * 2, ["old"] * 5]
+        assert position(n, "g") == 0, "an offset in the old topic was applied to the new one"
+        assert metric(n, "writ_restore_open") == 0
+
+
+def test_a_deleted_contract_outlives_later_runs() -> None:
+    with Place() as place, node.Node() as n, Client(n) as client:
+        apply(n, TEAM, WEB, ORDERS)
+        n.produce("shop.orders", ["{}", "{}", "bad"])
+        client.commit("g", "shop.orders", 0, 2)
+        assert metric(n, "writ_backup_age_seconds") == -1
+        backup(n, place / "b")
+        assert metric(n, "writ_backup_age_seconds") >= 0
+        before = n.http("GET", "/v1/catalogue")[1]
+        delete(n, "shop.orders")
+        run(n, "delete", "producer", "web")
+        run(n, "delete", "team", "shop")
+        for _ in range(2):
+            assert "kept here: shop.orders" in backup(n, place / "b").stderr
+        writ("backup", place / "b", "--verify")
+        with node.Node() as new:
+            assert "are back: shop.orders" in restore(new, place / "b").stderr
+            assert (new.consume("shop.orders"), position(new, "g")) == (["{}", "{}"], 2)
+        restore(n, place / "b", "--beside")
+        after = n.http("GET", "/v1/catalogue")[1]
+        assert [d for d in before["documents"] if d["kind"] != "Producer"] == after["documents"]
+        assert before["subjects"] == after["subjects"]
+        assert (n.consume("shop.orders"), n.consume("shop.orders.quarantine"), position(n, "g")) == (["{}", "{}"], ["bad"], 2)
+        backup(n, place / "b")  # the restored topic continues the saved one
+        assert not any(t.get("deleted") for t in json_of(place / "b")["topics"])
+
+
+def test_permissions_return_only_when_asked_for() -> None:
+    def returned() -> list[bool]:
+        return [n.http("GET", path)[0] == 200 for path in ("/v1/topics/a", "/v1/topics/b", "/v1/grants/former", "/v1/users/eve")]
+
+    with Place() as place, node.Node("--governance", "off") as n:
+        apply(n, {"kind": "Grant", "name": "former", "principals": ["eve"], "role": "administrator"})
+        run(n, "user", "add", "eve")
+        for topic in "ab":
+            n.produce(topic, ["one"])
+        backup(n, place / "b")
+        delete(n, "a", "b")
+        run(n, "delete", "grant", "former")
+        run(n, "user", "remove", "eve")
+        version = n.http("GET", "/v1/catalogue")[1]["version"]
+        told = restore(n, place / "b", "--beside", "--dry-run").stdout
+        assert "Would add Grant former" in told and "Would add User eve" in told and "1 records to b" in told, told
+        assert n.http("GET", "/v1/catalogue")[1]["version"] == version
+        assert "no topic" in restore(n, place / "b", "--beside", "--topic", "c", check=False).stderr
+        restore(n, place / "b", "--beside", "--topic", "a")
+        assert returned() == [True, False, False, False]
+        restore(n, place / "b", "--beside", "--no-permissions")
+        assert returned() == [True, True, False, False]
+        told = restore(n, place / "b", "--beside").stderr
+        assert returned() == [True] * 4 and ": former." in told and ": eve." in told, told
+
+
+def test_a_running_group_gets_its_offsets() -> None:
+    with Place() as place, node.Node("--governance", "off", "--set", "group-initial-rebalance-delay=0s") as n:
+        for topic in "lost", "other":
+            n.produce(topic, ["one", "two"])
+        with Client(n) as client:
+            client.commit("g", "lost", 0, 1)
+        token = run(n, "token", "add", "cron", "--role", "operator").strip()  # the least that a backup needs
+        writ("backup", place / "b", env={"WRIT_SERVER": n.me["admin"], "WRIT_TOKEN": token})
+        delete(n, "lost")
+        with subprocess.Popen(["kcat", "-b", n.kafka, "-G", "g", "other", "-q"], stdout=subprocess.DEVNULL) as member:
+            try:
+                node.wait(lambda: n.http("GET", "/v1/groups/g")[1]["state"].lower() == "stable")
+                restore(n, place / "b", "--beside")
+                assert position(n, "g") == 1
+            finally:
+                member.kill()
+
+
+def test_an_interrupted_restore_is_seen_and_hides_its_topics() -> None:
+    with Place() as place, node.Node("--governance", "off") as n, Client(n) as client:
+        n.produce("t", ["one"])
+        backup(n, place / "b")
+        unit = next(u for u in n.http("GET", "/v1/restore/catalogue")[1]["state"] if u["table"] == "topic")
+        delete(n, "t")
+        n.http("POST", "/v1/restore", {"backup": json_of(place / "b")["id"], "clients_stay": True})
+        assert n.http("POST", "/v1/restore/catalogue", {"units": [unit]})[1]["items"][0]["outcome"] == "added"
+        assert "a restore is open" in json.dumps(n.http("GET", "/v1/status")[1]) and metric(n, "writ_restore_open") == 1
+        response = client.send(PRODUCE, 3, produce_request(None, "t", 0, batch([(None, b"too early")])))
+        assert response[-22:-20] == b"\0\6", "a client wrote where the saved records belong"
+        restore(n, place / "b", "--beside")
+        client.produce("t", 0, [(None, b"two")])
+        assert n.consume("t") == ["one", "two"] and "restore is open" not in json.dumps(n.http("GET", "/v1/status")[1])
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

@@ -1,0 +1,183 @@
+#include "history.h"
+
+#include <stdio.h>
+
+unsigned pick(struct world *w, unsigned n)
+{
+    return (unsigned)(world_random(w) % n);
+}
+
+static const char *const teams[] = {"t", "u", "v"};
+static const char *const topics[] = {"shop.a", "shop.b", "shop_b", "off.x", "host", "z"};
+static const char *const producers[] = {"p", "q"};
+
+static void add_topic(struct world *w, struct bytes *b)
+{
+    static const char *const values[] = {
+        "{\"format\":\"bytes\"}",
+        "{\"format\":\"json\",\"schema\":{\"type\":\"object\"}}",
+        "{\"format\":\"json\",\"schema\":{\"type\":\"object\",\"required\":[\"a\"]},"
+        "\"examples\":[{\"a\":1}]}",
+        "{\"format\":\"json\",\"schema\":{\"type\":\"object\"},\"examples\":[{},{\"b\":\"\\u00e4\"}"
+        "]}",
+    };
+    bytes_printf(b,
+                 "{\"kind\":\"Topic\",\"name\":\"%s\",\"team\":\"%s\",\"value\":%s,"
+                 "\"partitions\":%u,\"retention\":{\"time\":\"%ud\"},\"mode\":\"%s\"}",
+                 topics[pick(w, 6)], teams[pick(w, 3)], values[pick(w, 4)], 1 + pick(w, 4),
+                 1 + pick(w, 3), pick(w, 4) ? "enforce" : "off");
+}
+
+static void add_producer(struct world *w, struct bytes *b)
+{
+    char key[64];
+    bytes_printf(b, "{\"kind\":\"Producer\",\"name\":\"%s\",\"team\":\"%s\",\"topics\":[\"%s\"]",
+                 producers[pick(w, 2)], teams[pick(w, 3)], topics[pick(w, 6)]);
+    if (pick(w, 2))
+        bytes_printf(b, ",\"keys\":[{\"id\":\"k%u\",\"public_key\":\"%s\"}]", pick(w, 30),
+                     world_key(pick(w, 100), key));
+    bytes_add_str(b, "}");
+}
+
+static struct request *random_apply(struct world *w)
+{
+    struct bytes b = {0};
+    unsigned n = 1 + pick(w, 4);
+    bytes_add_str(&b, "[");
+    for (unsigned i = 0; i < n; i++) {
+        if (i)
+            bytes_add_str(&b, ",");
+        switch (pick(w, 5)) {
+        case 0:
+            bytes_printf(&b, "{\"kind\":\"Team\",\"name\":\"%s\",\"contact\":\"%u\"}",
+                         teams[pick(w, 3)], pick(w, 3));
+            break;
+        case 1:
+            add_producer(w, &b);
+            break;
+        case 2:
+            bytes_printf(&b,
+                         "{\"kind\":\"Policy\",\"name\":\"off\",\"prefix\":\"off.\","
+                         "\"governance\":\"%s\"}",
+                         pick(w, 3) ? "off" : "on");
+            break;
+        default:
+            add_topic(w, &b);
+            break;
+        }
+    }
+    bytes_add_str(&b, "]");
+    struct request *r = world_documents(w, bytes_cstr(&b));
+    bytes_free(&b);
+    if (pick(w, 8) == 0) {
+        r->prune = true;
+        r->prune_scope = request_text(r, "shop");
+    }
+    return r;
+}
+
+static struct request *random_kafka(struct world *w)
+{
+    static const enum request_kind kinds[] = {REQUEST_TOPIC_CREATE, REQUEST_TOPIC_CREATE,
+                                              REQUEST_TOPIC_DELETE, REQUEST_PARTITIONS_ADD,
+                                              REQUEST_CONFIG_SET};
+    struct request *r = world_request(w, kinds[pick(w, 5)]);
+    r->name = request_text(r, topics[3]);
+    r->partitions = 1 + (int32_t)pick(w, 6);
+    r->replicas = 1;
+    struct view_config *config = arena_zalloc(&r->arena, 1, sizeof *config);
+    config->name = request_text(r, "retention.bytes");
+    if (pick(w, 3))
+        config->value = request_text(r, pick(w, 2) ? "1000" : "-1");
+    r->config = config;
+    r->config_n = pick(w, 2);
+    return r;
+}
+
+static struct request *random_key(struct world *w)
+{
+    char id[16];
+    struct request *r = world_request(w, pick(w, 2) ? REQUEST_KEY_ADD : REQUEST_KEY_REVOKE);
+    r->name = request_text(r, producers[pick(w, 2)]);
+    snprintf(id, sizeof id, "k%u", pick(w, 30));
+    r->key.id = request_text(r, id);
+    r->key.reason = request_text(r, "why");
+    world_key_bytes(pick(w, 100), r->key.public_key);
+    return r;
+}
+
+/* Of subjects that contracts have, had, or never have. */
+static struct request *random_subject(struct world *w)
+{
+    static const char *const subjects[] = {"shop.a-value", "shop.b-value", "x", "y", "off.x-value"};
+    static const char *const texts[] = {"true", "{\"type\":\"object\"}", "{\"required\":[\"a\"]}",
+                                        "{ \"type\": \"object\" }", "false"};
+    static const enum subject_change changes[] = {
+        SUBJECT_REGISTER, SUBJECT_REGISTER, SUBJECT_REGISTER, SUBJECT_PROPOSE, SUBJECT_DELETE,
+        SUBJECT_DELETE,   SUBJECT_CONFIG,   SUBJECT_MODE,     SUBJECT_REFUSE};
+    struct request *r = world_request(w, REQUEST_SUBJECT);
+    struct request_subject *s = r->subject = arena_zalloc(&r->arena, 1, sizeof *s);
+    s->change = changes[pick(w, 9)];
+    s->context = pick(w, 4) ? SLICE_NULL : SLICE_LIT("dev");
+    s->subject = request_text(r, subjects[pick(w, 5)]);
+    s->format = SCHEMA_JSON;
+    s->text = request_text(r, texts[pick(w, 5)]);
+    s->permanent = pick(w, 2);
+    s->force = pick(w, 2);
+    s->remove = pick(w, 3) > 0;
+    s->level = (int32_t)pick(w, 7);
+    s->mode = pick(w, 3) ? SUBJECT_READWRITE : SUBJECT_IMPORT;
+    const struct view *v = catalogue_view(w->a);
+    const struct view_subject *is = view_subject_by_name(v, s->context, s->subject);
+    bool import = view_subject_mode(v, s->context, s->subject) == SUBJECT_IMPORT;
+    s->judged = is ? is->rev : 0;
+    view_unref(v);
+    if (import || s->change == SUBJECT_REFUSE)
+        s->id = 1 + (int32_t)pick(w, 12);
+    if (import || s->change == SUBJECT_DELETE)
+        s->version = (int32_t)pick(w, 4);
+    if (s->change == SUBJECT_REGISTER && pick(w, 4) == 0) {
+        struct view_reference *ref = arena_zalloc(&r->arena, 1, sizeof *ref);
+        *ref = (struct view_reference){SLICE_LIT("r"), request_text(r, subjects[2]), 1};
+        s->reference = ref;
+        s->references_n = 1;
+    }
+    return r;
+}
+
+struct request *random_request(struct world *w)
+{
+    struct request *r;
+    if (pick(w, 3) == 0)
+        return random_subject(w);
+    switch (pick(w, 10)) {
+    case 0:
+    case 1:
+        return random_kafka(w);
+    case 2:
+        return random_key(w);
+    case 3:
+        r = world_request(w, REQUEST_DELETE);
+        r->target_kind = (enum document_kind)pick(w, 4);
+        r->name = request_text(r, r->target_kind == DOCUMENT_TOPIC      ? topics[pick(w, 6)]
+                                  : r->target_kind == DOCUMENT_TEAM     ? teams[pick(w, 3)]
+                                  : r->target_kind == DOCUMENT_PRODUCER ? producers[pick(w, 2)]
+                                                                        : "off");
+        break;
+    case 4:
+        r = world_request(w, REQUEST_PRODUCER_IDS);
+        r->count = 10;
+        break;
+    default:
+        r = random_apply(w);
+        break;
+    }
+    if (pick(w, 2)) {
+        r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
+        r->accept.item[r->accept.n++] = request_text(r, "loses-records");
+    }
+    r->dry_run = pick(w, 10) == 0;
+    if (pick(w, 10) == 0)
+        r->idempotency_key = request_text(r, pick(w, 2) ? "one" : "two");
+    return r;
+}
