@@ -17,7 +17,7 @@ import node
 
 CONTRACTS, PLAIN, GROUPS = ["shop.a", "shop.b", "kept.c"], ["free.x", "free.table"], ["g", "h"]
 STEPS = 120
-BASE = [{"kind": "Team", "name": "shop"},
+BASE: list[dict[str, Any]] = [{"kind": "Team", "name": "shop"},
         {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*", "kept.*"], "principals": ["anonymous"]},
         {"kind": "Policy", "name": "free", "prefix": "free.", "governance": "optional"},
         {"kind": "Policy", "name": "kept", "prefix": "kept.", "deletion": {"grace": "1h"}}]
@@ -67,8 +67,8 @@ class History:
                     **({"retry": c.choice([["1ms"], ["1ms", "2ms"]])} if c.random() < .5 else {})})
 
     def step_policy(self) -> None:
-        rule = self.chance.choice([{"governance": "off"}, {"governance": "optional"}, {"formats": ["avro"]}, {}, {}])
-        self.apply({"kind": "Policy", "name": "shop", "prefix": "shop.", **rule})
+        rules: list[dict[str, Any]] = [{"governance": "off"}, {"governance": "optional"}, {"formats": ["avro"]}, {}, {}]
+        self.apply({"kind": "Policy", "name": "shop", "prefix": "shop.", **self.chance.choice(rules)})
 
     def step_plain_topic(self) -> None:
         name = self.chance.choice(PLAIN)
