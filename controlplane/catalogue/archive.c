@@ -350,6 +350,12 @@ bool archive_is_converted(const struct archive *a)
     return a->converted;
 }
 
+/* As it was saved: the options of a restore are added when the definition is restored. */
+static void put_saved(struct archive *a, const struct unit *u, struct bytes *list)
+{
+    archive_put_unit(a, &(struct unit){.table = u->table, .doc = u->doc, .node = u->node}, list);
+}
+
 bool archive_definition(struct archive *a, struct slice topic, struct bytes *out)
 {
     const struct unit *u = archive_unit(a, TABLE_TOPIC, topic);
@@ -363,10 +369,10 @@ bool archive_definition(struct archive *a, struct slice topic, struct bytes *out
     a->pieces++;
     bytes_add_u8(&list, '[');
     if (team)
-        archive_put_unit(a, team, &list);
-    archive_put_unit(a, u, &list);
+        put_saved(a, team, &list);
+    put_saved(a, u, &list);
     if (quarantine && quarantine->parent.n)
-        archive_put_unit(a, quarantine, &list);
+        put_saved(a, quarantine, &list);
     bytes_printf(out, "{\"state\":%.*s]}\n", SLICE_FMT(bytes_slice(&list)));
     bytes_free(&list);
     return true;
