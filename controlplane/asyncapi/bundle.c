@@ -87,7 +87,8 @@ static void put_reference(struct bundle *b, uint32_t value, struct bytes *out)
         json_pointer(doc, b->root, &root);
         json_pointer(doc, to, &pointer);
         bytes_add_u8(out, '#');
-        asyncapi_add_fragment(out, slice_of(pointer.p + root.n, pointer.n - root.n));
+        if (pointer.n > root.n)
+            asyncapi_add_fragment(out, slice_of(pointer.p + root.n, pointer.n - root.n));
         bytes_free(&root);
         bytes_free(&pointer);
     } else if (b->n < PARTS_MAX) {
