@@ -110,9 +110,18 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} rejects writes: its disk is full"}
       - alert: WritDamagedRecords
-        expr: increase(writ_corrupt_ranges_total[10m]) > 0
+        expr: increase(writ_corrupt_ranges_total[10m]) > 0 or increase(writ_damage_found_total[1h]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} found damaged records and does not serve them"}
+        annotations: {summary: "{{ $labels.instance }} found damaged records; check its disk"}
+      - alert: WritDamageNotRepaired
+        expr: writ_damaged_ranges > writ_damaged_ranges_lost
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} cannot repair damaged records; see writ scrub --status"}
+      - alert: WritDamageLost
+        expr: writ_damaged_ranges_lost > 0
+        labels: {severity: page}
+        annotations: {summary: "damaged records on {{ $labels.instance }} have no intact copy; consumers stop there"}
       - alert: WritRulesBehind
         expr: writ_catalogue_enforced_version < writ_catalogue_version
         for: 15s

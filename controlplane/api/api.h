@@ -61,8 +61,13 @@ struct api_question {
     bool ascending;
     bool by_people; /* not what the cluster does by itself */
     int32_t limit;
-    int32_t node;            /* of promoteNode */
-    struct slice body;       /* of joinCluster */
+    int32_t node;      /* of promoteNode */
+    struct slice body; /* of joinCluster */
+    /* Of skipDamage, with the topic as name and the reason as item. */
+    int32_t partition;
+    int64_t first_offset, last_offset;
+    bool force;
+    const struct caller *caller;
     const struct view *view; /* of AsyncAPI documents: what they are made of */
 };
 
@@ -83,6 +88,7 @@ struct api_reply {
 struct api_part {
     int32_t node;
     bool remove;              /* a DELETE instead of a GET */
+    bool post;                /* a POST without a body */
     struct slice path, query; /* of the call; borrow from pending */
     uint32_t timeout_ms;      /* for its answer */
     int status;               /* set by the shell; 0: it did not answer */

@@ -107,6 +107,10 @@ static const struct api_route routes[] = {
     {"DELETE", "/v1/join-tokens/{id}", api_revoke_join_token, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "revokeJoinToken", "nodes", "Revoke a join token", NULL, NULL, NULL, 204, false, API_CONTROLLER},
     {"POST", "/v1/join", api_join, API_OPEN, {ACCESS_CLUSTER_ACTION, ACCESS_CLUSTER}, "joinCluster", "nodes", "Join the cluster; a new node sends this with proof of its join token", NULL, "JoinRequest", "JoinAnswer", 200, false, API_CONTROLLER},
 
+    {"GET", "/v1/damage", api_get_damage, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "getDamage", "nodes", "List the damaged records and the scrub progress of every node", "scope", NULL, "Damage", 200, false, API_HERE},
+    {"DELETE", "/v1/damage", api_skip_damage, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "skipDamage", "nodes", "Give up the damaged records of a partition that have no intact copy", "topic partition offsets force accept reason scope", NULL, "Damage", 200, false, API_HERE},
+    {"POST", "/v1/scrub", api_start_scrub, API_TOKEN, {ACCESS_ALTER, ACCESS_CLUSTER}, "startScrub", "nodes", "Check all stored records now, or those of one topic", "topic scope", NULL, "Damage", 200, false, API_HERE},
+
     {"GET", "/v1/jobs", api_list_jobs, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "listJobs", "nodes", "List long-running jobs: drains, removals and moves", NULL, NULL, "JobList", 200, false, API_CONTROLLER},
     {"GET", "/v1/jobs/{id}", api_get_job, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "getJob", "nodes", "Get the progress of a job", NULL, NULL, "Job", 200, false, API_CONTROLLER},
 

@@ -31,6 +31,7 @@ const char *const *api_words(const char *parameter, size_t *n)
         {"resource", access_resource_names, ACCESS_RESOURCES_N},
         {"history", booleans, 2},
         {"own", booleans, 2},
+        {"force", booleans, 2},
     };
     for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++)
         if (strcmp(parameters[i].name, parameter) == 0) {

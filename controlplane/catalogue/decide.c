@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/decide_damage.h"
 #include "catalogue/decide_groups.h"
 #include "catalogue/decide_level.h"
 #include "catalogue/decide_restore.h"
@@ -94,6 +95,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_GROUP_RESET] = decide_audited,
         [REQUEST_TRANSACTION_ABORTED] = decide_audited,
         [REQUEST_LEVEL] = decide_level,
+        [REQUEST_DAMAGE] = decide_damage,
     };
     if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
         decide[p->r->kind](p);

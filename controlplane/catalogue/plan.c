@@ -537,6 +537,7 @@ static size_t state_limit(const struct request *r, size_t most)
     case REQUEST_PARTITION_ALTER:
     case REQUEST_ELECT:
     case REQUEST_REASSIGN:
+    case REQUEST_DAMAGE:
         return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
     default:
         return most;

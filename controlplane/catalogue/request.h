@@ -72,7 +72,20 @@ enum request_kind {
     /* Only for the audit log. name: the target, as "Group/billing"; config: its new values. */
     REQUEST_GROUP_RESET,
     REQUEST_TRANSACTION_ABORTED,
+    /* What node.id has found or done about damage to its replica of partition[0], whose topic is
+     * `name`. count: enum damage_event; config: "offsets" and "file"; replica: the other node. A
+     * controller of an earlier release rejects it, and its other nodes apply the entry. */
+    REQUEST_DAMAGE,
     REQUEST_KINDS
+};
+
+enum damage_event {
+    DAMAGE_EVENT_FOUND,
+    DAMAGE_EVENT_REPAIRED,
+    DAMAGE_EVENT_LOST,
+    DAMAGE_EVENT_SKIPPED,
+    DAMAGE_EVENT_HAND_OVER, /* the other node is to lead; all others are only for the audit log */
+    DAMAGE_EVENTS
 };
 
 /* One partition of PARTITION_ALTER, ELECT, REASSIGN, or a new one with its place. */

@@ -6,6 +6,19 @@ static const struct cli_option elect_options[] = {
     {"accept", 0, "GUARD", "override the named guard: loses-records"},
     END_OF_OPTIONS,
 };
+static const struct cli_option scrub_options[] = {
+    {"topic", 0, "TOPIC", "check only this topic"},
+    {"no-wait", 0, NULL, "start the scrub and return"},
+    {"status", 0, NULL, "start nothing; show the progress and the known damage"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option skip_options[] = {
+    {"offsets", 0, "FIRST-LAST", "skip only the damaged ranges within these offsets"},
+    {"force", 0, NULL, "also skip what a replica that does not respond may still have"},
+    {"reason", 0, "TEXT", "reason to record in the audit log"},
+    {"accept", 0, "GUARD", "override the named guard: loses-records"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option wait_options[] = {
     {"version", 0, "VERSION", "also wait until the node runs this version, or VERSION~BUILD"},
     {"timeout", 0, "TIME", "how long to wait (default: 10m)"},
@@ -134,6 +147,21 @@ static const struct cli_command commands[] = {
      "If the node may not restart now, the command prints the reason and exits with code 1. "
      "Without ID, it applies to the node that --data names.\n\n"
      "  writ node turn --data /var/lib/writ --wait && systemctl restart writ\n"},
+    {"scrub", "", 0, 0, scrub_options, true, true, cli_scrub,
+     "check all stored records for damage now",
+     "Every node reads its segments, yielding to producers, and repairs damaged records from "
+     "another replica. The command waits and shows the progress; interrupting it does not stop "
+     "the scrub. It exits with code 1 if damage remains or a node does not respond.\n\n"
+     "  writ scrub\n"
+     "  writ scrub --topic shop.orders\n"},
+    {"topic skip", "TOPIC PARTITION", 2, 2, skip_options, true, true, cli_topic_skip,
+     "give up damaged records that have no intact copy",
+     "Consumers stop at damaged records that no replica can provide. This command replaces them "
+     "with a gap in the offsets, so that consumers continue; all other records stay. Without "
+     "--accept, it only lists the damaged ranges. The audit log records the skip as "
+     "damage.skipped.\n\n"
+     "  writ topic skip shop.orders 0\n"
+     "  writ topic skip shop.orders 0 --offsets 1500-1519 --accept loses-records\n"},
     {"topic elect", "TOPIC PARTITION", 2, 2, elect_options, true, true, cli_topic_elect,
      "elect the leader of a partition",
      "Without options, the preferred (first) replica becomes the leader if it is in sync.\n\n"

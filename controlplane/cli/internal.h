@@ -210,6 +210,8 @@ int cli_status(struct cli *c);
  * standard output is not a terminal or the text is not a status. */
 bool cli_status_local(struct slice json);
 int cli_topic_elect(struct cli *c);
+int cli_topic_skip(struct cli *c);
+int cli_scrub(struct cli *c);
 int cli_access_on(struct cli *c);
 int cli_access_off(struct cli *c);
 int cli_access_status(struct cli *c);

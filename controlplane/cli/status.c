@@ -51,6 +51,12 @@ static void tell_alarms(const cJSON *nodes, const cJSON *node)
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(node, "reasons"))
         table_note("Node %s is not ready: %s", bytes_cstr(&id),
                    cJSON_IsString(item) ? item->valuestring : "?");
+    double repaired = cJSON_GetNumberValue(output_member(node, "damage.repaired"));
+    if (repaired > 0)
+        table_note(
+            "Node %s has repaired damaged records since it started (ranges: %.0f); check its "
+            "disk",
+            bytes_cstr(&id), repaired);
     if (cJSON_HasObjectItem(node, "note"))
         table_note("Node %s: %s", bytes_cstr(&id), text_of(node, "note"));
     bytes_free(&id);

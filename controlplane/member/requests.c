@@ -335,7 +335,8 @@ static void answer_call(struct member *m, void *to, enum err_code code, const ch
 /* A node speaks for itself only. */
 static bool may_ask(const struct request *r, int32_t from)
 {
-    return (r->kind != REQUEST_NODE_REGISTER && r->kind != REQUEST_PARTITION_ALTER) ||
+    return (r->kind != REQUEST_NODE_REGISTER && r->kind != REQUEST_PARTITION_ALTER &&
+            r->kind != REQUEST_DAMAGE) ||
            r->node.id == from;
 }
 

@@ -112,10 +112,15 @@ void relay_part(struct gather *g, size_t part, struct api_response *r)
     part_done(g);
 }
 
+static struct slice method_of(const struct api_part *part)
+{
+    return slice_str(part->remove ? "DELETE" : part->post ? "POST" : "GET");
+}
+
 static void gather_own(struct gather *g, size_t i)
 {
     const struct api_part *part = &g->part[i];
-    struct slice method = part->remove ? SLICE_LIT("DELETE") : SLICE_LIT("GET");
+    struct slice method = method_of(part);
     struct flight *f = flight_new(g->flight->admin, method, part->path);
     struct api_call call = {.method = method,
                             .path = part->path,
@@ -131,7 +136,7 @@ static void gather_own(struct gather *g, size_t i)
 static void gather_other(struct gather *g, size_t i)
 {
     const struct api_part *part = &g->part[i];
-    struct api_call call = {.method = part->remove ? SLICE_LIT("DELETE") : SLICE_LIT("GET"),
+    struct api_call call = {.method = method_of(part),
                             .path = part->path,
                             .query = part->query,
                             .correlation_id = slice_str(g->flight->correlation_id)};

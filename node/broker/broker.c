@@ -9,8 +9,10 @@
 #include "broker/quarantine.h"
 #include "broker/quotas.h"
 #include "broker/rebuild.h"
+#include "broker/repair.h"
 #include "broker/rights.h"
 #include "broker/role.h"
+#include "broker/scrub.h"
 #include "broker/sequence.h"
 #include "broker/start.h"
 #include "broker/topics.h"
@@ -49,6 +51,8 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     rights_begin(b);
     map_init(&b->topics_by_id, broker_random(b));
     b->cleaner = cleaner_new();
+    b->repairs = repairs_new();
+    b->scrubber = scrubber_new(config, now_ms);
     txn_ids_init(&b->ids);
     b->quotas = quota_book_new(broker_random(b));
     arena_init(&b->replica_arena, 0);
@@ -94,6 +98,8 @@ void broker_free(struct broker *b)
     topics_free_all(b);
     logins_free(b->logins);
     cleaner_free(b->cleaner);
+    repairs_free(b->repairs);
+    scrubber_free(b->scrubber);
     fetchers_free(b);
     mem_free(b->isr_wish);
     arena_free(&b->replica_arena);
@@ -203,13 +209,21 @@ static void broker_read_done(struct broker *b, uint64_t id, int status)
 {
     if (id == times_read_id) /* an error shows again when it is looked at */
         store_times_look(b->store, b->now_ms, &b->ops);
-    else if (!groups_read_done(b, id, status))
+    else if (!repair_peer_read_done(b, id) && !groups_read_done(b, id, status))
         fetch_read_done(b, id, status);
 }
 
 void broker_spared(const struct broker *b, struct store_spared *out)
 {
     store_spared(b->store, out);
+}
+
+static void broker_worked(struct broker *b, struct work *work)
+{
+    if (!work->disk)
+        login_worked(b, work);
+    else if (!repair_worked(b, work) && !scrub_worked(b, work))
+        cleaner_worked(b, work);
 }
 
 static void broker_route(struct broker *b, const struct event *ev)
@@ -237,7 +251,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_judged(b, ev->job);
         break;
     case EVENT_WORKED:
-        (ev->work->disk ? cleaner_worked : login_worked)(b, ev->work);
+        broker_worked(b, ev->work);
         break;
     case EVENT_VIEW:
         topics_switch_view(b, ev->view);
@@ -259,13 +273,15 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_room(b);
         break;
     case EVENT_PEER_RESPONSE:
-        if (!produce_told(b, ev->node, ev->frame) && !quarantine_response(b, ev->frame))
+        if (!repair_response(b, ev->frame) && !produce_told(b, ev->node, ev->frame) &&
+            !quarantine_response(b, ev->frame))
             fetcher_response(b, ev->node, ev->frame);
         break;
     case EVENT_PEER_CLOSED:
         fetcher_closed(b, ev->node);
         quarantine_closed(b, ev->node);
         produce_untold(b, ev->node);
+        repair_closed(b, ev->node);
         break;
     case EVENT_GROUP_DELETE:
         groups_delete(b, ev->id, ev->group);
@@ -316,6 +332,8 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     broker_tick(b);
     broker_second(b);
     isr_sweep(b);
+    repair_step_all(b);
+    scrub_step(b);
     waiters_tell(b);
     do {
         groups_step(b);
@@ -327,6 +345,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     isr_flush(b);
     once_memory_step(b);
     broker_look_at_times(b);
+    repair_notice(b);
     if (b->fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
         fetchers_step(b);
     if (!b->failed)
@@ -353,6 +372,9 @@ int64_t broker_deadline_ms(const struct broker *b)
     least = fetch < least ? fetch : least;
     int64_t once = once_memory_deadline_ms(b);
     least = once < least ? once : least;
+    int64_t repair = repair_deadline_ms(b), scrub = scrub_deadline_ms(b);
+    least = repair < least ? repair : least;
+    least = scrub < least ? scrub : least;
     if (b->led_replicated > 0 && b->isr_sweep_ms < least)
         least = b->isr_sweep_ms;
     return b->second_wakes && b->second_at_ms < least ? b->second_at_ms : least;

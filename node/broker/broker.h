@@ -47,6 +47,9 @@ struct broker_config {
     int64_t replica_fetch_max_bytes; /* of one answer to a follower; 0: 16 MiB */
     /* Of a round of compaction (log/clean.h); 0: 128 MiB, 4 MiB. */
     uint64_t compaction_memory_bytes, compaction_step_bytes;
+    /* The background scrub reads so many bytes a second (0: there is none), and begins this often.
+     */
+    int64_t scrub_bytes, scrub_interval_ms;
     int64_t copy_bytes; /* a second, fetched for replicas that a move adds here; 0: no limit */
     /* Writes to governed topics need a lease (EVENT_LEASE). Off for a node that decides alone. */
     bool lease_checked;

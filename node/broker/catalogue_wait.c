@@ -31,7 +31,8 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
     w->part = part;
     w->done = done;
     r->now_ms = b->time_ms;
-    r->principal = arena_copy(&r->arena, slice_str(c ? c->principal : "node"));
+    if (!r->principal.n)
+        r->principal = arena_copy(&r->arena, slice_str(c ? c->principal : "node"));
     if (c)
         caller_set_address(&r->caller, c->peer);
     if (c && c->node == PEER_OPERATOR)

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "log/clean.h"
+#include "log/repair.h"
 
 #include <stdlib.h>
 
@@ -98,7 +99,7 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
 static bool may_clean(const struct broker *b, const struct partition *p)
 {
     return p && is_compacted(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
-           b->now_ms >= p->clean_again_ms;
+           b->now_ms >= p->clean_again_ms && !plog_has_damage(p->log);
 }
 
 static struct partition *partition_of(const struct broker *b, const struct cleaner_turn *turn)

@@ -5,6 +5,7 @@
 #include "broker/txn_state.h"
 
 #include "base/log.h"
+#include "log/repair.h"
 
 void groups_done(struct broker *b, uint64_t id, int16_t error)
 {
@@ -193,6 +194,8 @@ void coordinator_read_done(struct broker *b, struct coordinator *c, int status)
 {
     struct err err = {0};
     c->read_id = 0;
+    if (status < 0)
+        plog_suspect(c->partition->log, c->range.first_offset, c->range.next_offset);
     if (status < 0)
         coordinator_fail(b, c, "a segment cannot be read");
     else if (plog_verify(b->store, c->partition->log, &c->range, &err))

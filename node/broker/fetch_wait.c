@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "log/clean.h"
+#include "log/repair.h"
 
 static void fetch_unlink(struct fetch_part *part)
 {
@@ -133,6 +134,30 @@ void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
     }
 }
 
+/* ---- damage ---- */
+
+/* While another replica may yet provide the records, a consumer gets neither them nor an error:
+ * some clients pass every error on to the application. */
+void fetch_unreadable(const struct broker *b, struct fetch_part *part)
+{
+    const struct fetch_work *work = part->row->work;
+    const struct partition *p = part->partition;
+    const struct plog_damage *d = plog_damage_from(p->log, part->offset);
+    bool pending = d && d->first <= part->offset
+                       ? d->marks.state != DAMAGE_LOST &&
+                             b->now_ms - p->repair.found_ms < BROKER_REPAIR_PAUSE_MS
+                       : plog_has_suspicion(p->log);
+    part->range.size_bytes = 0;
+    if (!pending || work->follower >= 0 || p->view->replicas_n == 1)
+        part->error = WIRE_E_KAFKA_STORAGE_ERROR;
+}
+
+void fetch_repaired(struct broker *b, struct partition *p)
+{
+    for (struct fetch_part *part = p->waiters; part; part = part->next)
+        fetch_mark(b, part->row);
+}
+
 /* ---- cold ranges ---- */
 
 void fetch_ask_read(struct broker *b, struct fetch_part *part)
@@ -158,8 +183,8 @@ void fetch_read_done(struct broker *b, uint64_t id, int status)
         log_event(LOG_ERROR, "broker", "reading a segment failed",
                   LOG_S("topic", part->partition->topic->name),
                   LOG_I("partition", part->partition->index), LOG_I("status", status));
-        part->error = WIRE_E_KAFKA_STORAGE_ERROR;
-        part->range.size_bytes = 0;
+        plog_suspect(part->partition->log, part->range.first_offset, part->range.next_offset);
+        fetch_unreadable(b, part);
     }
     if (--work->reads == 0)
         row->handler->resume(b, row);

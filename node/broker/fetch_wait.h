@@ -60,6 +60,8 @@ void fetch_unlink_all(struct fetch_work *work); /* its parts wait no more */
 /* part->range comes into memory; then work->reads is one less, and at 0 the row goes on. */
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
 void fetch_read_done(struct broker *b, uint64_t id, int status);
+/* The log cannot be read at part->offset: the part gets no records, and perhaps an error. */
+void fetch_unreadable(const struct broker *b, struct fetch_part *part);
 /* Is this node for the part's partition what its reader may read from? */
 bool fetch_role_serves(const struct fetch_part *part);
 void fetch_leave(struct broker *b, struct request_row *row); /* it waits for nothing any more */
@@ -72,6 +74,7 @@ void fetch_moved(struct broker *b, struct partition *p, bool visible);
 void fetch_start_moved(struct broker *b, struct partition *p);
 /* This node's role for the partition has changed: who waits is looked at again. */
 void fetch_role_moved(struct broker *b, struct partition *p);
+void fetch_repaired(struct broker *b, struct partition *p); /* less of it may be damaged */
 void fetch_fail_all(struct broker *b, struct partition *p, int16_t error);
 void fetch_print_metrics(const struct broker *b, struct bytes *out); /* of sessions and racks */
 void fetch_look_again(struct broker *b); /* before the end of each step: rows that may go on */

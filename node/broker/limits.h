@@ -3,6 +3,20 @@
 #define BROKER_LIMITS_H
 
 enum {
+    /* Damage (docs/internals/repair.md) */
+    BROKER_REPAIR_COPY_BYTES = 1 << 20,    /* that one replica sends to another at a time */
+    BROKER_REPAIR_MEMORY_BYTES = 32 << 20, /* of copies that are put in place at a time */
+    BROKER_REPAIR_ANSWER_MS = 3000,        /* for another replica's response */
+    BROKER_REPAIR_POLL_MS = 20,            /* for a segment to settle, or a survey to finish */
+    BROKER_REPAIR_AGAIN_MS = 100,          /* after the first attempt; it doubles, */
+    BROKER_REPAIR_AGAIN_MOST_MS = 5000,    /* up to here */
+    BROKER_REPAIR_LOST_MS = 10000,         /* between attempts when no replica has a copy */
+    BROKER_REPAIR_PAUSE_MS = 30000,        /* consumers wait this long before they get an error */
+    BROKER_HAND_OVER_MS = 5000,            /* between two offers of a damaged leadership */
+    BROKER_DAMAGE_NOTES = 256,             /* that wait for the audit log */
+    BROKER_DAMAGE_LISTED = 1000,           /* ranges in the admin API's list of one node */
+    BROKER_SCRUB_FIRST_MS = 60000,         /* from the start to the first background scrub */
+
     /* Requests of one connection that are not answered yet; beyond it the connection is closed.
      * librdkafka sends as many as it likes (max.in.flight defaults to a million); their frames
      * count against the runtime's byte budget, so this bounds only the rows. */

@@ -46,6 +46,21 @@ struct partition_waiting {
     int32_t epoch;
 };
 
+/* How far the repair of a replica's damage is (repair.c). */
+struct partition_repair {
+    int64_t found_ms;     /* when damage was found last */
+    int64_t again_ms;     /* no attempt before */
+    int64_t at;           /* the attempt continues with the damage above this offset */
+    int64_t hand_over_ms; /* the leadership is not offered to another replica before */
+    /* Not 0: the log is replaced by another replica's up to adopt_until, as far as adopt_at so far,
+     * because that has compacted away what this one still needs. */
+    int64_t adopt_until, adopt_at, adopt_cleaned;
+    const char *why; /* static: what it waits for */
+    uint32_t attempts;
+    bool rechecked;    /* in this attempt */
+    bool no_overwrite; /* writing over the damage has failed */
+};
+
 struct partition {
     struct topic_row *topic;
     int32_t index;
@@ -77,6 +92,10 @@ struct partition {
     uint32_t fetch_failures;    /* in a row */
     int64_t copy_from, copy_to; /* fetcher_copy.c: this round; -1: none yet */
     bool copy_free;             /* ... and it is held no more */
+    struct partition_repair repair;
+    /* Damage has kept the producers and transactions from being read back. Until that is done the
+     * replica does not lead, and writes no note. */
+    bool incomplete;
     struct txn_producers *producers;
     struct txn_outcomes *outcomes; /* owned; NULL: it has seen no transaction */
     int64_t put_off_ms;            /* a batch was told to come again last; so are those behind it */

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "log/clean.h"
 #include "log/limits.h"
+#include "log/repair.h"
 #include "policy/quarantine.h"
 
 /* ---- producers ---- */
@@ -18,6 +19,7 @@
 struct rebuild_producers {
     struct broker *b;
     struct partition *p;
+    int64_t next;      /* the offset behind the last batch that was read */
     struct bytes list; /* of the marker that was read last */
 };
 
@@ -32,6 +34,7 @@ static bool rebuild_producer(void *arg, int64_t base_offset, struct slice bytes)
     if (wire_batch_parse(bytes, &batch, NULL))
         return true;
     r->b->metrics.rebuilt_batches++;
+    r->next = wire_batch_last_offset(&batch) + 1;
     /* Its silence counts from now, later than true: txn_lead makes up for it. */
     sequence_appended(r->b, r->p, &batch, base_offset);
     if (r->p->outcomes)
@@ -49,16 +52,25 @@ static bool take_list(void *arg, int64_t base_offset, struct slice bytes)
     return false;
 }
 
+/* The damaged range at this offset if no replica has a copy of it: waiting would not help. */
+static const struct plog_damage *lost_at(const struct partition *p, int64_t offset)
+{
+    const struct plog_damage *d = plog_damage_from(p->log, offset);
+    return d && d->first <= offset && d->marks.state == DAMAGE_LOST ? d : NULL;
+}
+
 static struct slice list_at(void *arg, int64_t offset)
 {
     struct rebuild_producers *r = arg;
     struct err err = {0};
     bytes_clear(&r->list);
     if (offset >= plog_start_offset(r->p->log) &&
-        plog_scan(r->b->store, r->p->log, offset, take_list, &r->list, &err))
+        plog_scan(r->b->store, r->p->log, offset, take_list, &r->list, &err)) {
         log_event(LOG_ERROR, "broker", "aborted transactions are not all known",
                   LOG_S("topic", r->p->topic->name), LOG_I("partition", r->p->index),
                   LOG_T("why", err.msg));
+        r->p->incomplete |= !lost_at(r->p, offset);
+    }
     return bytes_slice(&r->list);
 }
 
@@ -84,6 +96,7 @@ static void memories_empty(struct broker *b, struct partition *p)
     txn_outcomes_free(p->outcomes);
     p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
     p->outcomes = NULL;
+    p->incomplete = false;
 }
 
 void rebuild_producers(struct broker *b, struct partition *p)
@@ -102,11 +115,16 @@ void rebuild_producers(struct broker *b, struct partition *p)
     if (!note.p || from < plog_start_offset(p->log))
         from = plog_start_offset(p->log);
     p->noted_offset = from;
-    if (from < plog_stable_offset(p->log) &&
-        plog_scan(b->store, p->log, from, rebuild_producer, &arg, &err))
+    arg.next = from;
+    while (arg.next < plog_stable_offset(p->log) &&
+           plog_scan(b->store, p->log, arg.next, rebuild_producer, &arg, &err)) {
+        const struct plog_damage *lost = lost_at(p, arg.next);
         log_event(LOG_ERROR, "broker", "producer state is incomplete",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_T("why", err.msg));
+        p->incomplete |= !lost;
+        arg.next = lost ? lost->next : INT64_MAX;
+    }
 }
 
 /* It will go on, and may send its last batch again. */
@@ -138,6 +156,10 @@ static bool note_encode(const struct broker *b, struct partition *p, struct byte
 void rebuild_note(struct broker *b, struct partition *p)
 {
     struct bytes note = {0};
+    if (p->incomplete) {
+        p->since_note_bytes = 0;
+        return;
+    }
     bool fits = note_encode(b, p, &note); /* else a start reads on from the one before */
     p->noted_offset = plog_end_offset(p->log);
     p->note_after_bytes = note.n * 64 > BROKER_NOTE_BYTES ? note.n * 64 : BROKER_NOTE_BYTES;
@@ -294,7 +316,7 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
     /* Mostly the batches that went are among the last of each producer; else the whole log is read
      * from the last note on. */
     int64_t end = plog_end_offset(p->log);
-    if (p->outcomes && !txn_outcomes_truncate(p->outcomes, end)) {
+    if (p->incomplete || (p->outcomes && !txn_outcomes_truncate(p->outcomes, end))) {
         rebuild_producers(b, p);
     } else if (!txn_truncate(p->producers, end)) {
         struct txn_outcomes *kept = p->outcomes; /* it knows of records that are gone */

@@ -1,5 +1,6 @@
 /* What the broker tells about itself: the report for the catalogue's guards, and metrics. */
 #include "broker/cleaner.h"
+#include "broker/damage.h"
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
@@ -370,6 +371,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     transactions_metrics(b, out);
     metrics_store(b, out);
     cleaner_metrics(b, out);
+    broker_damage_metrics(b, out);
 }
 
 /* ---- invariants ---- */

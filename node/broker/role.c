@@ -53,10 +53,11 @@ static bool role_is_registered(const struct broker *b)
     return b->broker_epoch == 0 || !n || n->broker_epoch == b->broker_epoch;
 }
 
-static enum partition_role role_of_view(const struct broker *b, const struct view_partition *v)
+static enum partition_role role_of_view(const struct broker *b, const struct partition *p)
 {
+    const struct view_partition *v = p->view;
     if (v->leader == b->config.node_id)
-        return b->registered ? ROLE_LEADER : ROLE_NONE;
+        return b->registered && !p->incomplete ? ROLE_LEADER : ROLE_NONE;
     return v->leader >= 0 ? ROLE_FOLLOWER : ROLE_NONE;
 }
 
@@ -71,7 +72,7 @@ static void role_count_replicated(struct broker *b, struct partition *p)
 void role_apply(struct broker *b, struct partition *p)
 {
     const struct view_partition *v = p->view;
-    enum partition_role role = role_of_view(b, v);
+    enum partition_role role = role_of_view(b, p);
     bool first = p->role == ROLE_NONE && p->leader_epoch < 0;
     if (first) /* as noted before the last stop */
         p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;

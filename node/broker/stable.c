@@ -6,6 +6,8 @@
 int64_t partition_stable_offset(const struct partition *p)
 {
     int64_t open = p->outcomes ? txn_outcomes_first_open(p->outcomes, NULL) : INT64_MAX;
+    if (p->incomplete)
+        open = 0;
     if (open >= p->high_watermark)
         return p->high_watermark;
     int64_t start = plog_start_offset(p->log); /* DeleteRecords may have cut into it */

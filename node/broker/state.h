@@ -44,7 +44,9 @@ struct isr_wish;
 struct logins;
 struct partition;
 struct produce_part;
+struct repairs;
 struct request_row;
+struct scrubber;
 struct transactions;
 
 struct node_left {
@@ -120,8 +122,10 @@ struct broker {
     /* Topics and partitions. */
     struct map topics_by_name; /* -> struct topic_row */
     struct map topics_by_id;
-    uint64_t orphan_replicas; /* on the disk, and the view does not know their topic */
-    struct cleaner *cleaner;  /* owned */
+    uint64_t orphan_replicas;  /* on the disk, and the view does not know their topic */
+    struct cleaner *cleaner;   /* owned */
+    struct repairs *repairs;   /* owned */
+    struct scrubber *scrubber; /* owned */
 
     /* Batches on their way, and what is remembered of those that were stored. */
     struct partition *room_first, *room_last;    /* whose next batch waits for room in the store */

@@ -10,6 +10,7 @@
 #include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/quotas.h"
+#include "broker/repair.h"
 #include "broker/restore.h"
 #include "broker/start.h"
 #include "broker/visible.h"
@@ -54,6 +55,10 @@ static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room,
      * (a new leader knows a high watermark that is behind). It waits. */
     if (part->offset >= limit)
         return;
+    if (repair_blocks(p, part->offset)) {
+        fetch_unreadable(b, part);
+        return;
+    }
     int code = work->follower >= 0
                    ? plog_read_written(b->store, p->log, part->offset, max, &part->range, &err)
                    : plog_read(b->store, p->log, part->offset, max, limit, &part->range, &err);
@@ -63,7 +68,7 @@ static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room,
         log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", p->topic->name),
                   LOG_I("partition", p->index), LOG_I("offset", part->offset),
                   LOG_T("why", err.msg));
-        part->error = WIRE_E_KAFKA_STORAGE_ERROR;
+        fetch_unreadable(b, part);
     }
     if (part->error || (part->range.size_bytes > max && !first))
         part->range.size_bytes = 0;
@@ -88,11 +93,14 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
         part->range.verified = true;
         return;
     }
+    if (part->offset < plog_start_offset(p->log)) {
+        part->range.size_bytes = 0; /* retention has removed the file: the reader asks again */
+        return;
+    }
     b->metrics.corrupt_ranges++;
     log_event(LOG_ERROR, "broker", "damaged records are not served", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("offset", part->offset), LOG_T("why", err.msg));
-    part->error = WIRE_E_KAFKA_STORAGE_ERROR;
-    part->range.size_bytes = 0;
+    fetch_unreadable(b, part);
 }
 
 /* ---- who may ---- */

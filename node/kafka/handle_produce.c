@@ -3,6 +3,7 @@
 #include "broker/once_ask.h"
 #include "broker/quarantine.h"
 #include "broker/quotas.h"
+#include "broker/repair_peer.h"
 #include "broker/restore.h"
 #include "broker/sequence.h"
 #include "kafka/handlers.h"
@@ -172,6 +173,10 @@ static void produce_begin(struct broker *b, struct request_row *row)
     const struct wire_produce_request *req = row->request;
     if (req->once_question.p && quarantine_by(b, row)) {
         once_ask_answer(b, row);
+        return;
+    }
+    if (req->copy_request.p && quarantine_by(b, row)) {
+        repair_peer_serve(b, row);
         return;
     }
     struct produce_work *work = arena_alloc(&row->arena, sizeof *work);

@@ -8,7 +8,8 @@
 enum {
     LOG_BATCH_HEADER_BYTES = 61,
     LOG_BATCH_PREFIX_BYTES = 12, /* base offset and length, which the length does not count */
-    LOG_BATCH_CRC_FROM = 21,     /* the CRC covers from the attributes to the end */
+    LOG_BATCH_MAGIC_AT = 16,
+    LOG_BATCH_CRC_FROM = 21, /* the CRC covers from the attributes to the end */
 };
 
 struct log_batch {

@@ -29,6 +29,12 @@ static void check_plog(const struct store *s, const struct plog *p)
             ASSERT(g->verified[k].lo < g->verified[k].hi && g->verified[k].hi <= g->size);
             ASSERT(!k || g->verified[k - 1].hi <= g->verified[k].lo);
         }
+        for (uint32_t k = 0; k < g->damage_n; k++) {
+            const struct plog_damage *d = &g->damage[k];
+            ASSERT(g->base <= d->first && d->first < d->next && d->next <= log_segment_end(p, g));
+            ASSERT(d->position < d->end && d->end <= g->size);
+            ASSERT(!k || (d[-1].end <= d->position && d[-1].next <= d->first));
+        }
         const struct log_index *x = g->index;
         for (uint32_t k = 0; x && k < x->n; k++) {
             ASSERT(x->entry[k].position >= x->from && x->entry[k].position < g->size);

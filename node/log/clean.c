@@ -34,6 +34,17 @@ void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset)
     }
 }
 
+void plog_clean_request(struct plog *p, int64_t offset)
+{
+    if (offset <= p->cleaned || offset > p->stable.offset) {
+        return;
+    }
+    if (log_active(p)->base < offset && log_active(p)->size && log_segment_may_add(p)) {
+        log_roll(p);
+    }
+    p->clean_goal = most(p->clean_goal, offset);
+}
+
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r)
 {
     const struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
@@ -112,22 +123,6 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
 
 /* ---- a round ---- */
 
-/* The first of n names that no file has, nor had since the start. */
-static uint32_t take_generations(struct store *s, uint32_t n)
-{
-    uint32_t last = s->cleaned_generation;
-    for (const struct plog *p = last ? NULL : s->first; p; p = p->next) {
-        for (uint32_t i = 0; i < p->segments_n; i++) {
-            last = p->segment[i].generation > last ? p->segment[i].generation : last;
-        }
-    }
-    if (last < LOG_GENERATION_CLEANED || last > UINT32_MAX - n) {
-        last = LOG_GENERATION_CLEANED;
-    }
-    s->cleaned_generation = last + n;
-    return last + 1;
-}
-
 static void take_inputs(struct clean_round *r, const struct plog *p, int64_t end)
 {
     uint32_t first = log_segment_at(p, p->start);
@@ -161,6 +156,7 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->id = p->id;
     r->plog_no = p->no;
     r->plog_generation = p->generation;
+    r->plog_repairs = p->repairs;
     r->means = *means;
     r->time_ms = log_time_ms(s, now_ms);
     r->horizon_ms =
@@ -174,8 +170,10 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->batch_bytes = store_room_max(s);
     r->span_ms = p->settings.retention_ms >= 0 ? log_segment_retention_ms(p) : INT64_MAX;
     r->index_interval = (uint32_t)s->config.index_interval_bytes;
+    r->epoch = log_epochs_copy(p);
+    r->epochs_n = p->epochs_n;
     take_inputs(r, p, r->keys_end);
-    r->next_generation = take_generations(s, (uint32_t)r->inputs_n);
+    r->next_generation = log_generations_take(s, (uint32_t)r->inputs_n);
     if (need->supersedes && p->cleaned >= p->clean_goal) {
         p->clean_goal = need->end;
     }
@@ -255,7 +253,11 @@ static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
     if (r->code) { /* a hole may have been made in what it was reading */
         const struct clean_input *in = &r->input[r->at];
         const struct log_segment *g = log_segment_find(p, in->base, in->generation);
-        end_early(r, g && g->hole != in->hole ? CLEAN_GIVEN_UP : CLEAN_FAILED);
+        bool punched = g && g->hole != in->hole;
+        if (!punched && (r->code == ERR_CORRUPT || r->code == ERR_IO)) {
+            plog_suspect(p, r->reader.offset, r->reader.offset + 1);
+        }
+        end_early(r, punched ? CLEAN_GIVEN_UP : CLEAN_FAILED);
     } else if (r->phase == PHASE_MADE && r->input[r->out.first].end <= p->start_wanted) {
         end_early(r, CLEAN_GIVEN_UP); /* a replay would not find what it replaces */
     } else if (r->phase == PHASE_MADE) {
@@ -269,7 +271,8 @@ enum clean_state store_clean_stepped(struct store *s, struct clean_round *r, boo
 {
     struct plog *p = log_plog_by_no(s, r->plog_no);
     char dir[DISK_PATH_MAX];
-    if (!wanted || s->failed || !p || !is_settled(p) || p->generation != r->plog_generation) {
+    if (!wanted || s->failed || !p || !is_settled(p) || p->generation != r->plog_generation ||
+        p->repairs != r->plog_repairs) {
         end_early(r, CLEAN_GIVEN_UP);
     } else {
         look(p, r, ops);

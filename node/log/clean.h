@@ -39,6 +39,8 @@ int64_t plog_cleaned_offset(const struct plog *p);
 /* Tombstones and markers below it may be missing: they went here, or in the log that was copied. */
 int64_t plog_purged_offset(const struct plog *p);
 void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset); /* journalled */
+/* Rounds are due, whatever the dirty ratio, until the log is cleaned up to the offset. */
+void plog_clean_request(struct plog *p, int64_t offset);
 /* Has a round replaced the file that this range was given from, or is the range in a hole now? */
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r);
 

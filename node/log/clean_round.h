@@ -91,7 +91,7 @@ struct clean_round {
     struct err err;
 
     struct plog_id id;
-    uint32_t plog_no, plog_generation;
+    uint32_t plog_no, plog_generation, plog_repairs;
     struct clean_means means;
     int64_t time_ms, horizon_ms; /* now; for the tombstones that it meets first */
     int64_t start;               /* of the log, as of the last step */
@@ -102,6 +102,8 @@ struct clean_round {
     uint32_t index_interval;
     uint32_t next_generation; /* one for each input is its own */
 
+    struct log_epoch *epoch; /* owned: those of the log, for the check of each batch */
+    uint32_t epochs_n;
     struct clean_input *input; /* owned */
     size_t inputs_n, at;
     struct clean_aborted *aborted; /* owned; sorted by the first step */

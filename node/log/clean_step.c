@@ -13,17 +13,18 @@ static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batc
     struct slice bytes;
     if (!r->reads) {
         log_path_segment(&r->id, in->base, in->generation, ".log", r->path);
-        /* Epochs are copied as they are, and checked when somebody reads the copy. */
         *x = (struct log_reader){.path = r->path,
                                  .end = in->size,
                                  .offset = in->base,
-                                 .epoch = -1,
+                                 .epochs = r->epoch,
+                                 .epochs_n = r->epochs_n,
                                  .bytes = x->bytes,
                                  .cap = x->cap};
     }
     x->disk = disk;
     if (x->position < in->hole) { /* an empty batch takes the offsets of the hole */
-        wire_batch_put_empty(r->hole_batch, in->base, in->hole_offset - 1, 0);
+        int32_t epoch = log_epoch_in(r->epoch, r->epochs_n, in->base);
+        wire_batch_put_empty(r->hole_batch, in->base, in->hole_offset - 1, epoch < 0 ? 0 : epoch);
         x->position = in->hole;
         x->offset = in->hole_offset;
         r->reads = true;
@@ -346,5 +347,6 @@ void clean_round_free(struct clean_round *r)
     mem_free(r->producer);
     mem_free(r->aborted);
     mem_free(r->input);
+    mem_free(r->epoch);
     mem_free(r);
 }

@@ -25,6 +25,12 @@ void log_epoch_add(struct plog *p, int32_t epoch, int64_t offset)
     p->epoch[p->epochs_n++] = (struct log_epoch){.epoch = epoch, .start_offset = offset};
 }
 
+struct log_epoch *log_epochs_copy(const struct plog *p)
+{
+    struct log_epoch *copy = mem_alloc((p->epochs_n + 1) * sizeof *copy);
+    return p->epochs_n ? memcpy(copy, p->epoch, p->epochs_n * sizeof *copy) : copy;
+}
+
 /* How many epochs begin at or below the offset. */
 static uint32_t epochs_begun(const struct log_epoch *epoch, uint32_t n, int64_t offset)
 {

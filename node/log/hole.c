@@ -57,6 +57,7 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
     }
     g->hole = f.position;
     g->hole_offset = f.offset;
+    log_damage_punch(g);
     if (active) {
         log_roll(p); /* reserving space ahead would fill the hole again */
     }

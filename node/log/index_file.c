@@ -120,6 +120,20 @@ static void index_merge(struct log_segment *g, struct log_index *head)
     g->index = head;
 }
 
+struct log_index *log_index_known(struct store *s, const struct plog *p,
+                                  const struct log_segment *g)
+{
+    const struct log_index *tail = g->index;
+    uint32_t limit = tail ? tail->from : g->size;
+    struct log_index *x = limit ? index_load(s, p, g, limit) : NULL;
+    x = x ? x : log_index_new(s, 0);
+    for (uint32_t i = 0; tail && i < tail->n; i++) {
+        MEM_ROOM(x->entry, x->n, x->cap, 64);
+        x->entry[x->n++] = tail->entry[i];
+    }
+    return x;
+}
+
 int log_index_get(struct store *s, struct plog *p, struct log_segment *g, struct log_index **out,
                   struct err *err)
 {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "log/batch.h"
+#include "log/damage.h"
 #include "log/format.h"
 #include "log/limits.h"
 #include "log/store.h"
@@ -44,18 +45,21 @@ struct log_segment {
     int64_t base;
     uint32_t generation; /* of the replica when it began: base and generation name its file */
     uint32_t size;
-    uint32_t snapshot_size;        /* at the last checkpoint's snapshot of this life */
-    uint32_t hole;                 /* the bytes before it may be deallocated (hole.c); 0: none */
-    uint32_t punched;              /* how much of the hole was deallocated since the start */
-    int64_t hole_offset;           /* base offset of the batch behind the hole */
-    uint32_t allocated;            /* bytes reserved, 0: none */
-    int64_t created_ms;            /* of its first batch's append; 0: empty, not known */
-    int64_t appended_ms;           /* of its last one's */
-    int64_t max_timestamp;         /* -1: empty */
-    int64_t max_offset;            /* base offset of the batch that has it */
-    int64_t horizon_ms;            /* a tombstone or marker of it may go from then on; 0: none */
-    struct log_index *index;       /* owned; NULL: in its file, or to be rebuilt */
-    struct log_interval *verified; /* owned; sorted, not overlapping */
+    uint32_t snapshot_size;           /* at the last checkpoint's snapshot of this life */
+    uint32_t hole;                    /* the bytes before it may be deallocated (hole.c); 0: none */
+    uint32_t punched;                 /* how much of the hole was deallocated since the start */
+    int64_t hole_offset;              /* base offset of the batch behind the hole */
+    uint32_t allocated;               /* bytes reserved, 0: none */
+    int64_t created_ms;               /* of its first batch's append; 0: empty, not known */
+    int64_t appended_ms;              /* of its last one's */
+    int64_t max_timestamp;            /* -1: empty */
+    int64_t max_offset;               /* base offset of the batch that has it */
+    int64_t horizon_ms;               /* a tombstone or marker of it may go from then on; 0: none */
+    struct log_index *index;          /* owned; NULL: in its file, or to be rebuilt */
+    struct log_interval *verified;    /* owned; sorted, not overlapping */
+    struct plog_damage *damage;       /* owned; sorted */
+    int64_t suspect_from, suspect_to; /* offsets that are to be surveyed; to 0: none */
+    uint32_t damage_n;
     uint8_t verified_n;
     bool dirty;     /* written to since the last checkpoint's snapshot */
     bool new_file;  /* its folder must be synced before the journal is recycled */
@@ -136,10 +140,12 @@ struct plog {
     int64_t note_offset;
     struct log_cursor *cursor; /* owned; LOG_CURSORS of them once read from */
     uint8_t cursor_next;
-    bool dir_made;  /* its folder exists or its making is under way */
-    bool dir_found; /* at the start, after the replay */
-    bool dirty;     /* a segment is */
-    bool deleted;   /* gone for the caller */
+    uint32_t repairs; /* segments that a repair has written anew */
+    bool damaged;     /* false: no segment has damage or a suspicion */
+    bool dir_made;    /* its folder exists or its making is under way */
+    bool dir_found;   /* at the start, after the replay */
+    bool dirty;       /* a segment is */
+    bool deleted;     /* gone for the caller */
     bool delete_packed;
     bool files_removed;
     bool touched;   /* by the group under way */
@@ -359,6 +365,7 @@ struct store {
     bool clean;                  /* a journal was found at open */
     bool own;                    /* this release has written to the folder last: log_times_own */
     bool inherited;              /* ... as no checkpoint says yet: the next one is due */
+    bool suspicion;              /* store_take_suspicion */
     bool untimed;                /* there may be segments that are not timed */
     struct log_timing timing;
     uint32_t timed_no; /* the replica that had its turn last */
@@ -456,6 +463,7 @@ bool log_check_is_recent(const struct store *s, int64_t checked_ms);
 /* ---- epoch.c ---- */
 /* The epoch of the batch at an offset by a table of n epochs; -1: the table begins later. */
 int32_t log_epoch_in(const struct log_epoch *epoch, uint32_t n, int64_t offset);
+struct log_epoch *log_epochs_copy(const struct plog *p); /* for work on another thread */
 void log_epoch_add(struct plog *p, int32_t epoch, int64_t offset);
 void log_epochs_cut(struct plog *p, int64_t offset); /* those that begin at it or later go */
 /* The epoch at an offset (-1: none) and where the next one begins (INT64_MAX: nowhere). */
@@ -524,7 +532,8 @@ int64_t log_segment_retention_ms(const struct plog *p); /* what retention_ms alo
 /* ---- scan.c: what is in a segment's file ---- */
 /* Walks over the batch headers in [from, to) of a segment; stops when visit says false. `offset` is
  * the base offset that must stand at `from`, and offsets must be dense from there: base offsets are
- * not under a batch's CRC, so this is what guards them. */
+ * not under a batch's CRC, so this is what guards them. A known damaged range is visited as one
+ * batch. A failure leaves a suspicion, as it does in log_batches_read. */
 typedef bool (*log_header_visit)(void *arg, uint32_t position, const struct log_batch *b);
 int log_headers_scan(struct store *s, const struct plog *p, const struct log_segment *g,
                      uint32_t from, int64_t offset, uint32_t to, log_header_visit visit, void *arg,
@@ -556,6 +565,10 @@ int log_batches_read(struct store *s, const struct plog *p, const struct log_seg
 /* The whole index of a segment: from memory, from its file, or rebuilt by a scan of headers. */
 int log_index_get(struct store *s, struct plog *p, struct log_segment *g, struct log_index **out,
                   struct err *err);
+
+/* A copy of the entries that memory and the file have, without a scan; there may be gaps. */
+struct log_index *log_index_known(struct store *s, const struct plog *p,
+                                  const struct log_segment *g);
 
 /* ---- times.c ---- */
 /* Before anything is done with what was found at open: if an earlier release has written it, its
@@ -590,7 +603,10 @@ struct log_swap {
     int64_t cleaned, purged;    /* of the plog from now on */
     struct log_segment segment; /* in place of those from its base to `end`; size 0: none */
     int64_t end;
+    bool repaired; /* the segment need not lie below the high watermark */
 };
+/* The first of n generations for new files that no file has, nor had since the start. */
+uint32_t log_generations_take(struct store *s, uint32_t n);
 void log_swap(struct plog *p, const struct log_swap *w);
 bool log_swap_replay(struct plog *p, struct slice record); /* false: it does not fit the books */
 void log_replaced_remove(struct plog *p, uint32_t n, struct disk_ops *ops); /* the first n */

@@ -28,9 +28,11 @@ enum {
     LOG_INDEXES_LOADED_MAX = 8,    /* of rolled segments, in memory at one time */
     LOG_INTERVALS_MAX = 16,        /* verified ranges remembered per segment */
     LOG_RECHECK_PARTS = 4,         /* ranges checked within this part of recheck_ms are joined */
-    LOG_CURSORS = 4,               /* ends of recent reads remembered per plog */
-    LOG_SYNCS_WINDOW = 16,         /* syncs of a checkpoint under way */
-    LOG_SCAN_BYTES = 64 << 10,     /* read at once when scanning headers */
+    LOG_DAMAGE_MAX = 65536,    /* ranges that one survey tells apart; the last takes in the rest */
+    LOG_SURVEY_LINKS = 3,      /* headers that must follow a batch that a search has found */
+    LOG_CURSORS = 4,           /* ends of recent reads remembered per plog */
+    LOG_SYNCS_WINDOW = 16,     /* syncs of a checkpoint under way */
+    LOG_SCAN_BYTES = 64 << 10, /* read at once when scanning headers */
     LOG_ALLOCATE_FROM_BYTES = 1 << 20, /* segments reserve space ahead from this size on */
     LOG_ALLOCATE_CHUNK_BYTES = 8 << 20,
     LOG_DECOMPRESS_MAX_BYTES = 128 << 20, /* of one batch, when looking for a time in it */

@@ -47,10 +47,23 @@ static int seek(struct store *s, struct plog *p, struct log_segment *g, const st
     }
     int e = log_headers_scan(s, p, g, from, offset, log_readable(p, g, to), seek_visit, k, err);
     if (!e && !k->found) {
+        log_suspect(p, g, offset, k->offset + 1);
         e = err_set(err, ERR_CORRUPT, "offset %lld is missing in segment %lld",
                     (long long)k->offset, (long long)g->base);
     }
     return e;
+}
+
+/* ERR_CORRUPT if the offset lies in a known damaged range; else *next is the first one above it. */
+static int damage_ahead(const struct log_segment *g, int64_t offset,
+                        const struct plog_damage **next, struct err *err)
+{
+    const struct plog_damage *d = *next = log_damage_above(g, offset);
+    if (d && d->first <= offset) {
+        return err_set(err, ERR_CORRUPT, "offsets %lld to %lld are damaged", (long long)d->first,
+                       (long long)d->next - 1);
+    }
+    return 0;
 }
 
 static void cursor_put(struct plog *p, int64_t offset, int64_t segment, uint32_t position)
@@ -116,12 +129,18 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     uint32_t i = log_segment_at(p, offset);
     struct log_segment *g = &p->segment[i];
     struct seek k = {.offset = offset};
-    int e = seek(s, p, g, to, &k, err);
+    const struct plog_damage *damage;
+    int e = damage_ahead(g, offset, &damage, err);
+    e = e ? e : seek(s, p, g, to, &k, err);
     if (e) {
         return e;
     }
     uint32_t limit = log_readable(p, g, to);
     int64_t limit_offset = g->base == to->segment ? to->offset : p->segment[i + 1].base;
+    if (damage && damage->position < limit) {
+        limit = damage->position;
+        limit_offset = damage->first;
+    }
     if (most < limit_offset) {
         struct seek m = {.offset = most};
         e = seek(s, p, g, to, &m, err);
@@ -225,7 +244,9 @@ int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, str
     (void)s;
     struct log_reader reader = reader_in(p, r);
     int e = check_all(&reader, err);
-    if (!e) {
+    if (e) {
+        plog_suspect(p, r->first_offset, reader.offset + 1);
+    } else {
         plog_range_verified(p, r);
     }
     return e;
@@ -253,6 +274,7 @@ int plog_scan(struct store *s, struct plog *p, int64_t from,
         }
         mem_free(r.bytes);
         if (e < 0) {
+            plog_suspect(p, r.offset, r.offset + 1);
             return e;
         }
     }
@@ -300,7 +322,11 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
     int e = log_reader_next(&r, &batch, t->err);
     bool found = e == 1 && !passed &&
                  log_batch_find_time(batch, t->from, t->ms, &t->offset, &t->timestamp_ms);
+    const struct plog_damage *known;
     t->error = e < 0 ? e : 0;
+    if (t->error && !damage_ahead(t->g, b->base_offset, &known, NULL)) {
+        log_suspect(t->p, t->g, b->base_offset, b->base_offset + 1);
+    }
     mem_free(r.bytes);
     return !found && !t->error;
 }
@@ -367,7 +393,10 @@ int plog_time_at(struct store *s, struct plog *p, int64_t offset, int64_t *times
                        (long long)offset, (long long)p->start, (long long)to->offset);
     }
     struct seek k = {.offset = offset};
-    int e = seek(s, p, &p->segment[log_segment_at(p, offset)], to, &k, err);
+    struct log_segment *g = &p->segment[log_segment_at(p, offset)];
+    const struct plog_damage *damage;
+    int e = damage_ahead(g, offset, &damage, err);
+    e = e ? e : seek(s, p, g, to, &k, err);
     if (e) {
         return e;
     }

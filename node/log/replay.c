@@ -436,7 +436,8 @@ static int finish_plog(struct plog *p, struct syncs *x, struct err *err)
         struct log_segment *g = &p->segment[i];
         if (g->dirty) {
             log_path_segment(&p->id, g->base, g->generation, ".log", path);
-            int e = syncs_add(x, path, false, err);
+            int e = log_missing_make(p, g, err);
+            e = e ? e : syncs_add(x, path, false, err);
             if (e) {
                 return e;
             }
@@ -471,13 +472,12 @@ static int save_index(struct store *s, struct plog *p, struct log_segment *g, st
 {
     struct log_index *x;
     char path[DISK_PATH_MAX];
-    int e = log_index_get(s, p, g, &x, err);
-    if (e) {
-        return e;
+    if (log_index_get(s, p, g, &x, NULL)) {
+        return 0; /* it has left a suspicion, and a later read builds the index */
     }
     struct buf *b = log_index_encode(p, g, g->size);
     log_path_segment(&p->id, g->base, g->generation, ".index", path);
-    e = s->disk->write(s->disk, path, 0, b->data, b->n);
+    int e = s->disk->write(s->disk, path, 0, b->data, b->n);
     buf_unref(b);
     log_index_free(g->index);
     g->index = NULL;

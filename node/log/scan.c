@@ -13,6 +13,28 @@ static void skip_hole(const struct log_segment *g, uint32_t *from, int64_t *offs
     }
 }
 
+static void suspect(const struct plog *p, const struct log_segment *g, int64_t from, int64_t to)
+{
+    log_suspect((struct plog *)p, (struct log_segment *)g, from, to);
+}
+
+/* What stands in for a damaged range from a place within it on. Its records may have any time that
+ * the segment has. */
+static bool damage_as_batch(const struct log_segment *g, uint32_t position, int64_t offset,
+                            struct log_batch *b)
+{
+    const struct plog_damage *d = log_damage_above(g, offset);
+    if (!d || d->first > offset || d->position > position || d->end <= position) {
+        return false;
+    }
+    *b = (struct log_batch){.base_offset = offset,
+                            .size_bytes = d->end - position,
+                            .last_delta = (int32_t)(d->next - 1 - offset),
+                            .base_timestamp = g->max_timestamp,
+                            .max_timestamp = g->max_timestamp};
+    return true;
+}
+
 int log_headers_scan(struct store *s, const struct plog *p, const struct log_segment *g,
                      uint32_t from, int64_t offset, uint32_t to, log_header_visit visit, void *arg,
                      struct err *err)
@@ -24,9 +46,12 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
     uint32_t cap = to - from < LOG_SCAN_BYTES ? to - from : LOG_SCAN_BYTES;
     uint8_t *chunk = mem_alloc(cap + 1);
     uint32_t chunk_at = 0, chunk_n = 0, want = LOG_ALIGN; /* most scans end within a page or two */
+    int64_t before = offset; /* of the last batch: its header may have led to a wrong place */
     int e = 0;
     while (from < to) {
-        if (from < chunk_at || from + LOG_BATCH_HEADER_BYTES > chunk_at + chunk_n) {
+        struct log_batch b;
+        bool damaged = damage_as_batch(g, from, offset, &b);
+        if (!damaged && (from < chunk_at || from + LOG_BATCH_HEADER_BYTES > chunk_at + chunk_n)) {
             uint32_t n = want < cap ? want : cap;
             n = to - from < n ? to - from : n;
             want = want < cap ? want * 2 : want; /* not for ever: it would wrap to 0 */
@@ -38,10 +63,9 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
             chunk_at = from;
             chunk_n = (uint32_t)got;
         }
-        struct log_batch b;
-        if (from + LOG_BATCH_HEADER_BYTES > chunk_at + chunk_n ||
-            !log_batch_parse(chunk + (from - chunk_at), &b) || b.size_bytes > to - from ||
-            b.base_offset != offset) {
+        if (!damaged && (from + LOG_BATCH_HEADER_BYTES > chunk_at + chunk_n ||
+                         !log_batch_parse(chunk + (from - chunk_at), &b) ||
+                         b.size_bytes > to - from || b.base_offset != offset)) {
             e = err_set(err, ERR_CORRUPT, "%s is damaged at byte %u: no batch begins there", path,
                         from);
             break;
@@ -49,8 +73,12 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
         if (!visit(arg, from, &b)) {
             break;
         }
+        before = offset;
         offset = b.base_offset + b.last_delta + 1;
         from += b.size_bytes;
+    }
+    if (e) {
+        suspect(p, g, before, offset + 1);
     }
     mem_free(chunk);
     return e;
@@ -132,11 +160,15 @@ int log_batches_read(struct store *s, const struct plog *p, const struct log_seg
     char path[DISK_PATH_MAX];
     log_path_segment(&p->id, g->base, g->generation, ".log", path);
     skip_hole(g, &from, &offset);
-    struct log_reader r = {
-        .disk = s->disk, .path = path, .position = from, .end = g->size, .offset = offset};
+    struct log_reader r = {.disk = s->disk,
+                           .path = path,
+                           .position = from,
+                           .end = g->size,
+                           .offset = offset,
+                           .epochs = p->epoch,
+                           .epochs_n = p->epochs_n};
     struct slice batch;
     int e = 1;
-    r.epoch = log_epoch_find(p, offset, &r.epoch_until);
     while (r.position < to) {
         uint32_t at = (uint32_t)r.position;
         e = log_reader_next(&r, &batch, err);
@@ -144,6 +176,9 @@ int log_batches_read(struct store *s, const struct plog *p, const struct log_seg
             break;
         }
         visit(arg, at, batch);
+    }
+    if (e < 0) {
+        suspect(p, g, r.offset, r.offset + 1);
     }
     *end = (uint32_t)r.position;
     mem_free(r.bytes);

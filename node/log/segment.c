@@ -50,6 +50,8 @@ void log_segment_free(struct log_segment *g)
     g->index = NULL;
     mem_free(g->verified);
     g->verified = NULL;
+    mem_free(g->damage);
+    g->damage = NULL;
 }
 
 uint32_t log_segment_at(const struct plog *p, int64_t offset)

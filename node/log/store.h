@@ -33,6 +33,9 @@ struct store_config {
     int64_t recheck_ms;
     /* So many bytes below the log start are worth a hole in their segment. Default 2 MiB. */
     uint64_t hole_least_bytes;
+    /* A segment that is missing or too short at open is damage that is to be repaired (repair.h).
+     * Default false: the store does not open. */
+    bool repairs_missing;
     uint64_t seed; /* of salts */
 };
 struct store_config store_config_default(void);

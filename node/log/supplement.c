@@ -13,7 +13,7 @@
 enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 32 };
 enum { SEGMENT_HORIZON_BYTES = 20 };                     /* before there were holes */
 enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* before there was compaction */
-enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4 };
+enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4, FLAG_DAMAGED = 8 };
 static const uint32_t magic = 0x57524353; /* WRCS */
 
 /* A recovery writes its checkpoint before log_times_own: nothing is known yet. */
@@ -54,7 +54,8 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
             const struct log_segment *g = &p->segment[i];
             be64_put(at, (uint64_t)g->appended_ms);
             be32_put(at + 8, (g->timed ? FLAG_TIMED : 0) | (g->belied ? FLAG_BELIED : 0) |
-                                 (g->spared ? FLAG_SPARED : 0));
+                                 (g->spared ? FLAG_SPARED : 0) |
+                                 (g->damage_n || g->suspect_to ? FLAG_DAMAGED : 0));
             be64_put(at + 12, (uint64_t)g->horizon_ms);
             be32_put(at + 20, g->hole);
             be64_put(at + 24, (uint64_t)g->hole_offset);
@@ -63,7 +64,8 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
     return at;
 }
 
-static void segment_get(struct store *s, struct log_segment *g, const uint8_t *at, size_t n)
+static void segment_get(struct store *s, struct plog *p, struct log_segment *g, const uint8_t *at,
+                        size_t n)
 {
     uint32_t flags = be32_get(at + 8);
     g->horizon_ms = n >= SEGMENT_HORIZON_BYTES ? (int64_t)be64_get(at + 12) : 0;
@@ -75,6 +77,9 @@ static void segment_get(struct store *s, struct log_segment *g, const uint8_t *a
     g->appended_ms = (int64_t)be64_get(at);
     g->belied = flags & FLAG_BELIED;
     g->spared = flags & FLAG_SPARED;
+    if (flags & FLAG_DAMAGED) {
+        log_suspect(p, g, g->base, log_segment_end(p, g));
+    }
     if (!(flags & FLAG_TIMED)) {
         log_segment_untimed(s, g);
     }
@@ -103,7 +108,7 @@ void log_supplement_get(struct store *s, struct slice rest)
         }
         at += plog_n;
         for (uint32_t i = 0; i < p->segments_n; i++, at += segment_n) {
-            segment_get(s, &p->segment[i], at, segment_n);
+            segment_get(s, p, &p->segment[i], at, segment_n);
         }
     }
 }

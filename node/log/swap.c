@@ -6,7 +6,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-enum { SWAP_BYTES = 84 };
+/* The record of a repair is one byte longer, which earlier releases ignore. */
+enum { SWAP_BYTES = 84, SWAP_REPAIR_BYTES = 85 };
 
 static void swap_put(uint8_t *at, const struct log_swap *w)
 {
@@ -80,6 +81,21 @@ static uint32_t swap_books(struct plog *p, const struct log_swap *w, bool keep_r
     return to - from;
 }
 
+uint32_t log_generations_take(struct store *s, uint32_t n)
+{
+    uint32_t last = s->cleaned_generation;
+    for (const struct plog *p = last ? NULL : s->first; p; p = p->next) {
+        for (uint32_t i = 0; i < p->segments_n; i++) {
+            last = p->segment[i].generation > last ? p->segment[i].generation : last;
+        }
+    }
+    if (last < LOG_GENERATION_CLEANED || last > UINT32_MAX - n) {
+        last = LOG_GENERATION_CLEANED;
+    }
+    s->cleaned_generation = last + n;
+    return last + 1;
+}
+
 void log_swap(struct plog *p, const struct log_swap *w)
 {
     struct store *s = p->store;
@@ -87,8 +103,9 @@ void log_swap(struct plog *p, const struct log_swap *w)
     uint32_t n = swap_books(p, w, true);
     struct log_entry *e = log_entry_push(s, LOG_CLEANED, p);
     e->value = n;
-    e->buf = buf_new(SWAP_BYTES);
-    e->buf->n = SWAP_BYTES;
+    e->buf = buf_new(SWAP_REPAIR_BYTES);
+    e->buf->n = w->repaired ? SWAP_REPAIR_BYTES : SWAP_BYTES;
+    e->buf->data[SWAP_BYTES] = 1;
     swap_put(e->buf->data, w);
     e->bytes = buf_bytes(e->buf);
 }
@@ -116,7 +133,8 @@ bool log_swap_replay(struct plog *p, struct slice record)
     }
     swap_books(p, &w, false);
     /* A batch that has grown is not given out while the high watermark lies within it. */
-    if (p->watermark >= 0 && p->watermark < w.end) {
+    bool repaired = record.n >= SWAP_REPAIR_BYTES && record.p[SWAP_BYTES];
+    if (!repaired && p->watermark >= 0 && p->watermark < w.end) {
         p->watermark = w.end;
     }
     return true;

@@ -18,6 +18,10 @@ static int check_segment(struct store *s, struct plog *p, struct log_segment *g,
     if (size < 0) {
         return log_disk_error(err, "read", path, size);
     }
+    if (size < (int64_t)g->size && s->config.repairs_missing) {
+        log_suspect(p, g, g->base, log_segment_end(p, g));
+        return log_missing_make(p, g, err);
+    }
     if (size < (int64_t)g->size) {
         return err_set(err, ERR_CORRUPT,
                        "%s is missing or too short (%lld of %u bytes): restore this file from a "

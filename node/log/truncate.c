@@ -38,6 +38,7 @@ static void cut_segment(struct plog *p, struct log_segment *g, const struct log_
     g->max_timestamp = cut->max_timestamp;
     g->max_offset = cut->max_offset;
     log_index_cut(g, cut->position);
+    log_damage_cut(g, cut->position, cut->offset);
     while (g->verified_n && g->verified[g->verified_n - 1].lo >= cut->position) {
         g->verified_n--;
     }
@@ -304,6 +305,30 @@ static int find_max_offset(struct store *s, struct plog *p, const struct log_seg
     return e;
 }
 
+static void pass_over(void *arg, uint32_t position, struct slice batch)
+{
+    (void)arg;
+    (void)position;
+    (void)batch;
+}
+
+/* A cut below `to` takes records that the caller wanted to keep, so the header that asks for it
+ * must be intact. */
+static int check_cut(struct store *s, struct plog *p, const struct log_segment *g, int64_t to,
+                     const struct log_cut *cut, struct err *err)
+{
+    uint32_t end;
+    if (cut->offset >= to || cut->position >= log_readable(p, g, &p->written)) {
+        return 0;
+    }
+    const struct plog_damage *d = log_damage_above(g, cut->offset);
+    if (d && d->first <= cut->offset) {
+        return err_set(err, ERR_CORRUPT, "offset %lld lies within a damaged range", (long long)to);
+    }
+    return log_batches_read(s, p, g, cut->position, cut->offset, cut->position + 1, pass_over, NULL,
+                            &end, err);
+}
+
 /* Where the batch that holds `to` begins, and what would be left of its segment. */
 static int find_cut(struct store *s, struct plog *p, int64_t to, struct log_cut *cut,
                     struct err *err)
@@ -332,8 +357,13 @@ static int find_cut(struct store *s, struct plog *p, int64_t to, struct log_cut 
         return e;
     }
     if (!f.found) {
+        log_suspect(p, g, g->base + (at ? at->offset : 0), to + 1);
         return err_set(err, ERR_CORRUPT, "offset %lld is missing in segment %lld", (long long)to,
                        (long long)g->base);
+    }
+    e = check_cut(s, p, g, to, cut, err);
+    if (e) {
+        return e;
     }
     if (cut->position && g->max_offset < cut->offset) {
         cut->max_timestamp = g->max_timestamp;

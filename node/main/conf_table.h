@@ -245,6 +245,12 @@ KEY("segment-size", segment_bytes, SIZE, "1GiB", MIB(1), GIB(2), NULL,          
     "Size at which a segment is closed. A topic can override this.")                               \
 KEY("segment-time", segment_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,                     \
     "Age at which a segment is closed. A topic can override this.")                                \
+KEY("scrub-rate", scrub_rate_bytes, SIZE, "8MiB", 0, GIB(64), NULL,                                \
+    "Maximum bytes per second that the background scrub reads to find damaged records. It also "   \
+    "yields to producers. 0 turns it off; writ scrub still works.")                                \
+KEY("scrub-interval", scrub_interval_ms, DURATION, "1d", SECONDS(1), DAYS(365), NULL,              \
+    "Time from the start of one background scrub to the start of the next. The first one starts "  \
+    "within a minute after the node starts.")                                                      \
 SECTION("Rejection ledger")                                                                        \
 KEY("ledger-rows", ledger_rows, NUMBER, "1000000", 1000, 100000000, NULL,                          \
     "Maximum number of rejections kept in the ledger; the oldest are deleted first.")              \

@@ -248,6 +248,7 @@ static struct store_config store_config_of(const struct config *c, uint64_t seed
     s.bypass_from_bytes = (uint64_t)c->cache_bypass_from_bytes;
     s.segment_bytes = (uint64_t)c->segment_bytes;
     s.segment_ms = c->segment_ms;
+    s.repairs_missing = true;
     s.seed = seed;
     return s;
 }
@@ -316,6 +317,8 @@ static int start_runtime(struct node *n, struct err *err)
                    .once_memory_bytes = (uint64_t)c->once_memory_bytes,
                    .compaction_memory_bytes = (uint64_t)c->compaction_memory_bytes,
                    .replica_lag_ms = c->replica_lag_ms,
+                   .scrub_bytes = c->scrub_rate_bytes,
+                   .scrub_interval_ms = c->scrub_interval_ms,
                    .copy_bytes = c->move_rate_bytes,
                    .lease_checked = n->linked,
                    .groups = groups_config_of(c),

@@ -1,5 +1,6 @@
 /* What the node says of itself: status, readiness, metrics. On the API thread. */
 #include "admin/admin.h"
+#include "main/damage_status.h"
 #include "main/doors.h"
 #include "main/issuer.h"
 #include "main/node.h"
@@ -386,6 +387,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     alarm_partitions(w, "with fewer in-sync replicas than min.insync.replicas", c->under_min_isr,
                      &c->first_under_min_isr,
                      "they refuse acks=all: start the nodes that hold them");
+    damage_alarms(n, w);
     alarm_nodes(w, f);
     alarm_clock(w, f, n->folder.node_id);
     alarm_spared(w, n);
@@ -470,6 +472,7 @@ void status_write(struct node *n, struct bytes *out)
     put_raft(&w, &f);
     put_heard(&w, &f);
     put_partitions(&w, &partitions);
+    damage_status(n, &w);
     if (f.linked)
         put_link(&w, &f.link);
     if (f.linked)

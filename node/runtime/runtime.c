@@ -261,6 +261,7 @@ static int listen_for_clients(struct runtime *rt, const struct runtime_config *k
 int runtime_new(struct runtime **out, const struct runtime_config *config, struct err *err)
 {
     struct runtime *rt = MEM_NEW(struct runtime);
+    rt->damage_lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     rt->config = *config;
     arena_init(&rt->arena, 0);
     const struct runtime_tls *tls = config->replica_tls;
@@ -439,6 +440,13 @@ void runtime_spared(const struct runtime *rt, struct store_spared *out)
     *out = (struct store_spared){.replicas = atomic_load(&rt->spared_replicas),
                                  .bytes = atomic_load(&rt->spared_bytes),
                                  .until_ms = atomic_load(&rt->spared_until_ms)};
+}
+
+void runtime_damage(struct runtime *rt, struct damage_summary *out)
+{
+    pthread_mutex_lock(&rt->damage_lock);
+    *out = rt->damage;
+    pthread_mutex_unlock(&rt->damage_lock);
 }
 
 void runtime_ask_report(struct runtime *rt, void (*call)(void *arg, const struct report *r),

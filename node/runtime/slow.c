@@ -1,6 +1,5 @@
 #include "runtime/slow.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 #include "runtime/limits.h"
 #include "runtime/thread.h"
@@ -18,7 +17,8 @@ struct slow {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    struct work *work; /* under the lock, as is: */
+    bool overwrites;   /* of the work that runs */
+    struct work *work; /* those that wait; under the lock, as is: */
     bool stopping;
 };
 
@@ -67,7 +67,7 @@ static int write_piece(struct slow *s, const char *path, uint64_t offset, struct
                          .offset = offset,
                          .part = &part,
                          .parts_n = 1,
-                         .unread = offset >= SLOW_CACHED_BYTES};
+                         .unread = !s->overwrites && offset >= SLOW_CACHED_BYTES};
     snprintf(op.path, sizeof op.path, "%s", path);
     int rc = files_execute(&s->files, &op);
     struct fdcache_file *file = rc ? NULL : fdcache_get(&s->files.cache, path, 0);
@@ -81,7 +81,6 @@ static int write_piece(struct slow *s, const char *path, uint64_t offset, struct
     return rc;
 }
 
-/* A round only appends to its files. */
 static int slow_write(struct disk *d, const char *path, uint64_t offset, const void *p, size_t n)
 {
     struct slow *s = (struct slow *)d;
@@ -111,7 +110,7 @@ static struct work *next_work(struct slow *s)
     while (!s->work && !s->stopping)
         pthread_cond_wait(&s->wake, &s->lock);
     struct work *work = s->stopping ? NULL : s->work;
-    s->work = work ? NULL : s->work;
+    s->work = work ? work->next : s->work;
     pthread_mutex_unlock(&s->lock);
     return work;
 }
@@ -123,6 +122,7 @@ static void *slow_main(void *arg)
     for (struct work *work; (work = next_work(s));) {
         s->piece_ns = thread_clock_ns();
         work->disk = &s->files.disk;
+        s->overwrites = work->overwrites;
         work->run(work);
         rest(s, 0);
         inbox_send(s->config.inbox, s->config.worked_kind, 0, work);
@@ -132,8 +132,10 @@ static void *slow_main(void *arg)
 
 static void slow_free(struct slow *s)
 {
-    if (s->work)
-        s->work->free(s->work);
+    for (struct work *work; (work = s->work);) {
+        s->work = work->next;
+        work->free(work);
+    }
     files_free(&s->files);
     pthread_cond_destroy(&s->wake);
     pthread_mutex_destroy(&s->lock);
@@ -161,8 +163,11 @@ int slow_start(struct slow **out, const struct slow_config *config, struct err *
 void slow_push(struct slow *s, struct work *work)
 {
     pthread_mutex_lock(&s->lock);
-    ASSERT(!s->work);
-    s->work = work;
+    struct work **last = &s->work;
+    while (*last)
+        last = &(*last)->next;
+    work->next = NULL;
+    *last = work;
     pthread_mutex_unlock(&s->lock);
     pthread_cond_signal(&s->wake);
 }

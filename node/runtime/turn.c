@@ -118,6 +118,9 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->spared_replicas, spared.replicas);
     atomic_store(&rt->spared_bytes, spared.bytes);
     atomic_store(&rt->spared_until_ms, spared.until_ms);
+    pthread_mutex_lock(&rt->damage_lock);
+    broker_damage(rt->broker, &rt->damage);
+    pthread_mutex_unlock(&rt->damage_lock);
     atomic_store(&rt->full, broker_is_full(rt->broker));
 }
 

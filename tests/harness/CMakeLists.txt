@@ -42,6 +42,12 @@ foreach(name IN ITEMS cleaner_has_missed cleaner_segment_ms plog_clean_need plog
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Damaged bytes, beside the clients of any mode.
+target_sources(cluster_sim PRIVATE damage.c damage_plant.c)
+foreach(name IN ITEMS plog_read plog_verify damage_tell repair_add scrub_step gather_take)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # writ_simulator_mode(NAME QUICK [ARGUMENT...]): the first QUICK seeds run in tests/run and the others
 # up to 50 in the gate. .ci/soak reads simulator-modes.txt and plays new seeds of each mode.
 function(writ_simulator_mode name quick)
@@ -59,6 +65,10 @@ writ_simulator_mode(cluster_sim_exact 3 --exact)
 writ_simulator_mode(cluster_sim_compact 3 --compact)
 writ_simulator_mode(cluster_sim_ladder 2 --ladder)
 writ_simulator_mode(cluster_sim_schemas 2 --schemas)
+writ_simulator_mode(cluster_sim_damage 2 --damage)
+writ_simulator_mode(cluster_sim_damage_compact 2 --damage --compact)
+add_test(NAME cluster_sim_damage_exact COMMAND cluster_sim --damage --exact --seed 3 --count 4 --quiet)
+set_tests_properties(cluster_sim_damage_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

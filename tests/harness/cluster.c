@@ -1,6 +1,7 @@
 /* The world of the simulated cluster: time, order, nodes, effects, faults. */
 #include "base/random.h"
 #include "harness/cluster_impl.h"
+#include "harness/damage.h"
 #include "harness/exact.h"
 #include "harness/exact_plant.h"
 #include "harness/table.h"
@@ -241,12 +242,14 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     n->fx = fx;
     if (n->life != life)
         return;
+    damage_hide(c, n, true);
     check_replicas(c, n);
     check_groups(c, n);
     if (c->exact)
         ledger_follow(c, n);
     if (c->table)
         table_follow(c, n);
+    damage_hide(c, n, false);
     node_arm_tick(c, n);
 }
 
@@ -318,7 +321,7 @@ void node_start(struct cluster *c, struct sim_node *n)
     store.group_max_bytes = 16 << 10;
     store.segment_bytes = 16 << 10;
     store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
-    store.recheck_ms = 0;                           /* no bytes change in these histories */
+    damage_configure(c, &config, &store);
     store.seed = cluster_random(c, 0);
     if (broker_new(&n->broker, &config, sim_disk_disk(n->disk), &store, node_steady_ms(c, n),
                    &err)) {
@@ -348,7 +351,8 @@ static bool everything_in_sync(struct cluster *c)
         if (!v || v->leader < 0 || v->isr_n < v->replicas_n)
             return false;
     }
-    return raft_is_whole(c) && ladder_is_in_sync(c) &&
+    char why[1];
+    return damage_is_healed(c, why, sizeof why) && raft_is_whole(c) && ladder_is_in_sync(c) &&
            ((!c->exact && !c->table) || exact_is_in_sync(c));
 }
 
@@ -416,6 +420,7 @@ static void cluster_faults(struct cluster *c)
         c->cut_until_us = 0;
         cluster_trace(c, "links are whole");
     }
+    damage_tick(c, STEP_US);
     if (c->now_us >= c->faults_end_us || !c->topics_made)
         return;
     if (falls_due(c, o->crash_ms, STEP_US))
@@ -639,6 +644,8 @@ static void cluster_open(struct cluster *c, const struct cluster_options *o)
         exact_open(c);
     if (o->compact || (o->plant >= PLANT_TABLE_FIRST && o->plant < PLANT_TABLE_END))
         table_open(c);
+    if (o->damage || (o->plant >= PLANT_DAMAGE_FIRST && o->plant < PLANT_DAMAGE_END))
+        damage_open(c);
     for (int p = 0; p < PARTITIONS; p++)
         map_init(&c->history[p].batches, o->seed);
     for (int i = 0; i < c->nodes; i++) {
@@ -681,6 +688,7 @@ static void cluster_close(struct cluster *c)
     members_free_all(c);
     exact_free(c);
     table_free(c);
+    damage_free(c);
     mem_free(c->ids);
     admit_scratch_free(c->scratch);
     arena_free(&c->arena);
@@ -701,11 +709,12 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
-        if (c->table ? table_is_whole(c, why, sizeof why)
-            : c->exact
-                ? exact_is_whole(c, why, sizeof why)
-                : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
-                      ladder_is_climbed(c, why, sizeof why) && check_whole(c, why, sizeof why))
+        if (damage_is_healed(c, why, sizeof why) &&
+            (c->table ? table_is_whole(c, why, sizeof why)
+             : c->exact
+                 ? exact_is_whole(c, why, sizeof why)
+                 : clients_are_done(c) && members_are_settled(c, why, sizeof why) &&
+                       ladder_is_climbed(c, why, sizeof why) && check_whole(c, why, sizeof why)))
             break;
         if (c->now_us - healed_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);

@@ -31,6 +31,7 @@ struct cluster_options {
     unsigned loss_ppm;                                       /* of heartbeats */
     unsigned drift_ppm; /* clocks run fast or slow by up to this */
     bool compact;       /* other clients: of a compacted topic */
+    bool damage;        /* stored bytes change, too */
     bool ladder;        /* a group hands records back, too */
     bool schemas;       /* applications register schemas, too */
     bool exact;         /* other clients: of ids that are stored once, and of transactions */
@@ -48,6 +49,7 @@ struct cluster_result {
     uint64_t assignments, late_commits;    /* of members of groups: told; refused */
     uint64_t ids, epochs, refused_probes, deletes; /* of producers */
     uint64_t compactions, recopies;                /* cleaned offsets that rose; that fell */
+    uint64_t wounds;                               /* times that stored bytes changed */
     uint64_t retried;                              /* read on a ladder */
     uint64_t schemas;                              /* registered */
     int64_t end_ms;                                /* how long it took to become whole again */

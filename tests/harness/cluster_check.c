@@ -1,5 +1,6 @@
 /* What must hold in the simulated cluster, whatever happens (docs/internals/invariants.md). */
 #include "harness/cluster_impl.h"
+#include "harness/damage.h"
 
 #include <stdio.h>
 
@@ -153,9 +154,10 @@ static void check_log(struct cluster *c, struct sim_node *n, int partition, stru
     if (stable <= seen->checked)
         return;
     struct scan s = {c, n, &c->history[partition], partition, seen->checked};
-    if (plog_scan(n->broker->store, p->log, seen->checked, scan_batch, &s, &err))
+    if (plog_scan(n->broker->store, p->log, seen->checked, scan_batch, &s, &err) == 0)
+        seen->checked = stable;
+    else if (!damage_is_in(c, n, p->log))
         cluster_violation(c, "node %d cannot read its log: %s", n->at + 1, err.msg);
-    seen->checked = stable;
 }
 
 void check_replicas(struct cluster *c, struct sim_node *n)
@@ -415,8 +417,10 @@ void check_end(struct cluster *c)
             struct err err = {0};
             for (int j = 0; j < WRITERS; j++)
                 w.next[j] = i == QUARANTINED ? 0 : whole_first(&c->writer[j], start);
+            damage_hide(c, n, true); /* below the log start */
             if (plog_scan(n->broker->store, p->log, start, whole_batch, &w, &err))
                 cluster_violation(c, "node %d cannot read its log: %s", n->at + 1, err.msg);
+            damage_hide(c, n, false);
             if (k && w.hash != hash) /* 18 */
                 cluster_violation(c, "partition %d: nodes %d and %d differ", i, v->replicas[0],
                                   n->at + 1);

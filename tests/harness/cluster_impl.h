@@ -378,6 +378,7 @@ struct cluster {
     bool cut[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX]; /* from, to */
     int64_t cut_until_us;
     struct admit_scratch *scratch;
+    struct damage *damage; /* damage.h; NULL: no bytes change */
 
     struct bytes *entry; /* committed */
     size_t entries_n;

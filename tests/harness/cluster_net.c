@@ -1,6 +1,7 @@
 /* Connections of the simulated cluster: in order and whole, as TCP; a cut link holds bytes up until
  * it is mended or somebody gives up. */
 #include "harness/cluster_impl.h"
+#include "harness/damage.h"
 
 enum { GIVES_UP_US = 3000000, HELD_US = 5000 };
 
@@ -84,6 +85,7 @@ static struct buf *net_assemble(struct cluster *c, struct sim_node *n, const str
         bytes_reserve(&all, size);
         int64_t got = d->read(d, part->range.path, part->range.position, all.p + all.n, size);
         ASSERT(got == (int64_t)size);
+        damage_check_sent(c, n, &part->range, slice_of(all.p + all.n, size));
         all.n += size;
     }
     ASSERT(all.n > 4 && be32_get(all.p) == all.n - 4);

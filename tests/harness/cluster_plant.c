@@ -3,6 +3,7 @@
  * on. */
 #include "harness/cluster_plant.h"
 #include "harness/cluster_impl.h"
+#include "harness/damage.h"
 #include "harness/exact_plant.h"
 #include "harness/table_plant.h"
 
@@ -76,6 +77,7 @@ const struct cluster_plant cluster_plants[] = {
     {PLANT_CLASSIC_NOT_CALLED, "safety 29", "classic members of a new group are never called"},
     EXACT_PLANTS,
     TABLE_PLANTS,
+    DAMAGE_PLANTS,
     {0},
 };
 

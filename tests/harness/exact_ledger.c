@@ -1,6 +1,7 @@
 /* What is committed, read from the replicas' logs after each of their steps by code that shares
  * nothing with the broker's memories. Rule 54: no id counts twice, and none that was acknowledged
  * is missing. Rules 19 to 24: a transaction ends alike everywhere, and as its producer asked. */
+#include "harness/damage.h"
 #include "harness/exact_txn.h"
 
 #include "broker/stable.h"
@@ -150,7 +151,8 @@ void ledger_follow(struct cluster *c, struct sim_node *n)
         const struct partition *p = exact_partition(n, place);
         struct following f = {c, place, p ? p->high_watermark : 0};
         int64_t from = c->exact->ledger[place].n;
-        if (f.below > from && plog_scan(n->broker->store, p->log, from, follow_batch, &f, NULL))
+        if (f.below > from && plog_scan(n->broker->store, p->log, from, follow_batch, &f, NULL) &&
+            !damage_is_in(c, n, p->log))
             cluster_violation(c, "node %d cannot read its log", n->at + 1);
     }
 }

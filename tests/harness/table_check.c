@@ -1,4 +1,5 @@
 /* What must hold for each replica of the compacted topic, beside all that was ever committed. */
+#include "harness/damage.h"
 #include "harness/table.h"
 
 #include "broker/stable.h"
@@ -78,7 +79,8 @@ static bool walk_batch(void *arg, int64_t base_offset, struct slice bytes)
 static void walk_log(struct walk *w, const struct sim_node *n, int64_t from)
 {
     struct err err = {0};
-    if (plog_scan(n->broker->store, table_partition(n)->log, from, walk_batch, w, &err))
+    if (plog_scan(n->broker->store, table_partition(n)->log, from, walk_batch, w, &err) &&
+        !damage_is_in(w->c, n, table_partition(n)->log))
         cluster_violation(w->c, "node %d cannot read its log: %s", n->at + 1, err.msg);
 }
 
@@ -223,6 +225,8 @@ void table_follow(struct cluster *c, struct sim_node *n)
         cluster_violation(c, "node %d has compacted what is not committed", n->at + 1);
     t->purged = purged > t->purged ? purged : t->purged;
     __typeof__(*t->looked) *last = &t->looked[n->at];
+    if (damage_is_in(c, n, p->log))
+        return;
     if (last->life == n->life && last->cleaned == cleaned && last->purged == purged &&
         c->now_us < last->again_us)
         return;

@@ -221,12 +221,24 @@ static enum err_code decide_one(struct trio *t, const struct request *r,
     return ERR_OK;
 }
 
+static void decide_damage_event(struct trio *t, const struct request *r)
+{
+    const struct request_partition *rp = r->partition;
+    t->damage_events[r->count]++;
+    if (r->count == DAMAGE_EVENT_HAND_OVER &&
+        rp->leader_epoch == t->part[rp->partition].leader_epoch &&
+        trio_in_isr(t, rp->partition, rp->replica[0]))
+        trio_elect(t, rp->partition, rp->replica[0]);
+}
+
 static void decide(struct trio *t, int32_t node, struct request *r)
 {
     struct result *out = MEM_NEW(struct result);
     out->request_id = r->id;
     if (r->kind == REQUEST_GROUPS_TOPIC) {
         t->groups_asked++;
+    } else if (r->kind == REQUEST_DAMAGE) {
+        decide_damage_event(t, r);
     } else if (t->refuse_alter) {
         out->code = ERR_UNAVAILABLE;
     } else {
@@ -424,13 +436,19 @@ static void effect_one(struct trio *t, int32_t node, struct effect *e)
         if (c)
             conn_end(t, c);
         break;
+    case EFFECT_WORK:
+        push(t,
+             (struct trio_item){
+                 .kind = TRIO_WORK, .node = node, .life = t->node[node].life, .work = e->work},
+             1000);
+        e->work = NULL;
+        break;
     case EFFECT_READ:
     case EFFECT_RESUME:
     case EFFECT_JUDGE:
     case EFFECT_REJECTION:
     case EFFECT_GROUP_DONE:
     case EFFECT_VIEW_ENFORCED:
-    case EFFECT_WORK: /* nobody logs in here */
     case EFFECT_ADMIT:
         break;
     case EFFECT_FATAL:
@@ -467,6 +485,8 @@ static void item_release(struct trio_item *item)
 {
     buf_unref(item->frame);
     view_unref(item->view);
+    if (item->work)
+        item->work->free(item->work);
     if (item->request)
         request_free(item->request);
     if (item->result) {
@@ -564,6 +584,10 @@ static void play(struct trio *t, struct trio_item *item)
     case TRIO_RESULT:
         event(t, item->node, &(struct event){.kind = EVENT_CATALOGUE, .result = item->result});
         break;
+    case TRIO_WORK:
+        item->work->run(item->work);
+        event(t, item->node, &(struct event){.kind = EVENT_WORKED, .work = item->work});
+        break;
     case TRIO_DECIDE:
         break;
     }
@@ -631,6 +655,8 @@ static void start(struct trio *t, int32_t node)
         .replica_lag_ms = t->lag_ms,
         .lease_checked = t->lease_checked,
         .groups = t->group_config,
+        .scrub_bytes = t->scrub_bytes,
+        .scrub_interval_ms = 10000,
         .seed = trio_random(t, 0),
         .handlers = kafka_handlers,
     };
@@ -640,6 +666,7 @@ static void start(struct trio *t, int32_t node)
     store.journal_total_bytes = 2 << 20;
     store.group_max_bytes = 64 << 10;
     store.segment_bytes = 64 << 10;
+    store.repairs_missing = true;
     store.seed = trio_random(t, 0);
     n->life++;
     if (broker_new(&n->broker, &config, sim_disk_disk(n->disk), &store, trio_now_ms(t), &err))

@@ -41,6 +41,7 @@ enum trio_kind {
     TRIO_VIEW,
     TRIO_DECIDE,
     TRIO_RESULT,
+    TRIO_WORK,
 };
 
 struct trio_item {
@@ -54,6 +55,7 @@ struct trio_item {
     const struct view *view;
     struct request *request;
     struct result *result;
+    struct work *work;
 };
 
 struct trio_conn {
@@ -96,8 +98,10 @@ struct trio {
     bool refuse_alter; /* the catalogue answers that it is away */
     bool silent_alter; /* ... although it has done it */
     uint64_t alters;
-    uint64_t groups_asked; /* REQUEST_GROUPS_TOPIC; nothing comes of it */
-    uint64_t garble;       /* one answer of a leader in so many is damaged on its way; 0: none */
+    uint64_t groups_asked;                 /* REQUEST_GROUPS_TOPIC; nothing comes of it */
+    uint64_t damage_events[DAMAGE_EVENTS]; /* that the catalogue has accepted */
+    int64_t scrub_bytes; /* for nodes that start from now on; they scrub every 10 s */
+    uint64_t garble;     /* one answer of a leader in so many is damaged on its way; 0: none */
     uint64_t garbled;
     int64_t lag_ms;
     bool lease_checked;

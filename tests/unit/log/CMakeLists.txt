@@ -5,6 +5,7 @@ writ_test(NAME log_replica SOURCES test_replica.c ${fixture} USES log harness)
 writ_test(NAME log_retention SOURCES test_retention.c ${fixture} USES log harness)
 writ_test(NAME log_lowered SOURCES test_lowered.c ${fixture} USES log harness)
 writ_test(NAME log_damage SOURCES test_damage.c ${fixture} USES log harness)
+writ_test(NAME log_repair SOURCES test_repair.c ${fixture} USES log harness)
 writ_test(NAME log_crash SOURCES test_crash.c crash_model.c ${fixture} USES log harness ARGS 500)
 # The same with faults, and both for longer: seeds, first seed.
 add_test(NAME log_crash_faults COMMAND test_log_crash 300 1 faults)

@@ -1,0 +1,30 @@
+/* This node's damaged records and its scrub. */
+#include "admin/ask.h"
+
+#include "broker/damage.h"
+
+int answer_damage(struct ask *a, struct broker *b, struct err *err)
+{
+    (void)err;
+    broker_damage_json(b, &a->reply->body);
+    return 0;
+}
+
+int answer_scrub(struct ask *a, struct broker *b, struct err *err)
+{
+    int code = broker_scrub(b, a->question->name, err);
+    return code ? code : answer_damage(a, b, err);
+}
+
+int answer_skip(struct ask *a, struct broker *b, struct err *err)
+{
+    const struct api_question *q = a->question;
+    broker_skip_damage(b, &(struct damage_skip_request){.topic = q->name,
+                                                        .partition = q->partition,
+                                                        .first = q->first_offset,
+                                                        .last = q->last_offset,
+                                                        .force = q->force,
+                                                        .caller = q->caller,
+                                                        .reason = q->item});
+    return answer_damage(a, b, err);
+}

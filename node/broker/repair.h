@@ -1,0 +1,22 @@
+/* Damaged records are located, copied from another replica, and reported
+ * (docs/internals/repair.md). */
+#ifndef BROKER_REPAIR_H
+#define BROKER_REPAIR_H
+
+#include "broker/partition.h"
+#include "broker/repair_peer.h"
+
+struct repairs *repairs_new(void);
+void repairs_free(struct repairs *r);
+
+/* Is the log known or suspected to be unreadable at this offset? */
+bool repair_blocks(const struct partition *p, int64_t offset);
+
+void repair_step_all(struct broker *b);
+void repair_notice(struct broker *b); /* at the end of a step: reads may have failed in it */
+int64_t repair_deadline_ms(const struct broker *b);
+bool repair_worked(struct broker *b, struct work *work);   /* false: it is another's work */
+bool repair_response(struct broker *b, struct buf *frame); /* true: the frame is taken */
+void repair_closed(struct broker *b, int32_t node);
+
+#endif

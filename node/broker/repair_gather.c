@@ -1,0 +1,310 @@
+/* Gathering copies of the damaged offsets of one segment. The other replicas are asked in turn for
+ * the first offset that is missing, so each may provide another part. A batch is accepted when its
+ * CRC holds and it has the offset and leader epoch that this log's books expect: two replicas with
+ * the same epoch at an offset hold the same batch. */
+#include "broker/repair_state.h"
+#include "broker/stable.h"
+
+#include "log/clean.h"
+#include "log/limits.h"
+#include "txn/marker.h"
+
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t most(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The books may have forgotten the epochs below the log start. */
+static int32_t epoch_at(const struct partition *p, int64_t offset, int64_t *end)
+{
+    int32_t epoch = plog_epoch_at(p->log, offset), found;
+    plog_epoch_end(p->log, epoch, &found, end);
+    return epoch >= 0 ? epoch : (int32_t)most(plog_epoch_at(p->log, *end), 0);
+}
+
+static void offset_begin(struct repair_job *job, int64_t offset)
+{
+    job->at = offset;
+    job->tried = 0;
+    job->gap_next = job->until;
+    job->gap_waits = false;
+}
+
+/* ---- empty batches ---- */
+
+static void add_empty(struct repair_job *job, const struct partition *p, int64_t from, int64_t to)
+{
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    while (from < to) {
+        int64_t end;
+        int32_t epoch = epoch_at(p, from, &end);
+        end = end > from ? least(end, to) : to;
+        wire_batch_put_empty(empty, from, end - 1, epoch);
+        repair_add(job->repair, slice_of(empty, sizeof empty));
+        from = end;
+    }
+}
+
+struct first_abort {
+    int64_t from, offset, producer_id;
+};
+
+static void note_abort(void *arg, int64_t producer_id, int64_t first_offset, int64_t marker_offset)
+{
+    struct first_abort *a = arg;
+    (void)first_offset;
+    if (marker_offset >= a->from && marker_offset < a->offset) {
+        a->offset = marker_offset;
+        a->producer_id = producer_id;
+    }
+}
+
+/* Without its abort marker a consumer would also leave out the producer's later transactions. */
+static void add_skipped(struct repair_job *job, const struct partition *p, int64_t from, int64_t to)
+{
+    struct bytes batch = {0};
+    while (from < to) {
+        struct first_abort a = {.from = from, .offset = to};
+        int64_t end;
+        partition_aborted(p, from, to, note_abort, &a);
+        add_empty(job, p, from, a.offset);
+        from = a.offset + 1;
+        if (a.offset == to)
+            break;
+        struct txn_marker marker = {
+            .producer_id = a.producer_id,
+            .epoch = (int16_t)most(txn_outcomes_writer(p->outcomes, a.producer_id).last.epoch, 0),
+            .coordinator_epoch = -1,
+            .number = -1,
+            .had = true};
+        bytes_clear(&batch);
+        txn_marker_build(&marker, 0, &batch);
+        wire_batch_set_base_offset(batch.p, a.offset);
+        wire_batch_set_leader_epoch(batch.p, epoch_at(p, a.offset, &end));
+        repair_add(job->repair, bytes_slice(&batch));
+    }
+    bytes_free(&batch);
+}
+
+/* ---- compaction ---- */
+
+/* Replicas compact by themselves, and a deleted key must not come back. So what one of the two has
+ * dropped tombstones for must be gone from the other. `to`: where the copy ends. */
+static bool compaction_allows(struct repair_job *job, struct partition *p,
+                              const struct copy_response *r, int64_t to)
+{
+    struct partition_repair *state = &p->repair;
+    int64_t theirs = most(r->cleaned, r->purged), ours = most(job->plan.cleaned, job->plan.purged);
+    if (job->at < job->plan.purged && theirs < job->plan.purged)
+        return false; /* the request has made that replica compact further */
+    if (job->adopts && theirs < state->adopt_cleaned)
+        return false;
+    if (job->adopts)
+        ours = most(ours, state->adopt_cleaned);
+    if (r->purged <= job->at || ours >= least(r->purged, to))
+        return true;
+    state->adopt_until = job->adopts ? state->adopt_until : job->until;
+    state->adopt_at = 0;
+    state->adopt_cleaned = least(theirs, state->adopt_until);
+    if (job->adopts)
+        job->until = job->at; /* it begins again with the next attempt */
+    return false;
+}
+
+static void compaction_note(struct repair_job *job, const struct copy_response *r, int64_t from)
+{
+    struct repair_plan *plan = &job->plan;
+    if (r->purged > from)
+        plan->purged = most(plan->purged, least(r->purged, job->at));
+    if (from < plan->cleaned)
+        plan->cleaned = least(plan->cleaned, most(r->cleaned, from));
+    plan->may_overwrite &= r->cleaned == 0 && r->purged == 0;
+}
+
+/* ---- batches of another replica ---- */
+
+/* A batch that compaction has grown may reach beyond both ends of what is wanted, but has no record
+ * there. False: it does not belong into this log. */
+static bool take_batch(struct repair_job *job, const struct partition *p,
+                       const struct wire_batch *batch)
+{
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    int64_t wanted = most(job->at, plog_start_offset(p->log)), end;
+    int64_t next = wire_batch_last_offset(batch) + 1;
+    if (batch->base_offset > wanted || next <= wanted ||
+        batch->partition_leader_epoch != epoch_at(p, wanted, &end))
+        return false;
+    end = least(least(end, job->until), next);
+    if (batch->base_offset < job->at) {
+        if (!wire_batch_rest(batch, job->at, LOG_DECOMPRESS_MAX_BYTES, empty))
+            return false;
+        add_empty(job, p, job->at, end);
+    } else if (end < next) {
+        if (!wire_batch_rest(batch, end, LOG_DECOMPRESS_MAX_BYTES, empty))
+            return false;
+        struct buf *own = buf_from(batch->bytes.p, batch->bytes.n);
+        wire_batch_set_last_offset(own->data, end - 1);
+        wire_batch_forget_producer(own->data, own->n);
+        add_empty(job, p, job->at, batch->base_offset);
+        repair_add(job->repair, buf_bytes(own));
+        buf_unref(own);
+    } else {
+        add_empty(job, p, job->at, batch->base_offset); /* below the log start */
+        repair_add(job->repair, batch->bytes);
+    }
+    job->at = end;
+    return true;
+}
+
+static bool next_batch(struct slice *rest, struct wire_batch *batch)
+{
+    if (!rest->n || wire_batch_parse(*rest, batch, NULL) || batch->base_offset < 0 ||
+        batch->last_offset_delta < 0 || batch->base_offset > INT64_MAX - INT32_MAX - 1)
+        return false;
+    *rest = slice_of(rest->p + batch->bytes.n, rest->n - batch->bytes.n);
+    return true;
+}
+
+/* COPY_BATCHES: job->at has moved. */
+static enum copy_outcome take_batches(struct repair_job *job, struct partition *p,
+                                      const struct copy_response *r)
+{
+    struct wire_batch batch;
+    int64_t from = job->at, to = from;
+    for (struct slice rest = r->batches; next_batch(&rest, &batch);) {
+        if (!wire_batch_crc_ok(&batch))
+            return COPY_LATER; /* changed on its way */
+        to = least(wire_batch_last_offset(&batch) + 1, job->until);
+    }
+    if (to <= from)
+        return COPY_LATER;
+    /* A copy that may bring back a deleted key loses less than a forced skip would. */
+    if (job->skip != DAMAGE_SKIP_ALWAYS && !compaction_allows(job, p, r, to)) {
+        p->repair.why =
+            "the other replicas are compacted differently, and a deleted key could return";
+        return COPY_LATER;
+    }
+    for (struct slice rest = r->batches;
+         job->at < job->until && next_batch(&rest, &batch) && take_batch(job, p, &batch);)
+        ;
+    if (job->at == from)
+        return COPY_ABSENT; /* the logs have diverged here */
+    compaction_note(job, r, from);
+    if (!job->adopts)
+        offset_list_add(&job->copied, from, job->at);
+    return COPY_BATCHES;
+}
+
+void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
+                 const struct copy_response *r)
+{
+    const struct view_partition *v = p->view;
+    int32_t node = job->asked_node;
+    enum copy_outcome outcome = r ? r->outcome : COPY_LATER;
+    /* An earlier release cannot say whether it is intact, but is the better guess. */
+    bool may_lead =
+        r && (r->intact || outcome == COPY_UNSUPPORTED) && view_ids_have(v->isr, v->isr_n, node);
+    job->asked_id = 0;
+    if (may_lead && (outcome == COPY_BATCHES || outcome == COPY_UNSUPPORTED))
+        damage_hand_over(b, p, node);
+    if (outcome == COPY_BATCHES)
+        outcome = take_batches(job, p, r);
+    if (outcome == COPY_BATCHES) {
+        job->source = node;
+        offset_begin(job, job->at);
+        return;
+    }
+    job->turn++;
+    job->tried++;
+    if (outcome == COPY_DAMAGED && r->next > job->at)
+        job->gap_next = least(job->gap_next, r->next);
+    else if (outcome == COPY_ABSENT)
+        job->lacking = may_lead ? node : job->lacking;
+    else
+        job->gap_waits = true;
+    if (!r || outcome == COPY_UNSUPPORTED) {
+        p->repair.why = r ? "a node with another replica runs an earlier release; upgrade it"
+                          : "a node with another replica does not respond; start it";
+        if (job->silent_n < REPLICA_SET_MAX)
+            job->silent[job->silent_n++] = node;
+    }
+}
+
+/* ---- what to ask for next ---- */
+
+/* Every replica has been asked for job->at. */
+static void leave_gap(struct repair_job *job, const struct partition *p)
+{
+    enum damage_state state = job->gap_waits ? DAMAGE_WAITING : DAMAGE_LOST;
+    struct repair_gap *last = job->gaps_n ? &job->gap[job->gaps_n - 1] : NULL;
+    if (job->skip == DAMAGE_SKIP_ALWAYS || (job->skip && state == DAMAGE_LOST)) {
+        add_skipped(job, p, job->at, job->gap_next);
+        offset_list_add(&job->skipped, most(job->at, plog_start_offset(p->log)), job->gap_next);
+    } else if (last && last->next == job->at && last->state == state) {
+        last->next = job->gap_next;
+    } else {
+        MEM_ROOM(job->gap, job->gaps_n, job->gaps_cap, 4);
+        job->gap[job->gaps_n++] = (struct repair_gap){job->at, job->gap_next, state};
+    }
+    offset_begin(job, job->gap_next);
+}
+
+/* False: the segment has no more. */
+static bool range_begin(struct repair_job *job, const struct partition *p)
+{
+    const struct plog_damage *d = plog_damage_from(p->log, job->at);
+    if (job->adopts || !d || d->first >= job->end)
+        return false;
+    job->until = d->next;
+    job->skip = d->marks.skip;
+    offset_begin(job, most(job->at, d->first));
+    return true;
+}
+
+static void ask_next(struct broker *b, struct repair_job *job, struct partition *p)
+{
+    int32_t node = p->view->replicas[job->turn % (uint32_t)p->view->replicas_n];
+    const struct view_node *to = view_node_by_id(b->view, node);
+    bool silent = view_ids_have(job->silent, job->silent_n, node);
+    if (node == b->config.node_id || silent) {
+        job->gap_waits |= silent;
+        job->turn++;
+        job->tried++;
+        return;
+    }
+    job->asked_node = node;
+    if (!to || to->fenced || to->replica_port <= 0) {
+        gather_take(b, job, p, NULL);
+        return;
+    }
+    struct copy_request q = {.topic = job->topic,
+                             .partition = job->index,
+                             .offset = most(job->at, plog_start_offset(p->log)),
+                             .until = job->until,
+                             .cleaned = plog_cleaned_offset(p->log),
+                             .purged = job->plan.purged};
+    job->asked_id = repair_peer_ask(b, to, &q);
+    job->asked_until_ms = b->now_ms + BROKER_REPAIR_ANSWER_MS;
+}
+
+void gather_continue(struct broker *b, struct repair_job *job, struct partition *p)
+{
+    while (!job->asked_id && !job->gathered) {
+        bool all_tried = job->tried >= (uint32_t)p->view->replicas_n;
+        bool deleted = job->until <= plog_start_offset(p->log);
+        if (repair_added_bytes(job->repair) >= BROKER_REPAIR_MEMORY_BYTES ||
+            (all_tried && job->adopts))
+            job->gathered = true;
+        else if (job->at >= job->until || deleted)
+            job->gathered = !range_begin(job, p);
+        else if (all_tried)
+            leave_gap(job, p);
+        else
+            ask_next(b, job, p);
+    }
+}

@@ -1,0 +1,173 @@
+#include "broker/repair_peer.h"
+#include "broker/repair_state.h"
+#include "broker/stable.h"
+
+#include "base/codec.h"
+#include "log/clean.h"
+
+enum { PRODUCE_VERSION = 10, REQUEST_BYTES = 52, RESPONSE_HEAD_BYTES = 26 };
+
+static const uint64_t read_mark = UINT64_C(1) << 62; /* beside the row's id in the id of a read */
+
+/* ---- the asking replica ---- */
+
+int32_t repair_peer_ask(struct broker *b, const struct view_node *to, const struct copy_request *q)
+{
+    uint8_t bytes[REQUEST_BYTES];
+    struct wire_produce_request req = wire_produce_request_default;
+    b->next_away_id = b->next_away_id % INT32_MAX + 1;
+    struct wire_request_header h = {.api_key = WIRE_PRODUCE,
+                                    .api_version = PRODUCE_VERSION,
+                                    .correlation_id = -(int32_t)b->next_away_id,
+                                    .client_id = SLICE_LIT("writ-repair")};
+    memcpy(bytes, q->topic.bytes, 16);
+    be32_put(bytes + 16, (uint32_t)q->partition);
+    be64_put(bytes + 20, (uint64_t)q->offset);
+    be64_put(bytes + 28, (uint64_t)q->until);
+    be64_put(bytes + 36, (uint64_t)q->cleaned);
+    be64_put(bytes + 44, (uint64_t)q->purged);
+    req.acks = 1;
+    req.copy_request = slice_of(bytes, sizeof bytes);
+    broker_peer_send(b, to, broker_request(b, &h, &req));
+    return h.correlation_id;
+}
+
+struct copy_response repair_peer_decode(struct broker *b, struct slice frame)
+{
+    struct slice body;
+    int32_t correlation_id;
+    void *resp;
+    arena_reset(&b->replica_arena);
+    if (wire_decode_response_header(frame, WIRE_PRODUCE, PRODUCE_VERSION, &correlation_id, &body,
+                                    NULL) ||
+        wire_decode_response(WIRE_PRODUCE, PRODUCE_VERSION, body, &b->replica_arena, &resp, NULL))
+        return (struct copy_response){.outcome = COPY_LATER};
+    struct slice in = ((const struct wire_produce_response *)resp)->copy_response;
+    if (in.n < RESPONSE_HEAD_BYTES || in.p[0] > COPY_LATER)
+        return (struct copy_response){.outcome = COPY_UNSUPPORTED};
+    return (struct copy_response){
+        .outcome = (enum copy_outcome)in.p[0],
+        .intact = in.p[1],
+        .next = (int64_t)be64_get(in.p + 2),
+        .cleaned = (int64_t)be64_get(in.p + 10),
+        .purged = (int64_t)be64_get(in.p + 18),
+        .batches = slice_of(in.p + RESPONSE_HEAD_BYTES, in.n - RESPONSE_HEAD_BYTES)};
+}
+
+/* ---- the responding replica ---- */
+
+struct copying {
+    struct copy_request q;
+    struct partition *p; /* NULL: it is not here */
+    struct bytes out;
+};
+
+static struct copying copying_of(const struct broker *b, const struct request_row *row)
+{
+    struct slice in = ((const struct wire_produce_request *)row->request)->copy_request;
+    struct copying c = {0};
+    if (in.n < REQUEST_BYTES || !b->view)
+        return c;
+    memcpy(c.q.topic.bytes, in.p, 16);
+    c.q.partition = (int32_t)be32_get(in.p + 16);
+    c.q.offset = (int64_t)be64_get(in.p + 20);
+    c.q.until = (int64_t)be64_get(in.p + 28);
+    c.q.cleaned = (int64_t)be64_get(in.p + 36);
+    c.q.purged = (int64_t)be64_get(in.p + 44);
+    c.p = repair_partition(b, &c.q.topic, c.q.partition);
+    return c;
+}
+
+/* A compacted replica may have forgotten which transactions were aborted. So it gets none of their
+ * records, and none of a transaction that is still open here. */
+static bool copy_batch(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct copying *c = arg;
+    struct wire_batch batch;
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    if (wire_batch_parse(bytes, &batch, NULL))
+        return false;
+    int64_t last = wire_batch_last_offset(&batch);
+    bool compacted = c->p->topic->view->compaction.on || c->q.cleaned > 0;
+    if (compacted && (batch.attributes & WIRE_BATCH_TRANSACTIONAL) &&
+        !(batch.attributes & WIRE_BATCH_CONTROL)) {
+        bool decided = last < partition_stable_offset(c->p);
+        if (!decided && (base_offset < c->q.cleaned || base_offset < c->q.purged))
+            return false;
+        if (decided && partition_is_aborted(c->p, batch.producer_id, last)) {
+            wire_batch_put_empty(empty, base_offset, last, batch.partition_leader_epoch);
+            bytes = slice_of(empty, sizeof empty);
+        }
+    }
+    bytes_add_slice(&c->out, bytes);
+    return last + 1 < c->q.until && c->out.n < BROKER_REPAIR_COPY_BYTES;
+}
+
+/* COPY_BATCHES: the log may be read there. */
+static enum copy_outcome outcome_at(const struct copying *c, int64_t *next)
+{
+    if (!c->p)
+        return COPY_LATER;
+    const struct plog *log = c->p->log;
+    const struct plog_damage *d = plog_damage_from(log, c->q.offset);
+    if (c->q.offset >= plog_end_offset(log))
+        return COPY_ABSENT;
+    if (c->q.offset < plog_start_offset(log) || c->q.offset >= plog_stable_offset(log))
+        return COPY_LATER;
+    if (d && d->first <= c->q.offset) {
+        *next = d->next;
+        return COPY_DAMAGED;
+    }
+    return plog_is_suspect(log, c->q.offset) ? COPY_LATER : COPY_BATCHES;
+}
+
+static void respond(struct broker *b, struct request_row *row)
+{
+    struct wire_produce_response resp = wire_produce_response_default;
+    struct copying c = copying_of(b, row);
+    int64_t next = 0;
+    enum copy_outcome outcome = outcome_at(&c, &next);
+    bytes_add_be16(&c.out, 0);
+    bytes_add_be64(&c.out, (uint64_t)next);
+    bytes_add_be64(&c.out, c.p ? (uint64_t)plog_cleaned_offset(c.p->log) : 0);
+    bytes_add_be64(&c.out, c.p ? (uint64_t)plog_purged_offset(c.p->log) : 0);
+    if (outcome == COPY_BATCHES) {
+        plog_scan(b->store, c.p->log, c.q.offset, copy_batch, &c, NULL); /* or what is before it */
+        outcome = c.out.n > RESPONSE_HEAD_BYTES ? COPY_BATCHES : COPY_LATER;
+        if (c.q.offset < c.q.purged) /* else the copy may have records whose tombstones have gone */
+            plog_clean_request(c.p->log, c.q.purged);
+    }
+    c.out.p[0] = (uint8_t)outcome;
+    c.out.p[1] = c.p && !c.p->incomplete && !plog_has_damage(c.p->log);
+    resp.copy_response = bytes_slice(&c.out);
+    row_answer_aside(b, row, &resp);
+    bytes_free(&c.out);
+}
+
+void repair_peer_serve(struct broker *b, struct request_row *row)
+{
+    struct copying c = copying_of(b, row);
+    struct plog_range range;
+    int64_t next;
+    if (outcome_at(&c, &next) != COPY_BATCHES ||
+        plog_read(b->store, c.p->log, c.q.offset, BROKER_REPAIR_COPY_BYTES, INT64_MAX, &range,
+                  NULL) ||
+        range.verified) {
+        respond(b, row);
+        return;
+    }
+    struct effect *e = broker_effect(b, EFFECT_READ);
+    e->read_id = read_mark | row->id;
+    e->read_first = true;
+    e->range = range;
+}
+
+bool repair_peer_read_done(struct broker *b, uint64_t id)
+{
+    if (!(id & read_mark))
+        return false;
+    struct request_row *row = row_by_id(b, id & ~read_mark);
+    if (row)
+        respond(b, row);
+    return true;
+}

@@ -1,0 +1,106 @@
+/* What the files about damage share. */
+#ifndef BROKER_REPAIR_STATE_H
+#define BROKER_REPAIR_STATE_H
+
+#include "broker/partition.h"
+#include "broker/repair_peer.h"
+#include "log/repair.h"
+
+enum damage_work { WORK_SURVEY = 1, WORK_REPAIR, WORK_SCRUB }; /* work.id; compaction's is 0 */
+
+/* Ascending ranges of offsets, for a message. Only the first few are kept. */
+enum { OFFSET_LIST_MAX = 8, OFFSET_LIST_TEXT = 400 };
+struct offset_list {
+    struct {
+        int64_t first, next;
+    } range[OFFSET_LIST_MAX];
+    size_t n; /* may be more than are kept */
+    int64_t next, offsets;
+};
+
+/* Offsets that no replica has provided. */
+struct repair_gap {
+    int64_t first, next;
+    enum damage_state state;
+};
+
+/* One attempt at one segment: copies are gathered, then put in place. */
+struct repair_job {
+    struct topic_id topic;
+    int32_t index;
+    struct repair *repair; /* owned; NULL while it is with the shell */
+    int64_t from, end;     /* it began at this offset; the segment's end */
+    bool gathered;
+    struct repair_plan plan;
+
+    int64_t at, until; /* the offsets that are being asked for */
+    enum damage_skip skip;
+    bool adopts;
+    uint32_t turn, tried; /* the replica that is asked next; how many were asked for `at` */
+    int64_t gap_next;     /* from here on one of those may have something */
+    bool gap_waits;
+    int32_t silent[REPLICA_SET_MAX]; /* nodes that are not asked again in this attempt */
+    int32_t silent_n;
+    int32_t asked_node, asked_id; /* asked_id 0: no request is under way */
+    int64_t asked_until_ms;
+    int32_t source, lacking; /* nodes; -1: none. `lacking` is in sync without them */
+
+    struct repair_gap *gap; /* owned */
+    size_t gaps_n, gaps_cap;
+    struct offset_list copied, skipped;
+};
+
+struct damage_note;
+
+struct repairs {
+    int64_t wake_ms; /* INT64_MAX: nothing is to be done */
+    bool any;        /* a replica had damage or a suspicion at the last look */
+    bool surveying;
+    int64_t survey_again_ms;
+    struct repair_job *job; /* owned; NULL: none */
+
+    struct caller skipper; /* who asked for a skip last, and why */
+    char skip_reason[256];
+
+    struct damage_note *notes; /* owned: wait for the audit log, the oldest first */
+    size_t notes_n;
+    bool note_sent;
+    int64_t note_again_ms;
+
+    uint64_t found, repaired, skipped, skipped_offsets, handed_over;
+};
+
+static inline struct partition *repair_partition(const struct broker *b,
+                                                 const struct topic_id *topic, int32_t index)
+{
+    const struct topic_row *t = topic_by_id(b, topic->bytes);
+    return t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
+}
+
+static inline uint64_t repair_step_bytes(const struct broker *b)
+{
+    return b->config.compaction_step_bytes ? b->config.compaction_step_bytes
+                                           : BROKER_CLEAN_STEP_BYTES;
+}
+
+/* ---- damage_audit.c: the node's log and the audit log ---- */
+
+void offset_list_add(struct offset_list *l, int64_t first, int64_t next);
+void offset_list_text(const struct offset_list *l, char out[OFFSET_LIST_TEXT]);
+/* other: the node that provided the copy, or -1. An empty list is not reported. */
+void damage_tell(struct broker *b, const struct partition *p, enum damage_event event,
+                 const struct offset_list *offsets, int32_t other);
+void damage_hand_over(struct broker *b, struct partition *p, int32_t to);
+void damage_notes_send(struct broker *b);
+int64_t damage_notes_deadline_ms(const struct broker *b);
+void damage_notes_free(struct repairs *r);
+
+/* ---- repair_gather.c ---- */
+
+/* Sends the next request, or sets job->gathered. */
+void gather_continue(struct broker *b, struct repair_job *job, struct partition *p);
+/* The response to the request that is under way; NULL: none has come. */
+void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
+                 const struct copy_response *response);
+
+#endif

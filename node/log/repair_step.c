@@ -1,0 +1,237 @@
+/* The steps of a repair: batches are written over the damage, or the segment is written anew with
+ * them. Nothing here knows the store. */
+#include "log/repair_state.h"
+
+#include "base/mem.h"
+#include "wire/batch.h"
+
+/* The file may have been missing, and its directory too. */
+static int sync_with_name(struct repair *r, struct disk *disk, const char *path)
+{
+    char dir[DISK_PATH_MAX];
+    log_path_dir(&r->id, dir);
+    int e = disk->sync(disk, path);
+    e = e ? e : disk->sync_dir(disk, dir);
+    e = e ? e : disk->sync_dir(disk, "topics");
+    return e ? log_disk_error(&r->err, "sync", path, e) : 0;
+}
+
+static int make_dir(struct repair *r, struct disk *disk)
+{
+    char dir[DISK_PATH_MAX];
+    log_path_dir(&r->id, dir);
+    int e = disk->make_dir(disk, dir);
+    return e ? log_disk_error(&r->err, "make", dir, e) : 0;
+}
+
+/* ---- over the damage ---- */
+
+static int patch_compare(struct repair *r, struct disk *disk, const struct repair_patch *x)
+{
+    uint8_t *back = mem_alloc(x->n);
+    bool same = disk->read(disk, r->path, x->position, back, x->n) == (int64_t)x->n &&
+                memcmp(back, r->added.p + x->from, x->n) == 0;
+    mem_free(back);
+    return same ? 0 : err_set(&r->err, ERR_IO, "%s does not keep what is written to it", r->path);
+}
+
+/* Only damaged bytes are written over, so a crash in between loses nothing. */
+static int overwrite(struct repair *r, struct disk *disk)
+{
+    int e = make_dir(r, disk);
+    for (size_t i = 0; i < r->patches_n && !e; i++) {
+        const struct repair_patch *x = &r->patch[i];
+        e = disk->write(disk, r->path, x->position, r->added.p + x->from, x->n);
+        e = e ? log_disk_error(&r->err, "write", r->path, e) : 0;
+    }
+    e = e ? e : sync_with_name(r, disk, r->path);
+    for (size_t i = 0; i < r->patches_n && !e; i++) {
+        e = patch_compare(r, disk, &r->patch[i]);
+    }
+    r->phase = REPAIR_MADE;
+    return e;
+}
+
+/* ---- a new file ---- */
+
+static uint64_t output_bytes(const struct repair *r)
+{
+    return r->written + r->tail.n;
+}
+
+static int output_write(struct repair *r, struct disk *disk, size_t n)
+{
+    if (output_bytes(r) > LOG_SEGMENT_MAX_BYTES) {
+        return err_set(&r->err, ERR_LIMIT, "the repaired copy of %s would be too large", r->path);
+    }
+    int e = r->exists ? 0 : make_dir(r, disk);
+    if (e) {
+        return e;
+    }
+    r->exists = true;
+    e = disk->write(disk, r->new_path, r->written, r->tail.p, n);
+    r->written += n;
+    r->tail.n -= n;
+    memmove(r->tail.p, r->tail.p + n, r->tail.n);
+    return e ? log_disk_error(&r->err, "write", r->new_path, e) : 0;
+}
+
+static int output_pages(struct repair *r, struct disk *disk)
+{
+    size_t whole = r->tail.n - r->tail.n % LOG_CLEAN_WRITE_BYTES; /* no page is written twice */
+    return whole ? output_write(r, disk, whole) : 0;
+}
+
+/* What begins at r->offset goes into the index. */
+static void output_note(struct repair *r, int64_t next, int64_t newest)
+{
+    const struct plog_damage *left = r->left_n ? &r->left[r->left_n - 1] : NULL;
+    uint32_t interval = r->index->interval;
+    if (left && left->next == r->offset && r->index->n < LOG_INDEX_MAX) {
+        r->index->interval = 0; /* an entry right behind damage spares a survey its search */
+    }
+    log_index_add(r->index, (struct log_index_entry){.offset = (uint32_t)(r->offset - r->old.base),
+                                                     .position = (uint32_t)output_bytes(r),
+                                                     .max_before = r->max_timestamp});
+    r->index->interval = r->index->interval ? r->index->interval : interval;
+    r->max_timestamp = newest > r->max_timestamp ? newest : r->max_timestamp;
+    r->offset = next;
+}
+
+static void output_batch(struct repair *r, struct slice batch)
+{
+    struct log_batch b;
+    log_batch_parse(batch.p, &b);
+    bool doubted = r->old.belied || !r->old.timed || log_batch_is_mistimed(&b);
+    output_note(r, b.base_offset + b.last_delta + 1,
+                doubted ? log_batch_newest(batch) : b.max_timestamp);
+    bytes_add_slice(&r->tail, batch);
+}
+
+/* Offsets that nobody has provided stay damaged. The bytes of a range that is unchanged are kept,
+ * because they may be of use to a person; a part of a range gets a header without a magic byte,
+ * from which a survey learns where it ends. */
+static int output_damage(struct repair *r, struct disk *disk, const struct plog_damage *d,
+                         int64_t next)
+{
+    struct plog_damage left = {
+        .first = r->offset, .next = next, .position = (uint32_t)output_bytes(r)};
+    bool unchanged = left.first == d->first && next == d->next;
+    uint8_t *chunk = mem_zalloc(1, LOG_SCAN_BYTES);
+    int e = 0;
+    output_note(r, next, r->old.max_timestamp);
+    if (!unchanged) {
+        wire_batch_put_empty(chunk, left.first, next - 1, 0);
+        chunk[LOG_BATCH_MAGIC_AT] = 0;
+        bytes_add(&r->tail, chunk, LOG_BATCH_HEADER_BYTES);
+    }
+    for (uint32_t at = d->position; unchanged && at < d->end && !e; at += LOG_SCAN_BYTES) {
+        size_t n = d->end - at < LOG_SCAN_BYTES ? d->end - at : LOG_SCAN_BYTES;
+        int64_t got = r->reader.disk->read(r->reader.disk, r->path, at, chunk, n);
+        bytes_add(&r->tail, chunk, n);
+        e = got < 0 ? log_disk_error(&r->err, "read", r->path, got) : output_pages(r, disk);
+    }
+    mem_free(chunk);
+    left.end = (uint32_t)output_bytes(r);
+    MEM_ROOM(r->left, r->left_n, r->left_cap, 4);
+    r->left[r->left_n++] = left;
+    return e;
+}
+
+/* The next intact batch of the old file, as far as it is not replaced. One that compaction has
+ * grown may reach beyond its replacement, but has no record there. */
+static int copy_batch(struct repair *r)
+{
+    struct slice bytes;
+    struct wire_batch b;
+    uint8_t rest[WIRE_BATCH_HEADER_BYTES];
+    int e = log_reader_next(&r->reader, &bytes, &r->err);
+    if (e != 1 || wire_batch_parse(bytes, &b, &r->err)) {
+        r->found_more = true;
+        return e < 0 ? e : err_set(&r->err, ERR_CORRUPT, "%s ends too early", r->path);
+    }
+    if (b.base_offset == r->offset) {
+        output_batch(r, bytes);
+    } else if (wire_batch_last_offset(&b) >= r->offset) {
+        if (!wire_batch_rest(&b, r->offset, LOG_DECOMPRESS_MAX_BYTES, rest)) {
+            return err_set(&r->err, ERR_INVALID, "the copy ends within a batch of %s", r->path);
+        }
+        output_batch(r, slice_of(rest, sizeof rest));
+    }
+    return 0;
+}
+
+/* An empty batch takes the offsets whose bytes were deallocated. */
+static void output_hole(struct repair *r)
+{
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    int32_t epoch = log_epoch_in(r->reader.epochs, r->reader.epochs_n, r->old.base);
+    wire_batch_put_empty(empty, r->old.base, r->old.hole_offset - 1, epoch < 0 ? 0 : epoch);
+    output_batch(r, slice_of(empty, sizeof empty));
+    r->reader.position = r->old.hole;
+    r->reader.offset = r->old.hole_offset;
+}
+
+/* One batch or one damaged range further. */
+static int rewrite_next(struct repair *r, struct disk *disk)
+{
+    struct log_batch added = {.base_offset = INT64_MAX};
+    if (r->added_at < r->added.n) {
+        log_batch_parse(r->added.p + r->added_at, &added);
+    }
+    if (r->reader.position < r->old.hole) {
+        output_hole(r);
+        return 0;
+    }
+    if (added.base_offset < r->offset) {
+        return err_set(&r->err, ERR_INVALID, "the copy begins within a batch of %s", r->path);
+    }
+    if (added.base_offset == r->offset) {
+        output_batch(r, slice_of(r->added.p + r->added_at, added.size_bytes));
+        r->added_at += added.size_bytes;
+        return 0;
+    }
+    const struct plog_damage *d = log_damage_above(&r->old, r->reader.offset);
+    if (!d || d->first > r->reader.offset) {
+        return copy_batch(r);
+    }
+    if (d->next > r->offset) {
+        return output_damage(r, disk, d, added.base_offset < d->next ? added.base_offset : d->next);
+    }
+    r->reader.position = d->end;
+    r->reader.offset = d->next;
+    return 0;
+}
+
+static int rewrite(struct repair *r, struct disk *disk)
+{
+    struct lenient_disk lenient;
+    uint64_t until = output_bytes(r) + r->plan.step_bytes;
+    int e = 0;
+    log_lenient_init(&lenient, disk);
+    r->reader.disk = &lenient.disk;
+    while (!e && r->offset < r->end && output_bytes(r) < until) {
+        e = rewrite_next(r, disk);
+        e = e ? e : output_pages(r, disk);
+    }
+    r->reader.disk = NULL;
+    if (e || r->offset < r->end) {
+        return e;
+    }
+    e = output_write(r, disk, r->tail.n);
+    r->index->covered = (uint32_t)r->written;
+    r->phase = REPAIR_MADE;
+    return e ? e : sync_with_name(r, disk, r->new_path);
+}
+
+void repair_step(struct repair *r, struct disk *disk)
+{
+    if (r->phase == REPAIR_WORKS) {
+        r->code = r->overwrites ? overwrite(r, disk) : rewrite(r, disk);
+        return;
+    }
+    if (r->exists) {
+        disk->remove(disk, r->new_path); /* else the next start does */
+    }
+    r->phase = REPAIR_OVER;
+}
