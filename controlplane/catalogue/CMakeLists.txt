@@ -4,7 +4,7 @@ writ_room(NAME catalogue PURE
                   decide.c decide_access.c decide_cluster.c decide_damage.c decide_delete.c decide_groups.c decide_documents.c decide_files.c decide_import.c
                   decide_join.c decide_kafka.c decide_key.c decide_level.c decide_node.c decide_once.c decide_partition.c
                   decide_policy.c decide_producer.c decide_proposal.c decide_register.c
-                  decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c decide_topic.c decide_turn.c decide_user.c
+                  decide_cut.c decide_recover.c recover.c decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c decide_topic.c decide_turn.c decide_user.c
                   decide_version.c document_row.c facts.c decide_group_settings.c group_settings.c leaf.c node_row.c outcome.c pack.c partition.c placing.c plan.c
                   plan_compaction.c plan_consent.c plan_grave.c plan_ladder.c plan_quarantine.c query.c request.c request_code.c rows.c same.c secrets.c state.c
                   subject_build.c subject_export.c subject_leaf.c subject_plan.c subject_takes.c

@@ -85,7 +85,7 @@ void catalogue_set_report(struct catalogue *c, const struct report *r)
 bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
 {
     if (r->kind != REQUEST_APPLY || r->prune)
-        return r->kind == REQUEST_APPLY ||
+        return r->kind == REQUEST_APPLY || r->kind == REQUEST_CUT ||
                (r->kind == REQUEST_DELETE && r->target_kind == DOCUMENT_TOPIC);
     for (size_t i = 0; i < r->documents_n; i++) {
         const struct document *d = r->documents[i].document;

@@ -3,9 +3,11 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/decide_cut.h"
 #include "catalogue/decide_damage.h"
 #include "catalogue/decide_groups.h"
 #include "catalogue/decide_level.h"
+#include "catalogue/decide_recover.h"
 #include "catalogue/decide_restore.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/part_tokens.h"
@@ -96,6 +98,8 @@ static void decide_kind(struct plan *p)
         [REQUEST_TRANSACTION_ABORTED] = decide_audited,
         [REQUEST_LEVEL] = decide_level,
         [REQUEST_DAMAGE] = decide_damage,
+        [REQUEST_RECOVER] = decide_recover,
+        [REQUEST_CUT] = decide_cut,
     };
     if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
         decide[p->r->kind](p);

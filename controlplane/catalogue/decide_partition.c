@@ -219,6 +219,11 @@ static void reassign(struct placing *g, struct judged *j)
         j->now = j->old;
         return;
     }
+    if (target.n && target.n < j->t->replicas_wanted &&
+        target.n < j->old.replicas.n - j->old.adding) {
+        placing_want(g->p, j->t, target.n); /* or the controller would add the replica again */
+        placing_touch(g->p, j->t);
+    }
     partition_complete(&j->now, min_insync);
     partition_elect(&j->now, &g->members, min_insync);
 }

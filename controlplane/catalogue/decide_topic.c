@@ -51,8 +51,9 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
                             const struct view_topic *old)
 {
     char why[160];
-    bool more = !old || k->partitions > old->partitions_n ||
-                k->replicas > placing_replicas(&old->partition[0]);
+    bool more =
+        !old || k->partitions > old->partitions_n ||
+        (k->replicas > placing_replicas(&old->partition[0]) && k->replicas > old->replicas_wanted);
     if (more && !topic_replicas_ok(p, k->replicas, why))
         plan_violation(p, index, "replicas.too-many", "/replicas", "%s", why);
     if (k->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX)

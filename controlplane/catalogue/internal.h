@@ -44,6 +44,7 @@ struct leaf_body {
     struct slice name;                   /* in data, as are the packed texts */
     struct document *document;           /* owned, without schema and examples; NULL: ungoverned */
     struct packed_text schema_text, examples;
+    struct view_cut *cut;       /* owned */
     struct view_config *config; /* owned, its slices too */
     size_t config_n;
     uint8_t data[];
@@ -131,8 +132,12 @@ static inline const struct view_full *full_of(const struct view *v)
 /* A deleted topic that is kept stands under a mark and its name, and so behind all others: no name
  * of a topic may have that byte. Until when, and who deleted it, are settings of it. */
 enum { TOPIC_KEPT_MARK = '~', TOPIC_NAME_MAX_BYTES = 249 };
-#define TOPIC_KEPT_UNTIL "~until"
-#define TOPIC_KEPT_BY    "~by"
+/* Rows of config that are no settings, and stand in view_topic.replicas_wanted and .cut instead of
+ * .config. The latter is "offset:epoch," for each partition. */
+#define TOPIC_REPLICAS_WANTED "~replicas"
+#define TOPIC_CUT             "~cut"
+#define TOPIC_KEPT_UNTIL      "~until"
+#define TOPIC_KEPT_BY         "~by"
 
 /* The topic of this name, deleted ones left out. */
 const struct view_topic *view_topic_live(const struct view *v, struct slice name);

@@ -147,6 +147,16 @@ static void take_partitions(sqlite3_stmt *st, bool *more, struct laying *l, stru
     lay_end(l, leaf);
 }
 
+/* Replicas that are still being copied do not count, or writes would stop until they are done. */
+static void cap_min_insync(struct view_topic *t)
+{
+    t->min_insync_replicas = t->min_insync_wanted;
+    for (int32_t i = 0; t->replicas_wanted && i < t->partitions_n; i++) {
+        int32_t there = t->partition[i].replicas_n - t->partition[i].adding_n;
+        t->min_insync_replicas = there < t->min_insync_replicas ? there : t->min_insync_replicas;
+    }
+}
+
 struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n)
 {
@@ -164,8 +174,41 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     }
     ASSERT(k == n);
     lay_end(&l, leaf);
+    cap_min_insync(&leaf->v);
     lay_free(&l);
     return leaf;
+}
+
+/* The digits at the front of *text, which is moved behind the character that follows them. */
+static int64_t take_number(struct slice *text)
+{
+    uint64_t v = 0;
+    size_t n = 0;
+    for (; n < text->n && text->p[n] >= '0' && text->p[n] <= '9'; n++)
+        v = v * 10 + (uint64_t)(text->p[n] - '0');
+    n += n < text->n;
+    *text = slice_of(text->p + n, text->n - n);
+    return (int64_t)(v & INT64_MAX);
+}
+
+/* False: the row is a setting. */
+static bool take_state(const struct row *r, struct leaf_topic *leaf)
+{
+    struct slice text = r->cell[CONFIG_VALUE].b;
+    struct view_topic *t = &leaf->v;
+    if (slice_eq_str(r->cell[CONFIG_NAME].b, TOPIC_REPLICAS_WANTED)) {
+        t->replicas_wanted = (int32_t)take_number(&text);
+        return true;
+    }
+    if (!slice_eq_str(r->cell[CONFIG_NAME].b, TOPIC_CUT))
+        return false;
+    struct view_cut *cut = mem_zalloc((size_t)t->partitions_n + 1, sizeof *cut);
+    t->cut = leaf->body->cut = cut;
+    for (; text.n && t->cuts_n < t->partitions_n; t->cuts_n++) {
+        cut[t->cuts_n].offset = take_number(&text);
+        cut[t->cuts_n].leader_epoch = (int32_t)take_number(&text);
+    }
+    return true;
 }
 
 /* The same of its settings. */
@@ -179,7 +222,7 @@ static void take_configs(sqlite3_stmt *st, bool *more, struct leaf_topic *leaf)
         rows_column_row(st, TABLE_CONFIG, &r);
         if (!slice_eq(r.cell[CONFIG_TOPIC].b, id))
             break;
-        if (n < CONFIG_NAMES_MAX)
+        if (!take_state(&r, leaf) && n < CONFIG_NAMES_MAX)
             list[n++] =
                 (struct view_config){copy(r.cell[CONFIG_NAME].b), copy(r.cell[CONFIG_VALUE].b)};
     }
@@ -202,6 +245,7 @@ static void body_unref(struct leaf_body *b)
         mem_free((void *)(uintptr_t)b->config[i].value.p);
     }
     mem_free(b->config);
+    mem_free(b->cut);
     mem_free(b);
 }
 
@@ -426,6 +470,8 @@ static void settings_of(struct view_topic *t)
 void leaf_settings(struct view_topic *t)
 {
     settings_of(t);
+    t->min_insync_wanted = t->min_insync_replicas;
+    cap_min_insync(t);
     settle_kept(t);
     bool asks = t->cleanup != CLEANUP_DELETE && !view_name_internal(t->name) && !t->kept_until_ms;
     t->compaction.held = asks && !t->compaction.on;

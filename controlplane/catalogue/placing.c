@@ -166,6 +166,29 @@ int32_t placing_replicas(const struct view_partition *p)
     return p->target_n ? p->target_n : p->replicas_n;
 }
 
+void placing_state(struct plan *p, const struct view_topic *t, const char *name, const char *value)
+{
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
+    r.cell[CONFIG_NAME].b = slice_str(name);
+    r.cell[CONFIG_VALUE].b = slice_str(value);
+    facts_put_any(&p->facts, &r);
+}
+
+void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas)
+{
+    placing_state(p, t, TOPIC_REPLICAS_WANTED, arena_printf(&p->arena, "%d", replicas));
+}
+
+void placing_touch(struct plan *p, const struct view_topic *t)
+{
+    struct row r = row_new(TABLE_TOPIC);
+    r.cell[TOPIC_NAME].b = t->name;
+    bool found = rows_get(&p->c->rows, &r, &p->arena);
+    ASSERT(found);
+    facts_put_any(&p->facts, &r);
+}
+
 /* The first ones stay: they lead by preference. */
 static void resize(struct plan *p, struct partition_state *s, int32_t replicas)
 {
@@ -188,6 +211,8 @@ void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insyn
     struct placing g;
     struct partition_state old, now;
     placing_open(&g, p);
+    if (replicas && t->replicas_wanted)
+        placing_want(p, t, replicas);
     if (replicas)
         assign_topic(plan_assign(p), t);
     for (int32_t n = 0; n < t->partitions_n; n++) {

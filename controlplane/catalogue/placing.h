@@ -36,6 +36,12 @@ void placing_node(struct placing *g, enum placing_event event, int32_t node);
  * at once where enough of the rest is in the ISR. */
 void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insync,
                    int32_t replicas);
+/* Sets view_topic.replicas_wanted. The view has it only if the topic's row is written too. */
+void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas);
+/* Writes a row of config that is state, not a setting. */
+void placing_state(struct plan *p, const struct view_topic *t, const char *name, const char *value);
+/* Writes the topic's row unchanged, so that the view takes up such a row. */
+void placing_touch(struct plan *p, const struct view_topic *t);
 /* How many it is to have, also while a reassignment is under way. */
 int32_t placing_replicas(const struct view_partition *p);
 

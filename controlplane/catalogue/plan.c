@@ -522,6 +522,8 @@ static size_t state_limit(const struct request *r, size_t most)
     case REQUEST_DELETE:
     case REQUEST_TOPIC_DELETE:
     case REQUEST_EXPIRE:
+    case REQUEST_RECOVER:
+    case REQUEST_CUT:
     case REQUEST_KEY_REVOKE:
     case REQUEST_TOKEN_REVOKE:
     case REQUEST_NODE_REGISTER:

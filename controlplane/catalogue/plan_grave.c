@@ -85,6 +85,15 @@ void grave_end(struct plan *p, const struct view_topic *t)
         config.cell[CONFIG_NAME].b = t->config[i].name;
         facts_delete_any(&p->facts, &config);
     }
+    const char *state[] = {t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL,
+                           t->cut ? TOPIC_CUT : NULL};
+    for (size_t i = 0; i < sizeof state / sizeof *state; i++) {
+        struct row config = row_new(TABLE_CONFIG);
+        config.cell[CONFIG_TOPIC].b = id;
+        config.cell[CONFIG_NAME].b = slice_str(state[i] ? state[i] : "");
+        if (state[i])
+            facts_delete_any(&p->facts, &config);
+    }
     delete_versions(p, id);
     put_tombstone(p, t, id);
 }

@@ -76,6 +76,8 @@ enum request_kind {
      * `name`. count: enum damage_event; config: "offsets" and "file"; replica: the other node. A
      * controller of an earlier release rejects it, and its other nodes apply the entry. */
     REQUEST_DAMAGE,
+    REQUEST_RECOVER, /* recovery: the lost nodes are removed at once (recover.h) */
+    REQUEST_CUT,     /* name, cut, accept: the oldest records of a topic are deleted */
     REQUEST_KINDS
 };
 
@@ -108,6 +110,8 @@ struct request_document {
     const char *denied; /* why who asks may not change it (refused if it does); in the request's
                          * arena; NULL: it may */
 };
+
+struct recovery;
 
 struct request {
     enum request_kind kind;
@@ -191,6 +195,9 @@ struct request {
     size_t partitions_n;
 
     struct slice units; /* REQUEST_RESTORE (decide_restore.h); not encoded, like `subject` */
+    const struct recovery *recovery; /* REQUEST_RECOVER; not encoded */
+    const int64_t *cut; /* REQUEST_CUT: an offset for each of `count` partitions; not encoded */
+
     struct request_subject *subject; /* REQUEST_SUBJECT; not encoded: it goes with its HTTP call */
 
     const struct request_credential *credential; /* CREDENTIALS */

@@ -29,7 +29,8 @@
     UNIT(TABLE_DELETED, restore_tombstone)                                                         \
     UNIT(TABLE_TEXT, restore_text) /* sent with each topic that names it */                        \
     UNIT(TABLE_TOPIC, restore_topic)                                                               \
-    PART(TABLE_CONFIG, TABLE_TOPIC, "SELECT * FROM config WHERE topic=?1")                         \
+    /* Without TOPIC_CUT: the saved records begin where the cut left them. */                      \
+    PART(TABLE_CONFIG, TABLE_TOPIC, "SELECT * FROM config WHERE topic=?1 AND name<>'~cut'")        \
     PART(TABLE_HISTORY, TABLE_TOPIC, "SELECT * FROM topic_history WHERE topic=?1")                 \
     REGISTRY(TABLE_SUBJECT)                                                                        \
     REGISTRY(TABLE_VERSION)                                                                        \

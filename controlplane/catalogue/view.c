@@ -333,6 +333,7 @@ static void count_one(struct view_counts *c, const struct view_topic *t, int32_t
     c->total++;
     c->reassigning += p->target_n > 0;
     c->under_replicated += view_is_under_replicated(p);
+    c->short_of_replicas += p->replicas_n - p->adding_n < t->replicas_wanted;
     c->held += held;
     c->led += p->leader == node;
     c->out_of_sync += held && !view_ids_have(p->isr, p->isr_n, node);

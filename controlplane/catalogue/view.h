@@ -45,6 +45,13 @@ struct view_config {
     struct slice name, value;
 };
 
+/* The records below an offset are deleted, as far as they were written up to this leader epoch: the
+ * offsets may be given again after an unclean election. */
+struct view_cut {
+    int64_t offset; /* 0: none */
+    int32_t leader_epoch;
+};
+
 struct view_topic {
     struct slice name;
     struct topic_id id;
@@ -62,6 +69,12 @@ struct view_topic {
     int64_t retention_ms, retention_bytes, max_message_bytes, segment_bytes;
     int64_t timestamp_after_max_ms; /* how far a record's time may be ahead of the leader's */
     int32_t min_insync_replicas;
+    /* After a recovery took replicas away: the number that the controller restores as nodes are
+     * added; else 0. Meanwhile min_insync_replicas is at most the replicas that there are, and
+     * min_insync_wanted is what the topic asks for. */
+    int32_t replicas_wanted, min_insync_wanted;
+    const struct view_cut *cut; /* writ topic cut: for the first cuts_n partitions */
+    int32_t cuts_n;
     enum contract_cleanup cleanup;
     struct {
         bool on;   /* records go whose key has a newer one */
@@ -280,6 +293,7 @@ struct view_counts {
     uint64_t leaderless;    /* nobody leads them: all who could are away */
     uint64_t under_min_isr; /* of those that are led: acks=all is refused */
     uint64_t held, led, out_of_sync;
+    uint64_t short_of_replicas; /* view_topic.replicas_wanted */
     struct view_place first_leaderless, first_under_min_isr;
 };
 void view_count(const struct view *v, int32_t node, struct view_counts *out);

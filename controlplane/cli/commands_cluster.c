@@ -19,6 +19,14 @@ static const struct cli_option skip_options[] = {
     {"accept", 0, "GUARD", "override the named guard: loses-records"},
     END_OF_OPTIONS,
 };
+static const struct cli_option recover_options[] = {
+    {"data", 0, "DIR", "data directory of the stopped node"},
+    {"save", 0, "FILE", "only describe this survivor in a file, for the other survivors"},
+    {"survivor", 0, "FILE", "file written by --save; repeat it for every survivor"},
+    {"accept", 0, "GUARD", "override the named guard: loses-records, split-cluster"},
+    {"reason", 0, "TEXT", "reason to record in the audit log"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option wait_options[] = {
     {"version", 0, "VERSION", "also wait until the node runs this version, or VERSION~BUILD"},
     {"timeout", 0, "TIME", "how long to wait (default: 10m)"},
@@ -180,6 +188,20 @@ static const struct cli_command commands[] = {
      "  writ upgrade --to 0.3.0\n"
      "  writ upgrade --run 'ssh {host} sudo apt-get install -y writ'\n"
      "  writ upgrade --restart --run 'ssh {host} sudo systemctl restart writ'\n"},
+    {"recover", "", 0, 0, recover_options, false, true, NULL,
+     "make a working cluster of the nodes that survive a lost majority",
+     "Use this only if a majority of the voters is lost permanently. Stop all surviving nodes "
+     "first. "
+     "Without --accept loses-records the command shows what may be lost and changes nothing. With "
+     "it, "
+     "all other nodes are removed from the cluster and cannot rejoin with their data "
+     "directories.\n\n"
+     "  writ recover --data /var/lib/writ\n"
+     "  writ recover --data /var/lib/writ --accept loses-records\n\n"
+     "With several survivors, first save a file on each of them. Then run the command on each of "
+     "them with all the files:\n\n"
+     "  writ recover --data /var/lib/writ --save 1.json\n"
+     "  writ recover --data /var/lib/writ --survivor 1.json --survivor 4.json\n"},
 };
 
 const struct cli_section cli_cluster = CLI_SECTION("Cluster", commands, builtin);

@@ -49,6 +49,8 @@ static const struct cli_option get_options[] = {
     {"prefix", 0, "PREFIX", "only names with this prefix"},
     {"team", 0, "TEAM", "only topics of this team"},
     {"mode", 0, "MODE", "only topics in this mode"},
+    {"size", 0, NULL, "show the sizes of topics"},
+    {"sort", 0, "ORDER", "order of topics: name, or size (largest first; implies --size)"},
     {"state", 0, "STATE", "only groups in this state, such as Empty"},
     {"protocol-type", 0, "TYPE", "only groups of this type, such as consumer"},
     END_OF_OPTIONS,

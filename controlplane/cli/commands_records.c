@@ -88,6 +88,13 @@ static const struct cli_option rejection_options[] = {
     {"limit", 0, "N", "print at most N entries (default: 100 in a table, otherwise all)"},
     END_OF_OPTIONS,
 };
+static const struct cli_option cut_options[] = {
+    {"before", 0, "PLACE", "an offset, a time, an age such as 3d, or end"},
+    {"partition", 0, "NUMBER", "only this partition"},
+    {"accept", 0, "GUARD", "override the named guard: loses-records"},
+    {"reason", 0, "TEXT", "reason to record in the audit log"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option compact_options[] = {
     {"all", 0, NULL, "all such topics, as listed by writ status"},
     END_OF_OPTIONS,
@@ -133,6 +140,14 @@ static const struct cli_command records[] = {
      "  writ redrive shop.orders --dry-run    # count the records that would pass\n"
      "  writ redrive shop.orders\n"
      "  writ redrive shop.orders --group billing\n"},
+    {"topic cut", "NAME", 1, 1, cut_options, true, false, NULL,
+     "delete the records of a topic before an offset or a time",
+     "Works with and without a contract. Without --accept loses-records the command shows how many "
+     "records would be deleted and changes nothing. The cut is recorded in the audit log and "
+     "cannot "
+     "be undone.\n\n"
+     "  writ topic cut shop.orders --before 3d\n"
+     "  writ topic cut shop.orders --partition 0 --before 1200 --accept loses-records\n"},
     {"topic compact", "[NAME]", 0, 1, compact_options, true, true, cli_topic_compact,
      "start compaction on a topic from Writ 0.1.0",
      "A topic that was created before Writ supported compaction keeps every value, regardless of "

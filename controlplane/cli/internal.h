@@ -64,6 +64,9 @@ struct cli {
     int (*instead)(void *of, const char *method, const char *path, const struct bytes *body,
                    struct answer *out);
     void *of;
+    /* The server is a temporary node on a copy of a data directory: its audit records from this
+     * number on are not the cluster's. 0: it is a real node. */
+    int64_t audit_end;
 };
 
 /* args.c. 0, or CLI_USAGE after a message that says what is right. */

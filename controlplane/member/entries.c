@@ -126,19 +126,34 @@ void entries_publish(struct member *m)
 
 /* ---- Images ---- */
 
-void member_image(struct member *m, struct bytes *out)
+void member_image_of(struct catalogue *c, struct bytes *out)
 {
     bytes_add_be64(out, IMAGE_MAGIC);
-    bytes_add_be64(out, catalogue_applied_index(m->catalogue));
-    catalogue_snapshot(m->catalogue, out);
+    bytes_add_be64(out, catalogue_applied_index(c));
+    catalogue_snapshot(c, out);
+}
+
+void member_image(struct member *m, struct bytes *out)
+{
+    member_image_of(m->catalogue, out);
+}
+
+int member_image_read(struct slice image, uint64_t *index, struct slice *state, struct err *err)
+{
+    if (image.n < IMAGE_HEAD_BYTES || be64_get(image.p) != IMAGE_MAGIC)
+        return err_set(err, ERR_CORRUPT, "not an image of the catalogue, or of another version");
+    *index = be64_get(image.p + 8);
+    *state = slice_of(image.p + IMAGE_HEAD_BYTES, image.n - IMAGE_HEAD_BYTES);
+    return 0;
 }
 
 int entries_judge(const struct member *m, struct slice image, bool *newer, struct err *err)
 {
-    if (image.n < IMAGE_HEAD_BYTES || be64_get(image.p) != IMAGE_MAGIC)
-        return err_set(err, ERR_CORRUPT, "not an image of the catalogue, or of another version");
-    *newer = be64_get(image.p + 8) > m->reached;
-    return 0;
+    uint64_t index = 0;
+    struct slice state;
+    int rc = member_image_read(image, &index, &state, err);
+    *newer = index > m->reached;
+    return rc;
 }
 
 int entries_restore(struct member *m, struct slice image, struct err *err)

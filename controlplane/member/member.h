@@ -208,6 +208,9 @@ void member_set_known(struct member *m, const int32_t *node, size_t n);
 /* ---- The state as an image ---- */
 
 void member_image(struct member *m, struct bytes *out); /* appended; not while applying */
+void member_image_of(struct catalogue *c, struct bytes *out);
+/* The index that it had applied, and the part for catalogue_restore. */
+int member_image_read(struct slice image, uint64_t *index, struct slice *state, struct err *err);
 /* One that is not newer than what was applied is skipped. */
 int member_restore(struct member *m, struct slice image, const struct member_now *now,
                    struct member_effects *out, struct err *err);

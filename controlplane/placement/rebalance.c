@@ -353,16 +353,18 @@ struct request *rebalance_internal(struct controller *c)
     struct moves m = {.c = c};
     bool any = false;
     for (size_t i = 0; i < v->topics_all_n && !any; i++)
-        any = view_topic_at(v, i)->internal;
+        any = view_topic_at(v, i)->internal || view_topic_at(v, i)->replicas_wanted;
     if (!any)
         return NULL;
     spread_open(&s, c);
-    int32_t wanted = s.nodes < INTERNAL_REPLICAS ? s.nodes : INTERNAL_REPLICAS;
     for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        for (int32_t k = 0; t->internal && !t->deleted && k < t->partitions_n; k++) {
+        int32_t wanted = t->internal ? INTERNAL_REPLICAS : t->replicas_wanted;
+        wanted = s.nodes < wanted ? s.nodes : wanted;
+        wanted = REPLICAS_MAX < wanted ? REPLICAS_MAX : wanted;
+        for (int32_t k = 0; wanted && !t->deleted && k < t->partitions_n; k++) {
             const struct view_partition *p = &t->partition[k];
-            int32_t list[INTERNAL_REPLICAS];
+            int32_t list[REPLICAS_MAX];
             if (p->target_n || p->leader < 0 || p->replicas_n >= wanted)
                 continue;
             int32_t to = moves_replacement(c, &s.l, p, -1);

@@ -24,22 +24,31 @@ static void end_process(struct raft_node *n, const char *why)
 
 /* ---- the state machine ---- */
 
+bool raft_node_unframe(const struct raft_buffer *buf, struct slice *out)
+{
+    const uint8_t *p = buf->base;
+
+    if (buf->len < FRAME_HEAD || be32_get(p) != FRAME_VERSION ||
+        be32_get(p + 4) > buf->len - FRAME_HEAD)
+        return false;
+    *out = slice_of(p + FRAME_HEAD, be32_get(p + 4));
+    return true;
+}
+
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct raft_node *n = fsm->data;
     uint64_t index = n->raft.last_applied + 1; /* 0.15 raises it when we have returned */
     const struct raft_entry *entry = raft_guard_entry(&n->raft, index);
-    const uint8_t *p = buf->base;
+    struct slice body;
 
     *result = NULL;
-    if (buf->len < FRAME_HEAD || be32_get(p) != FRAME_VERSION ||
-        be32_get(p + 4) > buf->len - FRAME_HEAD) {
+    if (!raft_node_unframe(buf, &body)) {
         raft_guard_stop(&n->guard, "the Raft log has an entry that this version of writ does not "
                                    "know: start the version that wrote it");
         return RAFT_MALFORMED;
     }
-    n->config.fsm.apply(n->config.fsm.arg, index, entry != NULL ? entry->term : 0,
-                        slice_of(p + FRAME_HEAD, be32_get(p + 4)));
+    n->config.fsm.apply(n->config.fsm.arg, index, entry != NULL ? entry->term : 0, body);
     n->bytes_behind += buf->len;
     if (n->bytes_behind > n->config.options.snapshot_bytes)
         raft_set_snapshot_threshold(&n->raft, 1); /* libraft counts entries only */

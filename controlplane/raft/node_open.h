@@ -8,6 +8,9 @@
 void raft_node_set_defaults(struct raft_node_options *o);
 int raft_node_check(const struct raft_node_config *c, struct err *e);
 
+/* What was proposed, out of an entry's bytes; false: they are of an unknown format. */
+bool raft_node_unframe(const struct raft_buffer *buf, struct slice *out);
+
 /* Opens the store, makes its first state when it is fresh, and loads it. The files are borrowed;
  * *out and *state are the caller's. */
 int raft_node_open_store(struct raft_store **out, struct raft_files *files,

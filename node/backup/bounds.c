@@ -125,12 +125,13 @@ static void find_leader(struct reach *r, struct pending *p, bool has_metadata)
 static size_t keep_waiting(struct reach *r, struct pending *p, size_t n, int64_t waited_ms)
 {
     bool hopeless = r->waited_for_leaders || waited_ms >= BOUNDS_LEADERLESS_MS;
+    bool no_failover = n > 0 && waited_ms >= PAUSE_MS && kafka_lacks_controller(r->k);
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
         if (p[i].why == no_leader && hopeless) {
             r->waited_for_leaders = true;
             give_up(&p[i]);
-        } else if (p[i].why != NULL && waited_ms >= BOUNDS_FAILOVER_MS) {
+        } else if (p[i].why != NULL && (waited_ms >= BOUNDS_FAILOVER_MS || no_failover)) {
             if (p[i].why == no_response && p[i].leader >= 0)
                 mark_down(r, p[i].leader);
             give_up(&p[i]);

@@ -157,6 +157,9 @@ static int save_run(struct save *s, const char *where)
     s->reach.k = &s->k;
     if (save_claim(s, json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena), &err) != 0)
         return parts_fail(&err);
+    if (s->c->audit_end && s->m.audit.end > s->c->audit_end)
+        return cli_fail(CLI_REFUSED, "this backup is newer than the data directory: keep it, and "
+                                     "back up the directory to a new location");
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)

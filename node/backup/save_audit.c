@@ -19,7 +19,8 @@ static int read_page(struct save *s, struct manifest_chunk *c, struct bytes *lin
     int rc = ok ? json_parse(&doc, bytes_slice(&items), NULL, err) : ERR_UNAVAILABLE;
     for (uint32_t i = rc == 0 ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
-        if (!json_int64(&doc, json_get(&doc, i, "seq"), &seq) || seq < c->end)
+        if (!json_int64(&doc, json_get(&doc, i, "seq"), &seq) || seq < c->end ||
+            (s->c->audit_end && seq >= s->c->audit_end))
             continue;
         if (lines->n == 0)
             c->first = seq;

@@ -170,8 +170,10 @@ static void broker_tick(struct broker *b)
     if (b->now_ms >= store_deadline_ms(b->store)) {
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
-        start_retain(b);
-        cleaner_tick(b);
+        if (!b->config.borrowed) {
+            start_retain(b);
+            cleaner_tick(b);
+        }
     }
     groups_tick(b);
     transactions_tick(b);

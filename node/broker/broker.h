@@ -53,6 +53,9 @@ struct broker_config {
     int64_t copy_bytes; /* a second, fetched for replicas that a move adds here; 0: no limit */
     /* Writes to governed topics need a lease (EVENT_LEASE). Off for a node that decides alone. */
     bool lease_checked;
+    /* It serves a temporary copy of a data directory: its own replica is enough for every
+     * partition, and nothing is deleted or compacted. */
+    bool borrowed;
     struct group_config groups; /* all zero: group_config_default; the seed is the broker's */
     int32_t groups_partitions;  /* of __consumer_offsets, when this cluster makes it; 0: 16 */
     int32_t transaction_timeout_max_ms; /* 0: 15 minutes */

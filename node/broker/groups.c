@@ -175,7 +175,7 @@ static bool groups_should_require(const struct broker *b)
 {
     const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
     const struct partition *first = t ? t->partition[0] : NULL;
-    return first && first->coordinator && t->view->min_insync_replicas < 2 &&
+    return first && first->coordinator && t->view->min_insync_wanted < 2 &&
            first->view->isr_n >= BROKER_DEFAULT_REPLICAS_MAX && first->view->target_n == 0;
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 
-static struct replica_assignment lead_assignment(const struct partition *p)
+static struct replica_assignment lead_assignment(const struct broker *b, const struct partition *p)
 {
     const struct view_partition *v = p->view;
     return (struct replica_assignment){
@@ -16,13 +16,13 @@ static struct replica_assignment lead_assignment(const struct partition *p)
         .replicas_n = v->replicas_n,
         .isr = v->isr,
         .isr_n = v->isr_n,
-        .min_insync = p->topic->view->min_insync_replicas,
+        .min_insync = b->config.borrowed ? 1 : p->topic->view->min_insync_replicas,
     };
 }
 
 void lead_begin(struct broker *b, struct partition *p)
 {
-    struct replica_assignment a = lead_assignment(p);
+    struct replica_assignment a = lead_assignment(b, p);
     int64_t end = plog_end_offset(p->log);
     /* Where the epoch begins, also without a record: a follower of an epoch in between learns from
      * it where its own ended (KIP-101). */
@@ -43,7 +43,7 @@ void lead_begin(struct broker *b, struct partition *p)
 
 void lead_assign(struct broker *b, struct partition *p)
 {
-    struct replica_assignment a = lead_assignment(p);
+    struct replica_assignment a = lead_assignment(b, p);
     replica_leader_assign(p->lead, &a, b->now_ms);
 }
 

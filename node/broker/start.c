@@ -75,6 +75,19 @@ void start_follow(struct broker *b, struct partition *p, int64_t wish, int64_t h
     p->start_held = held > p->start_held ? held : p->start_held;
 }
 
+/* What an operator has cut off. Like DeleteRecords, it does not wait for open transactions. */
+static int64_t start_cut(const struct partition *p)
+{
+    const struct view_topic *t = p->topic->view;
+    int32_t epoch;
+    int64_t end;
+    if (p->index >= t->cuts_n || t->cut[p->index].offset <= p->start_wish)
+        return 0;
+    plog_epoch_end(p->log, t->cut[p->index].leader_epoch, &epoch, &end);
+    end = end < p->high_watermark ? end : p->high_watermark;
+    return end < t->cut[p->index].offset ? end : t->cut[p->index].offset;
+}
+
 void start_retain(struct broker *b)
 {
     struct map_iter it = {0};
@@ -87,6 +100,7 @@ void start_retain(struct broker *b)
             int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
             int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
             start_wish(b, p, offset < stable ? offset : stable);
+            start_wish(b, p, start_cut(p));
             start_raise(b, p); /* the ISR may be another one */
         }
     }

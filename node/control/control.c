@@ -204,6 +204,7 @@ static void on_tick(uv_timer_t *t)
     report_tick(c, now_ms);
     audit_tick(c, now_ms);
     renew_tick(c, now_ms);
+    keep_tick(c, now_ms);
     lag_tick(c, now_ms);
     c->show = true;
 }

@@ -80,6 +80,8 @@ struct control {
     struct gathering *gathering;
     struct lagging *lagging;
     struct peering *peering;
+    uint64_t kept_version; /* keep.c */
+    int64_t keep_again_ms;
     struct renewing *renewing;
     struct telling *telling;
 
@@ -176,6 +178,7 @@ int link_begin(struct control *c, struct err *err);
 void peers_open(struct control *c); /* those known from before */
 void peers_free(struct control *c);
 void peers_view(struct control *c, const struct view *now);
+void keep_tick(struct control *c, int64_t now_ms); /* keep.c */
 void peers_tick(struct control *c, int64_t now_ms);
 bool peers_is_gone(const struct control *c, int32_t node);
 

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 enum {
@@ -70,9 +71,10 @@ void peers_open(struct control *c)
     }
     for (size_t k = 0; k < c->peering->peers.n; k++) {
         const struct cluster_peer *p = &c->peering->peers.peer[k];
-        if (p->node_id != control_self(c))
+        bool lost = sodium_is_zero(p->link_public, LINK_KEY_BYTES); /* by writ recover */
+        if (p->node_id != control_self(c) && !lost)
             set_peer(c, p->node_id, p->address, p->incarnation, p->link_public);
-        link_set_former(c->link, p->node_id, p->former, LINK_REPLACED);
+        link_set_former(c->link, p->node_id, p->former, lost ? LINK_REMOVED : LINK_REPLACED);
     }
 }
 

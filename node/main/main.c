@@ -4,13 +4,17 @@
 #include "backup/backup.h"
 #include "base/json.h"
 #include "base/version.h"
+#include "main/alone.h"
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/init.h"
 #include "main/serve.h"
 #include "read/admin.h"
+#include "read/cut.h"
 #include "read/plan.h"
 #include "read/read.h"
+#include "read/sizes.h"
+#include "recover/recover.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -105,6 +109,18 @@ static int run_local_status(const char *data)
     return !rc ? 0 : complain("status", &err, EXIT_UNREACHABLE);
 }
 
+static int run_read(struct cli *c)
+{
+    const char *from = cli_value(c, "from");
+    bool follows = cli_flag(c, "follow") || (from && !strcmp(from, "end"));
+    return follows ? read_run(c) : alone_run(c, read_run, c->argument[0]);
+}
+
+static int run_backup(struct cli *c)
+{
+    return cli_flag(c, "verify") ? backup_run(c) : alone_run(c, backup_run, NULL);
+}
+
 int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
@@ -124,11 +140,14 @@ int main(int argc, char **argv)
     static const struct cli_tool tools[] = {{"plan", plan_run},
                                             {"check", check_run},
                                             {"delete", delete_run},
-                                            {"backup", backup_run},
+                                            {"backup", run_backup},
                                             {"restore", restore_run},
                                             {"registry import", registry_import_run},
                                             {"redrive", redrive_run},
-                                            {"read", read_run},
+                                            {"read", run_read},
+                                            {"recover", recover_run},
+                                            {"topic cut", cut_run},
+                                            {"get", sizes_get_run},
                                             {"group reset", group_reset_run},
                                             {"transaction list", transaction_list_run},
                                             {"transaction abort", transaction_abort_run}};

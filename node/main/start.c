@@ -23,6 +23,7 @@
 #include "main/reach.h"
 #include "policy/limits.h"
 #include "records/auditlog.h"
+#include "recover/install.h"
 #include "runtime/descriptors.h"
 #include "runtime/logger.h"
 #include "runtime/thread.h"
@@ -321,6 +322,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .scrub_interval_ms = c->scrub_interval_ms,
                    .copy_bytes = c->move_rate_bytes,
                    .lease_checked = n->linked,
+                   .borrowed = c->borrowed,
                    .groups = groups_config_of(c),
                    .groups_partitions = (int32_t)c->groups_partitions,
                    .transaction_timeout_max_ms = (int32_t)c->transaction_max_timeout_ms,
@@ -569,10 +571,13 @@ int node_start(struct node *n, struct err *err)
 {
     n->started_ms = thread_wall_ms();
     n->started_ns = thread_clock_ns();
-    int rc = find_identity(n, err);
+    int rc = install_resume(n->config.data, err);
+    if (!rc)
+        rc = find_identity(n, err);
     if (rc)
         return rc;
     n->root.dir_fd = n->folder.dir_fd;
+    n->root.borrowed = n->config.borrowed;
     n->config.node = n->bundle->identity.node_id;
     n->linked = *n->config.peer_listen || reach_has_others(n);
     logger_set_node(n->bundle->identity.node_id);

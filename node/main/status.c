@@ -46,7 +46,7 @@ void status_reasons(struct node *n, struct bytes *out)
     if (free_bytes(n) < (uint64_t)n->config.free_space_min_bytes)
         reason(out, "free disk space is below free-space-min: writes are refused");
     const struct view *v = admin_view(n->admin);
-    if (v && v->restore == RESTORE_ALONE)
+    if (v && v->restore == RESTORE_ALONE && !n->config.borrowed)
         reason(out,
                "a backup is being restored: clients are admitted when writ restore has finished");
     if (v)
@@ -59,6 +59,14 @@ void status_note(struct node *n, char out[IDENTITY_NOTE_BYTES])
     *out = 0;
     if (!v || v->nodes_n <= 1) /* who has taken others in is meant to be a cluster */
         identity_note(n->bundle, thread_wall_ms(), out);
+    struct view_counts counts = {0};
+    if (v)
+        view_count(v, n->folder.node_id, &counts);
+    if (counts.short_of_replicas)
+        snprintf(out, IDENTITY_NOTE_BYTES,
+                 "%" PRIu64 " partitions have fewer replicas than before the recovery; they are "
+                 "restored when nodes are added (writ node add)",
+                 counts.short_of_replicas);
     if (v)
         view_unref(v);
 }

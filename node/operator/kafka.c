@@ -41,6 +41,7 @@ static int take_node(struct kafka *k, const cJSON *item, int32_t own)
     struct kafka_node *n = &k->node[k->nodes_n++];
     *n = (struct kafka_node){.id = (int32_t)id->valuedouble, .target = *k->c->target};
     n->target.others[0] = '\0';
+    k->first = n->id == own ? k->nodes_n - 1 : k->first;
     /* The one that was asked is reached as it was; its own word may be another network's. */
     if (n->id != own && client_target_parse(&n->target, admin, &err) != 0)
         return cli_fail(CLI_REFUSED, "node %d: %s", n->id, err.msg);
@@ -182,8 +183,11 @@ int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *re
                    void **response, struct err *err)
 {
     int rc = err_set(err, ERR_UNAVAILABLE, "the cluster has no nodes");
-    for (size_t i = 0; i < k->nodes_n && rc == ERR_UNAVAILABLE; i++)
-        rc = kafka_call(k, k->node[i].id, api, version, request, response, err);
+    for (size_t i = 0; i < k->nodes_n && rc == ERR_UNAVAILABLE; i++) {
+        size_t at = (k->first + i) % k->nodes_n;
+        rc = kafka_call(k, k->node[at].id, api, version, request, response, err);
+        k->first = rc == 0 ? at : k->first;
+    }
     return rc;
 }
 
@@ -282,6 +286,29 @@ int kafka_error(int16_t code, const char *what, struct slice name, int32_t parti
                 struct err *err)
 {
     return kafka_error_of("describe", code, what, name, partition, err);
+}
+
+bool kafka_lacks_controller(struct kafka *k)
+{
+    enum { ELECTION_MS = 3000, ASK_EVERY_MS = 500 };
+    int64_t now_ms = clock_monotonic_ms();
+    if (now_ms - k->controller_asked_ms >= ASK_EVERY_MS) {
+        struct client_target target = *k->c->target;
+        struct bytes body = {0};
+        struct err err;
+        int status = 0;
+        (void)client_call(&target, "GET", "/v1/status?scope=node", NULL, &status, &body, &err);
+        cJSON *json = status == 200 ? cJSON_ParseWithLength((const char *)body.p, body.n) : NULL;
+        const cJSON *lease = cJSON_GetObjectItemCaseSensitive(json, "lease_left_ms");
+        bool lacks = *answer_text(json, "peer") && cJSON_IsNumber(lease) && lease->valuedouble <= 0;
+        if (!lacks || k->no_controller_since_ms == 0)
+            k->no_controller_since_ms = lacks ? now_ms : 0;
+        k->controller_asked_ms = now_ms;
+        cJSON_Delete(json);
+        bytes_free(&body);
+    }
+    return k->no_controller_since_ms != 0 &&
+           k->controller_asked_ms - k->no_controller_since_ms >= ELECTION_MS;
 }
 
 bool kafka_again(struct kafka *k, int rc, int64_t *since_ms)

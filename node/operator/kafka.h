@@ -29,10 +29,12 @@ struct kafka {
     const volatile sig_atomic_t *stop; /* not 0: kafka_again does not. May be NULL */
     struct kafka_node node[KAFKA_NODES_MAX];
     size_t nodes_n;
+    size_t first;        /* the node that kafka_call_any asks first: one that has answered */
     struct bytes frame;  /* the last answer: what was decoded points into it */
     struct arena arena;  /* of the last answer */
     struct arena places; /* of `metadata` */
     const struct wire_metadata_response *metadata;
+    int64_t controller_asked_ms, no_controller_since_ms; /* kafka_lacks_controller */
     int64_t purged_offset; /* by the last records_fetch: tombstones below it may be missing */
 };
 
@@ -72,6 +74,9 @@ int kafka_error(int16_t code, const char *what, struct slice name, int32_t parti
 /* The same, where it is known which right it takes: "read". */
 int kafka_error_of(const char *right, int16_t code, const char *what, struct slice name,
                    int32_t partition, struct err *err);
+/* Whether the node that answers has been without a controller for longer than an election takes.
+ * No leader is replaced then, so waiting for one is of no use. To be asked repeatedly. */
+bool kafka_lacks_controller(struct kafka *k);
 /* After an ERR_UNAVAILABLE: waits a little, looks again who leads what, and says whether to go on:
  * since_ms is when the trouble began (0: now), and is bounded. */
 bool kafka_again(struct kafka *k, int rc, int64_t *since_ms);

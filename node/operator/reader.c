@@ -21,7 +21,7 @@ static int find_ends(struct reader *r, struct reader_partition *p, struct err *e
     return rc;
 }
 
-int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct err *err)
+static int open_topic(struct reader *r, struct kafka *k, struct slice topic, struct err *err)
 {
     int64_t since_ms = 0;
     int rc;
@@ -37,8 +37,44 @@ int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct er
     r->partition = mem_zalloc((size_t)r->partitions_n + 1, sizeof *r->partition);
     for (int32_t i = 0; i < r->partitions_n; i++)
         r->partition[i].index = i;
+    return 0;
+}
+
+int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct err *err)
+{
+    int rc = open_topic(r, k, topic, err);
     for (int32_t i = 0; i < r->partitions_n && rc == 0; i++)
         rc = find_ends(r, &r->partition[i], err);
+    return rc;
+}
+
+int reader_open_some(struct reader *r, struct kafka *k, struct slice topic, int32_t only,
+                     struct err *err)
+{
+    int32_t down[KAFKA_NODES_MAX + 1], leader;
+    size_t down_n = 0;
+    int rc = open_topic(r, k, topic, err);
+    for (int32_t i = 0; i < r->partitions_n && rc == 0; i++) {
+        struct reader_partition *p = &r->partition[i];
+        int64_t since_ms = 0;
+        if (only >= 0 && only != i)
+            continue;
+        if (kafka_leader(k, topic, i, &leader, err) != 0)
+            leader = -1;
+        for (size_t j = 0; j < down_n; j++)
+            p->unreachable |= down[j] == leader;
+        if (p->unreachable)
+            continue;
+        do
+            rc = kafka_offsets(k, topic, i, &p->next, &p->end, err);
+        while (rc == ERR_UNAVAILABLE && down_n == 0 && !kafka_lacks_controller(k) &&
+               kafka_again(k, rc, &since_ms));
+        if (rc == ERR_UNAVAILABLE && down_n < KAFKA_NODES_MAX) {
+            down[down_n++] = leader;
+            *p = (struct reader_partition){.index = i, .unreachable = true};
+            rc = 0;
+        }
+    }
     return rc;
 }
 

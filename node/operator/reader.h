@@ -16,9 +16,10 @@ struct reader_record {
 
 struct reader_partition {
     int32_t index;
-    int64_t next;   /* the offset to read next */
-    int64_t end;    /* not read: this one and what follows. READER_ENDLESS: waits for new ones */
-    bool undecided; /* the end was moved back to a transaction that is open */
+    int64_t next;     /* the offset to read next */
+    int64_t end;      /* not read: this one and what follows. READER_ENDLESS: waits for new ones */
+    bool undecided;   /* the end was moved back to a transaction that is open */
+    bool unreachable; /* reader_open_some: it is left out */
     /* The reader's own: */
     struct records_aborted aborted;
     struct bytes batches; /* as they came; */
@@ -42,6 +43,10 @@ struct reader {
 /* All that the topic holds now, from the first record on. ERR_NOT_FOUND: no such topic.
  * reader_close in any case. */
 int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct err *err);
+/* The same for one partition (-1: all). One whose leader cannot be reached is marked and counts as
+ * empty; the nodes are waited for once in all, and not at all without a controller. */
+int reader_open_some(struct reader *r, struct kafka *k, struct slice topic, int32_t only,
+                     struct err *err);
 /* Another part of it, at any time. */
 void reader_seek(struct reader_partition *p, int64_t next, int64_t end);
 void reader_close(struct reader *r);

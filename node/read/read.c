@@ -110,7 +110,7 @@ static int seek_partition(struct look *l, struct reader_partition *p)
     const char *from = cli_value(l->c, "from"), *to = cli_value(l->c, "to");
     int64_t next = p->next, end = p->end;
     int rc = 0;
-    if (l->partition >= 0 && l->partition != p->index) {
+    if (p->unreachable || (l->partition >= 0 && l->partition != p->index)) {
         reader_seek(p, p->end, p->end);
         return 0;
     }
@@ -133,7 +133,7 @@ static bool is_wanted(void *arg, const struct reader_record *rec)
 static int find_start(struct look *l)
 {
     struct err err = {0};
-    int rc = reader_open(&l->r, &l->k, l->p.topic, &err);
+    int rc = reader_open_some(&l->r, &l->k, l->p.topic, l->partition, &err);
     if (rc != 0)
         return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     if (l->partition >= l->r.partitions_n)
@@ -155,7 +155,7 @@ static int find_start(struct look *l)
 static void go_on(struct look *l)
 {
     for (int32_t i = 0; i < l->r.partitions_n; i++)
-        if (l->partition < 0 || l->partition == i)
+        if ((l->partition < 0 || l->partition == i) && !l->r.partition[i].unreachable)
             l->r.partition[i].end = READER_ENDLESS;
 }
 
@@ -205,6 +205,21 @@ static int show_records(struct look *l, uint64_t *shown)
                             err.msg);
     }
     return 0;
+}
+
+/* Returns the exit code with which the command ends if nothing else fails. */
+static int tell_unreachable(const struct look *l)
+{
+    int rc = 0;
+    for (int32_t i = 0; i < l->r.partitions_n; i++)
+        if (l->r.partition[i].unreachable)
+            rc = cli_fail(CLI_UNREACHABLE, "%.*s/%d is left out: %s", SLICE_FMT(l->p.topic), i,
+                          l->c->audit_end ? "this data directory has no replica of it"
+                                          : "it has no leader that responds");
+    if (rc != 0 && !l->c->audit_end && l->k.no_controller_since_ms != 0)
+        (void)fprintf(stderr, "The cluster has no controller. On a surviving node, --data DIR "
+                              "reads all replicas of that node.\n");
+    return rc;
 }
 
 static void tell_none(const struct look *l)
@@ -265,15 +280,17 @@ int read_run(struct cli *c)
     if (rc == 0)
         rc = kafka_open(&l.k, c);
     if (rc == 0) {
-        l.k.trouble_max_ms = OPEN_TROUBLE_MS;
+        l.k.trouble_max_ms = c->audit_end ? 0 : OPEN_TROUBLE_MS;
         l.k.stop = &stopped;
         watch_signals();
         rc = find_start(&l);
         l.k.trouble_max_ms = TOLD_AFTER_MS;
-        if (rc == 0)
+        int partly = rc == 0 && stopped == 0 ? tell_unreachable(&l) : 0;
+        if (rc == 0 && !(partly && l.follow))
             rc = show_records(&l, &shown);
         if (rc == 0 && !l.follow)
             tell_undecided(&l);
+        rc = rc == 0 ? partly : rc;
         if (rc == 0 && shown == 0 && stopped == 0 && c->format == CLI_TABLE)
             tell_none(&l);
         reader_close(&l.r);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "runtime/background.h"
+#include "runtime/borrowed.h"
 #include "runtime/limits.h"
 #include "runtime/thread.h"
 
@@ -26,6 +27,7 @@ void files_note_removals(struct files *f)
     if (now == f->removals_seen)
         return;
     fdcache_clear(&f->cache);
+    fdcache_clear(&f->links);
     f->removals_seen = now;
 }
 
@@ -33,6 +35,8 @@ static struct fdcache_file *get(struct files *f, const char *path, bool create)
 {
     files_note_removals(f);
     struct fdcache_file *file = fdcache_get(&f->cache, path, 0);
+    if (!file && errno == ELOOP && f->root->borrowed)
+        return fdcache_get(&f->links, path, 0);
     if (file || errno != ENOENT || !create)
         return file;
     int fd = openat(f->root->dir_fd, path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
@@ -129,6 +133,11 @@ static int write_parts(int fd, const struct disk_op *op)
 
 static int files_write(struct disk *d, const char *path, uint64_t offset, const void *p, size_t n)
 {
+    if (borrowed_has(of(d), path, offset, p, n))
+        return 0;
+    int owned = borrowed_own(of(d)->root, path);
+    if (owned)
+        return owned;
     struct fdcache_file *file = get(of(d), path, true);
     if (!file)
         return -errno;
@@ -174,6 +183,8 @@ static int files_sync_dir(struct disk *d, const char *path)
 
 static int files_truncate(struct disk *d, const char *path, uint64_t size_bytes)
 {
+    if (borrowed_is_link(of(d)->root, path))
+        return 0;
     struct fdcache_file *file = get(of(d), path, false);
     if (!file)
         return -errno;
@@ -184,6 +195,8 @@ static int files_truncate(struct disk *d, const char *path, uint64_t size_bytes)
 
 static int files_allocate(struct disk *d, const char *path, uint64_t size_bytes)
 {
+    if (borrowed_is_link(of(d)->root, path))
+        return 0;
     struct fdcache_file *file = get(of(d), path, true);
     if (!file)
         return -errno;
@@ -271,17 +284,22 @@ void files_init(struct files *f, struct files_root *root, unsigned cache_max)
         .root = root,
         .removals_seen = atomic_load(&root->removals),
     };
-    fdcache_init(&f->cache, root->dir_fd, O_RDWR, cache_max);
+    fdcache_init(&f->cache, root->dir_fd, O_RDWR | (root->borrowed ? O_NOFOLLOW : 0), cache_max);
+    fdcache_init(&f->links, root->dir_fd, O_RDONLY, cache_max);
 }
 
 void files_free(struct files *f)
 {
     fdcache_free(&f->cache);
+    fdcache_free(&f->links);
     bypass_free(&f->bypass);
 }
 
 static int execute_write(struct files *f, const struct disk_op *op, bool sync)
 {
+    int owned = borrowed_own(f->root, op->path);
+    if (owned)
+        return owned;
     struct fdcache_file *file = get(f, op->path, true);
     if (!file)
         return -errno;
@@ -298,6 +316,8 @@ static int execute_write(struct files *f, const struct disk_op *op, bool sync)
  * another writer may be putting records there. */
 static int execute_allocate(struct files *f, const struct disk_op *op)
 {
+    if (borrowed_is_link(f->root, op->path))
+        return 0;
     struct fdcache_file *file = get(f, op->path, true);
     if (!file)
         return -errno;
@@ -310,6 +330,8 @@ static int execute_allocate(struct files *f, const struct disk_op *op)
  * a second name is somebody's copy as well, and stays whole. */
 static int execute_punch(struct files *f, const struct disk_op *op)
 {
+    if (borrowed_is_link(f->root, op->path))
+        return 0;
     struct fdcache_file *file = get(f, op->path, false);
     if (!file)
         return errno == ENOENT ? 0 : -errno;

@@ -15,6 +15,7 @@
 struct files_root {
     int dir_fd; /* the data folder, owned by whoever opened it */
     _Atomic uint64_t removals;
+    bool borrowed; /* borrowed.h */
 };
 
 struct files {
@@ -22,6 +23,7 @@ struct files {
     struct files_root *root;
     uint64_t removals_seen;
     struct fdcache cache;
+    struct fdcache links; /* of a borrowed directory: open for reading only */
     struct bypass bypass;
 };
 

@@ -25,7 +25,7 @@ struct worker {
 /* By a descriptor of its own: the kernel tells an error of earlier writes to whoever asks first. */
 static int sync_one(int dir_fd, const struct disk_sync *s)
 {
-    int flags = s->is_dir ? O_RDONLY | O_DIRECTORY : O_RDWR;
+    int flags = s->is_dir ? O_RDONLY | O_DIRECTORY : O_RDONLY;
     int fd = openat(dir_fd, s->path, flags | O_CLOEXEC);
     if (fd < 0)
         return -errno;

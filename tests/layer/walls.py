@@ -52,6 +52,8 @@ ROOMS = {
                                "txn", "group", "catalogue"]),
     "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "operator"]),
     "identity": ("node", False, ["base", "link", "cli", "runtime"]),
+    "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "member", "raft", "link",
+                                "web", "cli", "log", "runtime", "identity"]),
     "records": ("node", False, ["base", "policy", "audit", "catalogue", "broker", "runtime"]),
     "control": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "placement",
                                 "member", "raft", "address", "link", "wire", "log", "group", "broker", "runtime",
@@ -61,7 +63,7 @@ ROOMS = {
                               "records", "control"]),
     "main": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "api", "cli", "wire", "log", "broker",
-                             "runtime", "front", "oidc", "backup", "read", "identity", "records", "control", "admin"]),
+                             "runtime", "front", "oidc", "backup", "read", "recover", "identity", "records", "control", "admin"]),
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).

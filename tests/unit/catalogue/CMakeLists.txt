@@ -9,7 +9,7 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c history.c help.c USES catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name nodes partitions code cluster)
+  foreach(name nodes partitions code cluster recover)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES catalogue sign base
               LIBS libsodium)
   endforeach()

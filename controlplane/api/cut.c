@@ -1,0 +1,50 @@
+/* Deleting the oldest records of a topic. */
+#include "api/cut.h"
+
+static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+/* "120,,300": an offset for each partition from 0 on; an empty one cuts nothing. */
+static bool take_offsets(struct slice text, int64_t *offset, int32_t most, int32_t *n)
+{
+    *n = 1;
+    for (size_t i = 0; i < text.n; i++) {
+        int64_t *v = &offset[*n - 1];
+        if (text.p[i] == ',' && *n < most)
+            ++*n;
+        else if (text.p[i] >= '0' && text.p[i] <= '9' && *v < INT64_MAX / 10)
+            *v = *v * 10 + (text.p[i] - '0');
+        else
+            return false;
+    }
+    return text.n > 0;
+}
+
+void api_cut_topic(struct api_ctx *x)
+{
+    const struct view_topic *t = api_topic_or_404(x);
+    if (!t)
+        return;
+    struct request *r = api_request_new(x, REQUEST_CUT);
+    int64_t *offset = arena_zalloc(&r->arena, (size_t)t->partitions_n, sizeof *offset);
+    if (!take_offsets(api_query(x, "offsets"), offset, t->partitions_n, &r->count)) {
+        api_problem(x, 400, "query.invalid",
+                    "offsets must be a comma-separated list of at most %d offsets, one for each "
+                    "partition",
+                    t->partitions_n);
+        request_free(r);
+        return;
+    }
+    r->cut = offset;
+    r->name = arena_copy(&r->arena, t->name);
+    api_take_accept(x, r);
+    struct api_pending *p = api_pending_new(x);
+    p->on_result = on_result;
+    api_ask_catalogue(x, r, p);
+}

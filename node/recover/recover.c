@@ -1,0 +1,253 @@
+#include "recover/recover.h"
+
+#include "catalogue/limits.h"
+#include "recover/install.h"
+#include "recover/report.h"
+#include "recover/rewrite.h"
+
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { PROBE_MS = 1000, REASON_MAX_BYTES = 400 };
+
+static const char *const guards[] = {"loses-records", "split-cluster"};
+
+struct job {
+    struct cli *c;
+    const char *data;
+    struct remains *r;
+    struct survivor file[CLI_OPTIONS_MAX];
+    size_t files_n;
+    struct recover_node node[CLI_OPTIONS_MAX + 1];
+    struct recovery plan;
+};
+
+static bool accepts(const struct cli *c, const char *guard)
+{
+    const char *given;
+    for (size_t i = 0; (given = cli_value_at(c, "accept", i)); i++)
+        if (!strcmp(given, guard))
+            return true;
+    return false;
+}
+
+static int check_options(const struct cli *c)
+{
+    const char *given, *reason = cli_value(c, "reason");
+    if (!cli_value(c, "data"))
+        return cli_usage(c, "name the data directory of the stopped node with --data");
+    if (cli_value(c, "save") && (cli_value(c, "accept") || cli_value(c, "survivor")))
+        return cli_usage(c, "--save cannot be combined with --accept or --survivor");
+    if (reason && strlen(reason) > REASON_MAX_BYTES)
+        return cli_usage(c, "--reason has at most %d bytes", REASON_MAX_BYTES);
+    for (size_t i = 0; (given = cli_value_at(c, "accept", i)); i++)
+        if (cli_known(c, "guard", slice_str(given), guards, sizeof guards / sizeof *guards))
+            return CLI_USAGE;
+    return 0;
+}
+
+/* ---- who survives ---- */
+
+static bool is_same(const struct survivor *a, const struct survivor *b)
+{
+    bool same = a->raft_id == b->raft_id && a->broker_epoch == b->broker_epoch &&
+                a->version == b->version && a->last_term == b->last_term &&
+                a->replicas_n == b->replicas_n;
+    for (size_t i = 0; same && i < a->replicas_n; i++)
+        same = a->replica[i].end == b->replica[i].end;
+    return same;
+}
+
+static int read_files(struct job *j)
+{
+    const struct survivor *self = &j->r->self;
+    const char *path;
+    bool own = false;
+    struct err err;
+    while ((path = cli_value_at(j->c, "survivor", j->files_n))) {
+        struct survivor *s = &j->file[j->files_n++];
+        if (survivor_read(s, path, &err))
+            return cli_fail(CLI_USAGE, "%s", err.msg);
+        if (strcmp(s->cluster_id, self->cluster_id) != 0)
+            return cli_fail(CLI_REFUSED, "%s is from cluster %s, but this node belongs to %s", path,
+                            s->cluster_id, self->cluster_id);
+        for (const struct survivor *other = j->file; other < s; other++)
+            if (other->id == s->id)
+                return cli_fail(CLI_USAGE, "two of the files describe node %d", s->id);
+        if (s->id == self->id && !is_same(s, self))
+            return cli_fail(CLI_REFUSED,
+                            "node %d has run or has been recovered since %s was saved. If no "
+                            "survivor has been recovered yet, save all files again",
+                            s->id, path);
+        own |= s->id == self->id;
+    }
+    return own || !j->files_n
+               ? 0
+               : cli_fail(CLI_USAGE, "name the files of all survivors, including that of node %d",
+                          self->id);
+}
+
+/* Every survivor comes to the same choice, whatever the order of the files. */
+static bool is_newer(const struct survivor *a, const struct survivor *b)
+{
+    if (a->version != b->version)
+        return a->version > b->version;
+    return a->last_term != b->last_term ? a->last_term > b->last_term : a->id < b->id;
+}
+
+static int make_plan(struct job *j)
+{
+    const struct survivor *all = j->files_n ? j->file : &j->r->self, *first = all;
+    size_t n = j->files_n ? j->files_n : 1;
+    for (size_t i = 0; i < n; i++) {
+        j->node[i] = (struct recover_node){all[i].id, all[i].replica, all[i].replicas_n};
+        first = is_newer(&all[i], first) ? &all[i] : first;
+    }
+    j->plan = (struct recovery){.survivor = j->node, .survivors_n = n, .first_voter = first->id};
+    if (!first->version)
+        return cli_fail(CLI_REFUSED, "no survivor has a copy of the catalogue: create a new "
+                                     "cluster and restore a backup");
+    for (size_t i = 0; i < n && first->id == j->r->self.id; i++) {
+        const struct view_node *known = view_node_by_id(j->r->view, all[i].id);
+        if (!known || view_node_is_gone(known) ||
+            (known->raft_id && known->raft_id != all[i].raft_id))
+            return cli_fail(CLI_REFUSED,
+                            "this data directory of node %d is not a member of the cluster in the "
+                            "newest surviving catalogue: it cannot take part",
+                            all[i].id);
+    }
+    return 0;
+}
+
+/* ---- is the rest really lost? ---- */
+
+static bool answers(struct slice address)
+{
+    struct client_target t = {0};
+    struct stream *s = NULL;
+    struct err err;
+    char text[CATALOGUE_ADDRESS_MAX_BYTES + 1];
+    (void)snprintf(text, sizeof text, "%.*s", SLICE_FMT(address));
+    if (!address.n || client_target_parse(&t, text, &err))
+        return false;
+    int rc = stream_open(
+        &(struct stream_to){.host = t.host, .port = t.port, .timeout_ms = PROBE_MS}, &s, &err);
+    stream_close(s);
+    return rc == 0;
+}
+
+static int check_needed(const struct job *j)
+{
+    const struct view *v = j->r->view;
+    size_t voters = 0, left = 0, lost = 0;
+    bool overridden = accepts(j->c, "split-cluster");
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+        bool survives = recover_survives(&j->plan, n->id), votes = slice_eq_str(n->role, "voter");
+        if (view_node_is_gone(n))
+            continue;
+        voters += votes;
+        left += votes && survives;
+        lost += !survives;
+        if (!survives && !overridden && answers(n->peer_address))
+            return cli_fail(CLI_REFUSED,
+                            "node %d still accepts connections at %.*s, so a recovery could split "
+                            "the cluster in two. Stop it, and name it as a survivor if its data is "
+                            "intact. If that is another program, add --accept split-cluster",
+                            n->id, SLICE_FMT(n->peer_address));
+    }
+    if (j->plan.first_voter != j->r->self.id || left <= voters / 2 || (overridden && lost))
+        return 0;
+    return cli_fail(CLI_REFUSED,
+                    "no recovery is needed: the survivors are a majority (%zu of %zu voters). "
+                    "Start them%s",
+                    left, voters,
+                    lost ? ", and replace the lost nodes with writ node replace" : "");
+}
+
+/* ---- */
+
+static void tell_done(const struct job *j)
+{
+    (void)fprintf(stderr, "Node %d is recovered. %s\n", j->r->self.id,
+                  j->plan.survivors_n > 1
+                      ? "Run the same command on the other survivors, then start them all."
+                      : "Start it, then add nodes with writ node add.");
+}
+
+static int recover(struct job *j)
+{
+    struct err err;
+    bool accepted = accepts(j->c, "loses-records"), text = j->c->format == CLI_TABLE;
+    int rc = read_files(j);
+    rc = rc ? rc : make_plan(j);
+    rc = rc ? rc : check_needed(j);
+    if (!rc && (text || !accepted))
+        rc = report_print(j->c, j->r, &j->plan, false);
+    (void)fflush(stdout);
+    if (rc)
+        return rc;
+    if (!accepted)
+        return cli_fail(CLI_REFUSED, "nothing was changed. To recover, and give up the lost nodes "
+                                     "and what only they had, add --accept loses-records");
+    if (rewrite_directory(j->r, &j->plan, cli_value(j->c, "reason"), j->data, &err))
+        return cli_fail(CLI_REFUSED, "%s", err.msg);
+    tell_done(j);
+    return text ? 0 : report_print(j->c, j->r, &j->plan, true);
+}
+
+/* The node could not read files that belong to root. */
+static int become_owner(const char *data)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    (void)snprintf(path, sizeof path, "%s/node.json", data);
+    if (stat(path, &st) < 0)
+        return cli_fail(CLI_USAGE, "%s is not a data directory: node.json: %s", data,
+                        strerror(errno));
+    if (st.st_uid != geteuid() && (setegid(st.st_gid) < 0 || seteuid(st.st_uid) < 0))
+        return cli_fail(CLI_REFUSED, "run this command as the owner of %s, or as root", data);
+    return 0;
+}
+
+static int run_locked(struct job *j)
+{
+    struct err err;
+    const char *save = cli_value(j->c, "save");
+    if (install_is_pending(j->data)) {
+        if (install_finish(j->data, &err))
+            return cli_fail(CLI_REFUSED, "%s", err.msg);
+        (void)fprintf(stderr, "An interrupted recovery of %s is now complete.\n", j->data);
+        return 0;
+    }
+    if (remains_open(&j->r, j->data, &err))
+        return cli_fail(CLI_REFUSED, "%s", err.msg);
+    if (!save)
+        return recover(j);
+    uid_t owner = geteuid();
+    bool failed = seteuid(getuid()) < 0 ? err_set(&err, ERR_IO, "%s", strerror(errno))
+                                        : survivor_save(&j->r->self, save, &err);
+    if (seteuid(owner) < 0 || failed)
+        return cli_fail(CLI_REFUSED, "%s", failed ? err.msg : strerror(errno));
+    (void)fprintf(stderr, "Wrote %s. Copy it to the other survivors, and leave node %d stopped.\n",
+                  save, j->r->self.id);
+    return 0;
+}
+
+int recover_run(struct cli *c)
+{
+    struct job j = {.c = c, .data = cli_value(c, "data")};
+    struct err err;
+    int lock_fd = -1;
+    int rc = check_options(c);
+    rc = rc ? rc : become_owner(j.data);
+    if (!rc && install_lock(j.data, &lock_fd, &err))
+        rc = cli_fail(CLI_REFUSED, "%s", err.msg);
+    rc = rc ? rc : run_locked(&j);
+    for (size_t i = 0; i < j.files_n; i++)
+        survivor_free(&j.file[i]);
+    remains_close(j.r);
+    if (lock_fd >= 0)
+        close(lock_fd);
+    return rc;
+}
