@@ -1,6 +1,7 @@
 /* once.replay: topic. Before a partition stores an id, its leader asks the leaders of all others
  * whether they have it: one message to each node, side by side. Nothing is claimed anywhere, so
- * nothing can be claimed and not stored. Why no id is stored twice: docs/internals/broker.md. */
+ * nothing can be claimed and not stored. Why no id is stored twice:
+ * docs/internals/broker-produce.md. */
 #ifndef BROKER_ONCE_ASK_H
 #define BROKER_ONCE_ASK_H
 
