@@ -155,7 +155,7 @@ void requests_proposed(struct member *m, const struct member_event *ev)
 /* What asks whether records would be lost. Kafka's DeleteTopics does not. */
 static bool may_lose_records(const struct request *r)
 {
-    return r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
+    return r->kind == REQUEST_CUT || r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
 }
 
 /* Of a change that may travel in parts; 0: some node cannot take those. */
