@@ -438,10 +438,11 @@ static void final_body(struct plan *p, bool changed)
 }
 
 /* New replicas lie where nodes serve: nothing may have happened to these since it was looked at,
- * nor may it until the entry. */
+ * nor may it until the entry. Other changes come between the pieces of a decision, and between the
+ * parts of its entry. */
 static bool nodes_stand(struct plan *p)
 {
-    if (!p->paused || !p->assign)
+    if (!(p->paused || p->facts.cuts_n) || !p->assign)
         return true;
     for (size_t i = 0; i < p->v->nodes_n; i++) {
         struct row r = row_new(TABLE_NODE);

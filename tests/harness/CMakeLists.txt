@@ -67,7 +67,7 @@ writ_simulator_mode(cluster_sim_ladder 2 --ladder)
 writ_simulator_mode(cluster_sim_schemas 2 --schemas)
 writ_simulator_mode(cluster_sim_damage 2 --damage)
 writ_simulator_mode(cluster_sim_damage_compact 2 --damage --compact)
-add_test(NAME cluster_sim_damage_exact COMMAND cluster_sim --damage --exact --seed 3 --count 4 --quiet)
+add_test(NAME cluster_sim_damage_exact COMMAND cluster_sim --damage --exact --count 6 --quiet)
 set_tests_properties(cluster_sim_damage_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
