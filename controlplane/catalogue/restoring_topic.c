@@ -196,8 +196,11 @@ static bool put_settings(struct returning *t)
     if (json_type(d, list) != JSON_ARRAY || d->node[list].count >= CONFIG_NAMES_MAX)
         return false;
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
-        if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r) ||
-            r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
+        if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r))
+            return false;
+        if (slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_CUT))
+            continue; /* a node of 0.2.0 exports it like a setting */
+        if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;
         if (!t->hold || !slice_eq_str(r.cell[CONFIG_NAME].b, "retention.ms"))

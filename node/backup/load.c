@@ -117,7 +117,7 @@ static int set_start(struct load *l, const struct bound *at, struct slice first,
 static int load_empty(struct load *l, const struct manifest_partition *p, const struct bound *now,
                       struct err *err)
 {
-    uint8_t filler[WIRE_BATCH_HEADER_BYTES];
+    uint8_t filler[WIRE_BATCH_HEADER_BYTES] = {0};
     struct slice batch = slice_of(filler, sizeof filler);
     if (p->end == 0 || now->offset[BOUND_START] >= p->end)
         return 0;

@@ -42,11 +42,12 @@ static void tell_done(const struct restore *r)
     (void)fflush(stdout);
 }
 
-/* A cluster in use is never left in the state of a restore by a run that ends in order. An empty
- * one keeps its clients out until all is there. */
+/* A cluster in use is left in the state of a restore only to keep clients from writing to a topic
+ * that is half loaded. An empty one keeps its clients out until all is there. */
 static int finish(struct restore *r, int exit)
 {
-    bool stays_open = !r->dry_run && !r->beside && (exit != 0 || r->failures > r->tolerable);
+    bool stays_open =
+        !r->dry_run && (r->beside ? r->half_loaded : exit != 0 || r->failures > r->tolerable);
     int ended = r->dry_run || stays_open ? 0 : end(r->c);
     if (exit == 0 && ended == 0)
         tell_done(r);

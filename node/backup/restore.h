@@ -18,6 +18,7 @@ enum restore_topic {
 struct restore {
     struct cli *c;
     bool beside, dry_run;
+    bool half_loaded; /* a topic that this run created lacks records that another run can add */
     struct load l;
     struct reach reach;
     struct manifest m;

@@ -96,7 +96,10 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
 {
     const struct manifest_topic *t = &r->m.topic[i];
     bool imagined = r->dry_run && r->state[i] == TOPIC_CREATED, yes = true;
-    int rc = imagined ? 0 : may_continue(r, i, to, &yes, err);
+    /* Clients may have written while the topics before this one were loaded. */
+    int rc = r->beside && !imagined ? bounds_ask(&r->reach, to->bound, to->n, BOUND_END, err) : 0;
+    if (rc == 0 && !imagined)
+        rc = may_continue(r, i, to, &yes, err);
     if (rc == 0 && !imagined && to->n < t->partitions_n)
         rc = err_set(err, ERR_CONFLICT,
                      "it has %zu partitions in the cluster and %zu in the backup; to get the saved "
@@ -114,6 +117,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
         count_lacking(r, t, to);
     for (size_t k = 0; k < t->partitions_n && rc == 0 && !r->dry_run; k++)
         rc = load_partition(&r->l, &t->partition[k], &to->bound[k], err);
+    r->half_loaded |= rc == ERR_UNAVAILABLE && r->state[i] == TOPIC_CREATED;
     r->state[i] = rc == 0 ? TOPIC_LOADED : TOPIC_FAILED;
     r->topics += rc == 0;
     return rc;

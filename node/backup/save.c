@@ -155,11 +155,14 @@ static int save_run(struct save *s, const char *where)
     s->k.backs_up = true;
     s->k.trouble_max_ms = BOUNDS_FAILOVER_MS;
     s->reach.k = &s->k;
-    if (save_claim(s, json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena), &err) != 0)
+    const char *source = json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena);
+    /* The logs of a node on its own can end in records that its cluster later replaces, so neither
+     * may continue the other's backup. */
+    if (s->c->audit_end)
+        source = arena_printf(&s->arena, "%s, data directory at version %lld", source,
+                              (long long)s->c->audit_end - 1);
+    if (save_claim(s, source, &err) != 0 || save_check_recovery(s, &err) != 0)
         return parts_fail(&err);
-    if (s->c->audit_end && s->m.audit.end > s->c->audit_end)
-        return cli_fail(CLI_REFUSED, "this backup is newer than the data directory: keep it, and "
-                                     "back up the directory to a new location");
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)

@@ -63,6 +63,9 @@ int save_await_transactions(struct save *s, struct err *err);
 int save_records(struct save *s, struct err *err);
 
 /* save_audit.c */
+/* Fails if the cluster was recovered since the last run: other records can then have the offsets of
+ * saved ones. */
+int save_check_recovery(struct save *s, struct err *err);
 int save_audit(struct save *s, struct err *err);
 
 #endif

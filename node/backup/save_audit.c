@@ -60,6 +60,28 @@ static int write_lines(struct save *s, struct manifest_chunk *c, struct bytes *l
     return rc;
 }
 
+int save_check_recovery(struct save *s, struct err *err)
+{
+    if (s->m.audit.end == 0)
+        return 0;
+    struct bytes items = {0}, path = {0}, cursor = {0};
+    struct answer a = {0};
+    bytes_printf(&path, "/v1/audit?action=cluster.recover&order=asc&limit=1&cursor=%lld",
+                 (long long)s->m.audit.end - 1);
+    /* An audit log that cannot be read is reported by save_audit. */
+    bool recovered = answer_get(s->c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
+                     answer_page(&a, &items, &cursor) && items.n > 0;
+    answer_free(&a);
+    bytes_free(&items);
+    bytes_free(&cursor);
+    bytes_free(&path);
+    if (!recovered)
+        return 0;
+    return err_set(err, ERR_CONFLICT,
+                   "the cluster was recovered after this backup was made: keep it, and back up to "
+                   "a new location");
+}
+
 int save_audit(struct save *s, struct err *err)
 {
     struct manifest_chunk c = {.end = s->m.audit.end};

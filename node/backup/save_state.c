@@ -70,6 +70,11 @@ int save_claim(struct save *s, const char *cluster_id, struct err *err)
     int rc = read_manifests(s, err);
     if (rc != 0)
         return rc;
+    if (m->id != NULL && strcmp(m->cluster_id, cluster_id) != 0 &&
+        strncmp(m->cluster_id, cluster_id, strcspn(cluster_id, ",")) == 0)
+        return err_set(err, ERR_CONFLICT,
+                       "a backup of a stopped node, or of one without a majority, needs a location "
+                       "of its own: keep this backup, and back up to a new location");
     if (m->id != NULL && strcmp(m->cluster_id, cluster_id) != 0)
         return err_set(err, ERR_CONFLICT,
                        "this is the backup of another cluster (%s): keep it, and back up this "

@@ -156,7 +156,10 @@ static int check_needed(const struct job *j)
                             "intact. If that is another program, add --accept split-cluster",
                             n->id, SLICE_FMT(n->peer_address));
     }
-    if (j->plan.first_voter != j->r->self.id || left <= voters / 2 || (overridden && lost))
+    bool newest = true; /* an older catalogue may not know who votes */
+    for (size_t i = 0; i < j->files_n; i++)
+        newest &= j->file[i].version <= j->r->self.version;
+    if (!newest || left <= voters / 2 || (overridden && lost))
         return 0;
     return cli_fail(CLI_REFUSED,
                     "no recovery is needed: the survivors are a majority (%zu of %zu voters). "

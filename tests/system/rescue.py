@@ -148,6 +148,7 @@ def test_one_survivor():
         c.write(1, "shop.single", ["s"])
         assert c.group_reads(1) == of_each("a")
         c.write(1, "shop.orders", ["b"], "-X", "transactional.id=t")
+        c.sh(1, "writ backup hourly --data /var/lib/writ")
         c.call("kill", "2", "3")
         c.sh(1, "writ read shop.orders --from start", 3)
         assert "left out" in c.said, c.said
@@ -159,6 +160,8 @@ def test_one_survivor():
         c.sh(1, stop)
         before = fingerprint(c.data)
         save_and_read(c, "stopped")
+        c.sh(1, "writ backup hourly --data /var/lib/writ", 1)
+        assert "a location of its own" in c.said, c.said
         assert c.sh(1, look, 1).count("no replica survives") == 2
         assert fingerprint(c.data) == before
         c.sh(1, recover)
@@ -176,6 +179,8 @@ def test_one_survivor():
         c.write(1, "shop.single", ["t"])
         assert c.group_reads(1) == of_each("b", "c")
         assert len(c.records(1, "shop.single")) == 4
+        c.sh(1, "writ backup hourly --data /var/lib/writ", 1)
+        assert "recovered after this backup" in c.said, c.said
         c.contracts(3, 2, "2GiB")
         c.sh(1, "writ apply -f orders.yaml")
 
