@@ -23,7 +23,7 @@ static const struct cli_option restore_options[] = {
 };
 
 static const struct cli_command commands[] = {
-    {"backup", "DIR|s3://BUCKET/FOLDER", 1, 1, backup_options, true, false, NULL,
+    {"backup", "DIR|s3://BUCKET/PREFIX", 1, 1, backup_options, true, false, NULL,
      "save the catalogue, records and group offsets of a running cluster",
      "Each run into the same location adds what is new. A run may be killed at any moment;\n"
      "the last finished backup stays intact. Every transaction is saved completely or not at\n"
@@ -33,7 +33,7 @@ static const struct cli_command commands[] = {
      "  writ backup /backup/week-51 --verify\n\n"
      "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store other\n"
      "than Amazon S3, AWS_ENDPOINT_URL.\n"},
-    {"restore", "DIR|s3://BUCKET/FOLDER", 0, 1, restore_options, true, false, NULL,
+    {"restore", "DIR|s3://BUCKET/PREFIX", 0, 1, restore_options, true, false, NULL,
      "restore a backup into an empty cluster, or add what a cluster lacks",
      "Records keep their offsets, timestamps and headers, and groups their positions. An empty\n"
      "cluster keeps clients out until the restore has ended. With --beside, nothing that the\n"

@@ -7,12 +7,16 @@ add_test(NAME clients_packages COMMAND ${clients} --prepare --only librdkafka,co
 set_tests_properties(clients_packages PROPERTIES TIMEOUT 900 LABELS soak COST 800
                      FIXTURES_SETUP clients_packages)
 
-# The gate has two clients that share no code, one of them also with TLS and a login.
-add_test(NAME clients_gate COMMAND ${clients} --short --only confluent-kafka,franz-go --writ $<TARGET_FILE:writ>)
+# The gate has clients that share no code, one of them also with TLS and a login. franz-go is skipped
+# without a recent Go.
+foreach(client confluent-kafka kafka-python franz-go)
+  add_test(NAME clients_gate_${client} COMMAND ${clients} --short --only ${client} --writ $<TARGET_FILE:writ>)
+  list(APPEND gate_clients clients_gate_${client})
+endforeach()
 add_test(NAME clients_gate_login COMMAND ${clients} --short --only confluent-kafka --login scram-sha-512
          --writ $<TARGET_FILE:writ>)
-set_tests_properties(clients_gate clients_gate_login PROPERTIES TIMEOUT 900 LABELS ci COST 300
-                     RESOURCE_LOCK clients)
+set_tests_properties(${gate_clients} clients_gate_login PROPERTIES TIMEOUT 900 LABELS ci COST 300
+                     RESOURCE_LOCK clients SKIP_RETURN_CODE 77)
 
 # The soak has all clients, and a client with a login that is chosen by WRIT_TURN.
 add_test(NAME clients COMMAND ${clients} --jobs 2 --writ $<TARGET_FILE:writ>)

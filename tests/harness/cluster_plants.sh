@@ -21,6 +21,10 @@ for plant in $(echo "$plants" | cut -f1); do
     first=$(sed -n "s/^$plant //p" "$stored")
     if [ -n "$first" ] && search "$plant" "$first" 1; then
         :
+    elif [ -z "$first" ] && [ "${3:-}" != --update ]; then
+        echo "FAIL plant $plant has no stored seed; run: $0 $sim $count --update"
+        failed=$((failed + 1))
+        continue
     elif search "$plant" 1 "$count"; then
         stale=$((stale + 1))
     else

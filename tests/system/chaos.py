@@ -138,6 +138,12 @@ class Disks:
     def path(self, i):
         return os.path.join(self.folder, f"mnt{i}")
 
+    @staticmethod
+    def possible():
+        """Root in a container usually has no loop devices."""
+        return (os.geteuid() == 0 and shutil.which("mkfs.ext4") and shutil.which("losetup") and
+                os.path.exists(subprocess.run(["losetup", "-f"], capture_output=True, text=True).stdout.strip()))
+
     def image(self, i):
         return os.path.join(self.folder, f"disk{i}.img")
 
@@ -490,7 +496,7 @@ def main():
     rc = 1
     try:
         if args.power:
-            if os.geteuid() != 0 or not shutil.which("mkfs.ext4"):
+            if not Disks.possible():
                 say("a power cut needs root and loop devices: skipped")
                 return SKIPPED
             disks = Disks(folder)

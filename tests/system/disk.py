@@ -121,7 +121,7 @@ def test_history_leaves_memory():
         forget(path, 150 * MB)
         if in_memory(path, 0, 140 * MB) > 10 * MB:
             print("skipped: this file system keeps everything in memory")
-            return
+            sys.exit(77)
         assert read(n, "t") == 420
         node.wait(lambda: in_memory(path, 0, 140 * MB) < 30 * MB, 30, lambda: in_memory(path, 0, 140 * MB))
         time.sleep(1)
@@ -143,7 +143,7 @@ def test_what_nobody_reads_goes_past_the_cache():
             os.close(os.open(os.path.join(n.base, "probe"), os.O_CREAT | os.O_RDWR | os.O_DIRECT))
         except OSError:
             print("skipped: this file system has no O_DIRECT")
-            return
+            sys.exit(77)
         node.wait(lambda: bypassed() > 8 * MB, 60)
         before = metric(n, "writ_segment_bypassed_bytes_total")
         assert n.consume("t") == lines

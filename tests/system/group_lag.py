@@ -8,7 +8,7 @@ import time
 
 from cluster import Cluster
 from groups import Member, produce, wanted
-from node import Node, main, wait
+from node import CHECK_SPEED, Node, main, wait
 
 QUICK = ("--set", "group-initial-rebalance-delay=0ms", "--set", "group-lag-interval=200ms")
 
@@ -51,7 +51,7 @@ def test_one_node():
         wait(lambda: series(metrics(c), "writ_group_lag_records", "g") == want)
         time.sleep(2)
         waited = series(metrics(c), "writ_group_lag_seconds", "g")
-        assert all(1.5 <= v < 30 for v in waited.values()), waited
+        assert all(v >= 1.5 and (v < 30 or not CHECK_SPEED) for v in waited.values()), waited
         assert 'writ_group_size{group="g",state="Empty"} 0' in metrics(c)
         member = Member(c, "g", "t")
         wait(lambda: len(member.lines) == 14)

@@ -1,5 +1,6 @@
 """Whatever arrives: a closed connection, bounded memory, and the others go on."""
 import os
+import random
 import socket
 import struct
 import sys
@@ -44,7 +45,7 @@ def test_bad_lengths():
             bad.sendall(struct.pack(">i", size) + b"x" * 16)
             assert closed(bad), size
             ask(good)
-        for junk in (os.urandom(5000), b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", b"\x16\x03\x01" + b"\0" * 500):
+        for junk in (random.Random(1).randbytes(5000), b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", b"\x16\x03\x01" + b"\0" * 500):
             bad = connect(n)
             bad.sendall(junk)
             bad.shutdown(socket.SHUT_WR)

@@ -229,7 +229,7 @@ def side_by_side(path, names, jobs):
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for done in concurrent.futures.as_completed([pool.submit(run, n) for n in names]):
             print(done.result().stdout, end="", flush=True)
-            failed += done.result().returncode != 0
+            failed += done.result().returncode not in (0, 77)  # 77: skipped
     return failed
 
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from pages_operations import blocks
 
-from node import BINARY, ROOT
+from node import BINARY, ROOT, wait
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "harness"))
 import certificates
@@ -173,8 +173,9 @@ def main() -> int:
         told = company.typed(guide("3. Move the clients", "sh"))
         assert "anonymous" in told and "shop.orders" in told, (told, len(writer.written), writer.failed)
         writer.user = "shop"
-        time.sleep(3)
-        assert len(writer.written) > 10 and not writer.failed, writer.failed
+        before = len(writer.written)
+        wait(lambda: len(writer.written) > before + 10 or writer.failed, 120)
+        assert not writer.failed, writer.failed
 
         told = company.typed(guide("4. Enforce the permissions", "sh"), refused=True)  # by the last of its questions
         assert "yes: the grant shop-writes" in told and "\nno: " in told, told

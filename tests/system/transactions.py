@@ -269,7 +269,7 @@ def main() -> int:
     p.add_argument("--seed", type=int, default=1)
     args = p.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that all is cleared away
-    if args.power and (os.geteuid() != 0 or not shutil.which("mkfs.ext4")):
+    if args.power and not chaos.Disks.possible():
         say("a power cut needs root and loop devices: skipped")
         return int(chaos.SKIPPED)
     folder = tempfile.mkdtemp(prefix="writ-transactions-")

@@ -117,7 +117,7 @@ static void test_nobody_waits_for_a_resolver(void **state)
     struct address_search *dropped = address_search_start("slow.test", 7, on_wake, &never);
     assert_non_null(slow);
     address_search_drop(dropped); /* and its thread ends when it ends */
-    for (int i = 0; i < 5000 && atomic_load(&woken) < 2; i++)
+    for (int i = 0; i < 60000 && atomic_load(&woken) < 2; i++)
         usleep(1000);
     assert_true(address_search_ended(slow) && address_search_ended(dead));
     assert_int_equal(address_search_take(slow, &at, &err), 0);

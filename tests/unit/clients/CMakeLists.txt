@@ -55,3 +55,11 @@ endif()
 # Needs npm: .ci/run.
 add_test(NAME clients_jose COMMAND ${CMAKE_SOURCE_DIR}/tests/compat/jose.sh ${clients}/vectors.json)
 set_tests_properties(clients_jose PROPERTIES TIMEOUT 300 LABELS "ci")
+
+# A helper whose language is not installed shows as skipped.
+foreach(name python javascript java go rust)
+  if(NOT TEST clients_${name})
+    add_test(NAME clients_${name} COMMAND sh -c "exit 77")
+    set_tests_properties(clients_${name} PROPERTIES LABELS unit SKIP_RETURN_CODE 77)
+  endif()
+endforeach()

@@ -21,7 +21,7 @@ struct fixture {
     uv_loop_t loop;
     uv_async_t stop;
     struct http_server *server;
-    uint64_t held_id; /* a request that is answered by the next one */
+    _Atomic uint64_t held_id; /* a request that is answered by the next one */
     bool stopped;
     pthread_t thread;
     int port;
@@ -160,11 +160,21 @@ static void test_pipelined_and_keep_alive(void **state)
     close(fd);
 }
 
+/* Sends the request, and waits until the handler has it. */
+static void hold(struct fixture *f, int fd, const char *request)
+{
+    uint64_t before = f->held_id;
+    put(fd, request);
+    for (int i = 0; i < 60000 && f->held_id == before; i++)
+        usleep(1000);
+    assert_true(f->held_id != before);
+}
+
 static void test_answered_later(void **state)
 {
     int held = dial(*state), other = dial(*state);
-    put(held, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\nGET /none HTTP/1.1\r\nHost: a\r\n\r\n");
-    usleep(50000);
+    hold(*state, held,
+         "GET /hold HTTP/1.1\r\nHost: a\r\n\r\nGET /none HTTP/1.1\r\nHost: a\r\n\r\n");
     put(other, "GET /release HTTP/1.1\r\nHost: a\r\n\r\n");
     assert_true(expect(other, "ok"));
     assert_true(expect(held, "404")); /* the pipelined request behind it, too */
@@ -175,8 +185,7 @@ static void test_answered_later(void **state)
 static void test_answer_to_a_gone_client(void **state)
 {
     int held = dial(*state), other = dial(*state);
-    put(held, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\n");
-    usleep(50000);
+    hold(*state, held, "GET /hold HTTP/1.1\r\nHost: a\r\n\r\n");
     struct linger now = {.l_onoff = 1};
     setsockopt(held, SOL_SOCKET, SO_LINGER, &now, sizeof now);
     close(held);

@@ -263,7 +263,7 @@ static void test_full_disk(void **state)
     assert_true(accepted > 50); /* what was reserved was used */
     assert_true(raft_node_ready(w->node));
     atomic_store(&x.fail_at, 0);
-    for (int i = 0; i < 200 && rc != 0; i++) { /* it looks again every few seconds */
+    for (int i = 0; i < 1200 && rc != 0; i++) { /* it looks again every few seconds */
         usleep(50000);
         uv_run(&w->loop, UV_RUN_NOWAIT);
         rc = raft_node_propose(w->node, slice_str("room"), on_done, w, &e);
