@@ -199,7 +199,7 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         return rc;
     }
     (void)fflush(stdout);
-    (void)fprintf(stderr, "writ: this change would be rejected:\n");
+    (void)fprintf(stderr, "writ: this would be refused:\n");
     tell_errors(d, violations);
     return rc;
 }
