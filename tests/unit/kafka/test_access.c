@@ -267,7 +267,7 @@ static bool is_a_change(int16_t key)
     for (size_t i = 0; i < sizeof verb / sizeof verb[0]; i++)
         if (strstr(wire_api_find(key)->name, verb[i]))
             return true;
-    return false;
+    return key == WIRE_WRITE_TXN_MARKERS; /* an administrator aborts a transaction */
 }
 
 static bool is_audited(const struct world *w, const struct wire_api *api)
