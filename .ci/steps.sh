@@ -1,7 +1,6 @@
 # Sourced by .ci/run and .ci/soak: runs named steps, keeps their logs and reports their times.
 # shellcheck shell=bash
 passed=0 failed=0 summary=""
-export PIP_CONSTRAINT=$PWD/tests/pins/python.txt
 
 step() { # step NAME SECONDS COMMAND...: a step that fails or exceeds its time does not stop the others
     local name=$1 limit=$2 log=${logs:?}/$1.log status word=ok from=$SECONDS
