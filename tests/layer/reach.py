@@ -66,7 +66,7 @@ def check_cases(root, tests):
             elif not any(command[-2:] == [str(path), "=" + node.name] for command in tests.values()):
                 yield f"{path.name}: {node.name} never runs"
             seen.add(node.name)
-        if seen and not re.search(r"^ +(node\.)?main\(", path.read_text(), re.MULTILINE):
+        if seen and not re.search(r"^ *(node\.)?main\(", path.read_text(), re.MULTILINE):
             yield f"{path.name} does not call main, so its cases never run"
 
 
