@@ -33,9 +33,9 @@ void api_cut_topic(struct api_ctx *x)
         return;
     struct request *r = api_request_new(x, REQUEST_CUT);
     int64_t *offset = arena_zalloc(&r->arena, (size_t)t->partitions_n, sizeof *offset);
-    if (!take_offsets(api_query(x, "offsets"), offset, t->partitions_n, &r->count)) {
+    if (!take_offsets(api_query(x, "starts"), offset, t->partitions_n, &r->count)) {
         api_problem(x, 400, "query.invalid",
-                    "offsets must be a comma-separated list of at most %d offsets, one for each "
+                    "starts must be a comma-separated list of at most %d offsets, one for each "
                     "partition",
                     t->partitions_n);
         request_free(r);

@@ -33,7 +33,7 @@ static const struct api_route routes[] = {
 
     {"GET", "/v1/topics/{name}/rights", api_get_topic_rights, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_TOPIC}, "listTopicRights", "topics", "List who may read and write a topic, and which document allows it", NULL, NULL, "TopicRights", 200, false, API_HERE},
     {"POST", "/v1/topics/{name}/compact", api_compact_topic, API_TOKEN, {ACCESS_ALTER_CONFIGS, ACCESS_TOPIC}, "compactTopic", "topics", "Start compacting a topic whose cleanup.policy=compact was set before compaction was supported", NULL, NULL, "Topic", 200, true, API_CONTROLLER},
-    {"POST", "/v1/topics/{name}/cut", api_cut_topic, API_TOKEN, {ACCESS_DELETE, ACCESS_TOPIC}, "cutTopic", "topics", "Delete the records of a topic before the given offsets", "offsets accept", NULL, NULL, 204, true, API_CONTROLLER},
+    {"POST", "/v1/topics/{name}/cut", api_cut_topic, API_TOKEN, {ACCESS_DELETE, ACCESS_TOPIC}, "cutTopic", "topics", "Delete the records of a topic before the given offsets", "starts accept", NULL, NULL, 204, true, API_CONTROLLER},
     {"POST", "/v1/topics/{name}/undelete", api_undelete_topic, API_TOKEN, {ACCESS_DELETE, ACCESS_TOPIC}, "undeleteTopic", "topics", "Restore a deleted topic and its records during its grace period", NULL, NULL, "Topic", 200, true, API_CONTROLLER},
     {"GET", "/v1/deleted-topics", api_list_deleted_topics, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_TOPIC}, "listDeletedTopics", "topics", "List deleted topics that can be restored, with their deadlines", "prefix", NULL, "DeletedTopicList", 200, false, API_HERE},
 

@@ -99,7 +99,7 @@ static int request_cut(const struct cut *u, int32_t *next)
     const char *guard;
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, u->c->argument[0]);
-    bytes_add_str(&path, "/cut?offsets=");
+    bytes_add_str(&path, "/cut?starts=");
     for (int32_t i = 0; i < *next; i++)
         bytes_add_u8(&path, ',');
     for (size_t from = path.n; *next < u->partitions_n && path.n - from < OFFSETS_MAX_BYTES;

@@ -108,7 +108,7 @@ def test_space_is_freed():
         by_offset, by_time = blocks(page, "Cut a topic")[0]
         c.sh(1, by_offset.replace("--accept loses-records", ""), 1)
         assert "1200 records" in c.said, c.said
-        assert c.http("POST", "/v1/topics/shop.orders/cut?offsets=4001&accept=loses-records")[0] >= 400
+        assert c.http("POST", "/v1/topics/shop.orders/cut?starts=4001&accept=loses-records")[0] >= 400
         assert len(c.records(1, "shop.orders")) == 4000
         c.sh(1, by_offset)
         c.sh(1, by_time)
