@@ -35,8 +35,8 @@ static void check_list(const struct view_partition *p, const int32_t *list, int3
         ASSERT(listed(p->replicas, p->replicas_n, list[i]) && !listed(list, i, list[i]));
 }
 
-/* docs/internals/invariants.md: at most one leader, which is in the ISR and serves; who is fenced is in the
- * ISR only as its last member. */
+/* docs/internals/invariants.md: at most one leader, which is in the ISR and serves; who is fenced
+ * is in the ISR only as its last member. */
 static void check_partition(const struct view *v, const struct view_partition *p)
 {
     ASSERT(p->replicas_n > 0 && p->leader_epoch >= 0 && p->partition_epoch >= p->leader_epoch);

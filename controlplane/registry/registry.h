@@ -1,6 +1,6 @@
-/* The schema registry as Confluent's clients and tools know it (docs/reference/registry.md), pure: a call and
- * the view in; out comes an answer, or a change that the catalogue decides on, whose result makes
- * the answer. controlplane/api mounts it. */
+/* The schema registry as Confluent's clients and tools know it (docs/reference/registry.md), pure:
+ * a call and the view in; out comes an answer, or a change that the catalogue decides on, whose
+ * result makes the answer. controlplane/api mounts it. */
 #ifndef REGISTRY_REGISTRY_H
 #define REGISTRY_REGISTRY_H
 

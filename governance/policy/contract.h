@@ -1,7 +1,7 @@
-/* The documents of docs/reference/contracts.md as structs: parsing with exact reasons, and printing back.
- * Parsing is strict: an unknown field is an error that names the nearest known one, and a field or
- * value whose behaviour is not built yet is refused by name. A parsed document is immutable; its
- * strings live in its own arena. */
+/* The documents of docs/reference/contracts.md as structs: parsing with exact reasons, and printing
+ * back. Parsing is strict: an unknown field is an error that names the nearest known one, and a
+ * field or value whose behaviour is not built yet is refused by name. A parsed document is
+ * immutable; its strings live in its own arena. */
 #ifndef POLICY_CONTRACT_H
 #define POLICY_CONTRACT_H
 
@@ -64,7 +64,8 @@ struct name_list {
     size_t n;
 };
 
-/* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is generated. */
+/* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is
+ * generated. */
 struct contract {
     struct slice name;
     struct slice team;

@@ -1,6 +1,6 @@
 /* The field tables: one row per field of a document, in the order in which documents are written.
- * Parsing, defaults, writing, comparing and docs/reference/contracts.md all follow from them, so a field
- * cannot be accepted and forgotten. Internal to the room and to policy_docs. */
+ * Parsing, defaults, writing, comparing and docs/reference/contracts.md all follow from them, so a
+ * field cannot be accepted and forgotten. Internal to the room and to policy_docs. */
 #ifndef POLICY_FIELDS_H
 #define POLICY_FIELDS_H
 

@@ -1,7 +1,7 @@
-/* One record against its contract, in the fixed order of docs/reference/contracts.md: cheap rules first, the
- * schema, then the signature. Pure and free of allocation in the steady state; safe to run on any
- * thread with that thread's scratch. What needs state (sequence, replay memory, rates) is not here:
- * node/admit adds it. */
+/* One record against its contract, in the fixed order of docs/reference/contracts.md: cheap rules
+ * first, the schema, then the signature. Pure and free of allocation in the steady state; safe to
+ * run on any thread with that thread's scratch. What needs state (sequence, replay memory, rates)
+ * is not here: node/admit adds it. */
 #ifndef POLICY_JUDGE_H
 #define POLICY_JUDGE_H
 

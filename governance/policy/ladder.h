@@ -1,5 +1,5 @@
-/* The retry ladder of a topic and a consumer group (docs/how-to/retries.md): what its topics are called,
- * and the headers that say of a record why it is there. */
+/* The retry ladder of a topic and a consumer group (docs/how-to/retries.md): what its topics are
+ * called, and the headers that say of a record why it is there. */
 #ifndef POLICY_LADDER_H
 #define POLICY_LADDER_H
 

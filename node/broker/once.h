@@ -1,5 +1,6 @@
-/* Stored once (docs/concepts/once.md): what becomes of a batch whose contract has `once`, when it is its
- * turn. A record whose id is stored already is left out, and its producer hears of a success. */
+/* Stored once (docs/concepts/once.md): what becomes of a batch whose contract has `once`, when it
+ * is its turn. A record whose id is stored already is left out, and its producer hears of a
+ * success. */
 #ifndef BROKER_ONCE_H
 #define BROKER_ONCE_H
 

@@ -1,5 +1,5 @@
-/* writ read: people and programs look into a topic, whatever its format. docs/reference/cli.md has its
- * options, docs/internals/read.md says how it finds the last records. */
+/* writ read: people and programs look into a topic, whatever its format. docs/reference/cli.md has
+ * its options, docs/internals/read.md says how it finds the last records. */
 #ifndef READ_READ_H
 #define READ_READ_H
 

@@ -1,6 +1,6 @@
-/* The ids that one partition has stored within its contract's window (docs/concepts/once.md), in the order
- * of their offsets: the oldest expire, the newest go when the log is truncated. An id is 128 bits
- * of a hash, because two that were taken for one would cost a record.
+/* The ids that one partition has stored within its contract's window (docs/concepts/once.md), in
+ * the order of their offsets: the oldest expire, the newest go when the log is truncated. An id is
+ * 128 bits of a hash, because two that were taken for one would cost a record.
  *
  * All memories of a node share one budget. Nothing is forgotten to make room: txn_once_reserve
  * fails. An id may be added again (its first copy was aborted); the newest entry is found. */

@@ -1,7 +1,7 @@
-/* The replay memory of signed records (docs/reference/signatures.md): within the signature's window, a (key
- * id, jti) is stored once in a partition. One memory for the node, bounded in bytes; nothing is
- * forgotten before its time, so when it is full an insert fails and the write gets a retriable
- * error.
+/* The replay memory of signed records (docs/reference/signatures.md): within the signature's
+ * window, a (key id, jti) is stored once in a partition. One memory for the node, bounded in bytes;
+ * nothing is forgotten before its time, so when it is full an insert fails and the write gets a
+ * retriable error.
  *
  * An entry takes 16 bytes: a keyed 64-bit fingerprint of (partition, key id, jti), the low 40 bits
  * of the offset and the expiry in seconds. Two different records share a fingerprint with

@@ -3,8 +3,8 @@
  * clock. An operator adds and removes members and wipes nodes, which come back under a new id. The
  * same options give the same history, and so the same hash. It checks while it runs:
  *
- *   - at each index all nodes apply the same entry (docs/internals/invariants.md, 31), and nothing that was
- * acknowledged is missing from it;
+ *   - at each index all nodes apply the same entry (docs/internals/invariants.md, 31), and nothing
+ * that was acknowledged is missing from it;
  *   - at each index all nodes commit an entry of the same term, and each elected leader has all
  *     that was committed in earlier terms;
  *   - a restored snapshot is the state that full replay gives (33);

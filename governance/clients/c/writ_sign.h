@@ -1,6 +1,6 @@
-/* Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the record
- * header WRIT_SIGNATURE_HEADER. Install it (CMakeLists.txt; then pkg-config writ-sign), or copy
- * this and writ_sign.c into an application; where records are verified, writ_verify.c and
+/* Signs and verifies Kafka records for Writ (docs/reference/signatures.md): one detached JWS in the
+ * record header WRIT_SIGNATURE_HEADER. Install it (CMakeLists.txt; then pkg-config writ-sign), or
+ * copy this and writ_sign.c into an application; where records are verified, writ_verify.c and
  * writ_scan.[ch] too. They need libsodium alone (cc app.c writ_sign.c -lsodium). Call sodium_init()
  * once before. writ_keys.h finds the keys of a cluster, writ_refusal.h says what to do about
  * refused records. SPDX-License-Identifier: Apache-2.0 */
@@ -67,7 +67,8 @@ enum writ_status writ_sign_at(const struct writ_record *r, const char *kid,
                               size_t cover_n, int64_t iat_ms, const unsigned char jti[12],
                               char out[WRIT_SIGNATURE_SIZE]);
 
-/* SHA-256 over topic, key, null-ness and the covered headers (docs/reference/signatures.md, "ctx"). */
+/* SHA-256 over topic, key, null-ness and the covered headers (docs/reference/signatures.md, "ctx").
+ */
 void writ_context(const struct writ_record *r, const char *const *cover, size_t cover_n,
                   unsigned char out[32]);
 

@@ -1,5 +1,5 @@
-/* The rules of who may do what: each sentence of docs/how-to/permissions.md that says who wins, and the
- * compiled rules against the documents read one by one. */
+/* The rules of who may do what: each sentence of docs/how-to/permissions.md that says who wins, and
+ * the compiled rules against the documents read one by one. */
 #include "access/rules.h"
 #include "access/seen.h"
 #include "base/mem.h"

@@ -2,8 +2,8 @@
  * KIP-497, 903 and 966 ask of them, late, with old views, over restarts with and without their
  * disks. What must hold at each step, whatever is asked:
  *
- *   - every member of ISR and ELR has everything that was acknowledged (docs/internals/invariants.md 2, 11),
- * so that no clean leader can ever lack it;
+ *   - every member of ISR and ELR has everything that was acknowledged
+ * (docs/internals/invariants.md 2, 11), so that no clean leader can ever lack it;
  *   - at most one leader for each (partition, epoch), epochs only rise, and each change of a
  *     partition raises its epoch (5);
  *   - a partition is without a leader only while nobody who may lead serves (catalogue invariants);
