@@ -132,10 +132,14 @@ class Judge:
             self.wrong.append(f"taken, and forbidden: {method} {path} {headers or ''} {str(text)[:300]}")
 
 
+def query(values: dict[str, str]) -> str:
+    return "&".join(f"{name}={urllib.parse.quote(value)}" for name, value in values.items())
+
+
 def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], body: Any) -> None:
-    for p in map(judge.api.pick, about["parameters"]):
-        if p["in"] == "path":
-            continue
+    parameters = [p for p in map(judge.api.pick, about["parameters"]) if p["in"] != "path"]
+    required = {p["name"]: p["example"] for p in parameters if p.get("required") and "example" in p}
+    for p in parameters:
         kind = p["schema"].get("type")
         values = list(p["schema"].get("enum", [])) + ["x", "0", "1001", "-1", "true", "ASC", "*", '"3"', 'W/"3"',
                                                       "2026-12-01T00:00:00Z", "2026-12-01"]
@@ -147,9 +151,9 @@ def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], 
                 typed = value == "true"
             allowed = judge.api.allows(p["schema"], typed)
             if p["in"] == "header":
-                judge.ask(allowed, method, path, body, {p["name"]: value})
+                judge.ask(allowed, method, f"{path}?{query(required)}".rstrip("?"), body, {p["name"]: value})
             else:
-                judge.ask(allowed, method, f"{path}?{p['name']}={urllib.parse.quote(value)}", body)
+                judge.ask(allowed, method, f"{path}?{query({**required, p['name']: value})}", body)
 
 
 def try_body(judge: Judge, method: str, path: str, schema: dict[str, Any], start: dict[str, Any]) -> None:

@@ -91,7 +91,13 @@ static void test_every_route(void **state)
         bool reads = !strcmp(route[i].method, "GET");
         if (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE"))
             assert_int_not_equal(route[i].need.operation, ACCESS_DESCRIBE);
-        if (reads && route[i].handle != api_export_users) /* which has secrets, for a backup */
+        /* Two exports have secrets, and the list of damage names every topic. */
+        bool privileged = route[i].handle == api_export_users ||
+                          !strcmp(route[i].path, "/v1/restore/catalogue") ||
+                          !strcmp(route[i].path, "/v1/damage");
+        if (reads && privileged)
+            assert_int_equal(route[i].need.operation, ACCESS_ALTER);
+        else if (reads)
             assert_int_equal(route[i].need.operation, ACCESS_DESCRIBE);
     }
     seen.all = false;

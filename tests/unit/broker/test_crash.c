@@ -315,6 +315,7 @@ static void test_damage_is_not_served(void **state)
         world_free(w);
         return;
     }
+    world_run_ms(w, 1000); /* the node leads once it knows which offsets are damaged */
     c = world_connect(w);
     struct wire_fetch_response *r = client_fetch(w, c, "t", 0, &f);
     const struct wire_fetch_response_partition *p = &r->responses[0].partitions[0];

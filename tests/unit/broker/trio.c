@@ -93,7 +93,8 @@ static const struct view_topic *known_topic(struct trio *t)
                               .version = 1,
                               .partition = vp,
                               .partitions_n = TRIO_PARTITIONS,
-                              .min_insync_replicas = 1};
+                              .min_insync_replicas = 1,
+                              .min_insync_wanted = 1};
     vt->id.bytes[0] = 8;
     return vt;
 }
@@ -152,7 +153,8 @@ static const struct view *make_view(struct trio *t)
                               .retention_bytes = -1,
                               .max_message_bytes = 1 << 20,
                               .timestamp_after_max_ms = 3600000,
-                              .min_insync_replicas = t->min_insync};
+                              .min_insync_replicas = t->min_insync,
+                              .min_insync_wanted = t->min_insync};
     memcpy(vt->id.bytes, topic_id_bytes, 16);
     list[0] = vt;
     if (t->groups)
