@@ -96,6 +96,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                             .field = &upgrade,
                             .fields_n = 1,
                             .controller = 1};
+    if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
+        call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
     struct api_outcome out;
     api_call(api, view, &call, &out);
     if (out.next == API_CATALOGUE)

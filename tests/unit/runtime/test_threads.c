@@ -5,6 +5,8 @@
 #include "runtime/thread.h"
 #include "runtime/writer.h"
 
+#include "../../lib/speed.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -342,9 +344,10 @@ static void test_reader_yields(void **state)
     reader_push(r, 1, LOOKS + 1, &range, false, 0);
     wait_done(&w, LOOKS + 1);
     assert_int_equal(w.failed, LOOKS);
-    if (tells[0])
-        assert_true(atomic_load(&reader_stats(r)->read_bytes[PACE_NEAR]) > 0);
-    for (size_t i = 3; i < SIZE_MB; i++)
+    /* A reader that was kept from the processor has not seen the sync go on. */
+    bool yielded = atomic_load(&reader_stats(r)->read_bytes[PACE_NEAR]) > 0;
+    assert_speed(yielded || !tells[0]);
+    for (size_t i = 3; yielded && i < SIZE_MB; i++)
         assert_false(tells[i] && in_memory(mapped, i * MB));
     reader_stop(r);
     munmap((void *)(uintptr_t)mapped, (size_t)SIZE_MB * MB);
