@@ -55,7 +55,8 @@ struct partition_repair {
     /* Not 0: the log is replaced by another replica's up to adopt_until, as far as adopt_at so far,
      * because that has compacted away what this one still needs. */
     int64_t adopt_until, adopt_at, adopt_cleaned;
-    const char *why; /* static: what it waits for */
+    int64_t recheck_next; /* the end of the range that was examined again last; 0: none */
+    const char *why;      /* static: what it waits for */
     uint32_t attempts;
     bool rechecked;    /* in this attempt */
     bool no_overwrite; /* writing over the damage has failed */
@@ -96,6 +97,9 @@ struct partition {
     /* Damage has kept the producers and transactions from being read back. Until that is done the
      * replica does not lead, and writes no note. */
     bool incomplete;
+    /* Not 0: they were read back without lost records, when so many offsets were damaged. No note
+     * is written, and they are read again when fewer are. */
+    int64_t gapped;
     struct txn_producers *producers;
     struct txn_outcomes *outcomes; /* owned; NULL: it has seen no transaction */
     int64_t put_off_ms;            /* a batch was told to come again last; so are those behind it */

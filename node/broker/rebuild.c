@@ -59,6 +59,32 @@ static const struct plog_damage *lost_at(const struct partition *p, int64_t offs
     return d && d->first <= offset && d->marks.state == DAMAGE_LOST ? d : NULL;
 }
 
+static int64_t damaged_offsets(const struct partition *p)
+{
+    int64_t n = 0;
+    for (const struct plog_damage *d = plog_damage_from(p->log, 0); d;
+         d = plog_damage_from(p->log, d->next))
+        n += d->next - d->first;
+    return n;
+}
+
+/* The log cannot be read at this offset. Returns the offset at which to continue. */
+static int64_t pass_over(struct partition *p, int64_t offset)
+{
+    const struct plog_damage *lost = lost_at(p, offset);
+    p->incomplete |= !lost;
+    if (lost && !p->gapped)
+        p->gapped = damaged_offsets(p);
+    return lost ? lost->next : INT64_MAX;
+}
+
+bool rebuild_gap_closed(struct partition *p)
+{
+    int64_t n = p->gapped ? damaged_offsets(p) : 0;
+    p->gapped = n > p->gapped ? n : p->gapped;
+    return n < p->gapped;
+}
+
 static struct slice list_at(void *arg, int64_t offset)
 {
     struct rebuild_producers *r = arg;
@@ -69,7 +95,7 @@ static struct slice list_at(void *arg, int64_t offset)
         log_event(LOG_ERROR, "broker", "aborted transactions are not all known",
                   LOG_S("topic", r->p->topic->name), LOG_I("partition", r->p->index),
                   LOG_T("why", err.msg));
-        r->p->incomplete |= !lost_at(r->p, offset);
+        pass_over(r->p, offset);
     }
     return bytes_slice(&r->list);
 }
@@ -97,6 +123,7 @@ static void memories_empty(struct broker *b, struct partition *p)
     p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
     p->outcomes = NULL;
     p->incomplete = false;
+    p->gapped = 0;
 }
 
 void rebuild_producers(struct broker *b, struct partition *p)
@@ -118,12 +145,10 @@ void rebuild_producers(struct broker *b, struct partition *p)
     arg.next = from;
     while (arg.next < plog_stable_offset(p->log) &&
            plog_scan(b->store, p->log, arg.next, rebuild_producer, &arg, &err)) {
-        const struct plog_damage *lost = lost_at(p, arg.next);
         log_event(LOG_ERROR, "broker", "producer state is incomplete",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_T("why", err.msg));
-        p->incomplete |= !lost;
-        arg.next = lost ? lost->next : INT64_MAX;
+        arg.next = pass_over(p, arg.next);
     }
 }
 
@@ -156,7 +181,7 @@ static bool note_encode(const struct broker *b, struct partition *p, struct byte
 void rebuild_note(struct broker *b, struct partition *p)
 {
     struct bytes note = {0};
-    if (p->incomplete) {
+    if (p->incomplete || p->gapped) {
         p->since_note_bytes = 0;
         return;
     }
@@ -169,10 +194,19 @@ void rebuild_note(struct broker *b, struct partition *p)
     bytes_free(&note);
 }
 
+/* Records behind the note are deleted. Without their markers, reading the log again would leave
+ * transactions open for ever, so what is in memory stands even if it has a gap. */
+static void note_for_deletion(struct broker *b, struct partition *p)
+{
+    if (p->outcomes)
+        p->gapped = 0;
+    rebuild_note(b, p);
+}
+
 void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset)
 {
     if (p->outcomes && offset > p->noted_offset && plog_end_offset(p->log) > p->noted_offset)
-        rebuild_note(b, p);
+        note_for_deletion(b, p);
 }
 
 void rebuild_appended(struct broker *b, struct partition *p, size_t n)
@@ -223,7 +257,7 @@ void rebuild_start_moved(struct broker *b, struct partition *p)
                          plog_cleaned_offset(p->log));
     if (plog_start_offset(p->log) > p->noted_offset &&
         (p->outcomes || txn_producers_count(p->producers) > 0))
-        rebuild_note(b, p);
+        note_for_deletion(b, p);
 }
 
 /* ---- signatures ---- */
@@ -316,7 +350,7 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
     /* Mostly the batches that went are among the last of each producer; else the whole log is read
      * from the last note on. */
     int64_t end = plog_end_offset(p->log);
-    if (p->incomplete || (p->outcomes && !txn_outcomes_truncate(p->outcomes, end))) {
+    if (p->incomplete || p->gapped || (p->outcomes && !txn_outcomes_truncate(p->outcomes, end))) {
         rebuild_producers(b, p);
     } else if (!txn_truncate(p->producers, end)) {
         struct txn_outcomes *kept = p->outcomes; /* it knows of records that are gone */

@@ -5,6 +5,8 @@
 #include "broker/partition.h"
 
 void rebuild_producers(struct broker *b, struct partition *p);
+/* Have lost records, without which the producers were read back, been restored or skipped? */
+bool rebuild_gap_closed(struct partition *p);
 void rebuild_replay(struct broker *b, struct partition *p);
 /* The time of the day was set back: the memory has forgotten what counts again, and is filled anew.
  */

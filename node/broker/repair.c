@@ -313,25 +313,27 @@ static void job_continue(struct broker *b)
 }
 
 /* Damage that stays is examined again before each attempt: the file may have been restored, or a
- * read may have failed only once. */
+ * read may have failed only once. The ranges take turns, because two suspicions in a segment would
+ * also block the intact records between them. The next one follows at once if one has healed. */
 static void recheck(struct partition *p)
 {
-    uint64_t bytes = 0;
-    for (const struct plog_damage *d = plog_damage_from(p->log, 0); d;
-         d = plog_damage_from(p->log, d->next)) {
-        bytes += d->end - d->position;
-        bool is_due = bytes <= BROKER_REPAIR_MEMORY_BYTES || !p->repair.attempts;
-        if (d->marks.state != DAMAGE_FOUND && is_due)
-            plog_suspect(p->log, d->first, d->next);
-    }
-    p->repair.rechecked = true;
+    struct partition_repair *state = &p->repair;
+    bool healed = state->recheck_next && !repair_blocks(p, state->recheck_next - 1);
+    if (state->rechecked && !healed)
+        return;
+    state->rechecked = true;
+    const struct plog_damage *d = plog_damage_from(p->log, state->recheck_next);
+    d = d ? d : plog_damage_from(p->log, 0);
+    state->recheck_next = d ? d->next : 0;
+    if (d && d->marks.state != DAMAGE_FOUND &&
+        (d->end - d->position <= BROKER_REPAIR_MEMORY_BYTES || !state->attempts))
+        plog_suspect(p->log, d->first, d->next);
 }
 
 static void job_begin(struct broker *b, struct partition *p)
 {
     struct partition_repair *state = &p->repair;
-    if (!state->rechecked)
-        recheck(p);
+    recheck(p);
     const struct plog_damage *d = plog_damage_from(p->log, state->at);
     int64_t start = plog_start_offset(p->log), end;
     bool adopts = state->adopt_until > start && state->adopt_until <= plog_stable_offset(p->log);
@@ -411,7 +413,7 @@ static void complete(struct broker *b, struct partition *p)
     if (plog_stable_offset(p->log) < plog_end_offset(p->log)) {
         if (p->fetcher && !p->barred)
             fetcher_bar(b, p);
-        wake_at(b->repairs, b->now_ms); /* with the step in which it becomes stable */
+        b->repairs->awaits_stable = true;
         return;
     }
     rebuild_producers(b, p);
@@ -419,12 +421,41 @@ static void complete(struct broker *b, struct partition *p)
         role_apply(b, p);
 }
 
+/* What was read back without lost records is wrong once they have returned. A leader resigns until
+ * it has read them; it must not forget a change of the ISR that is under way. */
+static void reopen_gap(struct broker *b, struct partition *p)
+{
+    if (p->lead && !replica_leader_is_settled(p->lead)) {
+        wake_at(b->repairs, b->now_ms + BROKER_REPAIR_AGAIN_MS);
+        return;
+    }
+    p->incomplete = true;
+    role_apply(b, p);
+}
+
+/* The partition is offline while an incomplete replica is named its leader, whatever becomes of the
+ * repair. The other in-sync replicas are proposed in turn. */
+static void give_way(struct broker *b, struct partition *p)
+{
+    const struct view_partition *v = p->view;
+    if (v->leader == b->config.node_id && v->isr_n > 1) {
+        int64_t i = b->now_ms / BROKER_HAND_OVER_MS % (v->isr_n - 1);
+        damage_hand_over(b, p, v->isr[v->isr[i] == v->leader ? v->isr_n - 1 : i]);
+    }
+    int64_t next_ms = p->repair.hand_over_ms;
+    wake_at(b->repairs, next_ms > b->now_ms ? next_ms : b->now_ms + BROKER_HAND_OVER_MS);
+}
+
 /* True: it has damage or a suspicion. */
 static bool look_at(struct broker *b, struct partition *p)
 {
     struct repairs *r = b->repairs;
+    if (!p->incomplete && rebuild_gap_closed(p))
+        reopen_gap(b, p);
     if (p->incomplete)
         complete(b, p);
+    if (p->incomplete)
+        give_way(b, p);
     if (!plog_has_damage(p->log)) {
         if (p->repair.found_ms && p->replay_blind_until_ms > b->early_ms) {
             p->replay_window_ms = 0;
@@ -446,7 +477,7 @@ static bool look_at(struct broker *b, struct partition *p)
 static struct partition *look_at_all(struct broker *b)
 {
     struct partition *next = NULL;
-    b->repairs->any = false;
+    b->repairs->any = b->repairs->awaits_stable = false;
     for (struct plog *log = store_next(b->store, NULL); log; log = store_next(b->store, log)) {
         struct partition *p = plog_user(log);
         if (!p && plog_has_damage(log)) /* a later view may know its topic */
@@ -470,7 +501,7 @@ void repair_step_all(struct broker *b)
 {
     struct repairs *r = b->repairs;
     repair_notice(b);
-    if (b->now_ms >= r->wake_ms && !b->failed) {
+    if ((b->now_ms >= r->wake_ms || r->awaits_stable) && !b->failed) {
         r->wake_ms = INT64_MAX;
         job_continue(b);
         struct partition *next = look_at_all(b);

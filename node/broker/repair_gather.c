@@ -32,7 +32,7 @@ static void offset_begin(struct repair_job *job, int64_t offset)
     job->at = offset;
     job->tried = 0;
     job->gap_next = job->until;
-    job->gap_waits = false;
+    job->gap_waits = job->gap_busy = false;
 }
 
 /* ---- empty batches ---- */
@@ -227,6 +227,7 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
         job->lacking = may_lead ? node : job->lacking;
     else
         job->gap_waits = true;
+    job->gap_busy |= r && outcome == COPY_LATER;
     if (!r || outcome == COPY_UNSUPPORTED) {
         p->repair.why = r ? "a node with another replica runs an earlier release; upgrade it"
                           : "a node with another replica does not respond; start it";
@@ -238,11 +239,15 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
 /* ---- what to ask for next ---- */
 
 /* Every replica has been asked for job->at. */
-static void leave_gap(struct repair_job *job, const struct partition *p)
+static void leave_gap(struct repair_job *job, struct partition *p)
 {
     enum damage_state state = job->gap_waits ? DAMAGE_WAITING : DAMAGE_LOST;
     struct repair_gap *last = job->gaps_n ? &job->gap[job->gaps_n - 1] : NULL;
-    if (job->skip == DAMAGE_SKIP_ALWAYS || (job->skip && state == DAMAGE_LOST)) {
+    /* Force is for nodes that are gone. One that responds may well have the records. */
+    bool forced = job->skip == DAMAGE_SKIP_ALWAYS && !job->gap_busy;
+    if (job->skip == DAMAGE_SKIP_ALWAYS && !forced)
+        p->repair.why = "another replica is not ready to provide them; stop its node to skip them";
+    if (forced || (job->skip && state == DAMAGE_LOST)) {
         add_skipped(job, p, job->at, job->gap_next);
         offset_list_add(&job->skipped, most(job->at, plog_start_offset(p->log)), job->gap_next);
     } else if (last && last->next == job->at && last->state == state) {

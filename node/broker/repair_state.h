@@ -39,6 +39,7 @@ struct repair_job {
     uint32_t turn, tried; /* the replica that is asked next; how many were asked for `at` */
     int64_t gap_next;     /* from here on one of those may have something */
     bool gap_waits;
+    bool gap_busy;                   /* one of those has responded that it cannot provide it yet */
     int32_t silent[REPLICA_SET_MAX]; /* nodes that are not asked again in this attempt */
     int32_t silent_n;
     int32_t asked_node, asked_id; /* asked_id 0: no request is under way */
@@ -56,6 +57,7 @@ struct repairs {
     int64_t wake_ms; /* INT64_MAX: nothing is to be done */
     bool any;        /* a replica had damage or a suspicion at the last look */
     bool surveying;
+    bool awaits_stable; /* an incomplete replica does: every step looks at it */
     int64_t survey_again_ms;
     struct repair_job *job; /* owned; NULL: none */
 

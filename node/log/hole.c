@@ -40,6 +40,12 @@ static bool checkpoint_can_hold(const struct store *s, int64_t now_ms)
            (s->checkpoint.step == CHECKPOINT_NONE || log_time_ms(s, now_ms) >= s->spared.until_ms);
 }
 
+/* Damage below the log start is not repaired, but compaction would read it in every round. */
+static bool has_dead_damage(const struct plog *p, const struct log_segment *g)
+{
+    return g->damage_n && g->damage[0].next <= p->start;
+}
+
 static void plan(struct store *s, struct plog *p, struct log_segment *g)
 {
     struct first_live f = {.start = p->start};
@@ -52,7 +58,8 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
     }
     s->hole_looks_left--;
     p->hole_start = p->start;
-    if (locate(s, p, g, &f) || f.position < (uint64_t)g->hole + s->config.hole_least_bytes) {
+    uint64_t least_bytes = has_dead_damage(p, g) ? 1 : s->config.hole_least_bytes;
+    if (locate(s, p, g, &f) || f.position < g->hole + least_bytes) {
         return;
     }
     g->hole = f.position;
@@ -78,12 +85,14 @@ void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_
     if (p->hole_serial || p->reset_wanted || p->start <= g->base) {
         return;
     }
+    bool is_due = has_dead_damage(p, g) ||
+                  (p->start != p->hole_start && g->size - g->hole > s->config.hole_least_bytes);
     if (g->punched < g->hole) {
         char path[DISK_PATH_MAX];
         log_path_segment(&p->id, g->base, g->generation, ".log", path);
         disk_ops_add(ops, DISK_BACKGROUND, DISK_PUNCH, path)->offset = g->punched = g->hole;
-    } else if (p->start != p->hole_start && p->start < p->stable.offset && s->hole_looks_left &&
-               g->size - g->hole > s->config.hole_least_bytes && checkpoint_can_hold(s, now_ms)) {
+    } else if (is_due && p->start < p->stable.offset && s->hole_looks_left &&
+               checkpoint_can_hold(s, now_ms)) {
         plan(s, p, g);
     }
 }

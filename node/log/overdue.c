@@ -115,7 +115,11 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     }
     int64_t aged = aged_offset(p, g, time_ms);
     o->again_ms = now_ms + LOG_OVERDUE_AGAIN_MS;
-    if (!plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
+    /* The exact search verifies the batches that the search by headers passes over: a damaged
+     * timestamp must not delete records, which all replicas would follow. */
+    int64_t found_ms;
+    if (!plog_find_time(s, p, time_ms - keep_ms, &offset, &found_ms, NULL) &&
+        !plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
         cut_at(p, offset < 0 || offset > aged ? aged : offset);
     }
 }

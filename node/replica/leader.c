@@ -41,6 +41,14 @@ static bool follower_counts(const struct follower *f)
     return f->in_isr || f->proposed || f->doubt_until_ms > 0;
 }
 
+bool replica_leader_is_settled(const struct replica_leader *l)
+{
+    for (int32_t i = 0; i < l->followers_n; i++)
+        if (follower_counts(&l->follower[i]) && !l->follower[i].in_isr)
+            return false;
+    return true;
+}
+
 /* The lowest log start of those that count, this node apart; -1: one has not told its own. */
 static int64_t leader_lowest_start(const struct replica_leader *l)
 {

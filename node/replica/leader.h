@@ -82,6 +82,8 @@ int64_t replica_leader_high_watermark(const struct replica_leader *l);
 int64_t replica_leader_epoch_start(const struct replica_leader *l);
 /* Is the ISR large enough for acks=all? */
 bool replica_leader_accepts(const struct replica_leader *l);
+/* False: a follower may have joined the ISR, and this node has not been told yet. */
+bool replica_leader_is_settled(const struct replica_leader *l);
 
 /* ---- log start: once told to a client it never goes back, also when another replica leads ---- */
 

@@ -3,6 +3,9 @@
 #include "trio.h"
 
 #include "broker/damage.h"
+#include "broker/rebuild.h"
+#include "broker/repair.h"
+#include "broker/repair_state.h"
 #include "broker/scrub.h"
 #include "log/repair.h"
 
@@ -290,6 +293,113 @@ static void test_damage_behind_the_producers_note(void **state)
     trio_free(t);
 }
 
+/* Node 2 responds and has the record, but cannot provide it while it is unable to examine it. */
+static void test_a_forced_skip_waits_for_a_busy_replica(void **state)
+{
+    struct trio *t = filled(3);
+    (void)state;
+    trio_crash(t, 3, false);
+    t->node[2].broker->repairs->survey_again_ms = trio_now_ms(t) + 15000;
+    plog_suspect(log_of(t, 2), 9, 10);
+    flip(t, 1, 9, 70);
+    assert_int_equal(broker_scrub(t->node[1].broker, SLICE_NULL, NULL), 0);
+    trio_run_ms(t, 4000);
+    assert_int_equal(skip_on(t, 1, 0, RECORDS, true), 1);
+    TRIO_UNTIL(t, 30000, summary(t, 1).ranges == 0);
+    assert_int_equal(t->damage_events[DAMAGE_EVENT_SKIPPED], 0);
+    assert_int_equal(summary(t, 1).repaired, 1);
+    trio_free(t);
+}
+
+static void test_records_between_lost_ranges_stay_readable(void **state)
+{
+    struct trio *t = filled(1);
+    struct plog_range r[] = {place(t, 1, 3), place(t, 1, 12), place(t, 1, 30)};
+    (void)state;
+    for (int i = 0; i < 3; i++)
+        assert_true(sim_disk_poke(t->node[1].disk, r[i].path, r[i].position + 70, 1));
+    scrub_all(t);
+    assert_int_equal(summary(t, 1).lost_ranges, 3);
+    for (int64_t end = trio_now_ms(t) + 45000; trio_now_ms(t) < end && trio_step(t);)
+        assert_false(repair_blocks(trio_part(t, 1, 0), 20));
+    for (int i = 0; i < 3; i++) /* one attempt finds that all are restored */
+        assert_true(sim_disk_poke(t->node[1].disk, r[i].path, r[i].position + 70, 1));
+    TRIO_UNTIL(t, 11000, summary(t, 1).ranges == 0);
+    trio_free(t);
+}
+
+static void test_producers_are_read_again_when_lost_records_return(void **state)
+{
+    (void)state;
+    for (int restart = 0; restart < 2; restart++) {
+        struct trio *t = filled(1);
+        struct plog_range r = place(t, 1, RECORDS - 1);
+        plog_set_note(t->node[1].broker->store, log_of(t, 1), 0, SLICE_LIT("?"));
+        trio_run_ms(t, 7000);
+        assert_true(sim_disk_poke(t->node[1].disk, r.path, r.position + 70, 1));
+        trio_crash(t, 1, true);
+        trio_start(t, 1);
+        trio_elect(t, 0, 1);
+        TRIO_UNTIL(t, 20000, trio_part(t, 1, 0)->role == ROLE_LEADER);
+        uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+        assert_int_equal(trio_put(t, c, 0, -1, PID + 1, 0, "another")->error_code, 0);
+        trio_hang_up(t, c);
+        trio_run_ms(t, 20000); /* a note would be due */
+        assert_true(sim_disk_poke(t->node[1].disk, r.path, r.position + 70, 1));
+        if (restart) {
+            trio_crash(t, 1, true);
+            trio_start(t, 1);
+            trio_elect(t, 0, 1);
+        }
+        trio_run_ms(t, 15000);
+        c = trio_connect(t, 1, PEER_CLIENT);
+        assert_int_equal(trio_put(t, c, 0, -1, PID, RECORDS - 1, "pay 100 to 0039")->base_offset,
+                         RECORDS - 1);
+        trio_free(t);
+    }
+}
+
+/* Node 1 can neither read its producers back nor find out why. */
+static void test_an_incomplete_leader_hands_over(void **state)
+{
+    struct trio *t = filled(3);
+    struct plog_range r = place(t, 1, 0);
+    (void)state;
+    plog_set_note(t->node[1].broker->store, log_of(t, 1), 0, SLICE_LIT("?"));
+    trio_run_ms(t, 7000);
+    trio_crash(t, 1, true);
+    trio_start(t, 1);
+    sim_disk_fail(t->node[1].disk, SIM_DISK_READ, r.path, 1, EACCES, 0);
+    rebuild_producers(t->node[1].broker, trio_part(t, 1, 0));
+    for (int i = 0; i < 2; i++) {
+        trio_elect(t, 0, 1);
+        TRIO_UNTIL(t, 12000, t->part[0].leader != 1);
+        assert_true(trio_part(t, 1, 0)->incomplete);
+        assert_int_equal(consume(t, RECORDS).records, RECORDS);
+    }
+    trio_free(t);
+}
+
+static void test_an_incomplete_replica_sleeps_until_its_log_is_stable(void **state)
+{
+    struct trio *t = filled(3);
+    struct partition *p = trio_part(t, 2, 0);
+    struct broker *b = t->node[2].broker;
+    (void)state;
+    trio_produce(t, trio_connect(t, 1, PEER_CLIENT), 0, -1, 5000, PID, RECORDS, "last");
+    for (int i = 0; i < 10000 && plog_end_offset(p->log) == RECORDS; i++)
+        trio_step(t);
+    assert_true(plog_stable_offset(p->log) < plog_end_offset(p->log));
+    p->incomplete = true;
+    b->repairs->wake_ms = 0;
+    repair_step_all(b);
+    assert_true(repair_deadline_ms(b) > b->now_ms);
+    for (int i = 0; i < 10000 && plog_stable_offset(p->log) == RECORDS; i++)
+        trio_step(t);
+    assert_false(p->incomplete);
+    trio_free(t);
+}
+
 /* Nobody else has them, and no producer with acks=all was told that they are stored. */
 static void test_damage_that_was_never_replicated(void **state)
 {
@@ -339,6 +449,11 @@ int main(void)
         cmocka_unit_test(test_a_file_is_missing_or_short_at_the_start),
         cmocka_unit_test(test_a_file_that_the_disk_refuses),
         cmocka_unit_test(test_damage_behind_the_producers_note),
+        cmocka_unit_test(test_a_forced_skip_waits_for_a_busy_replica),
+        cmocka_unit_test(test_records_between_lost_ranges_stay_readable),
+        cmocka_unit_test(test_producers_are_read_again_when_lost_records_return),
+        cmocka_unit_test(test_an_incomplete_leader_hands_over),
+        cmocka_unit_test(test_an_incomplete_replica_sleeps_until_its_log_is_stable),
         cmocka_unit_test(test_damage_that_was_never_replicated),
         cmocka_unit_test(test_the_background_scrub_keeps_its_rate),
     };

@@ -3,6 +3,7 @@
 #include "log_fixture.h"
 
 #include "log/internal.h"
+#include "log/repair.h"
 
 enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, VALUE_BYTES = 1000 };
 
@@ -223,6 +224,62 @@ static void test_a_hole_survives_crashes(void **state)
     }
 }
 
+static void poke(struct topic *t, int64_t offset, uint64_t byte, uint8_t bits)
+{
+    struct plog_range r;
+    assert_int_equal(plog_read(t->fx.s, t->p, offset, 1, INT64_MAX, &r, NULL), 0);
+    assert_true(sim_disk_poke(t->fx.sd, r.path, r.position + byte, bits));
+}
+
+static void test_a_damaged_timestamp_deletes_nothing(void **state)
+{
+    (void)state;
+    enum { MAX_TIMESTAMP_AT = 35 };
+    struct topic t;
+    open_topic(&t, 8);
+    append(&t, 10, 2 * HOUR);
+    append(&t, 10, 0);
+    pass(&t, 600);
+    poke(&t, 10, MAX_TIMESTAMP_AT + 2, 1); /* 35 years earlier */
+    t.p->segment[0].verified_n = 0;        /* the checks have expired */
+    limit(&t, HOUR, -1);
+    pass(&t, 5);
+    assert_in_range(plog_start_offset(t.p), 0, 10);
+    assert_true(plog_has_suspicion(t.p));
+    fx_free(&t.fx);
+}
+
+/* No repair reaches it there, and compaction reads the segment from its hole on. */
+static void test_damage_below_the_start_goes_into_a_hole(void **state)
+{
+    (void)state;
+    for (int found_first = 0; found_first < 2; found_first++) {
+        struct topic t;
+        open_topic(&t, 9);
+        t.fx.config.hole_least_bytes = 1 << 20;
+        reopen(&t, sim_disk_power_cut);
+        append(&t, 20, 0);
+        poke(&t, 2, 100, 1);
+        if (!found_first) {
+            assert_int_equal(plog_delete_before(t.fx.s, t.p, 5, NULL), 0);
+            pass(&t, 3);
+        }
+        plog_suspect(t.p, 2, 3);
+        struct survey *v = plog_survey_begin(t.p, 1 << 20);
+        do {
+            survey_step(v, sim_disk_disk(t.fx.sd));
+        } while (store_survey_stepped(t.fx.s, v, NULL) == 1);
+        survey_free(v);
+        assert_int_equal(t.p->segment[0].damage_n, 1);
+        assert_int_equal(plog_delete_before(t.fx.s, t.p, 5, NULL), 0);
+        pass(&t, 4);
+        assert_int_equal(t.p->segment[0].damage_n, 0);
+        assert_int_equal(plog_first_offset(t.p), 5);
+        assert_int_equal(plog_size_bytes(t.p), readable_bytes(&t));
+        fx_free(&t.fx);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +290,8 @@ int main(void)
         cmocka_unit_test(test_records_with_old_timestamps_stay_five_minutes),
         cmocka_unit_test(test_a_limit_raised_again_deletes_no_more),
         cmocka_unit_test(test_a_hole_survives_crashes),
+        cmocka_unit_test(test_a_damaged_timestamp_deletes_nothing),
+        cmocka_unit_test(test_damage_below_the_start_goes_into_a_hole),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
