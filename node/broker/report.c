@@ -117,7 +117,8 @@ static void metrics_apis(const struct broker *b, struct bytes *out)
                 "Time from a request's arrival to its response, by API.");
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
-        if (b->metrics.api[key].latency.count == 0)
+        /* Backups of 0.2.0 sent ListGroups, so dashboards may expect that series. */
+        if (b->metrics.api[key].latency.count == 0 && key != WIRE_LIST_GROUPS)
             continue;
         snprintf(labels, sizeof labels, "api=\"%s\"", wire_api[i].name);
         metric_print_histogram(out, "writ_kafka_request_seconds", labels,
