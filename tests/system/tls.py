@@ -107,7 +107,8 @@ def test_what_each_side_says() -> None:
 def test_plain_and_tls_mixed_up() -> None:
     with Node("--set", "governance=off", *settings(files(), "outside=127.0.0.1:0 tls=on")) as n:
         code, said = kcat(n.kafka, "-L")  # TLS to the plain listener
-        assert code != 0 and "SSL handshake failed" in said, said
+        # The client's words depend on whether it sees a reset or the end of the stream first.
+        assert code != 0 and "in state SSL_HANDSHAKE" in said, said
         done = subprocess.run(["kcat", "-b", listeners(n)["outside"], "-L", "-m", "2"], capture_output=True,
                               text=True, timeout=60, check=False)
         assert done.returncode != 0 and "connecting to a SSL listener?" in done.stderr, done.stderr
