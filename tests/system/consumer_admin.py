@@ -121,7 +121,8 @@ def test_abort():
 
         with open_transaction(c, "by-id", "payments") as first, open_transaction(c, "by-offset", "payments") as second:
             c.produce("payments", ["held up"], "-p", "1")
-            listed = writ(c, "transaction", "list", "-o", "json")
+            # The list is by age, and a coordinator may report no start time.
+            listed = sorted(writ(c, "transaction", "list", "-o", "json"), key=lambda t: t["transactional_id"])
             assert [(t["transactional_id"], t["state"], t["topics"]) for t in listed] == [
                 (name, "Ongoing", [{"topic": "payments", "partitions": [1]}]) for name in ("by-id", "by-offset")], listed
             assert "payments:1" in writ(c, "transaction", "list")
