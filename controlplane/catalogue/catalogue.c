@@ -117,9 +117,16 @@ void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n)
     older_nodes_set(&c->without_access, older, n);
 }
 
+void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const int32_t *behind,
+                               size_t n)
+{
+    for (; level > VIEW_LEVEL_FIRST; level--)
+        older_nodes_set(&c->below_level[level], behind, n);
+}
+
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
 {
-    older_nodes_set(&c->below_level, behind, n);
+    catalogue_allow_levels_to(c, VIEW_LEVEL_LAST, behind, n);
 }
 
 bool catalogue_has_subjects(const struct catalogue *c)

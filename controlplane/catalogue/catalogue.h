@@ -37,7 +37,11 @@ bool catalogue_has_subjects(const struct catalogue *c);
 /* The same for the tables of who may do what, and the switch: the nodes that cannot take them, at
  * most CATALOGUE_NODES_MAX. Before the first call none can. */
 void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n);
-/* Likewise the nodes that are not known to have VIEW_LEVEL_LAST. */
+/* Likewise the nodes that are not known to have this level. They count for the lower levels too,
+ * until a later call says otherwise. */
+void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const int32_t *behind,
+                               size_t n);
+/* The same for VIEW_LEVEL_LAST. */
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n);
 /* Are there contracts from before that the registry does not have yet? SUBJECT_ADOPT brings some.
  */

@@ -45,10 +45,10 @@ struct plan {
     size_t policies_n;
     bool policies_moved, policies_checked;
     bool grants_moved;
-    bool level_raised;       /* decide_level.c */
-    size_t difference_lines; /* of schemas, told so far */
-    bool times_told;         /* one word on old times is enough for a folder */
-    int64_t next_schema_id;  /* 0: not asked for yet; of schema_context */
+    enum view_level raised_to; /* decide_level.c */
+    size_t difference_lines;   /* of schemas, told so far */
+    bool times_told;           /* one word on old times is enough for a folder */
+    int64_t next_schema_id;    /* 0: not asked for yet; of schema_context */
     uint64_t schema_ids_rev;
     struct slice schema_context;
     bool registry_on; /* decide_version.c */

@@ -184,7 +184,9 @@ enum view_level {
     VIEW_LEVEL_FIRST,
     /* Transactions, compaction, the new protocol of groups, retries, records stored once. */
     VIEW_LEVEL_ONCE,
-    VIEW_LEVEL_LAST = VIEW_LEVEL_ONCE, /* of this program */
+    /* Whatever release 0.3.0 stores or sends and 0.2.0 cannot handle. */
+    VIEW_LEVEL_THIRD,
+    VIEW_LEVEL_LAST = VIEW_LEVEL_THIRD, /* of this program */
 };
 
 /* What was set for one consumer group, by Kafka's requests. */

@@ -134,7 +134,7 @@ static void fill(const struct member *m, struct heartbeat *h)
         .parts = true,
         .subjects = true,
         .access = true,
-        .once = true,
+        .level = VIEW_LEVEL_LAST,
         .stopping = m->leaving,
         .leaderships = (uint32_t)view_load_of(m->view, who_self(m)).led,
     };
@@ -352,7 +352,8 @@ static void raise_level(struct member *m)
 {
     int32_t behind;
     if (m->leader->raising || !m->controller || m->view->level >= VIEW_LEVEL_LAST ||
-        m->view->nodes_n == 0 || controller_below_level(m->controller, &behind, 1))
+        m->view->nodes_n == 0 ||
+        controller_below_level(m->controller, m->view->level + 1, &behind, 1))
         return;
     struct request *r = request_new(REQUEST_LEVEL);
     r->principal = SLICE_LIT("controller");

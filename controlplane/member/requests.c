@@ -182,8 +182,10 @@ static void set_facts(struct member *m, const struct report *report)
     if (m->controller) {
         n = controller_without_access(m->controller, unfit, MEMBER_NODES_MAX);
         catalogue_allow_access(m->catalogue, unfit, n);
-        n = controller_below_level(m->controller, unfit, MEMBER_NODES_MAX);
-        catalogue_allow_level(m->catalogue, unfit, n);
+        for (enum view_level level = VIEW_LEVEL_LAST; level > VIEW_LEVEL_FIRST; level--) {
+            n = controller_below_level(m->controller, level, unfit, MEMBER_NODES_MAX);
+            catalogue_allow_levels_to(m->catalogue, level, unfit, n);
+        }
     }
     catalogue_allow_subjects(m->catalogue,
                              m->controller && controller_all_take_subjects(m->controller));

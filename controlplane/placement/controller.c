@@ -176,13 +176,14 @@ size_t controller_older(const struct controller *c, bool silent, int32_t *out, s
 
 /* The nodes that are not gone and have not been heard to say so. */
 static size_t nodes_without(const struct controller *c, bool (*has)(const struct member *m),
-                            int32_t *out, size_t cap)
+                            enum view_level level, int32_t *out, size_t cap)
 {
     size_t n = 0;
     for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
         const struct view_node *node = &c->view->node[i];
         const struct member *m = controller_member_of(c, node->id);
-        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && has(m)))
+        if (!view_node_is_gone(node) &&
+            !(m && m->heard_ms >= 0 && (!has || has(m)) && m->level >= (uint32_t)level))
             out[n++] = node->id;
     }
     return n;
@@ -198,25 +199,21 @@ static bool has_access(const struct member *m)
     return m->access;
 }
 
-static bool has_level(const struct member *m)
-{
-    return m->once;
-}
-
 bool controller_all_take_subjects(const struct controller *c)
 {
     int32_t first;
-    return c->view->nodes_n > 0 && nodes_without(c, has_subjects, &first, 1) == 0;
+    return c->view->nodes_n > 0 && nodes_without(c, has_subjects, VIEW_LEVEL_FIRST, &first, 1) == 0;
 }
 
 size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap)
 {
-    return nodes_without(c, has_access, out, cap);
+    return nodes_without(c, has_access, VIEW_LEVEL_FIRST, out, cap);
 }
 
-size_t controller_below_level(const struct controller *c, int32_t *out, size_t cap)
+size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
+                              size_t cap)
 {
-    return nodes_without(c, has_level, out, cap);
+    return nodes_without(c, NULL, level, out, cap);
 }
 
 static void note_fit(struct controller *c, struct member *m)
@@ -311,8 +308,8 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     if (h->enforced_version > m->enforced_version)
         m->enforced_version = h->enforced_version;
     /* An older program would store what it does not understand, and serve it wrongly. */
-    m->ready = h->ready && (h->once || c->view->level < VIEW_LEVEL_ONCE);
-    m->once = h->once;
+    m->ready = h->ready && h->level >= (uint32_t)c->view->level;
+    m->level = h->level;
     m->stopping = h->stopping;
     m->parts = h->parts;
     m->subjects = h->subjects;

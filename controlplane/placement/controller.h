@@ -87,8 +87,9 @@ size_t controller_older(const struct controller *c, bool silent, int32_t *out, s
 bool controller_all_take_subjects(const struct controller *c);
 /* The nodes that do not take the tables of who may do what, or have not been heard; how many. */
 size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap);
-/* Likewise those that are not known to have VIEW_LEVEL_LAST. */
-size_t controller_below_level(const struct controller *c, int32_t *out, size_t cap);
+/* Likewise those that are not known to have this level. */
+size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
+                              size_t cap);
 /* No partition has a replica on it any more. */
 bool controller_is_drained(const struct controller *c, int32_t node);
 

@@ -18,7 +18,9 @@ enum {
     PARTS_SHIFT = 31,
     SUBJECTS_SHIFT = 30,
     ACCESS_SHIFT = 29,
-    ONCE_SHIFT = 28,
+    ONCE_SHIFT = 28,  /* level 1 or higher, as release 0.2.0 reads it */
+    LEVEL_SHIFT = 24, /* four bits: the number of further levels */
+    LEVEL_MASK = 15,
     CLOCK_FRESH_MS = 1000, /* an older answer says nothing of the clocks */
 };
 
@@ -38,6 +40,11 @@ static uint64_t take64(struct cursor *c)
     return be64_get(c->p - 8);
 }
 
+static uint32_t level_bits(uint32_t level)
+{
+    return level ? UINT32_C(1) << ONCE_SHIFT | (level - 1) << LEVEL_SHIFT : 0;
+}
+
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
 {
     bytes_add_u8(out, VERSION);
@@ -54,7 +61,7 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add_be32(out, h->disk_age_ms);
     bytes_add_be32(out, h->leaderships | (uint32_t)h->parts << PARTS_SHIFT |
                             (uint32_t)h->subjects << SUBJECTS_SHIFT |
-                            (uint32_t)h->access << ACCESS_SHIFT | (uint32_t)h->once << ONCE_SHIFT);
+                            (uint32_t)h->access << ACCESS_SHIFT | level_bits(h->level));
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
 }
@@ -81,7 +88,10 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->parts = out->leaderships >> PARTS_SHIFT;
     out->subjects = out->leaderships >> SUBJECTS_SHIFT & 1;
     out->access = out->leaderships >> ACCESS_SHIFT & 1;
-    out->once = out->leaderships >> ONCE_SHIFT & 1;
+    if (out->leaderships >> ONCE_SHIFT & 1) {
+        out->level = 1 + (out->leaderships >> LEVEL_SHIFT & LEVEL_MASK);
+        out->leaderships &= (UINT32_C(1) << LEVEL_SHIFT) - 1;
+    }
     out->leaderships &= (UINT32_C(1) << ONCE_SHIFT) - 1;
     uint32_t flags = take32(&c);
     out->ready = flags & READY;

@@ -25,7 +25,7 @@ struct heartbeat {
     bool parts;             /* it takes changes in parts, and large images (catalogue/facts.h) */
     bool subjects;          /* it takes the tables of the schema registry */
     bool access;            /* and those of who may do what, and enforces that */
-    bool once;              /* it has VIEW_LEVEL_ONCE */
+    uint32_t level;         /* the highest cluster level that it supports (enum view_level) */
 };
 
 struct heartbeat_answer {

@@ -375,5 +375,18 @@ def test_what_needs_every_node() -> None:
             assert status in (409, 422), told
 
 
+def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
+    with Upgraded(3, "0.2.0") as c:
+        def levels() -> list[int]:
+            return sorted(r["detail"]["level"] for r in c.http("GET", "/v1/audit?limit=1000")[1]["items"]
+                          if r["action"] == "cluster.level")
+        node.wait(lambda: levels() == [1])
+        c.restart(1)
+        c.restart(2)
+        assert levels() == [1]
+        c.restart(3)
+        node.wait(lambda: levels() == [1, 2])
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__], jobs=3)

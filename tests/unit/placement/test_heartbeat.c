@@ -42,6 +42,7 @@ static void check(const struct heartbeat *h)
     assert_int_equal(back.stopping, h->stopping);
     assert_int_equal(back.full, h->full);
     assert_int_equal(back.leaderships, h->leaderships);
+    assert_int_equal(back.level, h->level);
     for (size_t n = 0; n < b.n; n++)
         assert_false(heartbeat_decode(slice_of(b.p, n), &back));
     b.p[0]++;
@@ -56,7 +57,8 @@ static void test_heartbeat(void **state)
     check(&h);
     h.ready = false;
     h.stopping = h.full = true;
-    check(&h);
+    for (h.level = 0; h.level <= 16; h.level++)
+        check(&h);
 }
 
 static void test_answer(void **state)
