@@ -20,6 +20,7 @@ struct api_field {
     struct slice value;
 };
 
+/* The shell copies a call with its texts (node/admin/flight.c). */
 struct api_call {
     struct slice method, path, query, body;
     const struct api_field *field;

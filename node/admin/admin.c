@@ -9,7 +9,6 @@
 #include "records/refusals.h"
 #include "runtime/thread.h"
 
-#include <openssl/crypto.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <sys/random.h>
@@ -26,7 +25,7 @@ enum {
     IDLE_TIMEOUT_MS = 60000,
     WRITE_TIMEOUT_MS = 30000,
     FLIGHTS_MAX = 2000, /* calls that wait for another thread */
-    MOVED_MAX = 20,     /* times that a call begins anew because of others */
+    PROBES_MAX = 200,   /* beyond those */
 };
 
 static void copy_text(char *out, size_t cap, struct slice s)
@@ -177,74 +176,6 @@ void flight_finish(struct flight *f, struct api_response *r)
     mem_free(f);
 }
 
-/* The call begins anew: a client's when it was decided by nobody, because this node is not the
- * controller (it has won an election and is not ready, or has lost one); and one of the registry
- * when somebody else changed the subject, or the contract, since it was judged. */
-static bool begins_anew(struct flight *f)
-{
-    const struct result *r = f->result;
-    if (!f->relay.call.n || f->admin->ended || f->admin->stopping)
-        return false;
-    if (strcmp(r->reason, "subject.moved") == 0)
-        return ++f->moved <= MOVED_MAX;
-    return !f->to && r->code == ERR_UNAVAILABLE &&
-           slice_starts(slice_str(r->reason), SLICE_LIT("controller."));
-}
-
-static void forget_result(struct flight *f)
-{
-    result_free(f->result);
-    mem_free(f->result);
-    f->result = NULL;
-}
-
-static void on_result(void *arg, struct result *result)
-{
-    struct flight *f = arg;
-    f->result = result;
-    flight_post(f->admin, MESSAGE_RESULT, f);
-}
-
-/* The call has a second request for the catalogue. */
-static void ask_next(struct flight *f, struct request *next)
-{
-    struct api_response r;
-    if (!f->admin->ended) {
-        forget_result(f);
-        f->request = next;
-        control_ask(f->admin->control, next, on_result, f);
-        return;
-    }
-    request_free(next);
-    api_pending_free(f->pending);
-    api_refuse(503, "unavailable", "the node is stopping", &r);
-    flight_finish(f, &r);
-}
-
-static void go_on(struct flight *f, enum admin_message kind)
-{
-    struct admin *a = f->admin;
-    const struct view *v = admin_view(a);
-    struct api_response r = {0};
-    struct request *next = NULL;
-    bool again = kind == MESSAGE_RESULT && begins_anew(f);
-    if (kind == MESSAGE_RESULT)
-        next = api_result(a->api, v, f->pending, f->result, &r);
-    else
-        api_reply(a->api, v, f->pending, &f->reply, &r);
-    view_unref(v);
-    if (next) {
-        ask_next(f, next);
-    } else if (again) {
-        api_response_free(&r);
-        forget_result(f);
-        f->pending = NULL;
-        relay_again(f);
-    } else {
-        flight_finish(f, &r);
-    }
-}
-
 static void on_http_stopped(void *arg)
 {
     struct admin *a = arg;
@@ -292,23 +223,28 @@ static void set_authorities(struct admin *a, const char *ca_cert_pem, const char
 }
 
 struct renewed {
+    struct admin *admin;
     char *ca_cert_pem, *cert_pem; /* owned */
 };
 
 void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
 {
     struct renewed *r = MEM_NEW(struct renewed);
+    r->admin = a;
     r->ca_cert_pem = mem_strndup(ca_cert_pem, strlen(ca_cert_pem));
     r->cert_pem = mem_strndup(cert_pem, strlen(cert_pem));
     inbox_send(&a->inbox, MESSAGE_RENEWED, 0, r);
 }
 
-static void receive_renewed(struct admin *a, struct renewed *r)
+/* On the worker, which reads the authorities without the lock. */
+static void renew(void *arg)
 {
-    set_authorities(a, r->ca_cert_pem, r->cert_pem);
+    struct renewed *r = arg;
+    pthread_mutex_lock(&r->admin->api_lock);
+    set_authorities(r->admin, r->ca_cert_pem, r->cert_pem);
+    pthread_mutex_unlock(&r->admin->api_lock);
     mem_free(r->ca_cert_pem);
     mem_free(r->cert_pem);
-    mem_free(r);
 }
 
 static void receive(void *arg, const struct inbox_message *m)
@@ -317,7 +253,10 @@ static void receive(void *arg, const struct inbox_message *m)
     switch ((enum admin_message)m->kind) {
     case MESSAGE_RESULT:
     case MESSAGE_REPLY:
-        go_on(m->p, (enum admin_message)m->kind);
+        flight_resume(m->p, (enum admin_message)m->kind);
+        break;
+    case MESSAGE_WORKED:
+        worker_done(m->p);
         break;
     case MESSAGE_PASSED:
         relay_passed(a, m->p);
@@ -329,7 +268,7 @@ static void receive(void *arg, const struct inbox_message *m)
         receive_guest(a, m->p);
         break;
     case MESSAGE_RENEWED:
-        receive_renewed(a, m->p);
+        worker_run(a, renew, mem_free, m->p);
         break;
     case MESSAGE_STOP:
         if (!a->stopping)
@@ -340,38 +279,6 @@ static void receive(void *arg, const struct inbox_message *m)
 }
 
 /* ---- Calls ---- */
-
-/* On the control thread: the node's old Raft id has gone, or could not. */
-static void on_forgotten(void *arg, const struct err *err, struct slice text)
-{
-    struct flight *f = arg;
-    (void)text;
-    if (!err) {
-        control_ask(f->admin->control, f->request, on_result, f);
-        return;
-    }
-    request_free(f->request);
-    f->result = MEM_NEW(struct result);
-    f->result->code = err->code;
-    snprintf(f->result->message, sizeof f->result->message, "%s", err->msg);
-    flight_post(f->admin, MESSAGE_RESULT, f);
-}
-
-/* The API decides that there shall be another authority; random numbers are the shell's. */
-static void make_authority(struct request *r, struct slice cluster_id)
-{
-    char cluster[64], id[2][25];
-    char cert[LINK_PEM_MAX], key[LINK_PEM_MAX];
-    struct err err;
-    snprintf(cluster, sizeof cluster, "%.*s", SLICE_FMT(cluster_id));
-    if (r->kind != REQUEST_AUTHORITY || r->count != AUTHORITY_TRUSTED ||
-        link_authority_make(cluster, cert, key, &err) || !link_authorities(cert, id))
-        return; /* the catalogue refuses what lacks them */
-    r->ca_cert_pem = arena_copy(&r->arena, slice_str(cert));
-    r->ca_key_pem = arena_copy(&r->arena, slice_str(key));
-    r->name = arena_copy(&r->arena, slice_str(id[0]));
-    OPENSSL_cleanse(key, sizeof key);
-}
 
 static bool good_id(struct slice id)
 {
@@ -408,73 +315,31 @@ static void set_correlation(struct flight *f, const struct http_request *req)
     flight_correlate(f, id);
 }
 
+static bool is_probe(struct slice path)
+{
+    return slice_eq_str(path, "/healthz") || slice_eq_str(path, "/readyz") ||
+           slice_eq_str(path, "/metrics") || slice_eq_str(path, "/v1/status");
+}
+
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path)
 {
     struct flight *f = MEM_NEW(struct flight);
     f->admin = a;
     f->start_ns = thread_clock_ns();
     f->reply.next = -1;
+    f->is_probe = is_probe(path);
     copy_text(f->method, sizeof f->method, method);
     copy_text(f->path, sizeof f->path, path);
     a->flights++;
     return f;
 }
 
-void flight_begin(struct flight *f, struct api_call *call)
-{
-    struct admin *a = f->admin;
-    struct api_outcome out = {0};
-    call->correlation_id = slice_str(f->correlation_id);
-    call->now_ms = thread_time_ms();
-    call->controller = relay_controller(a);
-    ssize_t got = getrandom(call->random, sizeof call->random, 0);
-    ASSERT(got == sizeof call->random);
-    const struct view *v = admin_view(a);
-    api_call(a->api, v, call, &out);
-    if (out.next == API_CATALOGUE)
-        make_authority(out.request, v->cluster_id);
-    view_unref(v);
-    f->pending = out.pending;
-    f->question = out.question;
-    f->caller = out.caller;
-    if (!call->passed_on)
-        f->attempt = out.attempt;
-    if (!call->passed_on && out.attempt.of_documents) /* the body is gone when the answer comes */
-        api_attempt_documents(call->body, &f->documents);
-    switch (out.next) {
-    case API_ANSWERED:
-        flight_finish(f, &out.response);
-        break;
-    case API_CATALOGUE:
-        f->request = out.request;
-        if (!f->to || out.request->kind == REQUEST_SUBJECT || out.request->made_of)
-            relay_keep(f, call);
-        if (out.forget > 0)
-            control_forget(a->control, out.forget, on_forgotten, f);
-        else
-            control_ask(a->control, out.request, on_result, f);
-        break;
-    case API_QUESTION:
-        flight_ask(f);
-        break;
-    case API_FORWARD:
-        relay_forward(f, call);
-        break;
-    case API_GATHER:
-        relay_gather(f, out.part, out.parts_n);
-        break;
-    }
-}
-
 bool admin_may_answer(struct admin *a, struct slice path)
 {
-    static const char *const always[] = {"/healthz", "/readyz", "/metrics", "/v1/status"};
     const struct view *v = admin_view(a);
     bool may = v->version > 0;
     view_unref(v);
-    for (size_t i = 0; i < sizeof always / sizeof *always; i++)
-        may |= slice_eq_str(path, always[i]);
-    return may;
+    return may || is_probe(path);
 }
 
 static struct api_field *fields_of(const struct http_request *req)
@@ -534,7 +399,7 @@ static void on_request(void *arg, const struct http_request *req)
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);
         flight_finish(f, &starting);
-    } else if (a->flights <= FLIGHTS_MAX && a->running) {
+    } else if (a->flights <= FLIGHTS_MAX + (f->is_probe ? PROBES_MAX : 0U) && a->running) {
         const struct view *v = admin_view(a);
         if (!basic_check(f, &call, v))
             flight_begin(f, &call);
@@ -579,6 +444,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     struct admin *a = MEM_NEW(struct admin);
     a->config = *config;
     pthread_mutex_init(&a->lock, NULL);
+    pthread_mutex_init(&a->api_lock, NULL);
     uv_loop_init(&a->loop);
     inbox_init(&a->inbox, &a->loop, receive, a);
     relay_open(a);
@@ -614,9 +480,13 @@ int admin_run(struct admin *a, struct err *err)
 {
     ASSERT(a->view);
     a->running = true;
-    int rc = inbox_run(&a->inbox, &a->thread, "writ-api", err);
-    if (rc)
+    int rc = worker_start(a, err);
+    if (!rc)
+        rc = inbox_run(&a->inbox, &a->thread, "writ-api", err);
+    if (rc) {
+        worker_stop(a);
         a->running = false;
+    }
     return rc;
 }
 
@@ -626,6 +496,7 @@ void admin_stop(struct admin *a, unsigned grace_ms)
         return;
     inbox_send(&a->inbox, MESSAGE_STOP, grace_ms, NULL);
     pthread_join(a->thread, NULL);
+    worker_stop(a);
 }
 
 void admin_free(struct admin *a)
@@ -645,6 +516,7 @@ void admin_free(struct admin *a)
     if (a->view)
         view_unref(a->view);
     pthread_mutex_destroy(&a->lock);
+    pthread_mutex_destroy(&a->api_lock);
     mem_free(a);
 }
 

@@ -1,6 +1,7 @@
 /* The API thread: the HTTP server and the admin API over the current view. What a call asks of
  * other threads (the catalogue, the broker, the ledger) goes there as a message and comes back as
- * one; this thread never waits. It also serves the status socket. */
+ * one; this thread never waits, and leaves long work to a second one (worker.c). It also serves the
+ * status socket. */
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 

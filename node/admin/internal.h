@@ -51,9 +51,12 @@ struct flight {
     char correlation_id[64];
     char method[16], path[256]; /* for the log */
     uint64_t start_ns;
+    bool is_probe; /* it asks for health, readiness, metrics or status: see flight_work */
 };
 
 struct basic;
+struct worker;
+struct worker_job;
 
 struct admin {
     struct admin_config config;
@@ -65,7 +68,10 @@ struct admin {
     struct http_server *http;
     int port;
     struct sock *sock;
-    struct api *api;
+    struct api *api;          /* the worker's; the API thread only reads what is set from outside */
+    pthread_mutex_t api_lock; /* held to set that, and by a step of a probe */
+    struct worker *worker;    /* NULL: it does not run */
+    size_t waiting_bytes;     /* of the bodies of calls that the worker has */
     struct basic *basic;
     pthread_mutex_t lock; /* of view */
     const struct view *view;
@@ -80,6 +86,7 @@ struct admin {
 enum admin_message {
     MESSAGE_RESULT,
     MESSAGE_REPLY,
+    MESSAGE_WORKED,
     MESSAGE_PASSED,
     MESSAGE_RECEIVED,
     MESSAGE_GUEST,
@@ -90,13 +97,28 @@ enum admin_message {
 /* admin.c */
 /* Before the catalogue is there, only what tells about that is answered. */
 bool admin_may_answer(struct admin *a, struct slice path);
-/* Runs the call and takes it as far as it goes now; time, random, controller and correlation id are
- * filled in here. */
-void flight_begin(struct flight *f, struct api_call *call);
 /* Answers, and frees the flight; takes the response. */
 void flight_finish(struct flight *f, struct api_response *r);
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path);
 void flight_correlate(struct flight *f, struct slice id); /* one of our own if it is no id */
+
+/* flight.c */
+/* Copies the call and runs it; time, random, controller and correlation id are filled in here. */
+void flight_begin(struct flight *f, const struct api_call *call);
+/* f->result (MESSAGE_RESULT) or f->reply (MESSAGE_REPLY) has come. */
+void flight_resume(struct flight *f, enum admin_message kind);
+
+/* worker.c */
+typedef void worker_step(void *arg);
+int worker_start(struct admin *a, struct err *err);
+void worker_stop(struct admin *a); /* after the API thread; the steps that wait are still run */
+bool worker_is_stopping(const struct admin *a);
+/* Runs `work` on the worker and then `done` on the API thread; without a worker, both at once. */
+void worker_run(struct admin *a, worker_step *work, worker_step *done, void *arg);
+void worker_done(struct worker_job *job); /* MESSAGE_WORKED */
+/* The same for a step of a call. That of a probe is run at once, so its handler may read only the
+ * view, the configuration and what api_lock protects. */
+void flight_work(struct flight *f, worker_step *work, worker_step *done, void *arg);
 
 /* answers.c: takes f->question to whoever knows; MESSAGE_REPLY comes back. */
 void flight_ask(struct flight *f);

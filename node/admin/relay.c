@@ -32,6 +32,8 @@ struct gather {
     struct flight *flight;
     struct api_part *part; /* of the flight's pending */
     size_t waiting;
+    struct api_response response; /* what is made of the parts, */
+    struct bytes again;           /* or the call that begins anew */
 };
 
 /* What is sent to another node, and what came back. */
@@ -86,22 +88,29 @@ static void begin_again(struct flight *f, struct bytes *text)
     bytes_free(text);
 }
 
+static void gathered_work(void *arg)
+{
+    struct gather *g = arg;
+    struct admin *a = g->flight->admin;
+    const struct view *v = admin_view(a);
+    api_gathered(a->api, v, g->flight->pending, &g->response, &g->again);
+    view_unref(v);
+}
+
+static void gathered_done(void *arg)
+{
+    struct gather *g = arg;
+    if (g->again.n)
+        begin_again(g->flight, &g->again);
+    else
+        flight_finish(g->flight, &g->response);
+    mem_free(g);
+}
+
 static void part_done(struct gather *g)
 {
-    struct flight *f = g->flight;
-    struct admin *a = f->admin;
-    struct api_response r;
-    struct bytes again = {0};
-    if (--g->waiting)
-        return;
-    mem_free(g);
-    const struct view *v = admin_view(a);
-    api_gathered(a->api, v, f->pending, &r, &again);
-    view_unref(v);
-    if (again.n)
-        begin_again(f, &again);
-    else
-        flight_finish(f, &r);
+    if (--g->waiting == 0)
+        flight_work(g->flight, gathered_work, gathered_done, g);
 }
 
 void relay_part(struct gather *g, size_t part, struct api_response *r)
