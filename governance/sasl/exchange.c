@@ -28,7 +28,9 @@ static bool attribute(struct slice part, char name, struct slice *value)
 bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest)
 {
     struct slice left = message;
-    if (!slice_eq_str(take_part(&left), "n") || left.n == 0)
+    /* "y": the client supports channel binding but sees that this server does not (RFC 5802, 6). */
+    struct slice flag = take_part(&left);
+    if ((!slice_eq_str(flag, "n") && !slice_eq_str(flag, "y")) || left.n == 0)
         return false;
     const uint8_t *comma = memchr(left.p, ',', left.n);
     if (!comma)

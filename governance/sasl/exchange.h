@@ -18,7 +18,7 @@ enum sasl_step {
 
 enum sasl_next sasl_fail(struct sasl *s, const char *why);
 bool sasl_set_user(struct sasl *s, struct slice name);
-/* "n,[a=NAME]," (RFC 5801): without channel binding. The name is still escaped. */
+/* "n,[a=NAME]," or "y,..." (RFC 5801): without channel binding. The name is still escaped. */
 bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest);
 
 enum sasl_next scram_first(struct sasl *s, struct slice message);

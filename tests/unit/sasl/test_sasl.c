@@ -103,6 +103,19 @@ static void test_scram_vectors(void **state)
     }
 }
 
+/* RFC 5802, section 6: a client that could bind the channel, at a server that cannot. */
+static void test_scram_unused_binding(void **state)
+{
+    struct vector v = rfc7677;
+    (void)state;
+    v.first = "y,,n=user,r=rOprNGfwEbeRWgbNEkqO";
+    v.final =
+        "c=eSws,r=rOprNGfwEbeRWgbNEkqO" NONCE ",p=FoqiHTtQEDE8lz1CdaEe3tK4mS+iMDTl77SPyDS53DY=";
+    assert_int_equal(run_scram(&v, "pencil", true, v.final), SASL_DONE);
+    assert_string_equal(bytes_cstr(&out), "v=dI4KpiQJwBr1+V+K6U1dA6l6I4I9DUNXWND4pcpRU3U=");
+    assert_int_equal(run_scram(&v, "pencil", true, rfc7677.final), SASL_FAILED); /* repeats "n,," */
+}
+
 /* A wrong password, a user who does not exist, and a proof that was changed look the same. */
 static void test_scram_wrong(void **state)
 {
@@ -158,7 +171,7 @@ static void test_scram_first(void **state)
         "n,,m=needed,n=user,r=abc",
         "n,a=other,n=user,r=abc",
         "n,b=user,n=user,r=abc",
-        "y,,n=user,r=abc",
+        "x,,n=user,r=abc",
         "p=tls-unique,,n=user,r=abc",
         "n,,n=\xff,r=abc",
         "n,,n=a\nb,r=abc",
@@ -324,11 +337,17 @@ static void test_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_scram_vectors), cmocka_unit_test(test_scram_wrong),
-        cmocka_unit_test(test_nonce_twice),   cmocka_unit_test(test_scram_first),
-        cmocka_unit_test(test_salted),        cmocka_unit_test(test_nobody),
-        cmocka_unit_test(test_plain),         cmocka_unit_test(test_oauth),
-        cmocka_unit_test(test_names),         cmocka_unit_test(test_salting),
+        cmocka_unit_test(test_scram_vectors),
+        cmocka_unit_test(test_scram_wrong),
+        cmocka_unit_test(test_scram_unused_binding),
+        cmocka_unit_test(test_nonce_twice),
+        cmocka_unit_test(test_scram_first),
+        cmocka_unit_test(test_salted),
+        cmocka_unit_test(test_nobody),
+        cmocka_unit_test(test_plain),
+        cmocka_unit_test(test_oauth),
+        cmocka_unit_test(test_names),
+        cmocka_unit_test(test_salting),
     };
     return cmocka_run_group_tests(tests, NULL, tidy);
 }
