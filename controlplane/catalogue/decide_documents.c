@@ -1,8 +1,10 @@
 /* A set of documents, looked at in steps. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
+#include "policy/limits.h"
 
 static void index_documents(struct plan *p)
 {
@@ -75,6 +77,18 @@ static uint64_t version_of(struct plan *p, const struct document *d)
     return v ? v->version : 0;
 }
 
+static bool has_long_principal(const struct document *d)
+{
+    const struct name_list *list = d->kind == DOCUMENT_TEAM       ? &d->team.members
+                                   : d->kind == DOCUMENT_PRODUCER ? &d->producer.principals
+                                   : d->kind == DOCUMENT_GRANT    ? &d->grant.principals
+                                                                  : NULL;
+    for (size_t i = 0; list && i < list->n; i++)
+        if (list->item[i].n > POLICY_SHORT_PRINCIPAL_MAX)
+            return true;
+    return d->kind == DOCUMENT_QUOTA && d->quota.principal.n > POLICY_SHORT_PRINCIPAL_MAX;
+}
+
 static bool limits_hold(struct plan *p)
 {
     const struct request *r = p->r;
@@ -93,6 +107,10 @@ static bool limits_hold(struct plan *p)
                     "a condition on one resource requires exactly one document");
         return false;
     }
+    for (size_t i = 0; i < r->documents_n; i++)
+        if (has_long_principal(r->documents[i].document) &&
+            !plan_needs_level(p, VIEW_LEVEL_THIRD, "a principal of more than 120 bytes"))
+            return false;
     uint64_t version = r->documents_n == 1 ? version_of(p, r->documents[0].document) : 0;
     if (r->made_of && r->made_of != version) {
         outcome_set(p->out, ERR_CONFLICT, "subject.moved",

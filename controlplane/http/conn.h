@@ -32,7 +32,7 @@ struct http_conn {
     struct bytes pending; /* input read but not parsed: the next pipelined request */
     struct bytes out;     /* the response being written */
     char peer[64];
-    char principal[128]; /* "": none */
+    char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     char path[2048];
     uint64_t deadline_ms;
     uint64_t progress_ms;

@@ -10,6 +10,8 @@
 
 #include <uv.h>
 
+enum { HTTP_PRINCIPAL_MAX = 512 }; /* bytes */
+
 struct http_field {
     struct slice name; /* lower case */
     struct slice value;

@@ -158,9 +158,11 @@ void access_seen_write(const struct access_seen *s, struct bytes *out)
     bytes_add_be64(out, 0);
     for (size_t i = 0; i < s->n; i++) {
         const struct access_seen_row *r = &s->row[i]->row;
-        const uint8_t word[] = {(uint8_t)r->need.operation, (uint8_t)r->need.resource,
-                                r->name.p != NULL,          (uint8_t)r->principal.n,
-                                (uint8_t)r->host.n,         (uint8_t)r->name.n};
+        /* Bit 0: there is a name. The other bits continue the length of the principal. */
+        uint8_t flags = (uint8_t)((r->name.p != NULL) | r->principal.n >> 8 << 1);
+        const uint8_t word[] = {
+            (uint8_t)r->need.operation, (uint8_t)r->need.resource, flags,
+            (uint8_t)r->principal.n,    (uint8_t)r->host.n,        (uint8_t)r->name.n};
         bytes_add(out, word, sizeof word);
         bytes_add_be64(out, r->times);
         bytes_add_be64(out, (uint64_t)r->last_ms);
@@ -177,19 +179,20 @@ void access_seen_write(const struct access_seen *s, struct bytes *out)
 /* One row at p, of n bytes at most; 0: it is none. */
 static size_t read_row(const uint8_t *p, size_t n, struct access_seen_row *r)
 {
-    if (n < ROW_BYTES || n - ROW_BYTES < (size_t)p[3] + p[4] + p[5] || p[0] < ACCESS_READ ||
+    size_t principal_n = n < ROW_BYTES ? 0 : (size_t)p[2] >> 1 << 8 | p[3];
+    if (n < ROW_BYTES || n - ROW_BYTES < principal_n + p[4] + p[5] || p[0] < ACCESS_READ ||
         p[0] >= ACCESS_OPERATIONS_END)
         return 0;
     const uint8_t *text = p + ROW_BYTES;
     *r = (struct access_seen_row){
         .need = {(enum access_operation)p[0], (enum access_resource)p[1]},
-        .principal = slice_of(text, p[3]),
-        .host = slice_of(text + p[3], p[4]),
-        .name = p[2] ? slice_of(text + p[3] + p[4], p[5]) : SLICE_NULL,
+        .principal = slice_of(text, principal_n),
+        .host = slice_of(text + principal_n, p[4]),
+        .name = p[2] & 1 ? slice_of(text + principal_n + p[4], p[5]) : SLICE_NULL,
         .times = be64_get(p + 6),
         .last_ms = (int64_t)be64_get(p + 14),
     };
-    return ROW_BYTES + (size_t)p[3] + p[4] + p[5];
+    return ROW_BYTES + principal_n + p[4] + p[5];
 }
 
 bool access_seen_read(struct access_seen *s, struct slice in)

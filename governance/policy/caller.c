@@ -17,7 +17,7 @@ static const char *const names[] = {
 };
 enum { NAMES_N = sizeof names / sizeof *names };
 
-bool caller_name_ok(struct slice name)
+bool caller_principal_ok(struct slice name)
 {
     if (!name.n || name.n > CALLER_PRINCIPAL_MAX || slice_eq_str(name, "*") ||
         slice_starts(name, SLICE_LIT("team:")))
@@ -26,6 +26,11 @@ bool caller_name_ok(struct slice name)
         if (name.p[i] < ' ' || name.p[i] == 127)
             return false;
     return true;
+}
+
+bool caller_name_ok(struct slice name)
+{
+    return name.n <= CALLER_NAME_MAX && caller_principal_ok(name);
 }
 
 static void copy(char *out, size_t room, struct slice s)
@@ -38,7 +43,7 @@ static void copy(char *out, size_t room, struct slice s)
 
 bool caller_enter(struct caller *c, enum caller_via via, struct slice name)
 {
-    if (!caller_name_ok(name))
+    if (!caller_principal_ok(name))
         return false;
     c->via = via;
     c->token[0] = 0;

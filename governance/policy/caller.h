@@ -9,7 +9,8 @@
 #include "base/slice.h"
 
 enum {
-    CALLER_PRINCIPAL_MAX = 127, /* bytes of a name */
+    CALLER_PRINCIPAL_MAX = 512, /* bytes of a principal: a certificate's subject can be long */
+    CALLER_NAME_MAX = 127,      /* of a user's or a token's; release 0.2.0 handles no longer one */
     CALLER_TOKEN_MAX = 63,
     CALLER_ADDRESS_MAX = 63,
 };
@@ -37,7 +38,8 @@ struct caller {
 
 /* May somebody have this name? Not what means several in the lists of documents ("*", "team:shop"),
  * and nothing that no line of text can hold. */
-bool caller_name_ok(struct slice name);
+bool caller_principal_ok(struct slice name);
+bool caller_name_ok(struct slice name); /* the same, up to CALLER_NAME_MAX */
 /* It has logged in as `name`. False: it cannot be called that, and *c is as it was. */
 bool caller_enter(struct caller *c, enum caller_via via, struct slice name);
 void caller_set_address(struct caller *c, struct slice address); /* cut to its room */
@@ -59,7 +61,7 @@ const char *caller_via_name(enum caller_via via);
 bool caller_via_by_name(struct slice name, enum caller_via *out);
 
 /* Between nodes: one line of text, and back. */
-enum { CALLER_TEXT_BYTES = 320 };
+enum { CALLER_TEXT_BYTES = 192 + CALLER_PRINCIPAL_MAX };
 void caller_write(const struct caller *c, char out[CALLER_TEXT_BYTES]);
 bool caller_read(struct slice text, struct caller *out);
 

@@ -8,8 +8,9 @@ enum {
     /* "<producer>/<key id>" fits into 96 bytes with its NUL (admit's key_id). */
     POLICY_PRODUCER_NAME_MAX = 60,
     POLICY_KEY_ID_MAX = 32,
-    POLICY_PRINCIPAL_MAX = 120,
-    POLICY_HOST_MAX = 64, /* an address */
+    POLICY_PRINCIPAL_MAX = 512,
+    POLICY_SHORT_PRINCIPAL_MAX = 120, /* a longer one needs VIEW_LEVEL_THIRD */
+    POLICY_HOST_MAX = 64,             /* an address */
     POLICY_TEXT_MAX = 4000,
     POLICY_TYPE_MAX = 200,
     POLICY_HEADER_NAME_MAX = 120,

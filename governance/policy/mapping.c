@@ -215,7 +215,12 @@ int mapping_apply(const struct mapping *m, struct slice subject, char out[MAPPIN
     if (!fits)
         return err_set(err, ERR_DENIED, "no rule of certificate-principal matches \"%.*s\"",
                        SLICE_FMT(subject));
-    if (fits < 0 || name.too_long || !caller_name_ok(slice_of(out, name.n)))
+    if (name.too_long)
+        return err_set(err, ERR_DENIED,
+                       "its principal would be longer than %d bytes: add a rule to "
+                       "certificate-principal that shortens \"%.*s\"",
+                       MAPPING_NAME_MAX, SLICE_FMT(subject));
+    if (fits < 0 || !caller_principal_ok(slice_of(out, name.n)))
         return err_set(err, ERR_DENIED, "certificate-principal maps \"%.*s\" to an invalid name",
                        SLICE_FMT(subject));
     return 0;

@@ -13,7 +13,7 @@
 
 enum {
     MAPPING_RULES_MAX = 64,
-    MAPPING_NAME_MAX = 127,     /* bytes of a principal: caller.h */
+    MAPPING_NAME_MAX = 512,     /* bytes of a principal: caller.h */
     MAPPING_SUBJECT_MAX = 4096, /* of a subject */
 };
 

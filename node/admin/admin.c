@@ -183,6 +183,8 @@ static void on_http_stopped(void *arg)
     uv_stop(&a->loop);
 }
 
+_Static_assert((int)HTTP_PRINCIPAL_MAX == (int)CALLER_PRINCIPAL_MAX, "a principal is never cut");
+
 /* Who has come in elsewhere, on the way to this thread. */
 struct guest {
     int fd;

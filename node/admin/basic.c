@@ -22,7 +22,7 @@ enum {
 };
 
 struct remembered {
-    char user[CALLER_PRINCIPAL_MAX + 1];
+    char user[CALLER_NAME_MAX + 1];
     uint64_t rev;
     uint8_t digest[SHA256_DIGEST_LENGTH];
 };

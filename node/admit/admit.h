@@ -11,6 +11,7 @@
 
 #include "base/buf.h"
 #include "catalogue/view.h"
+#include "policy/caller.h"
 #include "policy/judge.h"
 #include "wire/batch.h"
 
@@ -53,7 +54,7 @@ struct admit_job {
     const struct view *view; /* owned reference: judged under this one */
     const struct view_topic *topic;
     struct slice principal; /* borrowed from the connection's row: copied into the job */
-    char principal_text[128];
+    char principal_text[CALLER_PRINCIPAL_MAX + 1];
     char client_text[64]; /* its id; for the quarantine, as are: */
     int32_t partition;
     size_t away_max_bytes;

@@ -3,16 +3,17 @@
 #define BROKER_CONN_H
 
 #include "broker/state.h"
+#include "policy/caller.h"
 
 struct fetch_session;
 struct login;
 
 struct conn {
     uint64_t id;
-    uint64_t order;      /* higher for one that was opened later */
-    int32_t node;        /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
-    struct slice peer;   /* owned text */
-    char principal[128]; /* "anonymous" on listeners without authentication */
+    uint64_t order;    /* higher for one that was opened later */
+    int32_t node;      /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
+    struct slice peer; /* owned text */
+    char principal[CALLER_PRINCIPAL_MAX + 1]; /* "anonymous" on listeners without authentication */
     size_t principal_n;
     uint32_t listener;     /* by which it came: broker_visitor.listener */
     bool login_needed;     /* until then it is served what a login takes, and nothing else */

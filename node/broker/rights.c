@@ -2,6 +2,7 @@
 
 #include "access/rules.h"
 #include "access/seen.h"
+#include "policy/caller.h"
 
 enum {
     ANSWERS = 4,
@@ -20,7 +21,8 @@ struct answer {
 };
 
 struct rights {
-    char principal[128]; /* of whom they are: who logs in later is another one */
+    char principal[CALLER_PRINCIPAL_MAX +
+                   1]; /* of whom they are: who logs in later is another one */
     size_t principal_n;
     unsigned next;
     struct answer answer[ANSWERS];

@@ -72,7 +72,7 @@ static struct wish wish_of(struct beat *b, const struct wish *old)
     }
     if (req->subscribed_topic_regex.p)
         wish.regex = req->subscribed_topic_regex;
-    wish.principal = member_cut(b->call->principal, UINT8_MAX);
+    wish.principal = b->call->principal;
     struct slice *copy = arena_zalloc(&b->shard->arena, wish.names_n + 1, sizeof *copy);
     for (size_t i = 0; i < wish.names_n; i++)
         copy[i] = wish.name[i];
@@ -83,8 +83,7 @@ static struct wish wish_of(struct beat *b, const struct wish *old)
 static int16_t hear_wish(struct beat *b)
 {
     const struct wish *old = &b->member->modern->subscription->wish;
-    bool other =
-        old->regex.n && !slice_eq(old->principal, member_cut(b->call->principal, UINT8_MAX));
+    bool other = old->regex.n && !slice_eq(old->principal, b->call->principal);
     if (b->req->subscribed_topic_names_n < 0 && !b->req->subscribed_topic_regex.p && !other)
         return 0;
     struct wish wish = wish_of(b, old);

@@ -199,7 +199,9 @@ static size_t make_key(struct wish *wish, struct bytes *key)
         qsort(wish->name, wish->names_n, sizeof *wish->name, by_name);
     bytes_add_be32(key, (uint32_t)wish->regex.n);
     bytes_add_slice(key, wish->regex);
-    names_add(key, wish->regex.n ? member_cut(wish->principal, UINT8_MAX) : SLICE_LIT(""));
+    struct slice principal = wish->regex.n ? wish->principal : SLICE_LIT("");
+    bytes_add_be32(key, (uint32_t)principal.n);
+    bytes_add_slice(key, principal);
     for (size_t i = 0; i < wish->names_n; i++) {
         if (wish->name[i].n > GROUP_TOPIC_MAX_BYTES)
             return SIZE_MAX;
@@ -218,7 +220,8 @@ static struct subscription *subscription_new(struct group *g, struct slice key, 
     sub->key = slice_own(key);
     sub->wish.regex = slice_of(sub->key.p + 4, be32_get(key.p));
     size_t at = 4 + sub->wish.regex.n;
-    sub->wish.principal = names_next(sub->key.p, &at);
+    sub->wish.principal = slice_of(sub->key.p + at + 4, be32_get(key.p + at));
+    at += 4 + sub->wish.principal.n;
     sub->wish.name = mem_zalloc(names_n + 1, sizeof *sub->wish.name);
     while (at < key.n)
         sub->wish.name[sub->wish.names_n++] = names_next(sub->key.p, &at);

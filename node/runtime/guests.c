@@ -3,6 +3,7 @@
 
 #include "address/address.h"
 #include "base/mem.h"
+#include "policy/caller.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -11,7 +12,7 @@ struct guest {
     struct runtime *rt;
     int fd;
     struct broker_visitor visitor;
-    char peer[ADDRESS_TEXT_BYTES], principal[128], token[64];
+    char peer[ADDRESS_TEXT_BYTES], principal[CALLER_PRINCIPAL_MAX + 1], token[64];
 };
 
 /* On the data thread; b NULL: it has ended. */

@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct bytes subject = {0};
     char out[MAPPING_NAME_MAX + 1];
     if (name && subject_text(name, &subject) &&
-        !mapping_apply(m, bytes_slice(&subject), out, &err) && !caller_name_ok(slice_str(out)))
+        !mapping_apply(m, bytes_slice(&subject), out, &err) && !caller_principal_ok(slice_str(out)))
         abort();
     bytes_free(&subject);
     X509_NAME_free(name);

@@ -328,10 +328,12 @@ static void test_seen_kept(void **state)
                                 .need = {ACCESS_WRITE, ACCESS_TOPIC},
                                 .name = SLICE_LIT("shop.orders"),
                                 .host = SLICE_LIT("10.0.0.1")};
-    struct access_question cluster = {.principal = SLICE_LIT("bob"),
-                                      .need = {ACCESS_CREATE, ACCESS_CLUSTER}};
+    struct access_question cluster = {.need = {ACCESS_CREATE, ACCESS_CLUSTER}};
     struct bytes file = {0};
     struct access_seen_row row;
+    char subject[300]; /* its length does not fit in one byte */
+    memset(subject, 'x', sizeof subject);
+    cluster.principal = slice_of(subject, sizeof subject);
     access_seen_add(s, &q, 3, 1000);
     access_seen_add(s, &cluster, 1, 2000);
     access_seen_write(s, &file);
@@ -349,6 +351,7 @@ static void test_seen_kept(void **state)
     assert_true(slice_eq(row.principal, q.principal) && slice_eq(row.host, q.host) &&
                 slice_eq(row.name, q.name) && row.need.operation == ACCESS_WRITE);
     assert_true(access_seen_next(t, &at, &row) && !row.name.p && row.last_ms == 2000);
+    assert_true(slice_eq(row.principal, cluster.principal));
     assert_false(access_seen_next(t, &at, &row));
     access_seen_forget_old(t, 1000 + ACCESS_SEEN_MS);
     at = 0;

@@ -43,7 +43,7 @@ static void test_rules(void **state)
 static void test_no_name(void **state)
 {
     (void)state;
-    char longest[256] = "CN=";
+    char longest[MAPPING_NAME_MAX + 8] = "CN=";
     check("RULE:^CN=(.*?),.*$/$1/", "O=x", NULL);
     check("RULE:^CN=(.*)$/$1/", "CN=", NULL);
     check("RULE:^CN=(.*)$/$1/", "CN=*", NULL);
