@@ -48,6 +48,15 @@ groups:
         expr: (writ_authority_expiry_seconds > 0) - time() < 365 * 86400
         labels: {severity: ticket}
         annotations: {summary: "the cluster's certificate authority expires in {{ $value | humanizeDuration }}"}
+      - alert: WritClientCertificateEnds # a short-lived certificate is due later than two weeks before its expiry
+        expr: writ_tls_certificate_expiry_seconds - time() < 14 * 86400 unless writ_tls_certificate_renewal_seconds > time()
+        labels: {severity: ticket}
+        annotations: {summary: "the certificate that {{ $labels.instance }} presents to clients expires in {{ $value | humanizeDuration }}"}
+      - alert: WritTlsReloadFailed
+        expr: writ_tls_reload_failed == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot load its TLS files and would fail to restart"}
       - alert: WritPartitionsUnderReplicated
         expr: sum by (job) (writ_partitions_under_replicated) > 0
         for: 1m

@@ -14,9 +14,9 @@ const struct cli_option cli_remote_options[] = {
     {"token-file", 0, "FILE",
      "file with a bearer token or user:password (default: WRIT_TOKEN or the context file)"},
     {"ca", 0, "FILE",
-     "trusted certificate authorities for HTTPS, in PEM (default: WRIT_CA or the system's)"},
+     "trusted certificate authorities for HTTPS (default: WRIT_CA or the system's)"},
     {"client-certificate", 0, "FILE",
-     "client certificate and key for HTTPS, in PEM (default: WRIT_CLIENT_CERTIFICATE)"},
+     "client certificate and key for HTTPS, in PEM or PKCS#12 (default: WRIT_CLIENT_CERTIFICATE)"},
     {"data", 0, "DIR", "read the address and token from the data directory of a local node"},
     {NULL, 0, NULL, NULL},
 };

@@ -135,6 +135,7 @@ static void put_man(void)
                ".TP\n.B WRIT_TOKEN\nBearer token.\n"
                ".TP\n.B WRIT_CA\nDefault for \\fB\\-\\-ca\\fP.\n"
                ".TP\n.B WRIT_CLIENT_CERTIFICATE\nDefault for \\fB\\-\\-client\\-certificate\\fP.\n"
+               ".TP\n.B WRIT_CLIENT_KEY_PASSWORD_FILE\nFile with the password of its key.\n"
                ".TP\n.B COLUMNS\nOverrides the width of the terminal.\n"
                ".SH FILES\n.TP\n.I /etc/writ/writ.conf\nConfiguration of the node.\n"
                ".TP\n.I /var/lib/writ\nData directory of the node.\n"

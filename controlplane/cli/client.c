@@ -100,6 +100,7 @@ static int connect_to(const struct client_target *t, struct stream **out, struct
                            .name = t->name,
                            .authorities = t->authorities,
                            .certificate = t->certificate,
+                           .password_file = t->password_file,
                            .timeout_ms = CLI_CONNECT_TIMEOUT_MS,
                            .stopped = t->stopped,
                            .arg = t->arg};

@@ -14,7 +14,8 @@ struct client_target {
     /* For TLS. The name that certificates must be of, "": the host; files in PEM: authorities, ""
      * the system's; a certificate with its key to show, "" none. Each for all servers. */
     char name[256], authorities[1024], certificate[1024];
-    char token[4096];  /* bearer token, "user:password", or "" */
+    char password_file[1024]; /* of the certificate's key; "": none */
+    char token[4096];         /* bearer token, "user:password", or "" */
     char others[1024]; /* further servers, with commas: tried when the first does not answer */
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */

@@ -58,6 +58,9 @@ static int tls_files(const struct cli *c, struct client_target *t)
 {
     const char *ca = cli_value(c, "ca"), *own = cli_value(c, "client-certificate");
     int rc = file_take(t->authorities, ca != NULL ? ca : getenv("WRIT_CA"), "--ca");
+    if (rc == 0)
+        rc = file_take(t->password_file, getenv("WRIT_CLIENT_KEY_PASSWORD_FILE"),
+                       "WRIT_CLIENT_KEY_PASSWORD_FILE");
     return rc != 0
                ? rc
                : file_take(t->certificate, own != NULL ? own : getenv("WRIT_CLIENT_CERTIFICATE"),

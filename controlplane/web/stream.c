@@ -1,12 +1,14 @@
 #include "web/stream.h"
 
 #include "base/mem.h"
+#include "web/keyfile.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <poll.h>
@@ -119,25 +121,49 @@ static bool again(struct stream *s, int rc, int64_t deadline_ms)
 
 /* ---- TLS ---- */
 
+static int trust(SSL_CTX *ctx, const char *path, struct err *err)
+{
+    struct keyfile authorities;
+    if (path == NULL || *path == '\0')
+        return SSL_CTX_set_default_verify_paths(ctx) == 1
+                   ? 0
+                   : err_set(err, ERR_IO, "the system's certificate authorities cannot be read: %s",
+                             reason());
+    int rc = keyfile_read(path, KEYFILE_CERTIFICATES, NULL, &authorities, err);
+    if (rc == 0)
+        keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
+    keyfile_free(&authorities);
+    return rc != 0 ? err_wrap(err, "%s contains no CA certificates", path) : 0;
+}
+
+static int present(SSL_CTX *ctx, const struct stream_to *to, struct err *err)
+{
+    const char *path = to->certificate;
+    struct keyfile_password password = {to->password_file, "WRIT_CLIENT_KEY_PASSWORD_FILE"};
+    struct keyfile chain, key = {0};
+    if (path == NULL || *path == '\0')
+        return 0;
+    int rc = keyfile_read(path, KEYFILE_CERTIFICATES, &password, &chain, err);
+    if (rc == 0 && keyfile_read(path, KEYFILE_KEY, &password, &key, err) != 0) {
+        /* OpenSSL asks for the password of a PEM key on the terminal or on standard input. */
+        BIO *in = password.file == NULL || *password.file == '\0' ? BIO_new_file(path, "r") : NULL;
+        key.key = in != NULL ? PEM_read_bio_PrivateKey(in, NULL, NULL, NULL) : NULL;
+        rc = key.key != NULL ? 0 : ERR_INVALID;
+        BIO_free(in);
+    }
+    if (rc == 0)
+        rc = keyfile_present(ctx, chain.certificates, key.key, err);
+    keyfile_free(&chain);
+    keyfile_free(&key);
+    return rc != 0 ? err_wrap(err, "%s does not hold a certificate and its key", path) : 0;
+}
+
 static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
 {
-    const char *ca = to->authorities, *own = to->certificate;
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     if (ctx == NULL || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1) {
         (void)err_set(err, ERR_IO, "OpenSSL cannot be set up");
-    } else if (ca != NULL && *ca != '\0' && SSL_CTX_load_verify_file(ctx, ca) != 1) {
-        (void)err_set(err, ERR_INVALID, "%s contains no CA certificates in PEM format: %s", ca,
-                      reason());
-    } else if ((ca == NULL || *ca == '\0') && SSL_CTX_set_default_verify_paths(ctx) != 1) {
-        (void)err_set(err, ERR_IO, "the system's certificate authorities cannot be read: %s",
-                      reason());
-    } else if (own != NULL && *own != '\0' &&
-               (SSL_CTX_use_certificate_chain_file(ctx, own) != 1 ||
-                SSL_CTX_use_PrivateKey_file(ctx, own, SSL_FILETYPE_PEM) != 1 ||
-                SSL_CTX_check_private_key(ctx) != 1)) {
-        (void)err_set(err, ERR_INVALID, "%s does not hold a certificate and its key in PEM: %s",
-                      own, reason());
-    } else {
+    } else if (trust(ctx, to->authorities, err) == 0 && present(ctx, to, err) == 0) {
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
         /* Many servers end a connection without saying so; lengths tell what is whole. */
         SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);

@@ -16,9 +16,10 @@ struct stream_to {
     const char *port; /* a number */
     bool tls;
     const char *name;        /* that the certificate must be of; NULL or "": `host` */
-    const char *authorities; /* a file in PEM; NULL or "": the system's, or SSL_CERT_FILE's */
-    const char *certificate; /* a file in PEM with the caller's own and its key; NULL or "": none */
-    int timeout_ms;          /* for each address, handshake included */
+    const char *authorities; /* a file (keyfile.h); NULL or "": the system's, or SSL_CERT_FILE's */
+    const char *certificate; /* a file with the caller's own and its key; NULL or "": none */
+    const char *password_file; /* of that file; NULL or "": none */
+    int timeout_ms;            /* for each address, handshake included */
     /* Asked five times a second while somebody waits; true ends it. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;

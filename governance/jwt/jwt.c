@@ -8,7 +8,7 @@
 
 struct jwt_rules {
     atomic_uint holders;
-    char *issuer, *audience, *claim, *scope;
+    char *issuer, *audience, *audience_claim, *claim, *scope;
     int64_t clock_skew_ms;
     struct jwt_keys *keys;
 };
@@ -19,6 +19,7 @@ struct jwt_rules *jwt_rules_new(const struct jwt_terms *terms, struct jwt_keys *
     atomic_init(&r->holders, 1);
     r->issuer = mem_strdup(terms->issuer);
     r->audience = mem_strdup(terms->audience);
+    r->audience_claim = mem_strdup(terms->audience_claim ? terms->audience_claim : "aud");
     r->claim = mem_strdup(terms->claim);
     r->scope = mem_strdup(terms->scope);
     r->clock_skew_ms = terms->clock_skew_ms;
@@ -39,6 +40,7 @@ void jwt_rules_drop(struct jwt_rules *r)
     jwt_keys_free(r->keys);
     mem_free(r->issuer);
     mem_free(r->audience);
+    mem_free(r->audience_claim);
     mem_free(r->claim);
     mem_free(r->scope);
     mem_free(r);
@@ -89,10 +91,9 @@ static int check_times(const struct jwt_rules *r, struct token *t, int64_t now_m
 }
 
 /* Is the claim this text, or a list that has it? */
-static bool has(const struct json_doc *d, const char *claim, const char *text)
+static bool has(const struct json_doc *d, const char *claim, struct slice want)
 {
     uint32_t at = json_get(d, 0, claim);
-    struct slice want = slice_str(text);
     if (json_type(d, at) == JSON_STRING)
         return json_string_is(d, at, want);
     if (json_type(d, at) != JSON_ARRAY)
@@ -113,6 +114,20 @@ static bool has_word(struct token *t, const char *claim, const char *word)
         if (slice_eq_str(slice_of(text.p + i, n), word))
             return true;
         i += n + 1;
+    }
+    return false;
+}
+
+static bool is_for_audience(const struct jwt_rules *r, const struct token *t)
+{
+    if (strcmp(r->audience_claim, "aud") == 0)
+        return has(&t->claims, "aud", slice_str(r->audience));
+    for (const char *p = r->audience; *(p += strspn(p, ", ")) != '\0'; p += strcspn(p, ",")) {
+        size_t n = strcspn(p, ",");
+        while (p[n - 1] == ' ')
+            n--;
+        if (has(&t->claims, r->audience_claim, slice_of(p, n)))
+            return true;
     }
     return false;
 }
@@ -140,10 +155,17 @@ static int check_claims(const struct jwt_rules *r, struct token *t, int64_t now_
     if (!slice_eq_str(issuer, r->issuer))
         return err_set(err, ERR_DENIED, "the token is from another issuer: \"%.*s\"",
                        (int)(issuer.n < 200 ? issuer.n : 200), (const char *)issuer.p);
-    if (!has(&t->claims, "aud", r->audience))
-        return err_set(err, ERR_DENIED, "the token is not for the audience \"%s\"", r->audience);
+    if (!is_for_audience(r, t))
+        return json_get(&t->claims, 0, r->audience_claim) == JSON_NONE
+                   ? err_set(err, ERR_DENIED,
+                             "the token is not for the audience \"%s\": it has no claim \"%s\" "
+                             "(see oauth-audience-claim)",
+                             r->audience, r->audience_claim)
+                   : err_set(err, ERR_DENIED, "the token is not for the audience \"%s\"",
+                             r->audience);
     if (*r->scope != '\0' && !has_word(t, "scope", r->scope) && !has_word(t, "scp", r->scope) &&
-        !has(&t->claims, "scp", r->scope) && !has(&t->claims, "scope", r->scope))
+        !has(&t->claims, "scp", slice_str(r->scope)) &&
+        !has(&t->claims, "scope", slice_str(r->scope)))
         return err_set(err, ERR_DENIED, "the token lacks the scope \"%s\"", r->scope);
     int rc = check_times(r, t, now_ms, out, err);
     return rc != 0 ? rc : take_principal(r, t, out, err);

@@ -30,8 +30,11 @@ struct jwt_rules;
 struct jwt_terms {
     const char *issuer;   /* exactly the claim "iss" */
     const char *audience; /* is the claim "aud", or in it */
-    const char *claim;    /* whose text is the principal: "sub" */
-    const char *scope;    /* a word that "scope" or "scp" must have; "": none */
+    /* NULL: "aud". With another claim, `audience` is a list with commas, of which one must match.
+     */
+    const char *audience_claim;
+    const char *claim; /* whose text is the principal: "sub" */
+    const char *scope; /* a word that "scope" or "scp" must have; "": none */
     int64_t clock_skew_ms;
 };
 /* Takes the keys; copies the texts. */

@@ -1,2 +1,2 @@
 writ_room(NAME front SOURCES carrier.c front.c keys.c passage.c subject.c trust.c
-  USES runtime address policy base LIBS libssl libcrypto)
+  USES web runtime address policy base LIBS libssl libcrypto)

@@ -222,8 +222,7 @@ int front_start(struct front **out, const struct front_config *config, struct er
     if (rc)
         err_wrap(err, "certificate-principal");
     if (!rc)
-        rc = keys_new(&f->keys, config->certificate, config->key, config->client_ca,
-                      config->client_crl, err);
+        rc = keys_new(&f->keys, config, err);
     if (!rc)
         rc = open_doors(f, config, err);
     if (!rc)
@@ -283,15 +282,27 @@ void front_lists(const struct front *f, int64_t *end_ms, int64_t *due_ms)
     keys_lists(f->keys, end_ms, due_ms);
 }
 
+bool front_problem(const struct front *f, char out[FRONT_PROBLEM_BYTES])
+{
+    return keys_problem(f->keys, out);
+}
+
 void front_metrics(const struct front *f, struct bytes *out)
 {
     const struct front_stats *s = &f->stats;
-    int64_t end_ms, lists_ms, due_ms;
+    int64_t end_ms, due_ms, lists_ms, lists_due_ms;
+    char problem[FRONT_PROBLEM_BYTES];
     front_certificate(f, &end_ms, &due_ms);
-    front_lists(f, &lists_ms, &due_ms);
+    front_lists(f, &lists_ms, &lists_due_ms);
     metrics_value(out, "gauge", "writ_tls_certificate_expiry_seconds",
                   "Expiry of the certificate presented to clients, Unix time.",
                   (double)end_ms / 1000);
+    metrics_value(out, "gauge", "writ_tls_certificate_renewal_seconds",
+                  "When the certificate presented to clients is due for renewal, Unix time.",
+                  (double)due_ms / 1000);
+    metrics_value(out, "gauge", "writ_tls_reload_failed",
+                  "1 while the TLS files cannot be loaded and the previous ones remain in use.",
+                  front_problem(f, problem));
     if (lists_ms != INT64_MAX)
         metrics_value(out, "gauge", "writ_tls_revocation_list_expiry_seconds",
                       "Earliest next-update time of the revocation lists, Unix time.",

@@ -45,8 +45,9 @@ struct front_door {
 };
 
 struct front_config {
-    /* Files in PEM, read anew when they change; client_ca, client_crl "": none. */
+    /* Files (web/keyfile.h), read anew when they change; client_ca, client_crl "": none. */
     const char *certificate, *key, *client_ca, *client_crl;
+    const char *password_file;     /* of those that are encrypted; NULL or "": none */
     const char *rules;             /* of names: policy/mapping.h */
     const struct front_door *door; /* all borrowed during front_start */
     size_t doors_n;
@@ -64,6 +65,9 @@ void front_free(struct front *f); /* NULL is allowed */
 void front_certificate(const struct front *f, int64_t *end_ms, int64_t *due_ms);
 /* The same of the revocation lists; INT64_MAX: there are none. */
 void front_lists(const struct front *f, int64_t *end_ms, int64_t *due_ms);
+/* Why the files as they are now cannot be loaded. False: they are in use. */
+enum { FRONT_PROBLEM_BYTES = 512 };
+bool front_problem(const struct front *f, char out[FRONT_PROBLEM_BYTES]);
 void front_metrics(const struct front *f, struct bytes *out); /* Prometheus text */
 
 #endif

@@ -6,18 +6,20 @@
 #include "front/limits.h"
 #include "front/trust.h"
 #include "runtime/thread.h"
+#include "web/keyfile.h"
 
-#include <errno.h>
 #include <openssl/err.h>
+#include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
 
-enum { CERTIFICATE, KEY, CLIENT_CA, CLIENT_CRL, FILES };
+enum { CERTIFICATE, KEY, PASSWORD, CLIENT_CA, CLIENT_CRL, FILES };
 
 /* As a file was when it was read. */
 struct mark {
-    struct timespec changed;
+    struct timespec changed; /* contents, owner or mode */
     ino_t inode;
     off_t size;
 };
@@ -34,16 +36,9 @@ struct keys {
     SSL_CTX *ctx;
     uint64_t edition; /* how often ctx has been made */
     struct term certificate, lists;
+    pthread_mutex_t lock;              /* for writing `problem`, and for other threads */
+    char problem[FRONT_PROBLEM_BYTES]; /* why the last reload failed; "": it did not */
 };
-
-static int failed(struct err *err, const char *what, const char *file)
-{
-    unsigned long first = ERR_peek_error();
-    const char *why = ERR_GET_LIB(first) == ERR_LIB_SYS
-                          ? strerror(ERR_GET_REASON(first))
-                          : ERR_reason_error_string(ERR_peek_last_error());
-    return err_set(err, ERR_INVALID, "%s %s: %s", what, file, why ? why : "cannot be used");
-}
 
 static void set_term(struct term *t, int64_t end_ms, int64_t due_ms)
 {
@@ -81,32 +76,51 @@ static void warn(struct term *t, const char *soon, const char *now, const char *
               LOG_T("do", "replace it: the new one is loaded without a restart"));
 }
 
-/* Nobody is there to type a password. */
-static int no_password(char *out, int size, int writes, void *arg)
+static int read_file(const struct keys *k, int which, enum keyfile_part part, struct keyfile *out,
+                     struct err *err)
 {
-    (void)out, (void)size, (void)writes, (void)arg;
+    static const char *const setting[FILES] = {
+        "tls-certificate", "tls-key", "tls-key-password-file", "tls-client-ca", "tls-client-crl"};
+    struct keyfile_password password = {k->file[PASSWORD], setting[PASSWORD]};
+    struct err why;
+    if (keyfile_read(k->file[which], part, &password, out, &why))
+        return err_set(err, ERR_INVALID, "%s %s", setting[which], why.msg);
     return 0;
+}
+
+static int load_own(const struct keys *k, SSL_CTX *ctx, struct err *err)
+{
+    struct keyfile chain, key = {0};
+    int rc = read_file(k, CERTIFICATE, KEYFILE_CERTIFICATES, &chain, err);
+    if (!rc)
+        rc = read_file(k, KEY, KEYFILE_KEY, &key, err);
+    if (!rc && keyfile_present(ctx, chain.certificates, key.key, err))
+        rc =
+            err_wrap(err, "tls-key %s with tls-certificate %s", k->file[KEY], k->file[CERTIFICATE]);
+    keyfile_free(&chain);
+    keyfile_free(&key);
+    return rc;
 }
 
 static int load(const struct keys *k, SSL_CTX *ctx, int64_t *lists_end_ms, int64_t *lists_due_ms,
                 struct err *err)
 {
-    SSL_CTX_set_default_passwd_cb(ctx, no_password);
-    if (SSL_CTX_use_certificate_chain_file(ctx, k->file[CERTIFICATE]) != 1)
-        return failed(err, "tls-certificate", k->file[CERTIFICATE]);
-    if (SSL_CTX_use_PrivateKey_file(ctx, k->file[KEY], SSL_FILETYPE_PEM) != 1 ||
-        SSL_CTX_check_private_key(ctx) != 1)
-        return failed(err, "tls-key", k->file[KEY]);
-    if (!*k->file[CLIENT_CA])
-        return 0;
+    struct keyfile authorities, revoked = {0};
+    int rc = load_own(k, ctx, err);
+    if (rc || !*k->file[CLIENT_CA])
+        return rc;
     /* Clients are not told the authorities' names: many show no certificate when theirs is of none
      * of them, and then never hear why they are not let in. */
-    if (SSL_CTX_load_verify_file(ctx, k->file[CLIENT_CA]) != 1)
-        return failed(err, "tls-client-ca", k->file[CLIENT_CA]);
-    if (*k->file[CLIENT_CRL] && !trust_add_lists(SSL_CTX_get_cert_store(ctx), k->file[CLIENT_CRL],
-                                                 lists_end_ms, lists_due_ms))
-        return failed(err, "tls-client-crl", k->file[CLIENT_CRL]);
-    return 0;
+    rc = read_file(k, CLIENT_CA, KEYFILE_CERTIFICATES, &authorities, err);
+    if (!rc)
+        keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
+    if (!rc && *k->file[CLIENT_CRL]) {
+        rc = read_file(k, CLIENT_CRL, KEYFILE_LISTS, &revoked, err);
+        trust_add_lists(SSL_CTX_get_cert_store(ctx), revoked.lists, lists_end_ms, lists_due_ms);
+    }
+    keyfile_free(&authorities);
+    keyfile_free(&revoked);
+    return rc;
 }
 
 static SSL_CTX *make_context(void)
@@ -116,9 +130,8 @@ static SSL_CTX *make_context(void)
         return NULL;
     SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
     SSL_CTX_set_cipher_list(ctx, "ECDHE+AES128+AESGCM:ECDHE+AESGCM:ECDHE+CHACHA20");
-    /* Every client has one of them; the first costs a third less. Others take ten times as long,
-     * which who proposes them could make the node do for nothing. */
-    SSL_CTX_set1_groups_list(ctx, "X25519:P-256");
+    /* The cheapest come first. TLS 1.2 also rejects a certificate whose curve is not listed. */
+    SSL_CTX_set1_groups_list(ctx, "X25519:P-256:P-384:P-521");
     SSL_CTX_set_ciphersuites(
         ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
     SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
@@ -138,7 +151,7 @@ static void mark_files(const struct keys *k, struct mark out[FILES])
     for (int i = 0; i < FILES; i++) {
         struct stat s;
         if (*k->file[i] && stat(k->file[i], &s) == 0)
-            out[i] = (struct mark){s.st_mtim, s.st_ino, s.st_size};
+            out[i] = (struct mark){s.st_ctim, s.st_ino, s.st_size};
     }
 }
 
@@ -163,11 +176,13 @@ static int reload(struct keys *k, struct err *err)
     return 0;
 }
 
-int keys_new(struct keys **out, const char *certificate, const char *key, const char *client_ca,
-             const char *client_crl, struct err *err)
+int keys_new(struct keys **out, const struct front_config *config, struct err *err)
 {
     struct keys *k = MEM_NEW(struct keys);
-    const char *const file[FILES] = {certificate, key, client_ca, client_crl};
+    const char *const file[FILES] = {config->certificate, config->key,
+                                     config->password_file ? config->password_file : "",
+                                     config->client_ca, config->client_crl};
+    pthread_mutex_init(&k->lock, NULL);
     for (int i = 0; i < FILES; i++)
         k->file[i] = mem_strdup(file[i]);
     int rc = reload(k, err);
@@ -185,6 +200,7 @@ void keys_free(struct keys *k)
     SSL_CTX_free(k->ctx);
     for (int i = 0; i < FILES; i++)
         mem_free(k->file[i]);
+    pthread_mutex_destroy(&k->lock);
     mem_free(k);
 }
 
@@ -207,16 +223,28 @@ bool keys_look(struct keys *k)
     warn(&k->lists, "a revocation list is overdue soon", "a revocation list is overdue",
          k->file[CLIENT_CRL]);
     mark_files(k, now);
-    if (memcmp(now, k->mark, sizeof now) == 0)
+    /* After a failure the cause may lie elsewhere, such as in the permissions of a directory. */
+    if (!*k->problem && memcmp(now, k->mark, sizeof now) == 0)
         return false;
-    if (reload(k, &err) == 0) {
+    bool loaded = reload(k, &err) == 0;
+    if (loaded)
         log_event(LOG_INFO, "front", "the certificate for clients has been read anew",
                   LOG_T("file", k->file[CERTIFICATE]));
-        return true;
-    }
-    log_event(LOG_WARN, "front", "the new certificate for clients cannot be used",
-              LOG_T("why", err.msg), LOG_T("so", "the previous certificate remains in use"));
-    return false;
+    else if (strcmp(k->problem, err.msg) != 0)
+        log_event(LOG_WARN, "front", "the new certificate for clients cannot be used",
+                  LOG_T("why", err.msg), LOG_T("so", "the previous certificate remains in use"));
+    pthread_mutex_lock(&k->lock);
+    (void)snprintf(k->problem, sizeof k->problem, "%s", loaded ? "" : err.msg);
+    pthread_mutex_unlock(&k->lock);
+    return loaded;
+}
+
+bool keys_problem(struct keys *k, char out[FRONT_PROBLEM_BYTES])
+{
+    pthread_mutex_lock(&k->lock);
+    memcpy(out, k->problem, sizeof k->problem);
+    pthread_mutex_unlock(&k->lock);
+    return *out != 0;
 }
 
 void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms)

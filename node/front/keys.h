@@ -4,22 +4,22 @@
 #ifndef FRONT_KEYS_H
 #define FRONT_KEYS_H
 
-#include "base/err.h"
-#include "policy/mapping.h"
+#include "front/front.h"
 
 #include <openssl/ssl.h>
 #include <stdint.h>
 
 struct keys;
 
-int keys_new(struct keys **out, const char *certificate, const char *key, const char *client_ca,
-             const char *client_crl, struct err *err);
+int keys_new(struct keys **out, const struct front_config *config, struct err *err);
 void keys_free(struct keys *k);
 SSL_CTX *keys_context(struct keys *k);       /* borrowed until the next keys_look */
 uint64_t keys_edition(const struct keys *k); /* another one with each new context */
 /* Reads the files if they have changed. What is wrong with them is logged, and what there was goes
  * on being used. True: there is a new context. */
 bool keys_look(struct keys *k);
+/* front_problem. Any thread. */
+bool keys_problem(struct keys *k, char out[FRONT_PROBLEM_BYTES]);
 /* When the first certificate of the chain ends, and from when on a new one is due: two weeks
  * before, or a quarter of its time. Any thread. */
 void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms);

@@ -83,10 +83,9 @@ static int on_verify(int ok, X509_STORE_CTX *ctx)
     struct passage *s = SSL_get_app_data(ssl);
     struct bytes subject = {0};
     struct err err;
-    if (!ok)
-        return trust_forgives(ctx);
-    if (X509_STORE_CTX_get_error_depth(ctx) > 0)
-        return 1;
+    int trusted = trust_verify(ok, ctx);
+    if (!ok || !trusted || X509_STORE_CTX_get_error_depth(ctx) > 0)
+        return trusted;
     const X509 *own = X509_STORE_CTX_get_current_cert(ctx);
     int rc = subject_text(X509_get_subject_name(own), &subject)
                  ? mapping_apply(s->door->mapping, bytes_slice(&subject), s->principal, &err)

@@ -8,10 +8,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The lists of a file in PEM, from now on looked at. False: OpenSSL's queue says why. */
-bool trust_add_lists(X509_STORE *store, const char *file, int64_t *end_ms, int64_t *due_ms);
-/* For callbacks of OpenSSL: an error that is none here. */
-bool trust_forgives(X509_STORE_CTX *ctx);
+/* Makes the store check certificates against these lists. */
+void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end_ms,
+                     int64_t *due_ms);
+/* OpenSSL's verification callback for the rules above. */
+int trust_verify(int ok, X509_STORE_CTX *ctx);
 /* Does the certificate that somebody has shown count still? Who has shown none is trusted. */
 bool trust_holds(X509_STORE *store, const SSL *ssl);
 

@@ -400,7 +400,7 @@ static int check_oauth(const struct config *c, struct err *err)
         for (size_t i = 0; i < n; i++)
             asked |= (l[i].logins & LOGIN_OAUTHBEARER) != 0;
     if (!*c->oauth_issuer)
-        return asked || *c->oauth_jwks || *c->oauth_audience
+        return asked || *c->oauth_jwks || *c->oauth_audience || *c->oauth_jwks_token_file
                    ? err_set(err, ERR_INVALID, "oauth-issuer: the token issuer must be set")
                    : 0;
     if (!*c->oauth_audience)

@@ -21,10 +21,12 @@ struct config {
     char kafka_listen[256], kafka_advertise[256], admin_listen[256], admin_advertise[256];
     char listener[4 * CONFIG_TEXT_MAX]; /* conf_listener.h */
     char tls_certificate[CONFIG_TEXT_MAX], tls_key[CONFIG_TEXT_MAX], tls_client_ca[CONFIG_TEXT_MAX];
-    char tls_client_crl[CONFIG_TEXT_MAX];
+    char tls_client_crl[CONFIG_TEXT_MAX], tls_key_password_file[CONFIG_TEXT_MAX];
     char certificate_principal[CONFIG_TEXT_MAX];
     char admin_tls[16], admin_certificates[16];
-    char oauth_issuer[CONFIG_TEXT_MAX], oauth_audience[256], oauth_jwks[CONFIG_TEXT_MAX];
+    char oauth_issuer[CONFIG_TEXT_MAX], oauth_jwks[CONFIG_TEXT_MAX];
+    char oauth_jwks_ca[CONFIG_TEXT_MAX], oauth_jwks_token_file[CONFIG_TEXT_MAX];
+    char oauth_audience[CONFIG_TEXT_MAX], oauth_audience_claim[128];
     char oauth_principal_claim[128], oauth_scope[256];
     int64_t oauth_clock_skew_ms;
     char peer_listen[256], peer_advertise[256], replica_listen[256], replica_advertise[256];

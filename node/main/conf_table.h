@@ -56,16 +56,18 @@ KEY("listener", listener, LIST, "", 0, 1000,                                    
     "be repeated, or given as a list in the file. Clients receive the addresses of the "           \
     "listener they connected to, so use the same name on all nodes.")                              \
 KEY("tls-certificate", tls_certificate, TEXT, "", 0, 1000, "/etc/writ/tls.crt",                    \
-    "PEM file with the certificate that this node presents to clients, followed by any "           \
-    "intermediate certificates. Reloaded when it changes.")                                        \
+    "File (PEM, DER or PKCS#12) with the certificate that this node presents to clients, and "     \
+    "any intermediate certificates. Reloaded when it changes.")                                    \
 KEY("tls-key", tls_key, TEXT, "", 0, 1000, "/etc/writ/tls.key",                                    \
-    "PEM file with the private key of tls-certificate.")                                           \
+    "File with the private key of tls-certificate. It can be the same file.")                      \
+KEY("tls-key-password-file", tls_key_password_file, TEXT, "", 0, 1000, "/etc/writ/tls.password",   \
+    "File whose first line is the password of an encrypted key or PKCS#12 store.")                 \
 KEY("tls-client-ca", tls_client_ca, TEXT, "", 0, 1000, "/etc/writ/clients-ca.crt",                 \
-    "PEM file with the certificate authorities trusted for client certificates. Reloaded when "    \
-    "it changes.")                                                                                 \
+    "File with the root or intermediate authorities trusted for client certificates. Reloaded "    \
+    "when it changes.")                                                                            \
 KEY("tls-client-crl", tls_client_crl, TEXT, "", 0, 1000, "/etc/writ/clients.crl",                  \
-    "PEM file with one or more certificate revocation lists from those authorities. Reloaded "     \
-    "when it changes; connections that use a revoked certificate are closed.")                     \
+    "File with one or more certificate revocation lists from those authorities. Reloaded when "    \
+    "it changes; connections that use a revoked certificate are closed.")                          \
 KEY("certificate-principal", certificate_principal, TEXT, "DEFAULT", 1, 1000, NULL,                \
     "Comma-separated rules that map a client certificate to a principal, as in Kafka's "           \
     "ssl.principal.mapping.rules: RULE:pattern/replacement/, optionally followed by L or U "       \
@@ -78,13 +80,20 @@ KEY("login-lifetime", login_lifetime_ms, DURATION, "0s", 0, DAYS(365), NULL,    
 KEY("oauth-issuer", oauth_issuer, TEXT, "", 0, 1000, "https://login.example.com/realms/shop",       \
     "URL of the OpenID Connect issuer for client and user logins, exactly as it appears in "       \
     "the \"iss\" claim. Empty: OAuth tokens are not accepted.")                                    \
-KEY("oauth-audience", oauth_audience, TEXT, "", 0, 255, "writ",                                     \
+KEY("oauth-audience", oauth_audience, TEXT, "", 0, 1000, "writ",                                   \
     "Required value of the \"aud\" claim: this cluster's name at the issuer. Must be set with "    \
     "oauth-issuer, so that tokens issued for other services are rejected.")                        \
+KEY("oauth-audience-claim", oauth_audience_claim, TEXT, "aud", 1, 100, "client_id",                \
+    "The claim that must contain oauth-audience. With a claim other than aud, oauth-audience "     \
+    "can list several values, separated by commas.")                                               \
 KEY("oauth-jwks", oauth_jwks, TEXT, "", 0, 1000, "/etc/writ/issuer-keys.json",                      \
     "URL or file of the issuer's public keys (JWK Set). Empty: taken from the issuer's "           \
     "discovery document. Reloaded every 5 minutes (a file: every 10 s) and when a token names "    \
     "an unknown key.")                                                                             \
+KEY("oauth-jwks-ca", oauth_jwks_ca, TEXT, "", 0, 1000, "/etc/writ/issuer-ca.crt",                  \
+    "File with the authorities trusted when the issuer's keys are fetched. Empty: the system's.")  \
+KEY("oauth-jwks-token-file", oauth_jwks_token_file, TEXT, "", 0, 1000, "/etc/writ/issuer.token",   \
+    "File with a bearer token for fetching the issuer's keys, read again for each fetch.")         \
 KEY("oauth-principal-claim", oauth_principal_claim, TEXT, "sub", 1, 100, "preferred_username",      \
     "The token claim used as the principal's name.")                                               \
 KEY("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                                          \

@@ -3,11 +3,13 @@
 #include "address/address.h"
 #include "admin/admin.h"
 #include "base/codec.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "main/node.h"
 #include "runtime/thread.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 /* ---- with TLS ---- */
 
@@ -17,10 +19,30 @@ static bool needs_login(const struct conf_listener *l, bool certified)
     return l->logins && !(certified && l->certificates == CERTIFICATES_OPTIONAL);
 }
 
+/* Nodes of earlier releases cannot handle a long principal in a forwarded request. */
+static bool accepts_principal(struct node *n, const struct front_guest *g)
+{
+    if (g->principal.n <= CALLER_NAME_MAX)
+        return true;
+    const struct view *v = admin_view(n->admin);
+    bool accepted = v && v->level >= VIEW_LEVEL_THIRD;
+    if (v)
+        view_unref(v);
+    if (accepted)
+        return true;
+    log_event(LOG_WARN, "front", "a client was not let in", LOG_S("from", g->peer),
+              LOG_T("why", "a principal of more than 127 bytes needs every node at this release "
+                           "or a later one"));
+    close(g->fd);
+    return false;
+}
+
 /* On a thread of the front's. */
 static void enter(void *arg, const struct front_guest *g)
 {
     const struct tls_door *e = arg;
+    if (!accepts_principal(e->node, g))
+        return;
     struct broker_visitor visitor = {.listener = e->listener,
                                      .principal = g->principal,
                                      .login_needed = needs_login(e->set, g->principal.n > 0)};
@@ -30,7 +52,8 @@ static void enter(void *arg, const struct front_guest *g)
 static void enter_admin(void *arg, const struct front_guest *g)
 {
     struct node *n = arg;
-    admin_take(n->admin, g->fd, g->peer, g->principal);
+    if (accepts_principal(n, g))
+        admin_take(n->admin, g->fd, g->peer, g->principal);
 }
 
 bool doors_admin_is_plain(const struct node *n)
@@ -99,6 +122,7 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
         return 0;
     struct front_config front = {.certificate = c->tls_certificate,
                                  .key = c->tls_key,
+                                 .password_file = c->tls_key_password_file,
                                  .client_ca = c->tls_client_ca,
                                  .client_crl = c->tls_client_crl,
                                  .rules = c->certificate_principal,
@@ -263,6 +287,19 @@ static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const ch
     json_put_cstr(w, text);
 }
 
+static void alarm_not_loaded(const struct front *front, struct json_writer *w)
+{
+    char problem[FRONT_PROBLEM_BYTES], text[FRONT_PROBLEM_BYTES + 200];
+    if (!front_problem(front, problem))
+        return;
+    (void)snprintf(
+        text, sizeof text,
+        "the TLS certificate and key files cannot be loaded; the previous ones remain in "
+        "use, but the node would fail to restart: %s",
+        problem);
+    json_put_cstr(w, text);
+}
+
 void doors_alarm(const struct node *n, struct json_writer *w)
 {
     const struct config *c = &n->config;
@@ -270,6 +307,7 @@ void doors_alarm(const struct node *n, struct json_writer *w)
     alarm_unknown(n, w);
     if (!n->doors->front)
         return;
+    alarm_not_loaded(n->doors->front, w);
     front_certificate(n->doors->front, &end_ms, &due_ms);
     alarm_end("the certificate for clients", end_ms, due_ms, c->tls_certificate, w);
     front_lists(n->doors->front, &end_ms, &due_ms);

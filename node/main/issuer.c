@@ -13,7 +13,10 @@ int issuer_start(struct node *n, struct err *err)
     const struct config *c = &n->config;
     struct oidc_config config = {.issuer = c->oauth_issuer,
                                  .keys = c->oauth_jwks,
+                                 .authorities = c->oauth_jwks_ca,
+                                 .token_file = c->oauth_jwks_token_file,
                                  .terms = {.audience = c->oauth_audience,
+                                           .audience_claim = c->oauth_audience_claim,
                                            .claim = c->oauth_principal_claim,
                                            .scope = c->oauth_scope,
                                            .clock_skew_ms = c->oauth_clock_skew_ms}};

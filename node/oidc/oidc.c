@@ -21,7 +21,7 @@ enum {
 };
 
 struct oidc {
-    char *issuer, *keys;
+    char *issuer, *keys, *authorities, *token_file;
     struct jwt_terms terms; /* its texts are owned */
     pthread_t thread;
     pthread_mutex_t lock; /* of all below; held for moments only */
@@ -63,11 +63,11 @@ static void tell(const struct oidc *o, const struct oidc_facts *before, const st
 
 static void fetch(struct oidc *o)
 {
-    struct source_stop stop = {is_stopping, o};
+    struct source source = {o->issuer, o->keys, o->authorities, o->token_file, is_stopping, o};
     struct bytes text = {0};
     struct jwt_keys *keys = NULL;
     struct err err = {0};
-    int rc = source_read(o->issuer, o->keys, &stop, &text, &err);
+    int rc = source_read(&source, &text, &err);
     if (!rc)
         rc = jwt_keys_read(bytes_slice(&text), &keys, &err);
     size_t n = rc ? 0 : jwt_keys_count(keys);
@@ -134,10 +134,13 @@ static void release(struct oidc *o)
     pthread_mutex_destroy(&o->lock);
     mem_free((char *)o->terms.issuer);
     mem_free((char *)o->terms.audience);
+    mem_free((char *)o->terms.audience_claim);
     mem_free((char *)o->terms.claim);
     mem_free((char *)o->terms.scope);
     mem_free(o->issuer);
     mem_free(o->keys);
+    mem_free(o->authorities);
+    mem_free(o->token_file);
     mem_free(o);
 }
 
@@ -150,8 +153,12 @@ int oidc_start(struct oidc **out, const struct oidc_config *c, struct err *err)
     struct oidc *o = MEM_NEW(struct oidc);
     o->issuer = mem_strdup(c->issuer);
     o->keys = mem_strdup(c->keys);
+    o->authorities = mem_strdup(c->authorities ? c->authorities : "");
+    o->token_file = mem_strdup(c->token_file ? c->token_file : "");
+    const char *audience_claim = c->terms.audience_claim ? c->terms.audience_claim : "aud";
     o->terms = (struct jwt_terms){.issuer = mem_strdup(c->issuer),
                                   .audience = mem_strdup(c->terms.audience),
+                                  .audience_claim = mem_strdup(audience_claim),
                                   .claim = mem_strdup(c->terms.claim),
                                   .scope = mem_strdup(c->terms.scope),
                                   .clock_skew_ms = c->terms.clock_skew_ms};

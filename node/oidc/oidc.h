@@ -9,8 +9,10 @@
 struct oidc;
 
 struct oidc_config {
-    const char *issuer; /* "https://login.example.com/realms/shop" */
-    const char *keys;   /* URL or file of its JWK Set; "": as its discovery document says */
+    const char *issuer;      /* "https://login.example.com/realms/shop" */
+    const char *keys;        /* URL or file of its JWK Set; "": as its discovery document says */
+    const char *authorities; /* file of those trusted for fetching; NULL or "": the system's */
+    const char *token_file;  /* of a bearer token for fetching; NULL or "": none */
     struct jwt_terms terms;
 };
 

@@ -5,6 +5,7 @@
 #include "jwt/jwt.h"
 #include "oidc/oidc.h"
 #include "web/https.h"
+#include "web/keyfile.h"
 #include "web/url.h"
 
 #include <arpa/inet.h>
@@ -64,9 +65,41 @@ static int read_file(const char *path, struct bytes *out, struct err *err)
     return n < 0 ? err_set(err, ERR_UNAVAILABLE, "%s: %s", path, strerror(saved)) : 0;
 }
 
-static int get(const char *url, const struct source_stop *stop, struct bytes *out, struct err *err)
+/* Read for each request, because Kubernetes replaces the token every hour. */
+static int add_token(const char *path, struct bytes *fields, struct err *err)
 {
-    char server[URL_MAX], fields[128];
+    struct bytes token = {0};
+    int rc = keyfile_read_secret(path, &token, err);
+    while (token.n && token.p[token.n - 1] == ' ')
+        token.n--;
+    bool valid = token.n > 0;
+    for (size_t i = 0; i < token.n; i++)
+        valid = valid && token.p[i] > ' ' && token.p[i] <= '~';
+    if (!rc && !valid)
+        rc = err_set(err, ERR_INVALID, "%s: its first line is not a token", path);
+    if (!rc)
+        bytes_printf(fields, "Authorization: Bearer %s\r\n", bytes_cstr(&token));
+    bytes_free(&token);
+    return rc ? err_wrap(err, "oauth-jwks-token-file") : 0;
+}
+
+static int check_status(const struct source *s, const char *url, int status, struct err *err)
+{
+    if (status / 100 == 3)
+        return err_set(err, ERR_DENIED,
+                       "%s redirects to another address; redirects are not followed", url);
+    if (status == 401 || status == 403)
+        return err_set(err, ERR_UNAVAILABLE, "%s returned status %d: %s", url, status,
+                       *s->token_file ? "it does not accept the token in oauth-jwks-token-file"
+                                      : "if it requires a bearer token, set oauth-jwks-token-file");
+    return status == 200 ? 0 : err_set(err, ERR_UNAVAILABLE, "%s returned status %d", url, status);
+}
+
+static int get(const struct source *s, const char *url, const char *accept, struct bytes *out,
+               struct err *err)
+{
+    char server[URL_MAX];
+    struct bytes fields = {0};
     struct https *h;
     struct web_url u;
     int status = 0, rc = oidc_check_source(url, err);
@@ -75,29 +108,27 @@ static int get(const char *url, const struct source_stop *stop, struct bytes *ou
     if (rc)
         return rc;
     (void)snprintf(server, sizeof server, "%.*s", (int)(u.path - url), url);
-    rc = https_new(server, NULL, &h, err);
+    rc = https_new(server, s->authorities, &h, err);
     if (rc)
         return rc;
-    (void)snprintf(fields, sizeof fields,
-                   "Accept: application/json\r\nConnection: close\r\nUser-Agent: writ/%s\r\n",
-                   writ_version);
+    bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\nUser-Agent: writ/%s\r\n",
+                 accept, writ_version);
+    if (*s->token_file)
+        rc = add_token(s->token_file, &fields, err);
     https_patience(h, CALL_MS, STEP_MS);
-    https_stopped(h, stop->stopped, stop->arg);
-    rc = https_call(h, "GET", *u.path ? u.path : "/", slice_str(fields), SLICE_NULL,
-                    JWT_KEYS_MAX_BYTES, &status, out, err);
+    https_stopped(h, s->stopped, s->arg);
+    if (!rc)
+        rc = https_call(h, "GET", *u.path ? u.path : "/", bytes_slice(&fields), SLICE_NULL,
+                        JWT_KEYS_MAX_BYTES, &status, out, err);
     https_free(h);
-    if (!rc && status / 100 == 3)
-        return err_set(err, ERR_DENIED,
-                       "%s redirects to another address; redirects are not followed", url);
-    return rc || status == 200
-               ? rc
-               : err_set(err, ERR_UNAVAILABLE, "%s returned status %d", url, status);
+    bytes_free(&fields);
+    return rc ? rc : check_status(s, url, status, err);
 }
 
 /* OpenID Connect Discovery 1.0, 4: the document must be the issuer's own. */
-static int discover(const char *issuer, const struct source_stop *stop, char keys[URL_MAX],
-                    struct err *err)
+static int discover(const struct source *s, char keys[URL_MAX], struct err *err)
 {
+    const char *issuer = s->issuer;
     struct json_doc d = {0};
     struct bytes text = {0};
     struct arena a;
@@ -106,7 +137,7 @@ static int discover(const char *issuer, const struct source_stop *stop, char key
     (void)snprintf(url, sizeof url, "%.*s/.well-known/openid-configuration",
                    (int)(n && issuer[n - 1] == '/' ? n - 1 : n), issuer);
     arena_init(&a, 0);
-    int rc = get(url, stop, &text, err);
+    int rc = get(s, url, "application/json", &text, err);
     if (!rc && (json_parse(&d, bytes_slice(&text), NULL, NULL) || json_type(&d, 0) != JSON_OBJECT))
         rc = err_set(err, ERR_INVALID, "%s is not a JSON object", url);
     if (!rc) {
@@ -127,14 +158,15 @@ static int discover(const char *issuer, const struct source_stop *stop, char key
     return rc;
 }
 
-int source_read(const char *issuer, const char *keys, const struct source_stop *stop,
-                struct bytes *out, struct err *err)
+int source_read(const struct source *s, struct bytes *out, struct err *err)
 {
+    /* Kubernetes offers only the first type (RFC 7517, 8.5.1), and most issuers only the second. */
+    static const char accept[] = "application/jwk-set+json, application/json";
     char found[URL_MAX];
-    if (source_is_file(keys))
-        return read_file(keys, out, err);
-    if (*keys)
-        return get(keys, stop, out, err);
-    int rc = discover(issuer, stop, found, err);
-    return rc ? rc : get(found, stop, out, err);
+    if (source_is_file(s->keys))
+        return read_file(s->keys, out, err);
+    if (*s->keys)
+        return get(s, s->keys, accept, out, err);
+    int rc = discover(s, found, err);
+    return rc ? rc : get(s, found, accept, out, err);
 }

@@ -7,14 +7,15 @@
 
 #include <stdbool.h>
 
-struct source_stop { /* ends what waits */
-    bool (*stopped)(void *arg);
+struct source {
+    const char *issuer, *keys; /* keys "": the issuer's discovery document names the address */
+    const char *authorities, *token_file; /* "": none */
+    bool (*stopped)(void *arg);           /* ends what waits */
     void *arg;
 };
 
 bool source_is_file(const char *source);
-/* The text of the JWK Set. keys "": the issuer's discovery document names the address. */
-int source_read(const char *issuer, const char *keys, const struct source_stop *stop,
-                struct bytes *out, struct err *err);
+/* The text of the JWK Set. */
+int source_read(const struct source *s, struct bytes *out, struct err *err);
 
 #endif

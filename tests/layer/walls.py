@@ -45,7 +45,7 @@ ROOMS = {
     "runtime": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "raft",
                                 "address", "http", "api", "wire", "log", "txn", "admit", "replica", "timer",
                                 "quota", "group", "broker", "kafka"]),
-    "front": ("node", False, ["base", "policy", "address", "runtime"]),
+    "front": ("node", False, ["base", "policy", "address", "web", "runtime"]),
     "oidc": ("node", False, ["base", "jwt", "web"]),
     "operator": ("node", False, ["base", "web", "cli", "wire"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "web", "cli", "wire", "operator",

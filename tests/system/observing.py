@@ -7,6 +7,7 @@ import subprocess
 import sys
 
 import node
+import tls
 
 SAMPLE = re.compile(r'^([a-zA-Z_:][a-zA-Z0-9_:]*)(\{(?:[a-zA-Z_][a-zA-Z0-9_]*="(?:[^"\\]|\\.)*",?)*\})? '
                     r'(-?(?:[0-9.]+(?:[eE][-+]?[0-9]+)?)|NaN|[-+]?Inf)$')
@@ -57,7 +58,7 @@ def test_alarms_are_made_of_metrics():
     rules = os.path.join(node.ROOT, "deploy", "alarms.yaml")
     with open(rules, encoding="utf-8") as f:
         expressions = re.findall(r"^ +expr: (.*)$", f.read(), re.M)
-    with node.Node("--governance", "off") as n:
+    with node.Node("--governance", "off", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on")) as n:
         there = set(re.findall(r"^# TYPE (\S+)", metrics(n), re.M))
     for expression in expressions:
         for name in re.findall(r"\b(?:writ|process)_\w+", expression):

@@ -1,0 +1,231 @@
+"""Certificates, keys and authorities in the forms in which companies issue them."""
+import contextlib
+import os
+import pathlib
+import re
+import shlex
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from collections.abc import Iterator
+
+from serving import Served, run
+
+from node import main, wait
+
+TLS = "tls=127.0.0.1:0 tls=on"
+MUTUAL = TLS + " certificates=required"
+CA = "basicConstraints=critical,CA:TRUE"
+
+
+def shell(line: str) -> str:
+    done = subprocess.run(["sh", "-ec", line], capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0, (line, done.stderr)
+    return done.stdout
+
+
+def issue(name: str, issuer: str, extension: str = "keyUsage=digitalSignature", subject: str = "", curve: str = "P-256",
+          days: int = 30) -> None:
+    """NAME.key, NAME.crt, and NAME.chain with all certificates up to the root."""
+    shell(f"""echo {extension} >extension
+        openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:{curve} -nodes -keyout {name}.key \
+            -subj {shlex.quote(subject or "/CN=" + name)} |
+        openssl x509 -req -CA {issuer}.crt -CAkey {issuer}.key -days {days} -extfile extension -out {name}.crt
+        cat {name}.crt {issuer}.chain >{name}.chain""")
+
+
+@contextlib.contextmanager
+def company() -> Iterator[None]:
+    """A temporary working directory with a root, the authority "ours" below it, and a node's certificate."""
+    with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
+        shell("""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout root.key -subj /CN=root \
+                -days 900 -out root.crt
+            cp root.crt root.chain; echo for-this-test >password""")
+        issue("ours", "root", CA, days=900)
+        issue("node", "ours", "subjectAltName=IP:127.0.0.1")
+        yield
+
+
+def gets_in(address: str, name: str = "", version: ssl.TLSVersion = ssl.TLSVersion.TLSv1_3) -> bool:
+    """True if the node responds to ApiVersions."""
+    context = ssl.create_default_context(cafile="root.crt")
+    context.maximum_version = version
+    if name:
+        context.load_cert_chain(f"{name}.chain", f"{name}.key")
+    host, port = address.split(":")
+    try:
+        with socket.create_connection((host, int(port)), 60) as plain, context.wrap_socket(plain, server_hostname=host) as s:
+            s.sendall(struct.pack(">ihhih", 10, 18, 0, 1, -1))
+            return len(s.recv(4)) == 4
+    except (ssl.SSLError, ConnectionError):
+        return False
+
+
+def revoke(authority: str, *names: str) -> None:
+    """Writes AUTHORITY.crl."""
+    pathlib.Path("ca.conf").write_text("[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=9\n")
+    tool = f"openssl ca -config ca.conf -cert {authority}.crt -keyfile {authority}.key"
+    shell(": >index;" + "".join(f"{tool} -revoke {name}.crt;" for name in names) + f"{tool} -gencrl -out {authority}.crl")
+
+
+def test_an_intermediate_authority_alone() -> None:
+    with company():
+        for name, issuer in (("sister", "root"), ("below", "ours")):
+            issue(name, issuer, CA)
+        issue("expired", "root", CA, days=-1)
+        for name, issuer in (("alice", "ours"), ("carol", "ours"), ("deep", "below"), ("stranger", "sister"), ("direct", "root"),
+                             ("late", "expired")):
+            issue(name, issuer)
+        shell("cp alice.crt bare.chain; cp alice.key bare.key; cat ours.crt expired.crt >two.crt")
+        node = {"listener": MUTUAL, "tls_certificate": "node.chain", "tls_key": "node.key"}
+
+        def accepted(**settings: object) -> set[str]:
+            with Served(**node, **settings) as n:
+                at = n.listener()
+                return {name for name in ("alice", "bare", "carol", "deep", "stranger", "direct", "late") if gets_in(at, name)}
+
+        assert accepted(tls_client_ca="two.crt") == {"alice", "bare", "carol", "deep"}
+        revoke("ours", "carol")
+        revoke("root")
+        shell("cat ours.crl root.crl >all.crl")
+        assert accepted(tls_client_ca="ours.crt", tls_client_crl="all.crl") == {"alice", "bare"}
+        # With the root in the file, the root can still revoke the intermediate.
+        revoke("root", "ours")
+        shell("cat ours.crl root.crl >all.crl")
+        assert accepted(tls_client_ca="ours.chain", tls_client_crl="all.crl") == {"direct"}
+
+
+def test_larger_curves() -> None:
+    with company():
+        for curve in ("P-384", "P-521"):
+            issue(curve, "ours", "subjectAltName=IP:127.0.0.1", curve=curve)
+        with Served(listener=MUTUAL, tls_certificate="P-384.chain", tls_key="P-384.key", tls_client_ca="root.crt") as n:
+            for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+                for client in ("node", "P-384", "P-521"):
+                    assert gets_in(n.listener(), client, version), (client, version, n.log())
+
+
+def test_long_subjects() -> None:
+    """Two subjects that differ only in their last byte are two principals."""
+    def subject(first: str, units: int) -> tuple[str, str]:
+        parts = [f"O={first}", *(f"OU={str(i) * 60}" for i in range(units)), "CN=orders"]
+        return "/" + "/".join(parts), ",".join(reversed(parts))
+
+    with company():
+        for name, first, units in (("medium", "a", 2), ("long", "a", 7), ("twin", "b", 7), ("huge", "a", 9)):
+            issue(name, "ours", subject=subject(first, units)[0])
+        granted = [subject("a", 2)[1], subject("a", 7)[1]]
+        assert [len(name) for name in granted] == [141, 461]
+        with Served(listener=MUTUAL, tls_certificate="node.chain", tls_key="node.key", tls_client_ca="root.crt",
+                    admin_tls="optional", admin_certificates="optional") as n:
+            n.writ("apply", "-f", "-", stdin=f"{{kind: Grant, name: long, principals: {granted}, role: administrator}}")
+            n.writ("access", "on")
+            at, admin = n.listener(), n.status()["admin"].replace("http:", "https:")
+            assert not gets_in(at, "huge")
+            wait(lambda: "add a rule to certificate-principal" in n.log(), seen=n.log)
+            for name, code in (("medium", 0), ("long", 0), ("twin", 1)):
+                done = subprocess.run(["kcat", "-P", "-b", at, "-t", "t", "-X", "security.protocol=ssl", "-X", "ssl.ca.location=root.crt",
+                                       "-X", f"ssl.certificate.location={name}.chain", "-X", f"ssl.key.location={name}.key"],
+                                      input="one\n", capture_output=True, text=True, timeout=120, check=False)
+                assert done.returncode == code and (not code or "authorization failed" in done.stderr), (name, done.stderr)
+                shell(f"cat {name}.chain {name}.key >own.pem")
+                run("user", "add", name, "--server", admin, "--ca", "root.crt", "--client-certificate", "own.pem", code=code)
+            audit = n.writ("audit", "-o", "json")
+            assert all(name in audit for name in granted), audit
+
+
+FORMS = r"""
+    secret="-passout file:password"
+    openssl pkcs8 -topk8 -in node.key $secret -out encrypted.key
+    openssl pkcs8 -topk8 -in node.key $secret -outform der -out encrypted.der
+    openssl ec -in node.key -aes256 $secret -out traditional.key
+    openssl pkey -in node.key -outform der -out key.der
+    store="openssl pkcs12 -export -in node.chain -inkey node.key"
+    $store $secret -out node.p12; $store $secret -legacy -out legacy.p12; $store -passout pass: -out open.p12
+    openssl pkcs12 -export -nokeys -in root.crt $secret -out trust.p12
+    for name in node ours root; do openssl x509 -in $name.crt -outform der -out $name.der; done
+    cat node.der ours.der >chain.der
+    openssl crl2pkcs7 -nocrl -certfile node.chain -out chain.p7b
+    cat root.crt node.crt ours.crt >mixed.crt
+    for name in node ours; do printf '\357\273\277'; sed 's/$/\r/' $name.crt; done >windows.crt
+    printf '\357\273\277for-this-test\r\n' >windows.password
+    echo another >wrong.password
+    printf '\376\355\376\355\0\0\0\2' >node.jks
+    head -n 3 node.key >half.key
+    openssl req -new -key node.key -subj /CN=node -out node.csr
+    iconv -t utf-16 node.crt >wide.crt
+"""
+
+
+def test_formats_are_used() -> None:
+    with company():
+        shell(FORMS)
+        for certificate, key, authority in (("mixed.crt", "encrypted.key", "root.der"), ("node.p12", "node.p12", "trust.p12"),
+                                            ("legacy.p12", "legacy.p12", "root.crt"), ("chain.der", "key.der", "root.crt"),
+                                            ("chain.p7b", "encrypted.der", "root.crt"), ("windows.crt", "traditional.key", "root.crt"),
+                                            ("open.p12", "open.p12", "root.crt")):
+            with Served(listener=MUTUAL, tls_certificate=certificate, tls_key=key, tls_client_ca=authority,
+                        tls_key_password_file="windows.password") as n:
+                assert gets_in(n.listener(), "node"), (certificate, n.log())
+                shown = shell(f"openssl s_client -connect {n.listener()} </dev/null || true")
+                assert re.findall(r"^ \d s:CN ?= ?(\w+)", shown, re.MULTILINE)[:2] == ["node", "ours"], shown
+
+
+def test_formats_on_the_command_line() -> None:
+    with company():
+        shell(FORMS)
+        with Served(admin_tls="on", admin_certificates="required", tls_certificate="node.chain", tls_key="node.key",
+                    tls_client_ca="root.crt") as n:
+            words = ["get", "topics", "--server", n.status()["admin"], "--ca", "ours.der", "--client-certificate", "node.p12"]
+            run(*words, WRIT_TOKEN=n.token(), WRIT_CLIENT_KEY_PASSWORD_FILE="password")
+            assert "set WRIT_CLIENT_KEY_PASSWORD_FILE" in run(*words, WRIT_TOKEN=n.token(), code=3)
+
+
+def test_causes_are_named() -> None:
+    with company():
+        shell(FORMS)
+        for certificate, key, password, cause in (
+                ("node.crt", "encrypted.key", "", "tls-key encrypted.key: the key is encrypted: set tls-key-password-file"),
+                ("node.crt", "encrypted.der", "wrong.password", "the password in wrong.password does not open it"),
+                ("node.crt", "encrypted.key", "absent", "tls-key-password-file: absent: No such file"),
+                ("node.p12", "node.p12", "", "encrypted PKCS#12 store: set tls-key-password-file"),
+                ("node.p12", "node.p12", "wrong.password", "does not open it"),
+                ("node.crt", "trust.p12", "password", "certificates, but no private key"),
+                ("node.jks", "node.jks", "password", "keytool -importkeystore"),
+                ("node.crt", "ours.key", "", "the key does not belong to any of the certificates"),
+                ("node.crt", "half.key", "", "damaged or incomplete"),
+                ("node.csr", "node.key", "", "CERTIFICATE REQUEST"),
+                ("node.key", "node.crt", "", "no usable certificate"),
+                ("wide.crt", "node.key", "", "UTF-16")):
+            more = {"tls_key_password_file": password} if password else {}
+            why = Served(listener=TLS, tls_certificate=certificate, tls_key=key, **more).failure()
+            assert cause in why, (certificate, key, why)
+
+
+def test_an_unreadable_key_is_an_alarm_until_it_is_fixed() -> None:
+    obeys_modes = ["setpriv", "--bounding-set", "-dac_override,-dac_read_search"] if os.geteuid() == 0 else []
+    with company():
+        issue("renewed", "ours", "subjectAltName=IP:127.0.0.1", days=400)
+        with Served(*obeys_modes, listener=TLS, tls_certificate="node.chain", tls_key="node.key") as n:
+            def metric(name: str) -> float:
+                with urllib.request.urlopen(n.status()["admin"] + "/metrics", timeout=60) as response:
+                    return float(re.findall(rf"^writ_tls_{name} (.*)", response.read().decode(), re.MULTILINE)[0])
+
+            first = metric("certificate_expiry_seconds")
+            assert not n.status()["alarms"] and metric("reload_failed") == 0
+            assert first - metric("certificate_renewal_seconds") == 30 * 86400 / 4
+            shell("chmod 0 renewed.key; mv renewed.key node.key; mv renewed.chain node.chain")
+            wait(lambda: "tls-key node.key: Permission denied" in str(n.status()["alarms"]), seen=n.log)
+            assert metric("reload_failed") == 1 and gets_in(n.listener())
+            os.chmod("node.key", 0o600)
+            wait(lambda: not n.status()["alarms"], seen=n.log)
+            assert metric("reload_failed") == 0 and metric("certificate_expiry_seconds") > first
+            assert metric("certificate_expiry_seconds") - metric("certificate_renewal_seconds") == 14 * 86400
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
