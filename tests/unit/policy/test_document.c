@@ -334,7 +334,7 @@ static void test_limits(void **state)
         {"{\"kind\":\"Producer\",\"team\":\"t\",\"name\":\"", "\"}", "/name", 60, false},
         {"{\"kind\":\"Team\",\"name\":\"t\",\"description\":\"", "\"}", "/description", 4000,
          false},
-        {"{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"", "\"]}", "/members/0", 120, false},
+        {"{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"", "\"]}", "/members/0", 512, false},
         {"{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\","
          "\"schema\":\"",
          "\"}}", "/value/schema", 1048576, false},
