@@ -71,6 +71,7 @@ void repair_free(struct repair *r)
     log_index_free(r->index);
     bytes_free(&r->added);
     bytes_free(&r->tail);
+    bytes_free(&r->salvage.batches);
     mem_free(r->old.damage);
     mem_free(r->reader.bytes);
     mem_free(r->epoch);
@@ -217,6 +218,19 @@ static void put_in_place(struct plog *p, struct repair *r, struct disk_ops *ops)
     buf_unref(index);
 }
 
+/* What is left of a range now begins at a known position, and may prove to be intact. */
+static void note_overwritten(struct plog *p, const struct repair *r)
+{
+    struct log_segment *g = log_segment_find(p, r->old.base, r->old.generation);
+    log_damage_replace(p, g, 0, UINT32_MAX, r->left, r->left_n);
+    for (size_t i = 0; i < r->left_n; i++) {
+        const struct plog_damage *d = &r->left[i];
+        if (d->first != log_damage_above(&r->old, d->first)->first) {
+            log_suspect(p, g, d->first, d->first + 1);
+        }
+    }
+}
+
 int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops, struct err *err)
 {
     struct plog *p = plog_unchanged(s, r);
@@ -236,8 +250,7 @@ int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops
         return 1;
     }
     if (r->overwrites) {
-        log_damage_replace(p, log_segment_find(p, r->old.base, r->old.generation), 0, UINT32_MAX,
-                           r->left, r->left_n);
+        note_overwritten(p, r);
     } else {
         put_in_place(p, r, ops);
     }

@@ -2,7 +2,7 @@
 #ifndef LOG_REPAIR_STATE_H
 #define LOG_REPAIR_STATE_H
 
-#include "log/survey.h"
+#include "log/salvage.h"
 
 /* Some of the added bytes, to be written over the beginning of a damaged range. */
 struct repair_patch {
@@ -47,6 +47,7 @@ struct repair {
     struct log_reader reader;
     int64_t offset; /* all below is in the new file, or in its tail */
     size_t added_at;
+    struct salvage salvage;
     struct bytes tail;
     uint64_t written;
     struct log_index *index; /* owned */

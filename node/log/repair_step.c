@@ -2,6 +2,7 @@
  * them. Nothing here knows the store. */
 #include "log/repair_state.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
 #include "wire/batch.h"
 
@@ -108,34 +109,65 @@ static void output_batch(struct repair *r, struct slice batch)
     bytes_add_slice(&r->tail, batch);
 }
 
-/* Offsets that nobody has provided stay damaged. The bytes of a range that is unchanged are kept,
- * because they may be of use to a person; a part of a range gets a header without a magic byte,
- * from which a survey learns where it ends. */
-static int output_damage(struct repair *r, struct disk *disk, const struct plog_damage *d,
-                         int64_t next)
+static void output_batches(struct repair *r, struct slice all)
 {
-    struct plog_damage left = {
-        .first = r->offset, .next = next, .position = (uint32_t)output_bytes(r)};
-    bool unchanged = left.first == d->first && next == d->next;
+    struct log_batch b;
+    for (size_t at = 0; at < all.n && log_batch_parse(all.p + at, &b); at += b.size_bytes) {
+        output_batch(r, slice_of(all.p + at, b.size_bytes));
+    }
+}
+
+/* The next `size` bytes of the output hold offsets that stay damaged. */
+static void output_left(struct repair *r, int64_t next, size_t size)
+{
+    struct plog_damage left = {.first = r->offset,
+                               .next = next,
+                               .position = (uint32_t)output_bytes(r),
+                               .end = (uint32_t)(output_bytes(r) + size)};
+    output_note(r, next, r->old.max_timestamp);
+    MEM_ROOM(r->left, r->left_n, r->left_cap, 4);
+    r->left[r->left_n++] = left;
+}
+
+/* A range of which nobody has provided anything keeps its bytes. */
+static int output_damage(struct repair *r, struct disk *disk, const struct plog_damage *d)
+{
     uint8_t *chunk = mem_zalloc(1, LOG_SCAN_BYTES);
     int e = 0;
-    output_note(r, next, r->old.max_timestamp);
-    if (!unchanged) {
-        wire_batch_put_empty(chunk, left.first, next - 1, 0);
-        chunk[LOG_BATCH_MAGIC_AT] = 0;
-        bytes_add(&r->tail, chunk, LOG_BATCH_HEADER_BYTES);
-    }
-    for (uint32_t at = d->position; unchanged && at < d->end && !e; at += LOG_SCAN_BYTES) {
+    output_left(r, d->next, d->end - d->position);
+    for (uint32_t at = d->position; at < d->end && !e; at += LOG_SCAN_BYTES) {
         size_t n = d->end - at < LOG_SCAN_BYTES ? d->end - at : LOG_SCAN_BYTES;
         int64_t got = r->reader.disk->read(r->reader.disk, r->path, at, chunk, n);
         bytes_add(&r->tail, chunk, n);
         e = got < 0 ? log_disk_error(&r->err, "read", r->path, got) : output_pages(r, disk);
     }
     mem_free(chunk);
-    left.end = (uint32_t)output_bytes(r);
-    MEM_ROOM(r->left, r->left_n, r->left_cap, 4);
-    r->left[r->left_n++] = left;
     return e;
+}
+
+/* A part of a range that nobody has provided. Intact batches that adjoin a copy return to the log.
+ * The rest gets a header without a magic byte, from which a survey learns where it ends; behind
+ * the header are its other intact batches, which a later copy may adjoin. */
+static int output_part(struct repair *r, const struct plog_damage *d, int64_t next)
+{
+    uint8_t header[LOG_BATCH_HEADER_BYTES];
+    struct salvage_part part = salvage_part(&r->salvage, &r->reader, d, r->offset, next);
+    int status = ((const struct lenient_disk *)r->reader.disk)->status;
+    if (status) {
+        return log_disk_error(&r->err, "read", r->path, status);
+    }
+    output_batches(r, part.head);
+    if (r->offset < part.tail_offset) {
+        size_t size = sizeof header + part.middle.n;
+        wire_batch_put_empty(header, r->offset, part.tail_offset - 1, 0);
+        be32_put(header + LOG_BATCH_PREFIX_BYTES - 4, (uint32_t)(size - LOG_BATCH_PREFIX_BYTES));
+        header[LOG_BATCH_MAGIC_AT] = 0;
+        output_left(r, part.tail_offset, size);
+        bytes_add(&r->tail, header, sizeof header);
+        bytes_add_slice(&r->tail, part.middle);
+    }
+    output_batches(r, part.tail);
+    return 0;
 }
 
 /* The next intact batch of the old file, as far as it is not replaced. One that compaction has
@@ -196,7 +228,9 @@ static int rewrite_next(struct repair *r, struct disk *disk)
         return copy_batch(r);
     }
     if (d->next > r->offset) {
-        return output_damage(r, disk, d, added.base_offset < d->next ? added.base_offset : d->next);
+        int64_t next = added.base_offset < d->next ? added.base_offset : d->next;
+        return r->offset == d->first && next == d->next ? output_damage(r, disk, d)
+                                                        : output_part(r, d, next);
     }
     r->reader.position = d->end;
     r->reader.offset = d->next;

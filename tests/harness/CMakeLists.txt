@@ -67,15 +67,10 @@ writ_simulator_mode(cluster_sim_compact 3 --compact)
 writ_simulator_mode(cluster_sim_ladder 2 --ladder)
 writ_simulator_mode(cluster_sim_schemas 2 --schemas)
 writ_simulator_mode(cluster_sim_damage 2 --damage)
-# Seed 22 of this mode fails, for the reason given under "Known faults" in docs/internals/repair.md. When
-# that is fixed, make this a writ_simulator_mode.
-add_test(NAME cluster_sim_damage_compact COMMAND cluster_sim --damage --compact --count 21 --quiet)
-add_test(NAME cluster_sim_damage_compact_long COMMAND cluster_sim --damage --compact --seed 23 --count 29 --quiet)
-set_tests_properties(cluster_sim_damage_compact cluster_sim_damage_compact_long
-                     PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
-file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--damage --compact\n")
+writ_simulator_mode(cluster_sim_damage_compact 1 --damage --compact)
 add_test(NAME cluster_sim_damage_exact COMMAND cluster_sim --damage --exact --count 6 --quiet)
 set_tests_properties(cluster_sim_damage_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--damage --exact\n")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

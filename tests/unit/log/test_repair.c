@@ -157,6 +157,65 @@ static void test_intact_batches_between_damaged_headers(void **state)
     }
 }
 
+static void wipe_header(struct made *m, int batch)
+{
+    assert_true(sim_disk_zero(m->fx.sd, m->at[batch].path, m->at[batch].position, 61));
+}
+
+/* The survey cannot link batches 9 and 10, and no other replica provides them. */
+static void test_intact_batches_in_a_range_survive_its_repair(void **state)
+{
+    static const uint64_t copies[][2] = {
+        {1 << 8 | 1 << 11, 0}, {1 << 8, 1 << 11}, {1 << 11, 1 << 8}, {1 << 12, 1 << 8 | 1 << 11}};
+    struct made m;
+    (void)state;
+    for (int variant = 0; variant < 16; variant++) {
+        const uint64_t *copy = copies[variant / 4];
+        uint64_t wiped = copy[0] | copy[1];
+        make(&m, false);
+        for (int batch = 8; batch <= 12; batch++) {
+            if (wiped >> batch & 1) {
+                wipe_header(&m, batch);
+            }
+        }
+        survey_all(&m);
+        assert_int_equal(unreadable(&m), wiped | 1 << 9 | 1 << 10);
+        assert_int_equal(repair(&m, copy[0], variant & 1), 0);
+        if (variant & 2) {
+            fx_close(&m.fx);
+            reopen(&m);
+        }
+        survey_all(&m);
+        assert_int_equal(unreadable(&m), copy[0] == 1 << 12 ? 15 << 8 : copy[1]);
+        if (copy[1]) {
+            assert_int_equal(repair(&m, copy[1], variant & 1), 0);
+        }
+        assert_int_equal(unreadable(&m), 0);
+        unmake(&m);
+    }
+}
+
+/* Batch 8 has a record that looks like batch 9. Neither of the two is trusted. */
+static void test_two_batches_with_one_offset_are_not_salvaged(void **state)
+{
+    struct made m;
+    struct buf *inner = fx_batch(1, 1, 1000, 0, 9);
+    (void)state;
+    make(&m, false);
+    wire_batch_set_base_offset(inner->data, (int64_t)9 * RECORDS);
+    wire_batch_set_leader_epoch(inner->data, plog_epoch_at(m.p, (int64_t)9 * RECORDS));
+    struct disk *d = sim_disk_disk(m.fx.sd);
+    assert_int_equal(d->write(d, m.at[8].path, m.at[8].position + 70, inner->data, inner->n), 0);
+    wipe_header(&m, 8);
+    wipe_header(&m, 10);
+    survey_all(&m);
+    assert_int_equal(repair(&m, 1 << 8 | 1 << 10, false), 0);
+    assert_int_equal(unreadable(&m), 1 << 9);
+    assert_int_equal(plog_damage_from(m.p, 0)->first, 9 * RECORDS);
+    buf_unref(inner);
+    unmake(&m);
+}
+
 static void test_a_crash_at_any_call(void **state)
 {
     const uint64_t damaged = 1 << 4 | 1 << 5 | 1 << 6 | 1 << 20;
@@ -275,6 +334,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_any_bit_is_located_exactly),
         cmocka_unit_test(test_intact_batches_between_damaged_headers),
+        cmocka_unit_test(test_intact_batches_in_a_range_survive_its_repair),
+        cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
         cmocka_unit_test(test_a_truncation_does_not_trust_a_damaged_header),
