@@ -112,6 +112,12 @@ static void index_merge(struct log_segment *g, struct log_index *head)
     while (head->interval < tail->interval) {
         log_index_thin(head);
     }
+    /* A damaged batch may have raised the head's times; the tail's come from the appends. */
+    for (uint32_t i = head->n; tail->n && i--;) {
+        if (head->entry[i].max_before > tail->entry[0].max_before) {
+            head->entry[i].max_before = tail->entry[0].max_before;
+        }
+    }
     for (uint32_t i = 0; i < tail->n; i++) {
         log_index_add(head, tail->entry[i]);
     }
