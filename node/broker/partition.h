@@ -48,9 +48,9 @@ struct partition_waiting {
 
 /* How far the repair of a replica's damage is (repair.c). */
 struct partition_repair {
-    int64_t found_ms;     /* when damage was found last */
-    int64_t again_ms;     /* no attempt before */
-    int64_t at;           /* the attempt continues with the damage above this offset */
+    int64_t found_ms; /* when damage was last found, or an intact replica was known to have it */
+    int64_t again_ms; /* no attempt before */
+    int64_t at;       /* the attempt continues with the damage above this offset */
     int64_t hand_over_ms; /* the leadership is not offered to another replica before */
     /* Not 0: the log is replaced by another replica's up to adopt_until, as far as adopt_at so far,
      * because that has compacted away what this one still needs. */

@@ -182,7 +182,8 @@ static void mark_ranges(struct broker *b, const struct repair_job *job, struct p
         while (i < job->gaps_n && job->gap[i].next <= d->first)
             i++;
         const struct repair_gap *gap = i < job->gaps_n ? &job->gap[i] : NULL;
-        if (gap && gap->first <= d->first && d->next <= gap->next)
+        if (gap && gap->first <= d->first && d->next <= gap->next &&
+            (marks.state == DAMAGE_LOST || !plog_is_suspect(p->log, d->first)))
             marks.state = gap->state;
         else if (failed || (gap && gap->first < d->next))
             marks.state = DAMAGE_WAITING;
@@ -461,6 +462,9 @@ static bool look_at(struct broker *b, struct partition *p)
             p->replay_window_ms = 0;
             rebuild_replay(b, p);
         }
+        /* Another replica's repair may be waiting for this one to compact. */
+        if (p->repair.found_ms && p->clean_again_ms > b->now_ms)
+            p->clean_again_ms = b->now_ms;
         p->repair = (struct partition_repair){.hand_over_ms = p->repair.hand_over_ms};
         return false;
     }

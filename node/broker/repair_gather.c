@@ -212,6 +212,8 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     job->asked_id = 0;
     if (may_lead && (outcome == COPY_BATCHES || outcome == COPY_UNSUPPORTED))
         damage_hand_over(b, p, node);
+    if (may_lead && outcome == COPY_BATCHES)
+        p->repair.found_ms = b->now_ms; /* readers wait: that replica will serve them */
     if (outcome == COPY_BATCHES)
         outcome = take_batches(job, p, r);
     if (outcome == COPY_BATCHES) {

@@ -53,9 +53,7 @@ static void writer_heard(struct cluster *c, struct line *l, void *answer)
         cluster_violation(c, "a producer of the table is told %d", p->error_code);
     if (!p || p->error_code)
         return;
-    if (p->base_offset >= c->table->n || c->table->fact[p->base_offset].value != w->first_value)
-        cluster_violation(c, "offset %lld was acknowledged for another record",
-                          (long long)p->base_offset);
+    table_check_ack(c, p->base_offset, w->first_value);
     c->result->acked += (uint64_t)w->n;
     w->sequence += w->n;
     bytes_clear(&w->batch);
@@ -165,6 +163,7 @@ void table_free(struct cluster *c)
         bytes_free(&c->table->writer[i].batch);
     bytes_free(&c->table->txn.writer.batch);
     mem_free(c->table->fact);
+    mem_free(c->table->owed);
     mem_free(c->table);
 }
 

@@ -42,6 +42,12 @@ struct table {
     int64_t retention_ms; /* delete.retention.ms */
     struct table_fact *fact;
     int64_t n, cap;
+    /* Acknowledgements of offsets behind damage, which are checked when those can be read. */
+    struct table_ack {
+        int64_t offset;
+        int32_t value;
+    } * owed;
+    size_t owed_n, owed_cap;
     int64_t purged; /* the highest purged offset of any replica */
     int32_t values;
     struct table_writer writer[TABLE_WRITERS];
@@ -67,6 +73,7 @@ void table_txn_tick(struct cluster *c); /* table_txn.c */
 /* ---- table_check.c: invariants 61 and 62 ---- */
 
 struct partition *table_partition(const struct sim_node *n);
+void table_check_ack(struct cluster *c, int64_t offset, int32_t value);
 void table_follow(struct cluster *c, struct sim_node *n); /* after each step of a node */
 /* Each record of these batches is the one that was committed at its offset. Returns the offset
  * behind them, -1: there are none. */

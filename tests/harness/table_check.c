@@ -211,6 +211,28 @@ static int64_t look(struct cluster *c, struct sim_node *n)
     return left;
 }
 
+void table_check_ack(struct cluster *c, int64_t offset, int32_t value)
+{
+    struct table *t = c->table;
+    if (offset >= t->n && c->damage) {
+        MEM_ROOM(t->owed, t->owed_n, t->owed_cap, 8);
+        t->owed[t->owed_n++] = (struct table_ack){offset, value};
+    } else if (offset >= t->n || t->fact[offset].value != value) {
+        cluster_violation(c, "offset %lld was acknowledged for another record", (long long)offset);
+    }
+}
+
+static void check_owed(struct cluster *c)
+{
+    struct table *t = c->table;
+    for (size_t i = t->owed_n; i--;) {
+        if (t->owed[i].offset >= t->n)
+            continue;
+        table_check_ack(c, t->owed[i].offset, t->owed[i].value);
+        t->owed[i] = t->owed[--t->owed_n];
+    }
+}
+
 void table_follow(struct cluster *c, struct sim_node *n)
 {
     struct table *t = c->table;
@@ -221,6 +243,7 @@ void table_follow(struct cluster *c, struct sim_node *n)
     int64_t cleaned = plog_cleaned_offset(p->log), purged = plog_purged_offset(p->log);
     if (w.below > t->n)
         walk_log(&w, n, t->n);
+    check_owed(c);
     if (cleaned > t->n) /* 61 */
         cluster_violation(c, "node %d has compacted what is not committed", n->at + 1);
     t->purged = purged > t->purged ? purged : t->purged;
@@ -239,7 +262,8 @@ void table_follow(struct cluster *c, struct sim_node *n)
 const char *table_left_over(struct cluster *c, struct sim_node *n)
 {
     const struct partition *p = table_partition(n);
-    if (p && (committed_end(p) != plog_end_offset(p->log) || committed_end(p) < c->table->n))
+    if (p && (committed_end(p) != plog_end_offset(p->log) || committed_end(p) < c->table->n ||
+              c->table->owed_n))
         return "a replica lacks records";
     if (p && partition_stable_offset(p) < c->table->n)
         return "a replica takes a transaction for open";
