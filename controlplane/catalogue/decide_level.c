@@ -2,6 +2,8 @@
  * what an older program cannot follow. */
 #include "catalogue/decide_level.h"
 
+#include "schema/files.h"
+
 static enum view_level highest_common_level(const struct catalogue *c)
 {
     enum view_level level = VIEW_LEVEL_LAST;
@@ -20,6 +22,14 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
     struct row row = meta_row(META_KEY_LEVEL, p->raised_to, SLICE_LIT(""));
     facts_put_any(&p->facts, &row);
     return true;
+}
+
+bool plan_takes_protobuf(struct plan *p, struct slice text)
+{
+    return p->v->level >= VIEW_LEVEL_THIRD || !schema_files_are_newer(text) ||
+           plan_needs_level(
+               p, VIEW_LEVEL_THIRD,
+               "a Protobuf schema with an edition or with options such as debug_redact");
 }
 
 /* A broker asks for this when it needs VIEW_LEVEL_ONCE, and the controller when more is possible.

@@ -1,5 +1,6 @@
 /* A schema becomes a version of a subject, and gets a number, or keeps the one that it has. */
 #include "base/codec.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/subject_plan.h"
 
 #include <stdio.h>
@@ -196,6 +197,8 @@ void subject_register(struct plan *p)
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
     }
+    if (r->format == SCHEMA_PROTOBUF && !plan_takes_protobuf(p, r->text))
+        return;
     if (!may_register(p, r, s.is) || !check_references(p, r) || !pick_version(p, r, &s, &version) ||
         !pick_number(p, r, &known, &id))
         return;

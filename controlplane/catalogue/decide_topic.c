@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/assign.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/decide_once.h"
 #include "catalogue/placing.h"
 #include "catalogue/plan_compaction.h"
@@ -360,6 +361,10 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         plan_tell_opened(p, &d->topic);
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
+    if (d->topic.value.format == SCHEMA_PROTOBUF)
+        (void)plan_takes_protobuf(p, d->topic.value.schema_text);
+    if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
+        (void)plan_takes_protobuf(p, d->topic.key.schema_text);
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);

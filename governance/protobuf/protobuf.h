@@ -1,5 +1,5 @@
-/* Protobuf (proto2 and proto3): a .proto text compiled once into immutable tables, by which any
- * number of threads may judge values at the same time, each with its own scratch.
+/* Protobuf (proto2, proto3 and editions): a .proto text compiled once into immutable tables, by
+ * which any number of threads may judge values at the same time, each with its own scratch.
  *
  * A value is judged where it lies: nothing is copied, nothing recurses, and time is bounded by its
  * length. What a compiled schema is to others is one of its messages, the root; the whole schema is

@@ -72,7 +72,7 @@ static bool takes(const void *newer, const void *older, struct schema_conflicts 
 static bool convert(struct slice text, const struct schema_reference *refs, size_t refs_n,
                     enum schema_form form, struct bytes *out)
 {
-    const struct proto_text t = {text, refs, refs_n};
+    const struct proto_text t = {.text = text, .refs = refs, .refs_n = refs_n};
     struct proto_text_error error;
     return proto_text_read(&t, form == SCHEMA_AS_TEXT ? PROTO_TEXT_PROTO : PROTO_TEXT_BASE64, out,
                            &error);

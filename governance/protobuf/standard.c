@@ -54,6 +54,10 @@ static const struct {
            "message Quaternion { double x = 1; double y = 2; double z = 3; double w = 4; }"),
     GOOGLE("timeofday", "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = "
                         "3; int32 nanos = 4; }"),
+    /* They define features of generated code, which edition.cc drops. */
+    {"google/protobuf/cpp_features.proto", "syntax = \"proto2\"; package pb;"},
+    {"google/protobuf/go_features.proto", "syntax = \"proto2\"; package pb;"},
+    {"google/protobuf/java_features.proto", "syntax = \"proto2\"; package pb;"},
     {"confluent/meta.proto",
      IN("confluent") USES(
          "descriptor") "message Meta { string doc = 1; map<string, string> params = 2; repeated "

@@ -9,12 +9,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* The features of editions that affect values, which elements inherit from what contains them.
+ * proto2 and proto3 are two sets of defaults. */
+struct features {
+    bool implicit, required; /* field_presence */
+    bool closed, packed, verify, delimited;
+};
+
+/* The number of `features` in each kind of options. */
+enum { OF_ONEOF = 1, OF_ENUM = 7, OF_MESSAGE = 12, OF_FIELD = 21, OF_FILE = 50 };
+
 /* A message whose fields are made when all types are known; or an extension. */
 struct pending {
     struct proto_message *m; /* of an extension: NULL */
     struct slice raw;
     struct slice scope;
-    bool proto3;
+    struct features features;
+    bool edition;
 };
 
 struct builder {
@@ -23,11 +34,12 @@ struct builder {
     struct map messages, enums; /* ".shop.v1.Order" -> what is made of it */
     struct pending *pending;
     size_t pending_n, pending_cap;
-    struct bytes name; /* scratch */
-    bool proto3;       /* of the file at hand */
-    bool own;          /* it is one of Protobuf's own */
-    bool last;         /* it is the text itself */
-    uint32_t local;    /* where names go on behind its package */
+    struct bytes name;        /* scratch */
+    struct features features; /* of the file or message at hand */
+    bool edition;             /* the file at hand is of one */
+    bool own;                 /* it is one of Protobuf's own */
+    bool last;                /* it is the text itself */
+    uint32_t local;           /* where names go on behind its package */
 };
 
 /* The last item of a number: descriptors hold none twice that stands alone. */
@@ -49,6 +61,29 @@ static uint32_t count(struct slice raw, uint32_t number)
     while (wire_next(&w, &item))
         n += item.number == number;
     return n;
+}
+
+/* `from` with the features that the options set. Only editions have any. */
+static struct features inherit(struct features from, bool edition, struct slice options,
+                               uint32_t number)
+{
+    struct wire w = wire_of(edition ? get(options, number).bytes : SLICE_NULL);
+    struct wire_item item;
+    while (wire_next(&w, &item)) {
+        if (item.number == 1) {
+            from.implicit = item.value == 2;
+            from.required = item.value == 3;
+        } else if (item.number == 2) {
+            from.closed = item.value == 2;
+        } else if (item.number == 3) {
+            from.packed = item.value == 1;
+        } else if (item.number == 4) {
+            from.verify = item.value == 2;
+        } else if (item.number == 5) {
+            from.delimited = item.value == 2;
+        }
+    }
+    return from;
 }
 
 /* ".scope.name", good until the next call. */
@@ -96,7 +131,7 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
     struct wire_item item;
     map_put(&b->enums, full, e);
     e->name = arena_copy(b->a, slice_of(full.p + 1, full.n - 1));
-    e->closed = !b->proto3;
+    e->closed = inherit(b->features, b->edition, get(raw, 3).bytes, OF_ENUM).closed;
     e->n = count(raw, 2);
     e->symbol = arena_zalloc(b->a, e->n + 1, sizeof *e->symbol);
     e->by_name = arena_zalloc(b->a, e->n + 1, sizeof *e->by_name);
@@ -153,7 +188,7 @@ static void add_pending(struct builder *b, struct proto_message *m, struct slice
                         struct slice scope)
 {
     MEM_ROOM(b->pending, b->pending_n, b->pending_cap, 64);
-    b->pending[b->pending_n++] = (struct pending){m, raw, scope, b->proto3};
+    b->pending[b->pending_n++] = (struct pending){m, raw, scope, b->features, b->edition};
 }
 
 /* The ranges of one kind; a message's end is the first number behind them. */
@@ -200,6 +235,8 @@ static struct proto_message *add_message(struct builder *b, struct slice raw, st
     m->reserved_name = texts(b, raw, 10, &m->reserved_names_n, false);
     m->oneof = texts(b, raw, 8, &m->oneofs_n, true);
     m->inner = arena_zalloc(b->a, count(raw, 3) + 1, sizeof(void *));
+    struct features outer = b->features;
+    b->features = inherit(outer, b->edition, get(raw, 7).bytes, OF_MESSAGE);
     add_pending(b, m, raw, scope);
     while (wire_next(&w, &item)) {
         if (item.number == 3)
@@ -209,6 +246,7 @@ static struct proto_message *add_message(struct builder *b, struct slice raw, st
         else if (item.number == 6)
             add_pending(b, NULL, item.bytes, m->name);
     }
+    b->features = outer;
     return m;
 }
 
@@ -232,7 +270,12 @@ static void add_file(struct builder *b, struct slice raw, bool last)
     struct slice package = arena_copy(b->a, get(raw, 2).bytes);
     struct wire w = wire_of(raw);
     struct wire_item item;
-    b->proto3 = slice_eq_str(get(raw, 12).bytes, "proto3");
+    bool proto3 = slice_eq_str(get(raw, 12).bytes, "proto3");
+    b->edition = slice_eq_str(get(raw, 12).bytes, "editions");
+    bool proto2 = !proto3 && !b->edition;
+    const struct features defaults = {
+        .implicit = proto3, .closed = proto2, .packed = !proto2, .verify = !proto2};
+    b->features = inherit(defaults, b->edition, get(raw, 8).bytes, OF_FILE);
     b->own = is_own(get(raw, 1).bytes);
     b->last = last;
     b->local = last && package.n > 0 ? (uint32_t)package.n + 1 : 0;
@@ -270,6 +313,18 @@ static enum wire_kind kind_of(uint8_t type)
     }
 }
 
+static struct features features_of(const struct pending *from, struct slice field)
+{
+    struct features features = from->features;
+    struct wire w =
+        wire_of(from->edition && count(field, 9) > 0 && from->m ? from->raw : SLICE_NULL);
+    struct wire_item item;
+    for (uint64_t i = 0, oneof = get(field, 9).value; wire_next(&w, &item);)
+        if (item.number == 8 && i++ == oneof)
+            features = inherit(features, true, get(item.bytes, 2).bytes, OF_ONEOF);
+    return inherit(features, from->edition, get(field, 8).bytes, OF_FIELD);
+}
+
 static void add_field(struct builder *b, struct proto_message *m, const struct pending *from,
                       struct slice raw)
 {
@@ -277,6 +332,7 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
     struct slice type = get(raw, 6).bytes, options = get(raw, 8).bytes;
     uint64_t label = get(raw, 4).value;
     bool optional3 = get(raw, 17).value != 0;
+    struct features features = features_of(from, raw);
     f->name = get(raw, 1).bytes;
     f->json = get(raw, 10).bytes;
     if (from->m == NULL) {
@@ -289,13 +345,18 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
     }
     f->number = (uint32_t)get(raw, 3).value;
     f->type = (uint8_t)get(raw, 5).value;
+    const struct proto_message *held =
+        f->type == PROTO_MESSAGE ? map_get(&b->messages, type) : NULL;
+    if (held && features.delimited && !held->entry && !m->entry)
+        f->type = PROTO_GROUP;
     f->wire = (uint8_t)kind_of(f->type);
     f->repeated = label == 3;
-    f->required = label == 2;
     f->oneof = count(raw, 9) > 0 && !optional3 ? (uint32_t)get(raw, 9).value + 1 : 0;
+    f->required =
+        label == 2 || (features.required && !f->repeated && !f->oneof && from->m && !m->entry);
     f->packs = f->repeated && f->wire != WIRE_SIZED && f->wire != WIRE_BEGIN;
-    f->packed = f->packs && (count(options, 2) > 0 ? get(options, 2).value != 0 : from->proto3);
-    f->text = f->type == PROTO_STRING && from->proto3;
+    f->packed = f->packs && (count(options, 2) > 0 ? get(options, 2).value != 0 : features.packed);
+    f->text = f->type == PROTO_STRING && features.verify;
     if (f->type == PROTO_ENUM) {
         f->symbols = map_get(&b->enums, type);
     } else if (f->type == PROTO_MESSAGE || f->type == PROTO_GROUP) {
@@ -303,7 +364,8 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
         of->held = true;
         f->message = of;
     }
-    f->presence = !f->repeated && (!from->proto3 || f->oneof > 0 || optional3 || f->message);
+    f->presence = !f->repeated && (!features.implicit || f->oneof > 0 || optional3 || f->message ||
+                                   (from->edition && !from->m));
 }
 
 /* Small numbers are found at once, as long as the list has not many holes. */

@@ -1,4 +1,4 @@
-// The one place that knows libprotobuf. What its parser cannot bear (it recurses, and compares some
+// The interface to libprotobuf. What its parser cannot bear (it recurses, and compares some
 // lists with themselves) is refused before it gets to it.
 extern "C" {
 #include "protobuf/text.h"
@@ -6,6 +6,8 @@ extern "C" {
 #include "protobuf/limits.h"
 #include "protobuf/standard.h"
 }
+
+#include "protobuf/edition.h"
 
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/api.pb.h>
@@ -66,6 +68,9 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         return read_file(name, files_.at(name));
     }
 
+    // Has it read something that release 0.2.0 rejects?
+    bool is_newer() const { return newer_; }
+
     // The first error is the one that people can do something about.
     void AddError(int line, int column, const std::string &message) override
     {
@@ -118,6 +123,14 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         throw Refused();
     }
 
+    [[noreturn]] void refuse(edition::Invalid e, const Places *places)
+    {
+        for (ErrorLocation part : {OPTION_NAME, NAME})
+            if (places && e.element && e.line < 0)
+                places->Find(e.element, part, &e.line, &e.column);
+        refuse(e.message, false, e.line, e.column);
+    }
+
     const pb::FileDescriptor *read_file(const std::string &name, struct slice text)
     {
         if (!open_.insert(name).second)
@@ -125,6 +138,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         file_ = name;
         pb::FileDescriptorProto proto;
         std::unique_ptr<Places> places;
+        int edition = 0;
         struct bytes decoded = {};
         bool packed = text.n > 0 && base64_get(trimmed(text), &decoded);
         bool read = packed && proto.ParseFromArray(decoded.p, static_cast<int>(decoded.n));
@@ -132,9 +146,14 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         if (packed && !read)
             refuse("is base64, but not that of a FileDescriptorProto");
         if (!packed)
-            places = parse(text, &proto);
+            places = parse(text, &proto, &edition);
         proto.set_name(name);
         check_parts(proto, 0);
+        try {
+            newer_ |= edition::lower(&proto, edition);
+        } catch (const edition::Invalid &e) {
+            refuse(e, places.get());
+        }
         for (int i = 0; i < proto.dependency_size(); i++) {
             int line = -1, column = 0;
             if (places)
@@ -142,6 +161,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
             import(proto.dependency(i), line, column);
             file_ = name;
         }
+        edition::lower_importer(&proto, pool_);
         places_ = places.get();
         const pb::FileDescriptor *file = pool_.BuildFileCollectingErrors(proto, this);
         places_ = nullptr;
@@ -153,6 +173,8 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
 
     void import(const std::string &name, int line, int column)
     {
+        newer_ |= name.rfind("google/protobuf/", 0) == 0 &&
+                  proto_standard_file(slice_of(name.data(), name.size())).p != nullptr;
         if (alone_ || pool_.FindFileByName(name))
             return;
         // A standard file goes before one that was brought, as Protobuf's own do.
@@ -170,11 +192,21 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         return s;
     }
 
-    std::unique_ptr<Places> parse(struct slice text, pb::FileDescriptorProto *proto)
+    std::unique_ptr<Places> parse(struct slice text, pb::FileDescriptorProto *proto, int *edition)
     {
         if (slice_starts(text, SLICE_LIT("\xef\xbb\xbf")))
             text = slice_of(text.p + 3, text.n - 3); // a byte order mark, from Windows
-        check_tokens(text, true);
+        check_tokens(text);
+        std::string rewritten;
+        try {
+            pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
+            pb::io::Tokenizer tokens(&input, this);
+            *edition = edition::rewrite(&tokens, &rewritten);
+        } catch (const edition::Invalid &e) {
+            refuse(e, nullptr);
+        }
+        if (*edition != 0)
+            text = slice_of(rewritten.data(), rewritten.size());
         pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
         pb::io::Tokenizer tokens(&input, this);
         pb::compiler::Parser parser;
@@ -194,21 +226,15 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
                true);
     }
 
-    // With the tokenizer of the parser itself, so both see the same brackets. whole: not only an
-    // option's value.
-    void check_tokens(struct slice text, bool whole)
+    // With the tokenizer of the parser itself, so both see the same brackets.
+    void check_tokens(struct slice text)
     {
         pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
         pb::io::Tokenizer tokens(&input, this);
         int depth = 0;
         int parts = 0;
-        bool first = whole;
         while (tokens.Next() && !failed_) {
             const std::string &token = tokens.current().text;
-            if (first && token == "edition")
-                refuse("editions are not known here; say syntax = \"proto3\"", false,
-                       tokens.current().line, tokens.current().column);
-            first = false;
             if (tokens.current().type != pb::io::Tokenizer::TYPE_SYMBOL)
                 continue;
             if ((token == ";" || token == "," || token == "{") && ++parts > PROTO_PARTS_MAX)
@@ -237,8 +263,8 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
             refuse_parts();
         if (auto *option = dynamic_cast<const pb::UninterpretedOption *>(&m))
             check_tokens(
-                slice_of(option->aggregate_value().data(), option->aggregate_value().size()),
-                false); // a descriptor brings it as text
+                slice_of(option->aggregate_value().data(),
+                         option->aggregate_value().size())); // a descriptor brings it as text
         values->ListFields(m, &fields);
         for (const pb::FieldDescriptor *f : fields) {
             if (f->cpp_type() != pb::FieldDescriptor::CPPTYPE_MESSAGE)
@@ -266,6 +292,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     bool alone_;
     int parts_ = 0;
     bool failed_ = false;
+    bool newer_ = false;
 };
 
 // Each file behind those that it imports.
@@ -279,6 +306,7 @@ void add_files(const pb::FileDescriptor *file, std::set<const pb::FileDescriptor
     pb::FileDescriptorProto *proto = out->add_file();
     file->CopyTo(proto);
     file->CopyJsonNameTo(proto);
+    edition::restore(proto);
 }
 
 // ---- the normal form ----
@@ -371,7 +399,7 @@ std::string normal_text(const pb::FileDescriptor *file)
     const pb::FileDescriptor *made = pool.BuildFile(proto);
     if (!made)
         throw Refused();
-    std::string text = made->DebugString();
+    std::string text = edition::text(made);
     for (size_t at = 0; (at = text.find(imported, at)) != std::string::npos;)
         text.erase(at, sizeof imported - 1);
     return text;
@@ -386,12 +414,13 @@ void write(const pb::FileDescriptor *file, enum proto_text_form form, struct byt
         add_files(file, &seen, &set);
         text = set.SerializeAsString();
     } else if (form == PROTO_TEXT_PROTO) {
-        text = file->DebugString();
+        text = edition::text(file);
     } else if (form == PROTO_TEXT_NORMAL) {
         text = normal_text(file);
     } else {
         pb::FileDescriptorProto proto;
         file->CopyTo(&proto);
+        edition::restore(&proto);
         text = proto.SerializeAsString();
     }
     struct slice made = slice_of(text.data(), text.size());
@@ -450,6 +479,7 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
     }
     Reader reader(files, normal, error);
     write(reader.read(own_name), form, out);
+    bool newer = reader.is_newer();
     std::sort(brought.begin(), brought.end());
     for (const std::string &name : brought) {
         if (!normal)
@@ -459,7 +489,10 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
         Reader other(files, true, error);
         bytes_printf(out, "\n//// file %s\n", name.c_str());
         write(other.read(name), form, out);
+        newer |= other.is_newer();
     }
+    if (t->newer)
+        *t->newer = newer;
 }
 
 } // namespace
@@ -479,6 +512,8 @@ extern "C" bool proto_text_read(const struct proto_text *t, enum proto_text_form
         read_text(t, form, out, error);
         return true;
     } catch (const Refused &) {
+    } catch (const edition::Invalid &e) {
+        snprintf(error->message, sizeof error->message, "%s", e.message.c_str());
     } catch (const std::exception &e) { // libprotobuf's own checks
         snprintf(error->message, sizeof error->message, "libprotobuf: %s", e.what());
     }

@@ -1,9 +1,9 @@
-/* Schema texts of Protobuf, read and written by libprotobuf. Only text.cc knows that library, and
- * only there is C++; each function depends on its arguments alone.
+/* Schema texts of Protobuf, read and written by libprotobuf. Only text.cc and edition.cc know that
+ * library and are C++; each function depends on its arguments alone.
  *
- * A text is a .proto file (proto2 or proto3), or the base64 of a FileDescriptorProto, as some
- * serializers register it. References are files that it may import by their names; the text may
- * also bring them itself, each behind a line "//// file common/money.proto". Protobuf's own
+ * A text is a .proto file (proto2, proto3 or an edition), or the base64 of a FileDescriptorProto,
+ * as some serializers register it. References are files that it may import by their names; the text
+ * may also bring them itself, each behind a line "//// file common/money.proto". Protobuf's own
  * (google/protobuf/timestamp.proto, ...) are there, and those of standard.h. */
 #ifndef PROTOBUF_TEXT_H
 #define PROTOBUF_TEXT_H
@@ -14,6 +14,7 @@ struct proto_text {
     struct slice text;
     const struct schema_reference *refs;
     size_t refs_n;
+    bool *newer; /* set if it uses something that release 0.2.0 rejects; may be NULL */
 };
 
 struct proto_text_error {

@@ -2,6 +2,7 @@
 #include "schema/files.h"
 
 #include "protobuf/standard.h"
+#include "protobuf/text.h"
 
 static const char mark[] = "\n//// file ";
 
@@ -36,6 +37,17 @@ size_t schema_files(struct slice text, struct schema_file *out, size_t max)
 bool schema_file_is_known(struct slice name)
 {
     return slice_starts(name, SLICE_LIT("google/protobuf/")) || proto_standard_file(name).p;
+}
+
+bool schema_files_are_newer(struct slice text)
+{
+    bool newer = false;
+    const struct proto_text t = {.text = text, .newer = &newer};
+    struct proto_text_error error;
+    struct bytes unused = {0};
+    (void)proto_text_read(&t, PROTO_TEXT_NORMAL, &unused, &error);
+    bytes_free(&unused);
+    return newer;
 }
 
 /* The next word, text in quotes (without these) or sign; comments are passed over. */

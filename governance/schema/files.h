@@ -16,6 +16,9 @@ size_t schema_files(struct slice text, struct schema_file *out, size_t max);
 /* Does every node know a file of this name, so that nobody has to bring it? */
 bool schema_file_is_known(struct slice name);
 
+/* Does it use an edition, or an option that nodes of release 0.2.0 reject? Parses the text. */
+bool schema_files_are_newer(struct slice text);
+
 /* What a .proto text imports, one after the other: begin with {.rest = text}. */
 struct schema_imports {
     struct slice rest;

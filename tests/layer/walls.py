@@ -91,7 +91,7 @@ ROOM_CALLS = {
     # libprotobuf reads texts behind one function of its arguments (protobuf/text.h).
     "protobuf": r"proto_text_read",
     "registry": r"proto_text_read",
-    "schema": r"proto_standard_file",  # a table in the same library
+    "schema": r"proto_text_read proto_standard_file",  # and a table in the same library
     "sign": r"crypto_\w+ sodium_\w+ SHA256\w* EVP_\w+ CRYPTO_\w+",
     "sasl": r"EVP_\w+ HMAC SHA256_\w+ SHA512_\w+ CRYPTO_memcmp OPENSSL_cleanse",
     "policy": r"pcre2_\w+_8 crypto_\w+ SHA256\w* EVP_\w+",

@@ -61,8 +61,8 @@ static void refusals_are_named(void **state)
         {"import \"bad.proto\"; message M {}",
          "schema at bad.proto line 2, column 3: Expected \"required\", \"optional\", or "
          "\"repeated\"."},
-        {"edition = \"2023\"; message M {}",
-         "schema at line 1, column 1: editions are not known here; say syntax = \"proto3\""},
+        {"edition = \"2019\"; message M {}",
+         "schema at line 1, column 1: the edition must be \"2023\" or \"2024\""},
         {"{\"type\":\"string\"}",
          "schema at line 1, column 1: Expected top-level statement (e.g. \"message\")."},
         {"TWVzc2FnZQ==", "schema at its root: is base64, but not that of a FileDescriptorProto"},
@@ -79,7 +79,7 @@ static void refusals_are_named(void **state)
 
 static struct slice in_form(const char *text, enum proto_text_form form, struct bytes *out)
 {
-    const struct proto_text t = {slice_str(text), refs, 3};
+    const struct proto_text t = {.text = slice_str(text), .refs = refs, .refs_n = 3};
     struct proto_text_error e;
     bytes_clear(out);
     if (!proto_text_read(&t, form, out, &e))
