@@ -259,8 +259,7 @@ bool fetch_session_news(struct fetch_session *s, struct fetch_part *part,
 {
     struct session_part *sp = part->session_part;
     bool unusual = part->error || part->diverges || part->sent_on;
-    bool news = unusual || part->range.size_bytes > 0 ||
-                sp->told_watermark != out->high_watermark ||
+    bool news = unusual || out->records.n > 0 || sp->told_watermark != out->high_watermark ||
                 (s->consumer && sp->told_stable != out->last_stable_offset) ||
                 sp->told_start != out->log_start_offset || sp->told_held != out->held_start_offset;
     /* Clients take no offsets from such an answer. */

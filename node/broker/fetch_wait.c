@@ -142,8 +142,8 @@ void fetch_unreadable(const struct broker *b, struct fetch_part *part)
 {
     const struct fetch_work *work = part->row->work;
     const struct partition *p = part->partition;
-    const struct plog_damage *d = plog_damage_from(p->log, part->offset);
-    bool pending = d && d->first <= part->offset
+    const struct plog_damage *d = plog_damage_from(p->log, part->from);
+    bool pending = d && d->first <= part->from
                        ? d->marks.state != DAMAGE_LOST &&
                              b->now_ms - p->repair.found_ms < BROKER_REPAIR_PAUSE_MS
                        : plog_has_suspicion(p->log);

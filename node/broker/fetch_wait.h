@@ -5,6 +5,7 @@
 
 #include "broker/conn.h"
 #include "broker/partition.h"
+#include "log/gaps.h"
 
 struct fetch_session;
 struct session_part;
@@ -19,7 +20,11 @@ struct fetch_part {
     struct fetch_part *prev, *next;    /* in the partition's list of waiters */
     bool waiting;
     int64_t offset;
+    int64_t from;       /* where the log is read: there is no record from offset up to here */
+    int32_t from_epoch; /* leader epoch in which that was found */
     int64_t max_bytes;
+    uint64_t room;       /* bytes that it may have in the response, */
+    bool is_first;       /* or more, since no partition before it has records */
     int32_t epoch;       /* leader epoch that the reader knows, -1: it does not say */
     int32_t last_epoch;  /* of the reader's last record, -1: it does not say */
     uint64_t seen_bytes; /* plog_size_bytes when last looked at; UINT64_MAX: not all was visible */
@@ -32,6 +37,9 @@ struct fetch_part {
     int64_t diverging_end;
     int16_t error;
     struct plog_range range;
+    bool is_sifted;            /* the range has been searched for gaps */
+    struct plog_sifted sifted; /* what is sent of it; without pieces, all. In the row's arena */
+    uint32_t pieces_cap;
     struct wire_fetch_response_aborted_transaction *aborted; /* within it; in the row's arena */
     int32_t aborted_n;
     uint64_t read_id;   /* EFFECT_READ under way; 0: none */
@@ -45,7 +53,10 @@ struct fetch_work {
     uint32_t reads;       /* EFFECT_READ under way */
     bool reading;         /* they were asked for: it is answered when they are back */
     bool expired;
-    bool committed;   /* a consumer with isolation.level=read_committed */
+    bool
+        hides_gaps; /* a Kafka client's; replicas and Writ's commands get the log as it is stored */
+    uint32_t pieces, searches; /* since all parts were last looked at */
+    bool committed;            /* a consumer with isolation.level=read_committed */
     bool has_rack;    /* a consumer that says where it stands: it may read from followers */
     int32_t follower; /* node of the follower that asks; -1: a consumer */
     uint64_t broker_epoch;
@@ -60,7 +71,7 @@ void fetch_unlink_all(struct fetch_work *work); /* its parts wait no more */
 /* part->range comes into memory; then work->reads is one less, and at 0 the row goes on. */
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
 void fetch_read_done(struct broker *b, uint64_t id, int status);
-/* The log cannot be read at part->offset: the part gets no records, and perhaps an error. */
+/* The log cannot be read at part->from: the part gets no records, and perhaps an error. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part);
 /* Is this node for the part's partition what its reader may read from? */
 bool fetch_role_serves(const struct fetch_part *part);

@@ -58,6 +58,13 @@ enum {
     BROKER_TIME_LOOKUPS_MAX = 10000,
     /* Longest wait of a Fetch, whatever the client asks. */
     BROKER_FETCH_WAIT_MAX_MS = 300000,
+    /* Fetches in gaps (kafka/fetch_gaps.c). */
+    BROKER_FETCH_PIECES = 256,             /* of one partition in a response, */
+    BROKER_FETCH_PIECES_ALL = 4096,        /* and of all; beyond it each gets one */
+    BROKER_FETCH_SEARCH_BYTES = 256 << 10, /* searched at least at a time for the end of a gap */
+    BROKER_FETCH_SEARCHES = 8,     /* ranges without a record, before other work gets its turn */
+    BROKER_FETCH_SEARCH_MS = 2000, /* beyond its wait, a fetch searches for so long */
+    BROKER_FETCH_LINGER_MS = 10,   /* and one that has found only a gap waits for so long */
     /* Partitions in the fetch session of a follower; one that follows more goes without. */
     BROKER_SESSION_PARTITIONS_MAX = 100000,
     /* The same of a consumer, and the memory of all consumers' sessions (some 100,000 partitions).

@@ -18,6 +18,19 @@ void fetch_answer(struct broker *b, struct request_row *row);
 /* One error for all of it. */
 void fetch_refuse(struct broker *b, struct request_row *row, int16_t error);
 
+/* ---- fetch_gaps.c: offsets without a record ---- */
+
+/* Sets part->from behind what is known to have no record, at most to the limit. */
+void fetch_pass_known_gap(struct fetch_part *part, int64_t limit);
+/* Once part->range is verified, finds what is to be sent of it. True: nothing, and part->from has
+ * moved behind it. */
+bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit);
+/* Does the part's response end with an empty batch that takes the consumer over a gap? */
+bool fetch_has_filler(const struct fetch_part *part);
+void fetch_put_filler(const struct fetch_part *part, struct bytes *out);
+/* Of the part's records in the response, with that batch. */
+uint64_t fetch_size_bytes(const struct fetch_part *part);
+
 /* ---- fetch_replica.c ---- */
 
 /* Who asks: *follower is the node, -1 a consumer. proven: the connection's node. 0, or the error

@@ -24,6 +24,8 @@ void fetch_find_aborted(struct request_row *row)
     const struct fetch_work *work = row->work;
     for (uint32_t i = 0; i < work->parts_n && work->committed; i++) {
         struct fetch_part *part = &work->part[i];
+        part->aborted = NULL; /* of an earlier look */
+        part->aborted_n = 0;
         if (part->range.size_bytes == 0)
             continue;
         int64_t from = part->range.first_offset, to = part->range.next_offset;
@@ -101,40 +103,67 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     const struct conn *c = part->row->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->node == PEER_OPERATOR)))
         o->purged_offset = plog_purged_offset(p->log);
-    if (part->range.size_bytes == 0)
+    uint64_t size_bytes = fetch_size_bytes(part);
+    if (size_bytes == 0)
         return;
-    o->records = slice_of(part, (size_t)part->range.size_bytes); /* found again at its cut */
-    if (work->committed) {
+    o->records = slice_of(part, (size_t)size_bytes); /* found again at its cut */
+    if (work->committed && part->range.size_bytes > 0) {
         o->aborted_transactions = part->aborted;
         o->aborted_transactions_n = part->aborted_n;
     }
 }
 
-/* Interleaves the encoded text with the file ranges. */
+/* The ranges of the file that a part sends; returns their number. */
+static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *out)
+{
+    if (from->range.size_bytes == 0)
+        return 0;
+    out->range = from->range;
+    for (uint32_t i = 0; i < from->sifted.pieces_n; i++) {
+        out[i].range = from->range;
+        out[i].range.position = from->sifted.piece[i].position;
+        out[i].range.size_bytes = from->sifted.piece[i].size_bytes;
+    }
+    return from->sifted.pieces_n > 0 ? from->sifted.pieces_n : 1;
+}
+
+static struct send_part fetch_text(struct buf *text, size_t from, size_t to)
+{
+    return (struct send_part){.buf = buf_ref(text),
+                              .bytes = slice_of(text->data + from, to - from)};
+}
+
+/* Interleaves the encoded text with the file ranges and the fillers, which are kept behind it. */
 static void fetch_send(struct broker *b, struct request_row *row, const struct wire_cut *cut,
                        size_t cuts_n)
 {
-    struct send_part *part = arena_zalloc(&row->arena, 2 * cuts_n + 1, sizeof *part);
-    size_t n = 0, at = 0;
-    uint64_t in_files = 0;
+    size_t n = 0, at = 0, most = 1, text_n = b->out.n, filler_at = text_n;
+    uint64_t in_records = 0;
     for (size_t i = 0; i < cuts_n; i++)
-        in_files += cut[i].records.n;
-    wire_end_frame(&b->out, 0, (size_t)in_files);
+        in_records += cut[i].records.n;
+    wire_end_frame(&b->out, 0, (size_t)in_records);
+    for (size_t i = 0; i < cuts_n; i++) {
+        const struct fetch_part *from = (const void *)cut[i].records.p;
+        most += 2 + (size_t)from->sifted.pieces_n;
+        if (fetch_has_filler(from))
+            fetch_put_filler(from, &b->out);
+    }
+    struct send_part *part = arena_zalloc(&row->arena, most, sizeof *part);
     struct buf *text = buf_from(b->out.p, b->out.n);
     for (size_t i = 0; i < cuts_n; i++) {
         const struct fetch_part *from = (const void *)cut[i].records.p;
-        part[n].buf = buf_ref(text);
-        part[n++].bytes = slice_of(text->data + at, cut[i].at - at);
-        part[n++].range = from->range;
+        part[n++] = fetch_text(text, at, cut[i].at);
+        n += fetch_put_ranges(from, &part[n]);
+        if (fetch_has_filler(from)) {
+            part[n++] = fetch_text(text, filler_at, filler_at + WIRE_BATCH_HEADER_BYTES);
+            filler_at += WIRE_BATCH_HEADER_BYTES;
+        }
         at = cut[i].at;
     }
-    if (at < text->n) {
-        part[n].buf = buf_ref(text);
-        part[n++].bytes = slice_of(text->data + at, text->n - at);
-    }
-    uint64_t size = text->n + in_files;
+    if (at < text_n)
+        part[n++] = fetch_text(text, at, text_n);
     buf_unref(text);
-    row_answer_parts(b, row, part, n, size);
+    row_answer_parts(b, row, part, n, text_n + in_records);
 }
 
 static void fetch_count(struct broker *b, const struct fetch_work *work, struct conn *c)
@@ -151,13 +180,14 @@ static void fetch_count(struct broker *b, const struct fetch_work *work, struct 
         }
         if (part->error < METRIC_ERRORS)
             b->metrics.fetch_error[part->error]++;
+        uint64_t size_bytes = fetch_size_bytes(part);
         if (part->partition)
-            part->partition->topic->counters.fetched_bytes += part->range.size_bytes;
+            part->partition->topic->counters.fetched_bytes += size_bytes;
         if (part->partition && !part->partition->lead)
-            b->metrics.follower_bytes_out += part->range.size_bytes;
+            b->metrics.follower_bytes_out += size_bytes;
         b->metrics.sent_on += part->sent_on;
         sent_on |= part->sent_on && part->partition && part->partition->lead;
-        bytes += part->range.size_bytes;
+        bytes += size_bytes;
     }
     if (sent_on)
         fetch_count_sent_on(b, c);

@@ -31,47 +31,66 @@ static int64_t fetch_limit(const struct broker *b, const struct fetch_part *part
                                : visible_offset(b, part->row->conn, p, work->committed);
 }
 
+/* The range at part->from. */
+static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
+{
+    struct partition *p = part->partition;
+    const struct fetch_work *work = part->row->work;
+    struct err err = {0};
+    if (repair_blocks(p, part->from)) {
+        fetch_unreadable(b, part);
+        return;
+    }
+    uint64_t max = part->room;
+    if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
+        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift takes no more than there is room for */
+    int code = work->follower >= 0
+                   ? plog_read_written(b->store, p->log, part->from, max, &part->range, &err)
+                   : plog_read(b->store, p->log, part->from, max, limit, &part->range, &err);
+    if (code == ERR_INVALID) {
+        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
+    } else if (code) {
+        log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", p->topic->name),
+                  LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
+        fetch_unreadable(b, part);
+    }
+    if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
+        part->range.size_bytes = 0;
+    if (work->searches >= BROKER_FETCH_SEARCHES && part->from > part->offset)
+        part->range.verified = false; /* the search goes on when the reader thread is back */
+    part->is_sifted = false;
+    part->sifted.pieces_n = 0;
+}
+
 /* One partition: error, or the range that is there. room: bytes that may still be sent. first:
  * nothing was found yet, so the first batch is taken whatever its size. */
 static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool first)
 {
     struct partition *p = part->partition;
     const struct fetch_work *work = part->row->work;
-    struct err err = {0};
     int64_t limit = fetch_limit(b, part);
+    uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
     part->range = (struct plog_range){0};
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
-    uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
-    if (max > room)
-        max = room;
+    part->room = max < room ? max : room;
+    part->is_first = first;
     /* Below a start that consumers may not be told yet: what is at this offset is not known. */
-    if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0)
+    if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0) {
+        part->from = part->offset;
         return;
+    }
     if (part->offset < plog_start_offset(p->log) || part->offset > plog_end_offset(p->log)) {
         part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
         return;
     }
-    /* Between what it may see and the end: it has seen more of this log than this node is sure of
-     * (a new leader knows a high watermark that is behind). It waits. */
-    if (part->offset >= limit)
-        return;
-    if (repair_blocks(p, part->offset)) {
-        fetch_unreadable(b, part);
-        return;
-    }
-    int code = work->follower >= 0
-                   ? plog_read_written(b->store, p->log, part->offset, max, &part->range, &err)
-                   : plog_read(b->store, p->log, part->offset, max, limit, &part->range, &err);
-    if (code == ERR_INVALID) {
-        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
-    } else if (code) {
-        log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", p->topic->name),
-                  LOG_I("partition", p->index), LOG_I("offset", part->offset),
-                  LOG_T("why", err.msg));
-        fetch_unreadable(b, part);
-    }
-    if (part->error || (part->range.size_bytes > max && !first))
-        part->range.size_bytes = 0;
+    do {
+        fetch_pass_known_gap(part, limit);
+        /* Between what it may see and the end: it has seen more of this log than this node is sure
+         * of (a new leader knows a high watermark that is behind). It waits. */
+        if (part->from >= limit)
+            return;
+        fetch_find(b, part, limit);
+    } while (fetch_sift(b, part, limit));
 }
 
 static void fetch_verify(struct broker *b, struct fetch_part *part)
@@ -99,7 +118,7 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     }
     b->metrics.corrupt_ranges++;
     log_event(LOG_ERROR, "broker", "damaged records are not served", LOG_S("topic", p->topic->name),
-              LOG_I("partition", p->index), LOG_I("offset", part->offset), LOG_T("why", err.msg));
+              LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
     fetch_unreadable(b, part);
 }
 
@@ -155,22 +174,24 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
     const struct wire_fetch_request *req = row->request;
     struct fetch_work *work = row->work;
     uint64_t room = req->max_bytes < 0 ? 0 : (uint64_t)req->max_bytes;
-    uint64_t found = 0;
+    uint64_t found = 0, used = 0;
     int64_t most =
         work->follower >= 0 ? b->config.replica_fetch_max_bytes : b->config.fetch_max_bytes;
     if (room > (uint64_t)most)
         room = (uint64_t)most;
     uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
     room = room < quota ? room : quota;
+    work->pieces = work->searches = 0;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         if (part->partition && !part->error && fetch_is_served(b, part))
-            fetch_look(b, part, room > found ? room - found : 0, found == 0);
+            fetch_look(b, part, room > used ? room - used : 0, found == 0);
         if (part->error || part->diverges || part->sent_on) {
             part->range.size_bytes = 0; /* what an earlier look has found */
             *wrong = true;
         }
-        found += part->range.size_bytes;
+        found += part->range.size_bytes; /* with what is left out: a gap does not add a wait */
+        used += fetch_size_bytes(part);
     }
     return found;
 }
@@ -220,13 +241,39 @@ static int64_t fetch_wait_ms(const struct request_row *row)
     return wait;
 }
 
-/* They are in memory. */
-static void fetch_serve(struct broker *b, struct request_row *row)
+/* They are in memory. False: a range had no record, and the search goes on behind it. */
+static bool fetch_serve(struct broker *b, struct request_row *row)
 {
-    const struct fetch_work *work = row->work;
-    for (uint32_t i = 0; i < work->parts_n; i++)
-        fetch_verify(b, &work->part[i]);
+    struct fetch_work *work = row->work;
+    bool again = false;
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        struct fetch_part *part = &work->part[i];
+        bool had_range = part->range.size_bytes > 0;
+        fetch_verify(b, part);
+        if (!had_range || !part->partition || part->error)
+            continue;
+        fetch_sift(b, part, fetch_limit(b, part));
+        again |= part->range.size_bytes == 0 && part->from > part->offset;
+    }
+    work->reading = false;
+    if (again && b->now_ms - row->received_ms < fetch_wait_ms(row) + BROKER_FETCH_SEARCH_MS)
+        return false;
     fetch_answer(b, row);
+    return true;
+}
+
+/* When kafka-go receives nothing but an empty batch, it goes back to offset 1, unless its own
+ * max_wait_ms has passed. Such a response is therefore never early, and a little late. */
+static void fetch_linger(struct broker *b, struct request_row *row)
+{
+    struct fetch_work *work = row->work;
+    int64_t left_ms = row->received_ms + fetch_wait_ms(row) + BROKER_FETCH_LINGER_MS - b->now_ms;
+    for (uint32_t i = 0; i < work->parts_n && work->expired && left_ms > 0; i++) {
+        if (fetch_has_filler(&work->part[i])) {
+            work->expired = false;
+            row_set_deadline(b, row, left_ms);
+        }
+    }
 }
 
 static void fetch_decide(struct broker *b, struct request_row *row)
@@ -240,6 +287,8 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     bool enough = found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
     /* A consumer that closes its session asks for nothing, and waits for the answer. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
+    if (work->expired && found == 0 && !wrong && work->hides_gaps)
+        fetch_linger(b, row);
     if (enough || wrong || idle || work->expired || req->max_wait_ms <= 0 || fetch_is_owed(work)) {
         fetch_find_aborted(row);
         fetch_unlink_all(work);
@@ -269,7 +318,7 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
                              const struct wire_fetch_request_partition *in)
 {
     const struct fetch_work *work = part->row->work;
-    part->offset = in->fetch_offset;
+    part->offset = part->from = in->fetch_offset;
     part->max_bytes = in->partition_max_bytes;
     part->epoch = in->current_leader_epoch;
     part->last_epoch = in->last_fetched_epoch;
@@ -360,6 +409,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
     work->follower = follower;
     work->committed = follower < 0 && req->isolation_level != 0;
+    work->hides_gaps = row->conn->node == PEER_CLIENT && !row->conn->by_api;
     work->has_rack = follower < 0 && req->rack_id.n > 0;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
     work->view_version = b->view->version;
@@ -376,9 +426,7 @@ static void fetch_resume(struct broker *b, struct request_row *row)
 {
     const struct fetch_work *work = row->work;
     fetch_ask_again(b, row);
-    if (work->reading && work->reads == 0)
-        fetch_serve(b, row);
-    else
+    if (!work->reading || work->reads > 0 || !fetch_serve(b, row))
         fetch_decide(b, row);
 }
 

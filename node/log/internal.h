@@ -59,6 +59,7 @@ struct log_segment {
     struct log_interval *verified;    /* owned; sorted, not overlapping */
     struct plog_damage *damage;       /* owned; sorted */
     int64_t suspect_from, suspect_to; /* offsets that are to be surveyed; to 0: none */
+    uint32_t empty_lo, empty_hi;      /* of the verified bytes, only these hold empty batches */
     uint32_t damage_n;
     uint8_t verified_n;
     bool dirty;     /* written to since the last checkpoint's snapshot */
@@ -139,6 +140,7 @@ struct plog {
     struct buf *note;
     int64_t note_offset;
     struct log_cursor *cursor; /* owned; LOG_CURSORS of them once read from */
+    struct log_gaps *gaps;     /* owned; NULL: no gap is known (gaps.c) */
     uint8_t cursor_next;
     uint32_t repairs; /* segments that a repair has written anew */
     bool damaged;     /* false: no segment has damage or a suspicion */
@@ -454,6 +456,7 @@ void log_index_put(struct store *s, struct plog *p, struct log_segment *g, struc
 void log_index_forget(struct store *s, struct plog *p, int64_t segment);
 
 /* ---- verified.c: what may be served without another check ---- */
+void log_empty_note(struct log_segment *g, uint32_t lo, uint32_t hi);
 void log_verified_add(const struct store *s, struct log_segment *g, uint32_t lo, uint32_t hi);
 /* *checked_ms: the time of the oldest check within the range. */
 bool log_verified_has(const struct store *s, const struct log_segment *g, uint32_t lo, uint32_t hi,

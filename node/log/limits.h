@@ -31,6 +31,7 @@ enum {
     LOG_DAMAGE_MAX = 65536,    /* ranges that one survey tells apart; the last takes in the rest */
     LOG_SURVEY_LINKS = 3,      /* headers that must follow a batch that a search has found */
     LOG_CURSORS = 4,           /* ends of recent reads remembered per plog */
+    LOG_GAPS = 4,              /* gaps that consumers met, remembered per plog */
     LOG_SYNCS_WINDOW = 16,     /* syncs of a checkpoint under way */
     LOG_SCAN_BYTES = 64 << 10, /* read at once when scanning headers */
     LOG_ALLOCATE_FROM_BYTES = 1 << 20, /* segments reserve space ahead from this size on */

@@ -69,6 +69,7 @@ void log_plog_free(struct plog *p)
     mem_free(p->segment);
     mem_free(p->epoch);
     mem_free(p->cursor);
+    mem_free(p->gaps);
     mem_free(p->gone);
     mem_free(p->replaced);
     buf_unref(p->note);
@@ -96,6 +97,9 @@ void log_plog_account(struct store *s, struct plog *p, struct log_segment *g, in
     uint32_t lo = g->size;
     g->size += size_bytes;
     log_verified_add(s, g, lo, g->size);
+    if (size_bytes == LOG_BATCH_HEADER_BYTES) {
+        log_empty_note(g, lo, g->size);
+    }
     if (max_timestamp > g->max_timestamp || g->max_offset < 0) {
         g->max_timestamp = max_timestamp;
         g->max_offset = base_offset;

@@ -166,6 +166,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     out->first_batch_bytes = k.batch.size_bytes;
     out->first_offset = k.batch.base_offset;
     out->next_offset = next;
+    out->may_begin_in_gap = offset > k.batch.base_offset && k.batch.records_n <= k.batch.last_delta;
     out->verified = log_verified_has(s, g, k.position, end, &out->checked_ms);
     out->epoch = log_epoch_find(p, k.batch.base_offset, &out->epoch_until);
     cursor_put(p, next, next == limit_offset && end == g->size && g != log_active(p) ? -1 : g->base,
@@ -207,13 +208,16 @@ static struct log_reader reader_in(const struct plog *p, const struct plog_range
     return r;
 }
 
-static int check_all(struct log_reader *r, struct err *err)
+/* g: the segment in which empty batches are noted, or NULL. */
+static int check_all(struct log_reader *r, struct log_segment *g, struct err *err)
 {
     struct slice batch;
     int e;
-    do {
-        e = log_reader_next(r, &batch, err);
-    } while (e == 1);
+    while ((e = log_reader_next(r, &batch, err)) == 1) {
+        if (g && batch.n == LOG_BATCH_HEADER_BYTES) {
+            log_empty_note(g, (uint32_t)(r->position - batch.n), (uint32_t)r->position);
+        }
+    }
     mem_free(r->bytes);
     return e;
 }
@@ -221,7 +225,7 @@ static int check_all(struct log_reader *r, struct err *err)
 int plog_range_check(struct disk *disk, const struct plog_range *range, struct err *err)
 {
     struct log_reader r = reader_of(disk, range);
-    return check_all(&r, err);
+    return check_all(&r, NULL, err);
 }
 
 bool store_range_is_verified(const struct store *s, const struct plog_range *r)
@@ -229,25 +233,37 @@ bool store_range_is_verified(const struct store *s, const struct plog_range *r)
     return r->verified && log_check_is_recent(s, r->checked_ms);
 }
 
-void plog_range_verified(struct plog *p, const struct plog_range *r)
+/* NULL: the range is no longer part of the log. */
+static struct log_segment *segment_of(struct plog *p, const struct plog_range *r)
 {
     struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
+    return log_segment_handle(p, g) == r->segment && r->position < g->size ? g : NULL;
+}
+
+static uint32_t end_in(const struct log_segment *g, const struct plog_range *r)
+{
     uint64_t end = r->position + r->size_bytes;
-    if (log_segment_handle(p, g) == r->segment && r->position < g->size) {
-        log_verified_add(p->store, g, (uint32_t)r->position,
-                         end < g->size ? (uint32_t)end : g->size);
+    return end < g->size ? (uint32_t)end : g->size;
+}
+
+void plog_range_verified(struct plog *p, const struct plog_range *r)
+{
+    struct log_segment *g = segment_of(p, r);
+    if (g) {
+        log_empty_note(g, (uint32_t)r->position, end_in(g, r)); /* the check does not tell */
+        log_verified_add(p->store, g, (uint32_t)r->position, end_in(g, r));
     }
 }
 
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err)
 {
-    (void)s;
     struct log_reader reader = reader_in(p, r);
-    int e = check_all(&reader, err);
+    struct log_segment *g = segment_of(p, r);
+    int e = check_all(&reader, g, err);
     if (e) {
         plog_suspect(p, r->first_offset, reader.offset + 1);
-    } else {
-        plog_range_verified(p, r);
+    } else if (g) {
+        log_verified_add(s, g, (uint32_t)r->position, end_in(g, r));
     }
     return e;
 }

@@ -23,6 +23,8 @@ void log_cursors_drop(struct plog *p)
     for (int i = 0; p->cursor && i < LOG_CURSORS; i++) {
         p->cursor[i].offset = -1;
     }
+    mem_free(p->gaps);
+    p->gaps = NULL;
 }
 
 void log_segment_rebase(struct plog *p, int64_t base, uint32_t generation)

@@ -198,8 +198,9 @@ struct plog_range {
     uint64_t position;
     uint64_t size_bytes; /* at least the first batch, unless at the end of the log */
     uint64_t first_batch_bytes;
-    int64_t first_offset; /* base offset of the first batch */
-    int64_t next_offset;  /* behind the last batch, where there is one */
+    int64_t first_offset;  /* base offset of the first batch */
+    int64_t next_offset;   /* behind the last batch, where there is one */
+    bool may_begin_in_gap; /* the offset is inside a first batch that lacks some records */
     bool verified;
     int64_t checked_ms; /* if verified */
     /* For the check: leader epoch of the batches below epoch_until; beyond it is higher. */

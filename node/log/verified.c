@@ -46,6 +46,12 @@ static void drop_oldest(struct log_interval *v, uint8_t *n)
     memmove(&v[oldest], &v[oldest + 1], (size_t)(--*n - oldest) * sizeof *v);
 }
 
+void log_empty_note(struct log_segment *g, uint32_t lo, uint32_t hi)
+{
+    g->empty_lo = g->empty_hi && g->empty_lo < lo ? g->empty_lo : lo;
+    g->empty_hi = g->empty_hi > hi ? g->empty_hi : hi;
+}
+
 void log_verified_add(const struct store *s, struct log_segment *g, uint32_t lo, uint32_t hi)
 {
     struct log_interval x = {lo, hi, clock_ms(s)}, v[LOG_INTERVALS_MAX + 2];

@@ -45,6 +45,8 @@ static void reader_batch(struct cluster *c, struct committed_reader *r, const st
                          bool skips)
 {
     const struct ledger *l = &c->exact->ledger[r->place];
+    while (r->offset < b->base_offset && r->offset < l->n && l->fact[r->offset].state == FACT_EMPTY)
+        r->offset++; /* empty batches are left out */
     if (b->base_offset > r->offset || wire_batch_last_offset(b) >= l->n) /* 9 */
         cluster_violation(c, "place %d: a consumer at %lld is served %lld; %lld are committed",
                           r->place, (long long)r->offset, (long long)b->base_offset,
