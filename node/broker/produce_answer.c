@@ -1,5 +1,6 @@
 /* The outcome of a batch: for the answer, and of a refusal for the ledger too. */
 #include "broker/produce.h"
+#include "broker/sequence.h"
 #include "broker/start.h"
 
 #include <stdio.h>
@@ -25,6 +26,8 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         part->base_offset = part->append_time_ms = -1;
     if (error >= 0 && error < METRIC_ERRORS)
         b->metrics.produce_error[error]++;
+    if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
+        sequence_rejected_in_transaction(b, p, &part->batch);
     if (part->gate.id.p && !part->gate.joins && dooms(part))
         gate_doom(b, p, part);
     if (--part->row->left == 0)

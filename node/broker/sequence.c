@@ -26,8 +26,12 @@ struct txn_batch sequence_batch(const struct wire_batch *batch)
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                       int16_t error)
 {
-    if (batch && batch->producer_id >= 0)
+    if (batch && batch->producer_id >= 0) {
+        struct txn_batch t = {.producer_id = batch->producer_id,
+                              .base_sequence = batch->base_sequence};
         txn_put_off(p->producers, batch->producer_id);
+        txn_sequence_reused(p->producers, &t);
+    }
     p->put_off_ms = b->now_ms;
     p->put_off_error = error;
 }
@@ -36,6 +40,26 @@ void sequence_refused(struct partition *p, const struct wire_batch *batch)
 {
     if (batch->producer_id >= 0)
         txn_refused(p->producers, batch->producer_id);
+}
+
+/* The number of the batch's transaction; -1: it is in none that may write here. */
+static int64_t transaction_of(const struct partition *p, const struct wire_batch *batch)
+{
+    if (!(batch->attributes & WIRE_BATCH_TRANSACTIONAL) || !p->outcomes)
+        return -1;
+    return txn_outcomes_permitted(p->outcomes, batch->producer_id, batch->producer_epoch,
+                                  p->leader_epoch);
+}
+
+void sequence_rejected_in_transaction(const struct broker *b, struct partition *p,
+                                      const struct wire_batch *batch)
+{
+    int64_t transaction = transaction_of(p, batch);
+    if (transaction < 0 || batch->base_sequence < 0 || batch->last_offset_delta < 0 ||
+        batch->last_offset_delta == INT32_MAX) /* the batch may be malformed */
+        return;
+    struct txn_batch t = sequence_batch(batch);
+    txn_rejected_in(p->producers, &t, transaction, b->now_ms);
 }
 
 void sequence_unled(struct broker *b)
@@ -97,7 +121,11 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
     static const char early[] =
         "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
-    switch (txn_check(p->producers, &t, b->now_ms, stored)) {
+    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, stored);
+    if ((answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) &&
+        txn_follows_rejected(p->producers, &t, transaction_of(p, batch)))
+        return 0;
+    switch (answer) {
     case TXN_NEXT:
         return 0;
     case TXN_DUPLICATE:

@@ -26,6 +26,9 @@ void sequence_put_off(const struct broker *b, struct partition *p, const struct 
                       int16_t error); /* batch: NULL: none in particular */
 /* A batch is refused for good: what follows is out of sequence (45). */
 void sequence_refused(struct partition *p, const struct wire_batch *batch);
+/* The same in a transaction: a later one may go on behind the batch's sequence numbers. */
+void sequence_rejected_in_transaction(const struct broker *b, struct partition *p,
+                                      const struct wire_batch *batch);
 /* A batch was sent to this node for a partition that it does not lead (yet). */
 void sequence_unled(struct broker *b);
 /* This node begins to lead. */

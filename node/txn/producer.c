@@ -24,6 +24,11 @@ struct producer {
     bool ahead;   /* batches came ahead of their turn since then; of the first in sequence: */
     int32_t ahead_sequence;
     int64_t ahead_first_ms, ahead_last_ms;
+    struct rejected { /* the sequences from first up to next, in a transaction (txn_rejected_in) */
+        int64_t transaction;
+        int32_t first, next; /* equal: none */
+        int16_t epoch;
+    } rejected;
     /* All producers, the longest silent first. */
     struct producer *older, *younger;
 };
@@ -132,6 +137,7 @@ void txn_lead(struct txn_producers *t)
     }
     for (struct producer *p = t->oldest; p; p = p->younger) {
         p->refused = false;
+        p->rejected = (struct rejected){0};
     }
 }
 
@@ -177,6 +183,14 @@ static void expectation(const struct producer *p, int16_t *epoch, int32_t *next)
     }
 }
 
+static int32_t expected_sequence(const struct producer *p, int16_t of_epoch)
+{
+    int16_t epoch;
+    int32_t next;
+    expectation(p, &epoch, &next);
+    return epoch == of_epoch && next >= 0 ? next : 0;
+}
+
 static bool find_stored(const struct producer *p, const struct txn_batch *b, struct txn_stored *out)
 {
     for (uint8_t i = 0; p->epoch == b->epoch && i < p->n; i++) {
@@ -219,7 +233,7 @@ enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, in
     if (find_stored(p, b, stored)) {
         return TXN_DUPLICATE;
     }
-    if (b->base_sequence != (b->epoch == epoch && next >= 0 ? next : 0)) {
+    if (b->base_sequence != expected_sequence(p, b->epoch)) {
         return next < 0 ? TXN_UNKNOWN_PRODUCER : TXN_OUT_OF_ORDER;
     }
     return TXN_NEXT;
@@ -264,6 +278,36 @@ void txn_put_off(struct txn_producers *t, int64_t producer_id)
     if (p) {
         p->refused = p->ahead = false;
     }
+}
+
+void txn_rejected_in(struct txn_producers *t, const struct txn_batch *b, int64_t transaction,
+                     int64_t now_ms)
+{
+    struct producer *p = find(t, b->producer_id);
+    if (!p && !has_room(t, now_ms)) {
+        return;
+    }
+    p = p ? p : make(t, b->producer_id, now_ms);
+    int32_t first = txn_follows_rejected(t, b, INT64_MAX) ? p->rejected.first : b->base_sequence;
+    p->rejected = (struct rejected){transaction, first,
+                                    sequence_add(b->base_sequence, b->records_n), b->epoch};
+}
+
+void txn_sequence_reused(struct txn_producers *t, const struct txn_batch *b)
+{
+    struct producer *p = find(t, b->producer_id);
+    if (p && p->rejected.first == b->base_sequence) {
+        p->rejected = (struct rejected){0};
+    }
+}
+
+bool txn_follows_rejected(const struct txn_producers *t, const struct txn_batch *b,
+                          int64_t transaction)
+{
+    const struct producer *p = find(t, b->producer_id);
+    const struct rejected *r = p ? &p->rejected : NULL;
+    return r && r->first != r->next && r->epoch == b->epoch && r->transaction < transaction &&
+           r->next == b->base_sequence && r->first == expected_sequence(p, b->epoch);
 }
 
 int64_t txn_ahead_since(struct txn_producers *t, const struct txn_batch *b, int64_t now_ms,

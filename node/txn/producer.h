@@ -62,9 +62,19 @@ bool txn_is_ahead(const struct txn_producers *t, const struct txn_batch *b);
 void txn_refused(struct txn_producers *t, int64_t producer_id);
 /* ... or until one is told to come again. */
 void txn_put_off(struct txn_producers *t, int64_t producer_id);
-/* Such a batch came, or right before this call txn_check said TXN_UNKNOWN_PRODUCER: since when does
- * it come again and again, without a pause of pause_ms? now_ms: it is the first time, or the first
- * since another batch of the producer was stored, refused or put off, or one before it comes too.
+/* A batch was rejected in the transaction of this number. Most clients then use its sequence
+ * numbers again or raise their epoch; librdkafka does neither. */
+void txn_rejected_in(struct txn_producers *t, const struct txn_batch *b, int64_t transaction,
+                     int64_t now_ms);
+/* This batch is to be sent again: if it has such numbers, the next one must not overtake it. */
+void txn_sequence_reused(struct txn_producers *t, const struct txn_batch *b);
+/* Is all that is missing before this batch what was rejected in an earlier transaction? */
+bool txn_follows_rejected(const struct txn_producers *t, const struct txn_batch *b,
+                          int64_t transaction);
+/* A batch that lies ahead came, or right before this call txn_check said TXN_UNKNOWN_PRODUCER:
+ * since when does it come again and again, without a pause of pause_ms? now_ms: it is the first
+ * time, or the first since another batch of the producer was stored, refused or put off, or one
+ * before it comes too.
  */
 int64_t txn_ahead_since(struct txn_producers *t, const struct txn_batch *b, int64_t now_ms,
                         int64_t pause_ms);

@@ -328,6 +328,62 @@ static void test_a_refused_record_dooms(void **state)
     world_free(w);
 }
 
+/* As librdkafka does it: the sequence numbers of a rejected batch are not used again. */
+static void reject_and_count_on(struct app *a)
+{
+    assert_int_equal(add(a, T, 0), 0);
+    assert_int_equal(put(a, T, 0, "true"), WIRE_E_INVALID_RECORD);
+    a->sequence[0]++;
+}
+
+static void test_the_next_transaction_follows_a_rejected_batch(void **state)
+{
+    (void)state;
+    struct world *w = governed_world("enforce");
+    /* A producer that the partition does not know, then one with a new epoch. */
+    for (int life = 0; life < 2; life++) {
+        struct app a = producer(w, "a");
+        for (int rejected = 1; rejected <= 2; rejected++) {
+            for (int i = 0; i < rejected; i++) {
+                reject_and_count_on(&a);
+                assert_int_equal(end(&a, false), 0);
+            }
+            write_to(&a, 0, "1");
+            assert_int_equal(end(&a, true), 0);
+        }
+    }
+    assert_string_equal(seen(w, T, 0), "1111");
+    world_free(w);
+}
+
+static void test_only_the_rejected_sequences_may_be_missing(void **state)
+{
+    (void)state;
+    struct world *w = governed_world("enforce");
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "1");
+    reject_and_count_on(&a);
+    /* Sent behind it, by a client that may yet use both numbers again. */
+    assert_int_equal(put(&a, T, 0, "2"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert_int_equal(end(&a, false), 0);
+    assert_int_equal(add(&a, T, 0), 0);
+    a.sequence[0] = 3;
+    assert_int_equal(put(&a, T, 0, "3"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    /* The client does use them again, and its first batch is told to come again. */
+    a.sequence[0] = 1;
+    world_set_space(w, 0, 1 << 20);
+    assert_int_equal(put(&a, T, 0, "4"), WIRE_E_NOT_ENOUGH_REPLICAS);
+    world_set_space(w, 1U << 30, 1 << 20);
+    a.sequence[0] = 2;
+    assert_int_equal(put(&a, T, 0, "5"), WIRE_E_NOT_ENOUGH_REPLICAS);
+    a.sequence[0] = 1;
+    assert_int_equal(put(&a, T, 0, "4"), 0);
+    assert_int_equal(put(&a, T, 0, "5"), 0);
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, T, 0), "45");
+    world_free(w);
+}
+
 static void test_quarantined_records_share_its_fate(void **state)
 {
     (void)state;
@@ -459,6 +515,8 @@ int main(void)
         cmocka_unit_test(test_ten_thousand_are_open),
         cmocka_unit_test(test_a_permit_is_of_one_id),
         cmocka_unit_test(test_a_refused_record_dooms),
+        cmocka_unit_test(test_the_next_transaction_follows_a_rejected_batch),
+        cmocka_unit_test(test_only_the_rejected_sequences_may_be_missing),
         cmocka_unit_test(test_quarantined_records_share_its_fate),
         cmocka_unit_test(test_an_operator_aborts),
         cmocka_unit_test(test_list_by_pattern),
