@@ -73,7 +73,8 @@ static void set_head(struct property *p)
 }
 
 /* Finds or adds the property in the table of o, which has room. */
-static struct property *property_slot(struct rule_object *o, uint32_t *table, struct slice name)
+static struct property *property_slot(struct compiler *c, struct rule_object *o, uint32_t *table,
+                                      struct slice name)
 {
     uint32_t hash = json_name_hash(name);
     uint32_t slot = hash & o->mask;
@@ -81,6 +82,7 @@ static struct property *property_slot(struct rule_object *o, uint32_t *table, st
         struct property *p = &o->properties[table[slot] - 1];
         if (p->hash == hash && slice_eq(p->name, name))
             return p;
+        c->steps += 1 + (p->hash == hash ? name.n / 16 : 0); /* names can be chosen to collide */
     }
     table[slot] = o->properties_n + 1;
     struct property *p = &o->properties[o->properties_n];
@@ -108,16 +110,18 @@ static bool fill_properties(struct compiler *c, const struct place *at, uint32_t
     if (properties != JSON_NONE) {
         for (uint32_t i = json_first(at->doc, properties); i != JSON_NONE;
              i = json_sibling(at->doc, properties, i + 1)) {
-            struct property *p = property_slot(o, table, program_string(c, at, i));
+            struct property *p = property_slot(c, o, table, program_string(c, at, i));
             uint32_t rule;
-            if (!schema_at(c, at, i + 1, "properties", &rule))
+            if (!compile_charge(c, 0) || !schema_at(c, at, i + 1, "properties", &rule))
                 return false;
             p->rule = rule;
         }
     }
     for (uint32_t i = required == JSON_NONE ? JSON_NONE : json_first(at->doc, required);
          i != JSON_NONE; i = json_sibling(at->doc, required, i)) {
-        struct property *p = property_slot(o, table, program_string(c, at, i));
+        struct property *p = property_slot(c, o, table, program_string(c, at, i));
+        if (!compile_charge(c, 0))
+            return false;
         o->required_n += !p->required;
         o->required |= UINT64_C(1) << p->bit % 64;
         p->required = 1;
@@ -319,12 +323,8 @@ static bool compile_ref(struct compiler *c, const struct place *at, const char *
         return true;
     if (!resolve_reference(c, at, value, &document, &node, &anchor))
         return false;
-    if (dynamic && anchor == NULL && to == JSON_DRAFT_2019) { /* $recursiveRef: "#" */
-        uint32_t index = c->documents[document].resource_of[node];
-        for (uint32_t i = 0; i < c->dynamic_n; i++)
-            if (c->dynamic[i]->resource == index && c->dynamic[i]->node == node)
-                anchor = c->dynamic[i];
-    }
+    if (dynamic && anchor == NULL && to == JSON_DRAFT_2019) /* $recursiveRef: "#" */
+        anchor = dynamic_anchor_at(c, document, node);
     if (!rule_for(c, document, node, &rule))
         return false;
     bool by_scope = dynamic && anchor != NULL && anchor->dynamic;

@@ -50,7 +50,8 @@ static bool compile_all(struct compiler *c)
 {
     while (c->work_n > 0) {
         struct work w = c->work[--c->work_n];
-        if (!compile_schema(c, &w))
+        size_t before = c->constants.n; /* references into a constant copy its parts again */
+        if (!compile_schema(c, &w) || !compile_charge(c, 4 * (c->constants.n - before)))
             return false;
     }
     return true;
@@ -73,23 +74,35 @@ static bool compile_dynamic(struct compiler *c)
     return true;
 }
 
-static void finish_table(struct json_program *p, struct rule_values *v)
+/* Equal values take one slot: many of them would make each search long. */
+static bool finish_table(struct compiler *c, struct rule_values *v)
 {
     enum { SEARCH_MAX = 8 };
+    struct json_program *p = c->program;
     if (v->n <= SEARCH_MAX)
-        return;
+        return true;
     uint32_t slots = 16;
     while (slots < v->n * 2)
         slots *= 2;
     uint32_t *table = arena_zalloc(&p->arena, slots, sizeof *table);
     for (uint32_t i = 0; i < v->n; i++) {
-        uint32_t slot = (uint32_t)v->list[i].hash & (slots - 1);
-        while (table[slot] != 0)
-            slot = (slot + 1) & (slots - 1);
-        table[slot] = i + 1;
+        const struct constant *k = &v->list[i];
+        uint32_t slot = (uint32_t)k->hash & (slots - 1);
+        for (; table[slot] != 0; slot = (slot + 1) & (slots - 1)) {
+            const struct constant *other = &v->list[table[slot] - 1];
+            bool alike = other->hash == k->hash;
+            if (alike && json_equal(&p->constants, other->node, &p->constants, k->node))
+                break;
+            if (!compile_charge(c,
+                                1 + (alike ? 16 * (size_t)p->constants.node[k->node].length : 0)))
+                return false;
+        }
+        if (table[slot] == 0)
+            table[slot] = i + 1;
     }
     v->table = table;
     v->slots = slots;
+    return true;
 }
 
 /* The constants become one small document of the program's own. */
@@ -116,39 +129,32 @@ static bool finish_constants(struct compiler *c)
             constant->hash = p->constant_hashes[constant->node];
             constant->text = json_string(&p->constants, constant->node, &p->arena);
         }
-        finish_table(p, v);
+        if (!finish_table(c, v))
+            return false;
     }
     return true;
 }
 
-/* Visits the rules that r applies to the same value; returns the number of them. */
-static uint32_t same_value_rules(const struct rule *r, uint32_t i, uint32_t *out)
-{
-    for (uint32_t k = 0; k < r->ops_n; k++) {
-        const struct rule_op *op = &r->ops[k];
-        if (op->kind == OP_ANY || op->kind == OP_ONE) {
-            if (i < op->branches_n) {
-                *out = op->branches[i];
-                return 1;
-            }
-            i -= op->branches_n;
-            continue;
-        }
-        const uint32_t list[3] = {op->rule, op->then_rule, op->else_rule};
-        uint32_t n = op->kind == OP_IF ? 3 : 1;
-        if (i < n) {
-            *out = list[i];
-            return 1;
-        }
-        i -= n;
-    }
-    return 0;
-}
-
 struct step {
     uint32_t rule;
-    uint32_t next;
+    uint32_t op, part; /* the next one to visit */
 };
+
+/* The next of the rules that r applies to the same value; false after the last. */
+static bool next_same_value(const struct rule *r, struct step *s, uint32_t *out)
+{
+    for (; s->op < r->ops_n; s->op++, s->part = 0) {
+        const struct rule_op *op = &r->ops[s->op];
+        const uint32_t list[3] = {op->rule, op->then_rule, op->else_rule};
+        bool branches = op->kind == OP_ANY || op->kind == OP_ONE;
+        uint32_t n = branches ? op->branches_n : op->kind == OP_IF ? 3 : 1;
+        if (s->part < n) {
+            *out = (branches ? op->branches : list)[s->part++];
+            return true;
+        }
+    }
+    return false;
+}
 
 /* A rule that leads back to itself on the same value would never end: depth-first search over
  * such edges, with a stack of its own. */
@@ -162,12 +168,12 @@ static bool check_loops(struct compiler *c)
         uint32_t depth = 0;
         if (state[root] != NEW)
             continue;
-        stack[depth++] = (struct step){root, 0};
+        stack[depth++] = (struct step){.rule = root};
         state[root] = OPEN;
         while (depth > 0) {
             struct step *s = &stack[depth - 1];
             uint32_t next;
-            if (!same_value_rules(&p->rules[s->rule], s->next++, &next)) {
+            if (!next_same_value(&p->rules[s->rule], s, &next)) {
                 state[s->rule] = DONE;
                 depth--;
                 continue;
@@ -178,7 +184,7 @@ static bool check_loops(struct compiler *c)
                 return compile_fail(c, ERR_INVALID, 0, 0, "$ref",
                                     "the schema refers to itself without end");
             state[next] = OPEN;
-            stack[depth++] = (struct step){next, 0};
+            stack[depth++] = (struct step){.rule = next};
         }
     }
     return true;
@@ -231,7 +237,10 @@ static bool load_metaschema(struct compiler *c, const struct document *d, uint32
     if (json_type(&d->doc, value) != JSON_STRING)
         return true;
     uri_split(json_string(&d->doc, value, &c->arena), &uri, &fragment);
-    uri = uri_resolve(c->resources[d->resource_of[0]]->uri, uri, &c->arena);
+    if (uri.n == 0)
+        return true; /* the document itself */
+    if (!compile_uri(c, c->resources[d->resource_of[0]]->uri, uri, &uri))
+        return false;
     if (map_get(&c->by_uri, uri) != NULL || !metaschema_text(uri, &c->arena, &text) ||
         c->documents_n == c->documents_cap)
         return true;
@@ -298,6 +307,8 @@ static void free_compiler(struct compiler *c)
     map_free(&c->by_uri);
     map_free(&c->by_anchor);
     map_free(&c->dynamic_names);
+    map_free(&c->dynamic_at);
+    map_free(&c->children);
     map_free(&c->patterns);
     mem_free(c->documents);
     mem_free(c->resources);

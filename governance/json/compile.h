@@ -49,6 +49,8 @@ struct compiler {
     struct map by_uri;        /* URI or name -> index of a resource + 1 */
     struct map by_anchor;     /* resource, name -> struct anchor */
     struct map dynamic_names; /* name -> number + 1 */
+    struct map dynamic_at;    /* document, node -> its dynamic struct anchor */
+    struct map children;      /* document, node, pointer token -> that child (discover.c) */
     struct anchor **dynamic;  /* all dynamic anchors */
     uint32_t dynamic_n, dynamic_cap;
     struct work *work;
@@ -63,6 +65,7 @@ struct compiler {
     struct map patterns; /* source -> struct pattern */
     uint32_t patterns_cap;
     size_t patterns_bytes; /* compiled: what they take grows with it */
+    size_t steps;          /* compile_charge */
     struct bytes text;     /* scratch */
     struct schema_problem *problem;
     struct err *err;
@@ -86,6 +89,12 @@ void *compile_grow(void *list, uint32_t n, uint32_t *cap, size_t size);
 bool compile_fail(struct compiler *c, enum err_code code, uint32_t document, uint32_t node,
                   const char *rule, const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 
+/* Counts work that can grow faster than the text. False: a bounded compilation has done too much.
+ */
+bool compile_charge(struct compiler *c, size_t steps);
+/* Resolves a reference against its base, and charges for that. */
+bool compile_uri(struct compiler *c, struct slice base, struct slice reference, struct slice *out);
+
 bool rule_for(struct compiler *c, uint32_t document, uint32_t node, uint32_t *rule);
 bool pattern_for(struct compiler *c, const struct place *at, uint32_t node, struct slice source,
                  const struct pattern **out);
@@ -99,6 +108,8 @@ bool discover(struct compiler *c, uint32_t document, uint32_t node, uint32_t res
 /* The place that a reference from resource means. */
 bool resolve_reference(struct compiler *c, const struct place *at, uint32_t value,
                        uint32_t *document, uint32_t *node, struct anchor **anchor);
+/* The dynamic anchor of a subschema, or NULL. */
+struct anchor *dynamic_anchor_at(const struct compiler *c, uint32_t document, uint32_t node);
 enum json_dialect dialect_of(struct slice schema_uri);
 
 /* metaschema.c: the text that a draft's own metaschema or vocabulary has under this URI (without

@@ -60,6 +60,23 @@ bool compile_fail(struct compiler *c, enum err_code code, uint32_t document, uin
     return false;
 }
 
+bool compile_charge(struct compiler *c, size_t steps)
+{
+    c->steps += steps;
+    return !c->options->bounded || c->steps <= JSON_COMPILE_STEPS ||
+           compile_fail(c, ERR_LIMIT, 0, 0, "limit",
+                        "compiling it would take too long: shorten long $id values, or use fewer "
+                        "references, properties and enum values");
+}
+
+bool compile_uri(struct compiler *c, struct slice base, struct slice reference, struct slice *out)
+{
+    if (!compile_charge(c, base.n))
+        return false;
+    *out = uri_resolve(base, reference, &c->arena);
+    return true;
+}
+
 uint32_t keyword(const struct place *at, const char *name, enum json_dialect from,
                  enum json_dialect to)
 {

@@ -147,6 +147,7 @@ static bool custom_dialect(struct compiler *c, struct slice uri, struct resource
     for (uint32_t i = 1; i < c->documents_n; i++) {
         const struct document *d = &c->documents[i];
         uint32_t id = json_get(&d->doc, 0, "$id");
+        c->steps += 4 * d->doc.node[0].count + (id == JSON_NONE ? 0 : d->doc.node[id].length);
         if (!slice_eq(d->name, without) && !json_string_is(&d->doc, id, without))
             continue;
         uint32_t schema = json_get(&d->doc, 0, "$schema");
@@ -156,6 +157,7 @@ static bool custom_dialect(struct compiler *c, struct slice uri, struct resource
         r->dialect = dialect;
         uint32_t vocabulary = json_get(&d->doc, 0, "$vocabulary");
         if (json_type(&d->doc, vocabulary) == JSON_OBJECT) {
+            c->steps += 4 * d->doc.node[vocabulary].count;
             r->validation = has_vocabulary(&d->doc, vocabulary, "validation");
             r->formats |= has_vocabulary(&d->doc, vocabulary, "format-assertion");
         }
@@ -179,7 +181,7 @@ static bool choose_dialect(struct compiler *c, const struct document *d, uint32_
     else if (!custom_dialect(c, uri, r))
         return compile_fail(c, ERR_INVALID, r->document, schema, "$schema",
                             "is not a supported dialect; use draft-07 or 2020-12");
-    return true;
+    return compile_charge(c, 0);
 }
 
 static bool register_uri(struct compiler *c, struct slice uri, uint32_t resource)
@@ -243,8 +245,16 @@ static bool add_anchor(struct compiler *c, uint32_t resource, uint32_t node, str
         a->name = dynamic_name(c, name);
         c->dynamic = compile_grow(c->dynamic, c->dynamic_n, &c->dynamic_cap, sizeof(void *));
         c->dynamic[c->dynamic_n++] = a;
+        const uint32_t place[2] = {c->resources[resource]->document, node};
+        map_put(&c->dynamic_at, slice_of(place, sizeof place), a);
     }
     return true;
+}
+
+struct anchor *dynamic_anchor_at(const struct compiler *c, uint32_t document, uint32_t node)
+{
+    const uint32_t place[2] = {document, node};
+    return map_get(&c->dynamic_at, slice_of(place, sizeof place));
 }
 
 static bool read_anchor(struct compiler *c, uint32_t document, uint32_t node, uint32_t resource,
@@ -281,7 +291,9 @@ static bool read_id(struct compiler *c, uint32_t document, uint32_t node, uint32
     if (fragment.n > 0 && r.dialect > JSON_DRAFT_7)
         return compile_fail(c, ERR_INVALID, document, id, name, "must not have a fragment");
     if (without.n > 0) {
-        struct slice uri = uri_resolve(r.uri, without, &c->arena);
+        struct slice uri;
+        if (!compile_uri(c, r.uri, without, &uri))
+            return false;
         if (r.node == node) { /* a document's root: its name stays valid beside */
             c->resources[*resource]->uri = uri;
             if (!register_uri(c, uri, *resource))
@@ -357,24 +369,65 @@ bool discover(struct compiler *c, uint32_t document, uint32_t node, uint32_t res
     return ok;
 }
 
-/* A pointer may lead into an unknown keyword: then what it means is a schema all the same, with the
- * base of the nearest schema above it. */
-static bool discover_target(struct compiler *c, uint32_t document, uint32_t root, uint32_t target)
+/* Begins the key of a child in c->text. Alone, it says that the children have been entered. */
+static void child_key(struct compiler *c, uint32_t document, uint32_t node)
 {
-    struct document *d = &c->documents[document];
-    if (d->resource_of[target] != RULE_NONE)
-        return true;
-    uint32_t resource = RULE_NONE;
-    uint32_t at = root;
-    while (at != target) {
-        if (d->resource_of[at] != RULE_NONE)
-            resource = d->resource_of[at];
-        uint32_t i = at + 1;
-        while (d->doc.node[i].is_name || d->doc.node[i].next <= target)
-            i = d->doc.node[i].next;
-        at = i;
+    const uint32_t place[2] = {document, node};
+    bytes_clear(&c->text);
+    bytes_add(&c->text, place, sizeof place);
+}
+
+/* Each under its token (RFC 6901), of which there is only one spelling. */
+static void enter_children(struct compiler *c, uint32_t document, uint32_t node)
+{
+    const struct json_doc *doc = &c->documents[document].doc;
+    bool object = json_type(doc, node) == JSON_OBJECT;
+    uint32_t index = 0;
+    for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i)) {
+        struct slice name = object ? json_string(doc, i++, &c->arena) : SLICE_NULL;
+        child_key(c, document, node);
+        bytes_add_u8(&c->text, '/');
+        if (!object)
+            bytes_printf(&c->text, "%u", index++);
+        for (size_t k = 0; k < name.n; k++) {
+            if (name.p[k] == '~' || name.p[k] == '/')
+                bytes_add_str(&c->text, name.p[k] == '~' ? "~0" : "~1");
+            else
+                bytes_add_u8(&c->text, name.p[k]);
+        }
+        map_put(&c->children, bytes_slice(&c->text), (void *)(uintptr_t)i);
     }
-    return discover(c, document, target, resource);
+}
+
+/* The token has its slash. Many references lead into one wide object, such as $defs. */
+static uint32_t child_of(struct compiler *c, uint32_t document, uint32_t node, struct slice token)
+{
+    enum json_type type = json_type(&c->documents[document].doc, node);
+    if (type != JSON_OBJECT && type != JSON_ARRAY)
+        return JSON_NONE;
+    child_key(c, document, node);
+    if (map_put(&c->children, bytes_slice(&c->text), c) == NULL)
+        enter_children(c, document, node);
+    child_key(c, document, node);
+    bytes_add_slice(&c->text, token);
+    uintptr_t child = (uintptr_t)map_get(&c->children, bytes_slice(&c->text));
+    return child != 0 ? (uint32_t)child : JSON_NONE;
+}
+
+/* The node at a JSON Pointer, or JSON_NONE. *resource: that of the nearest schema above it. */
+static uint32_t follow_pointer(struct compiler *c, const struct resource *r, struct slice pointer,
+                               uint32_t *resource)
+{
+    const struct document *d = &c->documents[r->document];
+    uint32_t at = r->node;
+    for (size_t from = 0, to; from < pointer.n && at != JSON_NONE; from = to) {
+        for (to = from + 1; to < pointer.n && pointer.p[to] != '/';)
+            to++;
+        if (d->resource_of[at] != RULE_NONE)
+            *resource = d->resource_of[at];
+        at = child_of(c, r->document, at, slice_of(pointer.p + from, to - from));
+    }
+    return at;
 }
 
 static bool find_resource(struct compiler *c, const struct place *at, struct slice without,
@@ -384,6 +437,7 @@ static bool find_resource(struct compiler *c, const struct place *at, struct sli
         *resource = at->resource->index;
         return true;
     }
+    c->steps += at->resource->uri.n;
     struct slice uri = uri_resolve(at->resource->uri, without, &c->arena);
     uintptr_t number = (uintptr_t)map_get(&c->by_uri, uri);
     if (number == 0) /* a reference's name as it was registered */
@@ -406,21 +460,23 @@ bool resolve_reference(struct compiler *c, const struct place *at, uint32_t valu
         return compile_fail(c, ERR_INVALID, at->document, value, "$ref",
                             "'%.*s' is neither in the schema nor a registered reference",
                             SLICE_FMT(text));
+    if (!compile_charge(c, 0))
+        return false;
     if (!uri_decode(fragment, &c->arena, &decoded))
         return compile_fail(c, ERR_INVALID, at->document, value, "$ref",
                             "has an invalid %% escape");
     const struct resource *r = c->resources[resource];
     *document = r->document;
-    const struct json_doc *doc = &c->documents[r->document].doc;
-    uint32_t root = r->node;
     if (decoded.n > 0 && decoded.p[0] != '/') {
         *anchor = map_get(&c->by_anchor, anchor_key(c, resource, decoded));
         *node = *anchor ? (*anchor)->node : JSON_NONE;
     } else {
-        *node = json_at(doc, root, decoded);
+        *node = follow_pointer(c, r, decoded, &resource);
     }
     if (*node == JSON_NONE)
         return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "'%.*s' does not resolve",
                             SLICE_FMT(text));
-    return discover_target(c, *document, root, *node);
+    /* A pointer may lead into an unknown keyword: then what it means is a schema all the same. */
+    return c->documents[*document].resource_of[*node] != RULE_NONE ||
+           discover(c, *document, *node, resource);
 }

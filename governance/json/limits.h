@@ -7,6 +7,7 @@ enum {
     JSON_SCHEMA_DEPTH_MAX = 256,            /* nesting of a schema text */
     JSON_SCHEMA_RULES_MAX = 200 * 1000,     /* subschemas of one program */
     JSON_REFERENCES_MAX = 256,              /* registered references given to one compilation */
+    JSON_COMPILE_STEPS = 64 * 1000 * 1000,  /* of a new schema, beyond what is linear in its text */
     JSON_WARNINGS_MAX = 20,                 /* that one program keeps */
     JSON_PATTERN_SIZE_MAX = 4096,           /* bytes of one regular expression */
     JSON_PATTERNS_MAX = 4096,               /* regular expressions of one program */

@@ -118,6 +118,8 @@ static void lint_value(struct compiler *c, const struct place *at, uint8_t types
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r)
 {
     const struct json_doc *doc = at->doc;
+    if (at->document != 0 || c->program->warnings_n == JSON_WARNINGS_MAX)
+        return;
     for (uint32_t i = json_first(doc, at->node); i != JSON_NONE;
          i = json_sibling(doc, at->node, i + 1)) {
         struct slice name = json_string(doc, i, &c->arena);

@@ -4,17 +4,24 @@
 
 #include "base/mem.h"
 
+static bool is_only_reference(const struct rule *r)
+{
+    return r->types == TYPE_ANY && !r->never && r->leaf == 0 && !r->array && !r->object &&
+           r->ops_n == 1 && r->ops[0].kind == OP_MUST;
+}
+
+/* Each reference on the way is pointed at the end, so that a long chain is followed only once. */
 static uint32_t target(const struct json_program *p, uint32_t i)
 {
-    if (i == RULE_NONE)
-        return i;
-    const struct rule *r = &p->rules[i];
-    while (r->types == TYPE_ANY && !r->never && r->leaf == 0 && !r->array && !r->object &&
-           r->ops_n == 1 && r->ops[0].kind == OP_MUST) {
-        i = r->ops[0].rule; /* ends: check_loops has refused circles */
-        r = &p->rules[i];
+    uint32_t end = i;
+    while (end != RULE_NONE && is_only_reference(&p->rules[end]))
+        end = p->rules[end].ops[0].rule; /* ends: check_loops has refused circles */
+    while (i != end) {
+        struct rule_op *op = (struct rule_op *)(uintptr_t)p->rules[i].ops;
+        i = op->rule;
+        op->rule = end;
     }
-    return i;
+    return end;
 }
 
 static void shorten(const struct json_program *p, uint32_t *list, uint32_t n)

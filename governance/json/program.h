@@ -23,6 +23,7 @@ enum json_dialect {
 
 struct json_compile_options {
     bool check_formats;        /* "format" asserts */
+    bool bounded;              /* it may take JSON_COMPILE_STEPS */
     bool brief;                /* its patterns may have JSON_PATTERNS_BRIEF_BYTES */
     enum json_dialect dialect; /* of texts without $schema */
 };
