@@ -1,6 +1,8 @@
 /* Who may write and read a topic, and which document says so. */
 #include "api/internal.h"
 
+#include "policy/quarantine.h"
+
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
 static void put_rule(struct json_writer *w, const char *kind, struct slice name,
@@ -64,6 +66,9 @@ static void put_document(struct json_writer *w, const struct document *d,
     struct ladder_name l;
     if (d->kind == DOCUMENT_GRANT && view_ladder_name(t, &l))
         operations = granted_on_ladder(&d->grant, t->name, &l);
+    else if (d->kind == DOCUMENT_GRANT && d->grant.deny && view_is_quarantine(t) &&
+             quarantine_name(t->name, &l.topic))
+        operations |= granted(&d->grant, l.topic) & BIT(READ);
     if (d->kind == DOCUMENT_PRODUCER && !view_is_ladder(t) &&
         view_producer_granted(&d->producer, t->name))
         put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), false);

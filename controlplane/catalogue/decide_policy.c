@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
+#include "policy/host.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
                       struct slice *text)
@@ -129,6 +130,23 @@ static void tell_unknown_teams(struct plan *p, const struct grant *g)
     }
 }
 
+/* Only a warning: earlier releases have stored such values, and they must apply again. */
+static void tell_unmatched_host(struct plan *p, const struct document *d, struct slice host)
+{
+    const char *why = host_why_unmatched(host);
+    struct host h;
+    bool is_range = !why && host_parse(host, &h) && h.bits < HOST_BITS;
+    if (is_range && d->kind == DOCUMENT_QUOTA)
+        why = "a quota applies to one address, or to each address with \"*\"";
+    if (why)
+        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+                    "the host %.*s can match no client: %s", SLICE_FMT(host), why);
+    else if (is_range && p->v->level < VIEW_LEVEL_THIRD)
+        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+                    "the range %.*s matches no client on nodes that run a release before 0.3.0",
+                    SLICE_FMT(host));
+}
+
 void plan_grant(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
@@ -136,6 +154,10 @@ void plan_grant(struct plan *p, int index, const struct document *d)
         return;
     if (d->kind == DOCUMENT_GRANT)
         tell_unknown_teams(p, &d->grant);
+    for (size_t i = 0; d->kind == DOCUMENT_GRANT && i < d->grant.hosts.n; i++)
+        tell_unmatched_host(p, d, d->grant.hosts.item[i]);
+    if (d->kind == DOCUMENT_QUOTA && d->quota.address.n)
+        tell_unmatched_host(p, d, d->quota.address);
     p->grants_moved |= d->kind == DOCUMENT_GRANT;
     if (d->kind == DOCUMENT_GRANT) /* quotas are for who has the right to set them */
         consent_ask_grant(p, index, &d->grant, old ? &old->document->grant : NULL);

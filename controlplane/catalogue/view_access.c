@@ -25,9 +25,28 @@ static struct slice team_of(const struct view *v, struct slice topic, bool *know
     return t ? view_topic_team(v, t) : SLICE_NULL;
 }
 
+/* By what the topic is, not by its name alone. One that does not exist yet is what it would be. */
+static struct slice origin_of(const struct view *v, struct slice topic, bool *hands_back)
+{
+    struct ladder_name l;
+    *hands_back = view_ladder_origin(v, topic, &l) != NULL;
+    if (*hands_back)
+        return l.topic;
+    if (!quarantine_name(topic, &l.topic) && !ladder_name_parse(topic, &l))
+        return SLICE_NULL;
+    const struct view_topic *t = view_topic_live(v, topic);
+    if (t && view_ladder_name(t, &l))
+        return l.topic;
+    if (!quarantine_name(topic, &l.topic))
+        return SLICE_NULL;
+    const struct view_topic *of = view_topic_live(v, l.topic);
+    return (t ? view_is_quarantine(t) : of && of->contract) ? l.topic : SLICE_NULL;
+}
+
 struct access_rules *view_access_rules(const struct view *v)
 {
     struct access_builder *b = access_begin(team_of);
+    access_set_origins(b, origin_of);
     for (size_t i = 0; i < v->documents_n; i++)
         access_add(b, view_document_at(v, i)->document);
     return access_end(b);

@@ -72,7 +72,8 @@ static void print_changes(const cJSON *plan)
     }
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "impact"))
     {
-        bool warning = strcmp(answer_text(change, "code"), "schema.warning") == 0;
+        const char *code = answer_text(change, "code");
+        bool warning = strcmp(code, "schema.warning") == 0 || strcmp(code, "host.unmatched") == 0;
         (void)printf("%s: %s %s: %s\n", warning ? "warning" : "impact", answer_text(change, "kind"),
                      answer_text(change, "name"), answer_text(change, "detail"));
     }

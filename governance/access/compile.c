@@ -34,6 +34,11 @@ struct access_builder *access_begin(access_team_of *team_of)
     return b;
 }
 
+void access_set_origins(struct access_builder *b, access_origin_of *origin_of)
+{
+    b->rules->origin_of = origin_of;
+}
+
 /* Kafka's: who may do this may look at it too. */
 static uint32_t with_implied(uint32_t operations)
 {
@@ -124,6 +129,7 @@ static void add_grant(struct access_builder *b, const struct grant *g)
         return;
     }
     item.operations = g->operations;
+    item.is_acl = true;
     put_names(b, &g->principals, ACCESS_TOPIC, &g->topics, false, item);
     put_names(b, &g->principals, ACCESS_GROUP, &g->groups, false, item);
     put_names(b, &g->principals, ACCESS_TRANSACTIONAL_ID, &g->transactional_ids, false, item);

@@ -1,6 +1,8 @@
 /* One question, one answer. */
 #include "access/internal.h"
 
+#include "policy/host.h"
+
 #define BIT(operation) (UINT32_C(1) << (operation))
 
 /* What a subject of the schema registry is about: ":context:shop.orders-value" is of shop.orders,
@@ -43,7 +45,7 @@ static struct access_question settled(const struct access_question *q)
 static bool is_from(const struct item *it, struct slice host)
 {
     for (size_t i = 0; i < it->hosts_n; i++)
-        if (slice_eq(it->host[i], host) || slice_eq_str(it->host[i], "*"))
+        if (host_matches(it->host[i], host))
             return true;
     return it->hosts_n == 0;
 }
@@ -62,8 +64,10 @@ static size_t find(const struct part *p, struct slice name)
     return from;
 }
 
-/* The first item that fits and denies or, if there is none, one that allows. */
-static const struct item *search(const struct part *p, const struct access_question *q)
+/* The first item that fits and denies or, if there is none, one that allows. A deny that leaves
+ * reading alone counts only if its text has at least `least` bytes. */
+static const struct item *search(const struct part *p, const struct access_question *q,
+                                 size_t least)
 {
     const struct item *found = NULL;
     uint32_t bit = BIT(q->need.operation);
@@ -72,6 +76,8 @@ static const struct item *search(const struct part *p, const struct access_quest
         if (!(it->operations & bit) || (found && !it->deny) ||
             !(it->prefix ? slice_starts(q->name, it->text) : slice_eq(q->name, it->text)) ||
             !is_from(it, q->host))
+            continue;
+        if (it->deny && it->text.n < least && !(it->operations & BIT(ACCESS_READ)))
             continue;
         if (it->deny)
             return it;
@@ -101,18 +107,41 @@ static size_t sources(const struct access_question *q, const struct part *out[SO
 }
 
 static const struct item *search_all(const struct access_question *q,
-                                     const struct part *const *source, size_t n)
+                                     const struct part *const *source, size_t n, size_t least)
 {
     const struct item *found = NULL;
     for (size_t i = 0; i < n; i++) {
         if (!source[i]->n || (found && !source[i]->denies))
             continue;
-        const struct item *it = search(source[i], q);
+        const struct item *it = search(source[i], q, least);
         if (it && it->deny)
             return it;
         found = found ? found : it;
     }
     return found;
+}
+
+/* A derived topic holds the records of its origin, so a deny to see those covers it. Handing a
+ * record back is part of reading: only a deny that singles out the retry topics stops it, and not
+ * one whose prefix covers them by accident ("*", "shop.*", "shop.orders.*"). */
+static const struct item *search_named(const struct access_question *q,
+                                       const struct part *const *source, size_t n)
+{
+    enum { INHERITED = BIT(ACCESS_READ) | BIT(ACCESS_DESCRIBE) | BIT(ACCESS_DESCRIBE_CONFIGS) };
+    struct access_question origin = *q;
+    bool denies = false, hands_back = false;
+    for (size_t i = 0; i < n; i++)
+        denies |= source[i]->denies;
+    origin.name = denies && q->need.resource == ACCESS_TOPIC && q->view && q->rules->origin_of
+                      ? q->rules->origin_of(q->view, q->name, &hands_back)
+                      : SLICE_NULL;
+    const struct item *it = origin.name.p && INHERITED & BIT(q->need.operation)
+                                ? search_all(&origin, source, n, 0)
+                                : NULL;
+    if (it && it->deny)
+        return it;
+    hands_back &= q->need.operation == ACCESS_WRITE;
+    return search_all(q, source, n, hands_back ? origin.name.n + 2 : 0);
 }
 
 /* May it do this with any one of that type? Yes, when something is allowed that is not denied. */
@@ -129,7 +158,7 @@ static const struct item *search_any(const struct access_question *q,
                 continue;
             struct access_question one = *q;
             one.name = it->text;
-            const struct item *answer = search_all(&one, source, n);
+            const struct item *answer = search_all(&one, source, n, 0);
             if (answer && !answer->deny)
                 return answer;
             denied = denied ? denied : answer;
@@ -171,7 +200,7 @@ static void by_rules(const struct access_question *q, enum access_resource asked
     size_t n = sources(q, source);
     bool named = q->name.p || q->need.resource == ACCESS_CLUSTER ||
                  q->need.resource >= ACCESS_TEAM; /* all of these have rules for all or none */
-    const struct item *it = named ? search_all(q, source, n) : search_any(q, source, n);
+    const struct item *it = named ? search_named(q, source, n) : search_any(q, source, n);
     if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
     else if (!by_team(q, asked, out))
@@ -262,6 +291,20 @@ bool access_allows(const struct access_question *q)
     return answer.allowed;
 }
 
+bool access_has_cluster_acl(const struct access_question *q)
+{
+    const struct part *source[SOURCES_MAX];
+    size_t n = q->rules && q->need.resource == ACCESS_CLUSTER ? sources(q, source) : 0;
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; k < source[i]->n; k++) {
+            const struct item *it = &source[i]->item[k];
+            if (it->is_acl && !it->deny && it->operations & BIT(q->need.operation) &&
+                is_from(it, q->host))
+                return true;
+        }
+    return false;
+}
+
 /* ---- administrators ---- */
 
 /* What it takes to apply a Grant, whoever's it is. */
@@ -285,7 +328,7 @@ static bool administers_by(struct access_question q, const struct item *it)
         return false;
     for (size_t i = 0; i < it->hosts_n; i++) {
         q.host = it->host[i];
-        if (may_change_rights(q))
+        if (!host_why_unmatched(q.host) && may_change_rights(q))
             return true;
     }
     return it->hosts_n == 0 && may_change_rights(q);

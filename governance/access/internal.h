@@ -20,6 +20,7 @@ struct item {
     struct slice text; /* without the '*' */
     bool prefix;
     bool deny;
+    bool is_acl; /* from a Grant's operations, not from a role */
     enum access_why why;
     uint32_t operations; /* bits */
     /* One more than the place of the next item, before this one in its part, that may fit a name
@@ -48,6 +49,7 @@ struct subject {
 struct access_rules {
     _Atomic uint32_t refs;
     access_team_of *team_of;
+    access_origin_of *origin_of;
     struct arena arena;
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */

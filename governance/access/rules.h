@@ -5,7 +5,8 @@
  *
  * In this order: root may everything. A named token does not do more than its role and names. While
  * access is off, nobody else is refused. A Grant that denies wins over those that allow; a
- * Producer's principals write its topics; the members of a topic's team own it. */
+ * Producer's principals write its topics; the members of a topic's team own it. A deny to read or
+ * describe a topic also covers the topics that are derived from it. */
 #ifndef ACCESS_RULES_H
 #define ACCESS_RULES_H
 
@@ -31,8 +32,13 @@ struct access_answer {
 /* The team that answers for a topic, by the view; SLICE_NULL: nobody. *known: it exists. */
 typedef struct slice access_team_of(const struct view *v, struct slice topic, bool *known);
 
+/* The topic from which this one is derived (a quarantine, a retry topic, dead letters); SLICE_NULL:
+ * none. *hands_back: consumers write to it under their permission to read. */
+typedef struct slice access_origin_of(const struct view *v, struct slice topic, bool *hands_back);
+
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
+void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
 /* Kinds of documents that say nothing of it are ignored. Borrowed until access_end. */
 void access_add(struct access_builder *b, const struct document *d);
 struct access_rules *access_end(struct access_builder *b); /* frees the builder */
@@ -59,5 +65,8 @@ enum access_resource access_resource_of(enum document_kind kind);
 void access_decide(const struct access_question *q, struct access_answer *out);
 /* May it? What requests and routes ask. */
 bool access_allows(const struct access_question *q);
+/* Does a Grant allow this operation with `cluster: true`, as a Kafka ACL on the cluster does? Roles
+ * and teams let their holders describe the cluster too, but not see every name in it. */
+bool access_has_cluster_acl(const struct access_question *q);
 
 #endif

@@ -72,7 +72,8 @@ static const struct field grant_fields[] = {
     {"cluster", FIELD_BOOL, AT(grant, cluster), .standard = "false",
      .about = "Whether `operations` also apply to the cluster resource."},
     {"hosts", FIELD_LIST, AT(grant, hosts), NAMES, .item_most = POLICY_HOST_MAX,
-     .about = "The client addresses that the grant applies to. Empty: all."},
+     .about = "The clients that the grant applies to, as IPv4 or IPv6 addresses or CIDR ranges. "
+              "Empty: all."},
     {"effect", FIELD_CHOICE_BOOL, AT(grant, deny), .choices = effects, .standard = "allow",
      .about = "Whether the grant allows or denies."},
 };
