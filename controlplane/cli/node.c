@@ -141,7 +141,10 @@ void node_know_others(struct cli *c, const char *id)
             if ((int)number_of(node, "id") == atoi(id) || admin[0] == '\0' ||
                 strcmp(answer_text(node, "state"), "gone") == 0 || ++n >= CLI_SERVERS_MAX / 2)
                 continue;
-            bytes_printf(&others, "%s%s", others.n > 0 ? "," : "", admin);
+            /* Never without TLS: a node with admin-tls: optional advertises http://. */
+            bool raised = c->target->tls && strncmp(admin, "http://", 7) == 0;
+            bytes_printf(&others, "%s%s%s", others.n > 0 ? "," : "", raised ? "https://" : "",
+                         admin + (raised ? 7 : 0));
         }
     if (others.n < sizeof c->target->others)
         (void)snprintf(c->target->others, sizeof c->target->others, "%s", bytes_cstr(&others));

@@ -45,6 +45,8 @@ static int take_node(struct kafka *k, const cJSON *item, int32_t own)
     /* The one that was asked is reached as it was; its own word may be another network's. */
     if (n->id != own && client_target_parse(&n->target, admin, &err) != 0)
         return cli_fail(CLI_REFUSED, "node %d: %s", n->id, err.msg);
+    /* A node with admin-tls: optional advertises http://, and accepts TLS on the same port. */
+    n->target.tls |= k->c->target->tls;
     return 0;
 }
 
@@ -80,8 +82,16 @@ int kafka_open(struct kafka *k, const struct cli *c)
 
 static int connect_to(const struct kafka *k, struct kafka_node *n, struct err *err)
 {
-    return client_upgrade(&n->target, k->backs_up ? "/v1/kafka?purpose=backup" : "/v1/kafka",
-                          "kafka", &n->stream, err);
+    int rc = client_upgrade(&n->target, k->backs_up ? "/v1/kafka?purpose=backup" : "/v1/kafka",
+                            "kafka", &n->stream, err);
+    if (rc == ERR_UNAVAILABLE &&
+        strstr(err->msg, "does not speak TLS") != NULL) /* no retry helps */
+        return err_set(
+            err, ERR_DENIED,
+            "node %d does not accept TLS on %s port %s, and a command that uses https:// "
+            "sends nothing in plain text: set admin-tls on that node",
+            n->id, n->target.host, n->target.port);
+    return rc;
 }
 
 int kafka_know_releases(struct kafka *k, struct err *err)
@@ -98,6 +108,15 @@ static void hang_up(struct kafka_node *n)
 {
     stream_close(n->stream);
     n->stream = NULL;
+}
+
+bool kafka_read_as_backup(struct kafka *k)
+{
+    struct err err;
+    for (size_t i = 0; i < k->nodes_n; i++)
+        hang_up(&k->node[i]);
+    k->backs_up = true;
+    return kafka_metadata(k, true, &err) == 0;
 }
 
 void kafka_close(struct kafka *k)

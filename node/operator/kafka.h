@@ -42,6 +42,8 @@ struct kafka {
  * message. */
 int kafka_open(struct kafka *k, const struct cli *c);
 void kafka_close(struct kafka *k);
+/* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */
+bool kafka_read_as_backup(struct kafka *k);
 /* ERR_UNSUPPORTED: a node is of a release that lets operators write no records. */
 int kafka_know_releases(struct kafka *k, struct err *err);
 
