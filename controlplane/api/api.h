@@ -72,9 +72,9 @@ struct api_question {
     const struct view *view; /* of AsyncAPI documents: what they are made of */
 };
 
-/* takeKafka: question.item says with which rights the connection goes on; "": with the caller's. */
-#define API_KAFKA_ADMINISTRATOR "administrator"
-#define API_KAFKA_BACKUP        "backup"
+/* takeKafka: question.item is this if the connection is for a backup. question.force: the caller is
+ * an administrator, who is admitted beyond max-connections. */
+#define API_KAFKA_BACKUP "backup"
 
 /* JSON items, one object each, without the surrounding array for lists with pages, offsets and
  * history; for the others one whole JSON value (NODES, JOBS: an array) or text. */

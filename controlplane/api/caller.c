@@ -34,14 +34,17 @@ static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
     SHA256(text.p, text.n, digest);
-    if (is_admin(x, digest))
-        return caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin"));
+    if (is_admin(x, digest) && caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin"))) {
+        memcpy(c->credential.sha256, digest, sizeof digest);
+        return true;
+    }
     const struct view_token *t = view_token_by_digest(x->view, digest);
     if (t && !view_token_is_good(t, x->call->now_ms))
         x->over = t;
     if (!t || x->over || !caller_enter(c, CALLER_NAMED_TOKEN, t->principal))
         return false;
     snprintf(c->token, sizeof c->token, "%.*s", SLICE_FMT(t->name));
+    memcpy(c->credential.sha256, digest, sizeof digest);
     return true;
 }
 

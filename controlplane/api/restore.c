@@ -15,8 +15,14 @@ static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_
 
 void api_take_kafka(struct api_ctx *x)
 {
-    bool all = api_is_administrator(x), backup = api_query(x, "purpose").n > 0;
-    if (!all && backup && !api_may_back_up(x))
+    bool backup = api_query(x, "purpose").n > 0;
+    int64_t expires_ms = view_caller_expires_ms(x->view, &x->caller);
+    if (expires_ms && x->call->now_ms >= expires_ms) { /* a request tolerates some clock skew */
+        api_field(x, "WWW-Authenticate", "Bearer");
+        api_problem(x, 401, "token.ended", "the token has expired: obtain a new one");
+        return;
+    }
+    if (backup && !api_may_back_up(x))
         return;
     if (!slice_eq_nocase(api_header(x->call, "upgrade"), SLICE_LIT("kafka"))) {
         api_field(x, "Upgrade", "kafka");
@@ -27,9 +33,8 @@ void api_take_kafka(struct api_ctx *x)
     }
     struct api_pending *p = api_pending_new(x);
     p->on_reply = on_taken;
-    p->question.item = all      ? SLICE_LIT(API_KAFKA_ADMINISTRATOR)
-                       : backup ? SLICE_LIT(API_KAFKA_BACKUP)
-                                : SLICE_LIT("");
+    p->question.item = backup ? SLICE_LIT(API_KAFKA_BACKUP) : SLICE_LIT("");
+    p->question.force = api_is_administrator(x);
     api_ask(x, p);
 }
 

@@ -30,6 +30,14 @@ static inline bool view_token_is_revoked(const struct view_token *t)
     return t->bounds.role == ACCESS_ROLE_NONE;
 }
 
+/* For connections and streams, which authenticate once: the reason why the caller's credential is
+ * no longer valid in this view, as static text, or NULL if it is valid. Ask for each new view.
+ * Certificates are revoked where TLS ends (front/trust.h). */
+struct caller;
+const char *view_caller_revoked(const struct view *v, const struct caller *c);
+/* The Unix time from which a credential that is not revoked has expired; 0: never. */
+int64_t view_caller_expires_ms(const struct view *v, const struct caller *c);
+
 /* A pull request's job, say: somebody else applies what it plans, so whose documents they are is no
  * matter. */
 static inline bool view_token_only_looks(const struct view_token *t)

@@ -338,7 +338,7 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
     if (rc == 0 && status == 404)
         rc = err_set(err, ERR_UNSUPPORTED, "%s runs an older release: upgrade it first",
                      where(t, name));
-    else if (rc == 0 && status == 403)
+    else if (rc == 0 && (status == 401 || status == 403))
         rc = why_denied(s, &answer, err);
     else if (rc == 0 && status != 101)
         rc = err_set(err, status == 503 ? ERR_UNAVAILABLE : ERR_DENIED,

@@ -47,6 +47,7 @@ bool caller_enter(struct caller *c, enum caller_via via, struct slice name)
         return false;
     c->via = via;
     c->token[0] = 0;
+    c->credential = (struct caller_credential){0};
     copy(c->principal, CALLER_PRINCIPAL_MAX, name);
     return true;
 }

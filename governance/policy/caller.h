@@ -28,12 +28,22 @@ enum caller_via {
     CALLER_NODE, /* of the cluster */
 };
 
+/* Which credential a caller has shown, so that whatever outlasts one request can end with it
+ * (view_caller_revoked). Only the node that checked it knows this: caller_write omits it. */
+struct caller_credential {
+    uint8_t sha256[32]; /* of the admin token or a named token */
+    uint64_t rev;       /* of a password: view_credential.rev */
+    int hash;           /* of a password: enum scram_hash */
+    int64_t expires_ms; /* of an issuer's token, as Unix time; 0: never */
+};
+
 /* Zeroed: anonymous, of an address that is not known. */
 struct caller {
     enum caller_via via;
     char principal[CALLER_PRINCIPAL_MAX + 1]; /* "": anonymous */
     char token[CALLER_TOKEN_MAX + 1];         /* the named token's own name; else "" */
     char address[CALLER_ADDRESS_MAX + 1];     /* "127.0.0.1:5000"; "": not known */
+    struct caller_credential credential;      /* cleared by caller_enter */
 };
 
 /* May somebody have this name? Not what means several in the lists of documents ("*", "team:shop"),

@@ -76,7 +76,11 @@
       "Use timestamps in milliseconds; check the clock.")                                          \
     X(TIMESTAMP_PAST, "timestamp.past",                                                            \
       "The record's timestamp is older than the contract allows.",                                 \
-      "Use timestamps in milliseconds; for old events, set timestamp.source: append.")
+      "Use timestamps in milliseconds; for old events, set timestamp.source: append.")             \
+    X(ACCESS_DENIED, "access.denied",                                                              \
+      "Access control denied a write, or a request that precedes one. Only the ledger shows this " \
+      "code; the client receives Kafka's authorization error.",                                    \
+      "Check with writ can, and grant the permission.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -36,7 +36,7 @@ void answer_metrics(struct ask *a)
         ask_done(a, NULL); /* a node that waits for others is watched, too */
 }
 
-/* The client's socket goes to the data thread. Administrators are asked no rules there. */
+/* The client's socket goes to the data thread. The broker checks the caller from there on. */
 int answer_kafka(struct ask *a, struct err *err)
 {
     struct flight *f = a->flight;
@@ -45,13 +45,9 @@ int answer_kafka(struct ask *a, struct err *err)
         return err_set(err, ERR_UNAVAILABLE,
                        "the connection cannot switch to the Kafka protocol: open a new one, and "
                        "send nothing before the response");
-    struct broker_visitor visitor = {.principal = caller_principal(&f->caller),
-                                     .by_api = true,
+    struct broker_visitor visitor = {.caller = &f->caller,
                                      .backs_up = slice_eq_str(a->question->item, API_KAFKA_BACKUP),
-                                     .token = slice_str(f->caller.token)};
-    if (slice_eq_str(a->question->item, API_KAFKA_ADMINISTRATOR))
-        runtime_take_operator(a->config->runtime, fd, visitor.principal);
-    else
-        runtime_take_client(a->config->runtime, fd, slice_str(f->caller.address), &visitor);
+                                     .beyond_limit = a->question->force};
+    runtime_take_client(a->config->runtime, fd, slice_str(f->caller.address), &visitor);
     return 0;
 }

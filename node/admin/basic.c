@@ -226,7 +226,8 @@ bool basic_check(struct flight *f, struct api_call *call, const struct view *v)
         struct caller caller = call->caller;
         (void)caller_enter(&caller, via, user);
         snprintf(u.user, sizeof u.user, "%.*s", SLICE_FMT(user));
-        u.rev = k ? k->rev : 0;
+        u.rev = caller.credential.rev = k ? k->rev : 0;
+        caller.credential.hash = k ? (int)k->keys.hash : 0;
         digest_of(b, bytes_slice(&pair), u.digest);
         if (k && is_remembered(b, &u) && has_turn(b, &caller)) {
             call->caller = caller;

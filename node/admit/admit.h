@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "catalogue/view.h"
 #include "policy/caller.h"
+#include "policy/correlation.h"
 #include "policy/judge.h"
 #include "wire/batch.h"
 
@@ -32,7 +33,8 @@ struct admit_refusal {
     struct verdict verdict;
     uint8_t digest[32]; /* SHA-256 of the value; of nothing when it is null */
     char key_id[96];
-    char correlation_id[64]; /* from the record's traceparent or correlation-id header */
+    char correlation_id[CORRELATION_ID_BYTES];  /* of its correlation-id header; else trace_id */
+    char trace_id[CORRELATION_TRACE_BYTES + 1]; /* of its traceparent header */
 };
 
 /* What the contract's mode lets pass although it breaks the contract: records of one batch with the

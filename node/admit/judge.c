@@ -39,15 +39,15 @@ void admit_describe(struct admit_refusal *r, const struct wire_record *record)
     SHA256(record->value.p ? record->value.p : (const uint8_t *)"", record->value.n, r->digest);
     wire_header_iter_init(&it, record);
     while (wire_header_next(&it, &h)) {
-        if (slice_eq_str(h.key, "correlation-id") || slice_eq_str(h.key, "correlation_id") ||
-            slice_eq_str(h.key, "x-correlation-id"))
+        if (correlation_is_header(h.key))
             id = h.value;
-        else if (slice_eq_str(h.key, "traceparent") && h.value.n == 55)
-            trace = slice_of(h.value.p + 3, 32);
+        else if (slice_eq_nocase(h.key, SLICE_LIT("traceparent")))
+            trace = correlation_trace_id(h.value);
         else if (slice_eq_str(h.key, SIGN_HEADER_NAME) && sign_decode(h.value, &e, NULL) == SIGN_OK)
             judge_copy_text(r->key_id, sizeof r->key_id, e.kid);
     }
-    judge_copy_text(r->correlation_id, sizeof r->correlation_id, id.n ? id : trace);
+    correlation_text(id.n ? id : trace, r->correlation_id);
+    judge_copy_text(r->trace_id, sizeof r->trace_id, trace);
 }
 
 void admit_refuse(struct admit_job *job, const struct wire_record *record,

@@ -167,6 +167,7 @@ int restore_check(struct restore *r)
         return cli_usage(r->c, "--governance takes on, optional or off, and cannot be combined "
                                "with --beside");
     int exit = kafka_open(&r->l.k, r->c);
+    r->l.k.backs_up = true; /* it compares what the cluster has with the backup */
     if (exit == 0 && kafka_know_releases(&r->l.k, &err) != 0)
         exit = parts_fail(&err);
     if (exit == 0)

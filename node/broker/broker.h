@@ -93,13 +93,12 @@ enum event_kind {
 enum {
     PEER_CLIENT = -1,   /* the client port */
     PEER_UNPROVEN = -2, /* the replica port in plain mode: the id in its Fetch is believed */
-    PEER_OPERATOR = -3, /* a client that has shown the operators' token: it may restore a backup */
     /* 0 and above: the replica port; the node whose certificate it showed */
 };
 
 static inline bool peer_is_node(int32_t node)
 {
-    return node != PEER_CLIENT && node != PEER_OPERATOR;
+    return node != PEER_CLIENT;
 }
 
 struct event {
@@ -176,7 +175,7 @@ struct rejection {
     enum rejection_outcome outcome;
     enum verdict_code code;
     struct slice path, rule, detail;
-    struct slice key_id, principal, client_id, correlation_id;
+    struct slice key_id, principal, client_id, correlation_id, trace_id;
     uint64_t contract_version;
     uint8_t digest[32]; /* SHA-256 of the value */
     uint32_t count;     /* 1; more when like ones of a batch are folded */
@@ -184,7 +183,8 @@ struct rejection {
                     * which address; rule: by which mechanism */
     int16_t error; /* with `request`: what the client was answered */
     const char *request; /* static. No record: a change by this request was refused. As a login, and
-                          * topic: what it was about, "Topic/shop.orders" */
+                          * topic: what it was about, "Topic/shop.orders". With error 0 an anonymous
+                          * client has made the change, and this is its action in the audit log */
 };
 
 struct effect {

@@ -32,11 +32,12 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
     w->done = done;
     r->now_ms = b->time_ms;
     if (!r->principal.n)
-        r->principal = arena_copy(&r->arena, slice_str(c ? c->principal : "node"));
-    if (c)
+        r->principal = arena_copy(&r->arena, c ? conn_principal(c) : SLICE_LIT("node"));
+    /* Only what the admin listener has authenticated counts as checked (plan_unchecked). */
+    if (c && c->by_api)
+        r->caller = c->caller;
+    else if (c)
         caller_set_address(&r->caller, c->peer);
-    if (c && c->node == PEER_OPERATOR)
-        caller_enter(&r->caller, CALLER_TOKEN, r->principal);
     idmap_put(&b->catalogue, w->id, w);
     broker_effect(b, EFFECT_CATALOGUE)->request = r;
     return true;

@@ -81,7 +81,7 @@ static void conn_send(struct broker *b, struct conn *c, struct request_row *row)
     e->part = arena_alloc(&b->fx->arena, row->send_n * sizeof *e->part);
     memcpy(e->part, row->send, row->send_n * sizeof *e->part);
     row->send_n = 0; /* the references went into the effect */
-    quotas_rest(b, c);
+    quotas_rest(b, c, row->header.api_key);
     b->metrics.bytes_out += row->send_bytes;
     metric_observe(&b->metrics.api[row->header.api_key].latency, b->now_ms - row->received_ms);
 }
@@ -158,7 +158,7 @@ static const void *row_tell_pause(struct request_row *row, const void *response,
 /* With its length. */
 static struct buf *row_encode(struct broker *b, struct request_row *row, const void *response)
 {
-    int32_t pause_ms = row->conn ? quotas_pause_ms(b, row->conn) : 0;
+    int32_t pause_ms = row->conn ? quotas_pause_ms(b, row->conn, row->header.api_key) : 0;
     if (pause_ms)
         response = row_tell_pause(row, response, pause_ms);
     row_begin_answer(b, row);
@@ -217,7 +217,8 @@ void conn_end(struct broker *b, struct conn *c, const char *why)
  * they try again until it has its topics, records and offsets. */
 static bool conn_turn_away(struct broker *b, struct conn *c)
 {
-    if (c->node != PEER_CLIENT || c->closing || !b->view || b->view->restore != RESTORE_ALONE)
+    if (c->node != PEER_CLIENT || c->administers || c->closing || !b->view ||
+        b->view->restore != RESTORE_ALONE)
         return false;
     conn_end(b, c, "a backup is being restored");
     return true;
@@ -240,26 +241,25 @@ void conn_view_moved(struct broker *b)
 void conn_open(struct broker *b, const struct event *ev)
 {
     const struct broker_visitor *who = &ev->visitor;
-    struct slice principal = who->principal.n ? who->principal : SLICE_LIT("anonymous");
     struct conn *c = MEM_NEW(struct conn);
-    ASSERT(principal.n < sizeof c->principal && who->listener <= b->config.listeners_n);
+    ASSERT(who->listener <= b->config.listeners_n);
     c->id = ev->conn;
     c->node = ev->node;
     c->peer = slice_of(mem_strndup((const char *)ev->peer.p, ev->peer.n), ev->peer.n);
     c->listener = who->listener;
     c->login_needed = who->login_needed;
-    c->by_api = who->by_api;
+    c->by_api = who->caller != NULL;
     c->backs_up = who->backs_up;
-    c->token = who->token.n ? mem_strndup((const char *)who->token.p, who->token.n) : NULL;
-    memcpy(c->principal, principal.p, principal.n);
-    c->principal_n = principal.n;
+    if (who->caller)
+        c->caller = *who->caller;
+    else if (who->principal.n && !caller_enter(&c->caller, CALLER_CERTIFICATE, who->principal))
+        conn_close(b, c, "no principal can have the name in the certificate");
+    caller_set_address(&c->caller, c->peer);
     idmap_put(&b->conns, c->id, c);
     c->order = ++b->metrics.conns_opened;
     login_opened(b, c);
-    if (!conn_turn_away(b, c)) {
-        quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
-        quotas_rest(b, c);
-    }
+    if (!conn_turn_away(b, c))
+        quotas_conn_opened(b, c);
 }
 
 const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c)
@@ -296,7 +296,6 @@ static void conn_free(struct broker *b, struct conn *c)
     rights_free(b, c);
     idmap_remove(&b->conns, c->id);
     mem_free((void *)c->peer.p);
-    mem_free(c->token);
     mem_free(c);
 }
 

@@ -10,16 +10,17 @@ struct login;
 
 struct conn {
     uint64_t id;
-    uint64_t order;    /* higher for one that was opened later */
-    int32_t node;      /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
-    struct slice peer; /* owned text */
-    char principal[CALLER_PRINCIPAL_MAX + 1]; /* "anonymous" on listeners without authentication */
-    size_t principal_n;
-    uint32_t listener;     /* by which it came: broker_visitor.listener */
-    bool login_needed;     /* until then it is served what a login takes, and nothing else */
-    bool by_api, backs_up; /* as in broker_visitor */
-    char *token;           /* owned; NULL: it has shown no named token */
-    struct login *login;   /* owned; NULL: it has not begun to log in */
+    uint64_t order;       /* higher for one that was opened later */
+    int32_t node;         /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
+    struct slice peer;    /* owned text */
+    struct caller caller; /* its one principal and credential, however it came in (login.h) */
+    int64_t expires_ms;   /* of that credential, as Unix time; 0: never */
+    uint32_t listener;    /* by which it came: broker_visitor.listener */
+    bool login_needed;    /* until then it is served what a login takes, and nothing else */
+    bool by_api;          /* the admin listener has handed it over */
+    bool backs_up;        /* as in broker_visitor */
+    bool administers;     /* by_api, and its caller is an administrator in the present view */
+    struct login *login;  /* owned; NULL: it has not begun to log in */
     struct deadline login_by;
     int64_t login_until_ms;  /* then it must have logged in again; 0: never */
     uint32_t login_requests; /* before it had logged in */
@@ -32,10 +33,17 @@ struct conn {
     int64_t sent_on_until_ms; /* counted until then */
     struct quota_payer payer; /* quotas.h */
     struct deadline rest;     /* until then it is not read from */
+    unsigned rest_kinds;      /* the quotas for which it pauses, as bits */
     struct rights *rights;    /* owned; NULL: nothing was asked for yet (rights.c) */
     bool closing;             /* EFFECT_CLOSE was given: nothing more is sent */
     bool pumping;
 };
+
+/* c NULL: the connection is gone. */
+static inline struct slice conn_principal(const struct conn *c)
+{
+    return c ? caller_principal(&c->caller) : SLICE_LIT("anonymous");
+}
 
 enum row_state {
     ROW_QUEUED, /* not begun: its handler waits until it is the head (Fetch) */

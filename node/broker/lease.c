@@ -15,5 +15,7 @@ bool lease_holds(const struct broker *b, const struct partition *p)
 
 bool lease_lets_read(const struct broker *b, const struct conn *c)
 {
-    return !b->view->access || c->node != PEER_CLIENT || lease_confirmed(b);
+    /* A backup must be possible when the cluster has lost its majority. */
+    return !b->view->access || c->node != PEER_CLIENT || lease_confirmed(b) ||
+           caller_is_root(&c->caller) || (c->administers && c->backs_up);
 }

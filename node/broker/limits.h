@@ -88,6 +88,11 @@ enum {
      * name so often, and of no more names than that within the time. */
     BROKER_VAIN_EVERY_MS = 60000,
     BROKER_VAIN_TOPICS = 64,
+    /* Denied writes enter the ledger once in this time each; so many in all, and for a principal.
+     */
+    BROKER_DENIAL_EVERY_MS = 60000,
+    BROKER_DENIALS = 128,
+    BROKER_DENIALS_OF_PRINCIPAL = 16,
     /* Producer state is noted in the journal after so many appended bytes of a partition, so that a
      * restart scans no more than this. */
     BROKER_NOTE_BYTES = 1 << 20,

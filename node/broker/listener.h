@@ -3,6 +3,7 @@
 #define BROKER_LISTENER_H
 
 #include "base/slice.h"
+#include "policy/caller.h"
 
 /* How clients may log in (SASL), as bits. */
 enum login_mechanism {
@@ -27,10 +28,11 @@ struct broker_visitor {
     uint32_t listener;      /* 0: the first; else broker_config.listener[listener - 1] */
     struct slice principal; /* that its certificate stands for; SLICE_NULL: it has shown none */
     bool login_needed;      /* nothing is served before it has logged in */
-    /* By the admin port, of somebody who is no administrator: */
-    bool by_api;        /* it may put back what its topics have refused */
-    bool backs_up;      /* it reads everything, as long as it runs the cluster */
-    struct slice token; /* the named token that it has shown, whose role holds here; or "" */
+    /* Of a connection that the admin listener hands over: */
+    const struct caller
+        *caller;       /* who has authenticated there; NULL: it came by another listener */
+    bool backs_up;     /* it reads everything, as long as it may operate the cluster */
+    bool beyond_limit; /* max-connections does not keep it out */
 };
 
 #endif

@@ -8,6 +8,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "broker/login_guard.h"
+#include "broker/rights.h"
+#include "catalogue/tokens.h"
 
 enum {
     REMEMBERED = 1024, /* passwords that were right, and as many that were wrong */
@@ -84,11 +86,20 @@ static struct slice guarded(const struct login *l)
     return l->sasl.mechanism == SASL_OAUTHBEARER ? SLICE_NULL : user_of(l);
 }
 
-/* Has the user still the password that was checked? */
-static bool is_current(const struct broker *b, const struct login *l, struct slice user)
+/* Who the client is if its login succeeds. False: no principal can have that name. */
+static bool caller_of(const struct conn *c, int64_t expires_ms, struct caller *out)
 {
-    const struct view_credential *k = view_credential(b->view, user, l->hash);
-    return k && k->rev == l->rev;
+    static const enum caller_via via[] = {[SASL_PLAIN] = CALLER_PLAIN,
+                                          [SASL_SCRAM_SHA_256] = CALLER_SCRAM_SHA_256,
+                                          [SASL_SCRAM_SHA_512] = CALLER_SCRAM_SHA_512,
+                                          [SASL_OAUTHBEARER] = CALLER_OAUTH};
+    const struct login *l = c->login;
+    *out = c->caller;
+    if (!caller_enter(out, via[l->sasl.mechanism], user_of(l)))
+        return false;
+    out->credential =
+        (struct caller_credential){.rev = l->rev, .hash = (int)l->hash, .expires_ms = expires_ms};
+    return true;
 }
 
 /* ---- answers ---- */
@@ -169,20 +180,24 @@ static void succeed(struct broker *b, struct request_row *row, int64_t until_ms)
 {
     struct conn *c = row->conn;
     struct login *l = c->login;
-    struct slice user = user_of(l);
-    if (l->done && !slice_eq(user, slice_of(c->principal, c->principal_n))) {
+    struct caller caller;
+    if (l->done && !slice_eq(user_of(l), conn_principal(c))) {
         fail(b, row, "a connection must reauthenticate as the same user");
         return;
     }
-    if (l->sasl.mechanism != SASL_OAUTHBEARER && !is_current(b, l, user)) {
+    if (!caller_of(c, until_ms, &caller)) {
+        fail(b, row, "no principal can have this name");
+        return;
+    }
+    if (view_caller_revoked(b->view, &caller)) {
         fail(b, row, "the password has just been changed");
         return;
     }
     guard_ended(&b->logins->guard, address_of(c), guarded(l), b->now_ms, l->counted, true);
     b->metrics.logins++;
-    memcpy(c->principal, user.p, user.n);
-    c->principal[user.n] = 0;
-    c->principal_n = user.n;
+    rights_free(b, c); /* cached decisions are those of the previous principal */
+    c->caller = caller;
+    c->expires_ms = view_caller_expires_ms(b->view, &caller);
     if (c->login_needed)
         broker_effect(b, EFFECT_ADMIT)->conn = c->id;
     c->login_needed = false;
@@ -192,7 +207,6 @@ static void succeed(struct broker *b, struct request_row *row, int64_t until_ms)
     if (until_ms && (!lifetime_ms || until_ms - b->time_ms < lifetime_ms))
         lifetime_ms = until_ms > b->time_ms ? until_ms - b->time_ms : 1;
     c->login_until_ms = lifetime_ms ? b->now_ms + lifetime_ms : 0;
-    l->mechanism = l->sasl.mechanism;
     l->done = true;
     l->begun = false;
     answer(b, row, 0, NULL, lifetime_ms);
@@ -482,8 +496,28 @@ bool login_abandon(struct broker *b, struct request_row *row)
 
 /* ---- the gate ---- */
 
+/* Checks the connection's credential against the present view. False: the connection is closed. */
+static bool review(struct broker *b, struct conn *c)
+{
+    const struct caller *who = &c->caller;
+    const char *why = view_caller_revoked(b->view, who);
+    bool by_name = caller_has_entered(who) && !caller_is_root(who) && !who->token[0];
+    if (!why && c->by_api && by_name && !b->view->access)
+        why = "while access control is off, the admin listener accepts only tokens";
+    c->expires_ms = view_caller_expires_ms(b->view, who);
+    c->administers = !why && c->by_api && rights_administers(b, c);
+    if (why)
+        conn_end(b, c, why);
+    return !why;
+}
+
 void login_opened(struct broker *b, struct conn *c)
 {
+    /* The view cannot revoke an issuer's token, so it is validated again after login-lifetime. */
+    if (c->caller.via == CALLER_OAUTH && b->config.login_session_ms)
+        c->login_until_ms = b->now_ms + b->config.login_session_ms;
+    if (c->by_api)
+        (void)review(b, c);
     if (c->login_needed)
         deadlines_add(&b->logins->late, &c->login_by, b->now_ms + BROKER_LOGIN_MS);
 }
@@ -513,24 +547,25 @@ void login_tick(struct broker *b)
 
 void login_view_moved(struct broker *b)
 {
-    size_t at = 0, n = 0;
+    size_t at = 0, passwords = 0, others = 0;
     struct conn *c;
     const void *id = view_credentials_id(b->view);
-    if (id == b->credentials)
-        return;
+    bool passwords_changed = id != b->credentials;
     b->credentials = id;
     while ((c = idmap_next(&b->conns, &at))) {
-        const struct login *l = c->login;
-        if (!l || !l->done || c->closing || l->mechanism == SASL_OAUTHBEARER)
+        if (c->closing || !(c->by_api || passwords_changed) || review(b, c))
             continue;
-        if (is_current(b, l, slice_of(c->principal, c->principal_n)))
-            continue;
-        conn_end(b, c, "the user's password has changed, or the user was removed");
-        n++;
+        if (c->caller.credential.rev && view_caller_revoked(b->view, &c->caller))
+            passwords++;
+        else
+            others++;
     }
-    if (n)
+    if (passwords)
         log_event(LOG_INFO, "broker", "connections ended with their users' passwords",
-                  LOG_I("connections", n));
+                  LOG_I("connections", passwords));
+    if (others)
+        log_event(LOG_INFO, "broker", "connections ended with their credentials",
+                  LOG_I("connections", others));
 }
 
 bool login_is_bare(const struct conn *c)
@@ -550,7 +585,7 @@ const char *login_refuses(const struct broker *b, struct conn *c, int16_t api_ke
         return ++c->login_requests > BROKER_LOGIN_REQUESTS_MAX ? "too many requests before a login"
                                                                : NULL;
     }
-    return c->login_until_ms && b->now_ms > c->login_until_ms && !for_login
+    return login_has_expired(b, c) && !for_login
                ? "the login has expired, and the client did not reauthenticate"
                : NULL;
 }

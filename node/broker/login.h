@@ -17,9 +17,8 @@ struct login {
     bool begun;   /* tokens may come */
     bool bare;    /* without Kafka's header (SaslHandshake 0) */
     bool counted; /* by the guard */
-    uint64_t rev; /* of the credential that it has logged in with; 0: none */
+    uint64_t rev; /* of the password that is being checked; 0: none */
     enum scram_hash hash;
-    enum sasl_mechanism mechanism; /* of the last success, while `done` */
     bool done;
     struct request_row *row; /* that waits for a thread of the pool */
     struct login *next;      /* behind it in that line */
@@ -29,10 +28,17 @@ struct login {
 
 void login_opened(struct broker *b, struct conn *c);
 void login_closed(struct broker *b, struct conn *c);
-/* Connections that have taken too long; those whose password has changed. */
+/* Closes connections that have taken too long. */
 void login_tick(struct broker *b);
 int64_t login_deadline_ms(const struct broker *b);
+/* Closes connections whose credential has been revoked, however they came in. */
 void login_view_moved(struct broker *b);
+/* The credential or the login has expired: nothing is served until the client reauthenticates. */
+static inline bool login_has_expired(const struct broker *b, const struct conn *c)
+{
+    return (c->login_until_ms && b->now_ms > c->login_until_ms) ||
+           (c->expires_ms && b->time_ms >= c->expires_ms);
+}
 /* Why this request is not served now; NULL: it is. */
 const char *login_refuses(const struct broker *b, struct conn *c, int16_t api_key, size_t size);
 /* The next frame is a message of the mechanism and nothing else. */

@@ -51,7 +51,7 @@ static struct rejection part_rejection(struct broker *b, const struct produce_pa
         .topic = arena_copy(a, t->name),
         .partition = partition,
         .batch_index = -1,
-        .principal = arena_copy(a, slice_str(c ? c->principal : "anonymous")),
+        .principal = arena_copy(a, conn_principal(c)),
         .client_id = arena_copy(a, part->row->header.client_id),
         .contract_version = t->version,
         .count = 1,
@@ -71,6 +71,7 @@ static struct rejection record_rejection(struct broker *b, const struct produce_
     j.detail = arena_copy(a, slice_str(r->verdict.detail));
     j.key_id = arena_copy(a, slice_str(r->key_id));
     j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
+    j.trace_id = arena_copy(a, slice_str(r->trace_id));
     memcpy(j.digest, r->digest, sizeof j.digest);
     return j;
 }

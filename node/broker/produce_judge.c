@@ -25,8 +25,8 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->buf = buf_ref(part->row->frame);
         part->job->batch = part->batch.bytes;
         part->job->conn_id = part->row->conn_id;
-        snprintf(part->job->principal_text, sizeof part->job->principal_text, "%s",
-                 c ? c->principal : "anonymous");
+        snprintf(part->job->principal_text, sizeof part->job->principal_text, "%.*s",
+                 SLICE_FMT(conn_principal(c)));
         part->job->principal = slice_str(part->job->principal_text);
         snprintf(part->job->client_text, sizeof part->job->client_text, "%.*s",
                  SLICE_FMT(part->row->header.client_id));

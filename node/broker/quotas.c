@@ -1,20 +1,118 @@
 #include "broker/quotas.h"
 
-#include "wire/describe.h"
+#include "policy/host.h"
 
 /* Clients give a request up after 30 s: what is owed beyond that is paid by the next pauses. */
 enum { PAUSE_MAX_MS = 25000 };
 
-static struct quota_rule rule_of(const struct quota *q)
+static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_BYTES])
 {
     return (struct quota_rule){.principal = q->principal,
                                .client_id = q->client_id,
-                               .address = q->address,
+                               .address = host_normalize(q->address, address),
                                .rate = {[QUOTA_PRODUCE] = q->produce,
                                         [QUOTA_FETCH] = q->fetch,
                                         [QUOTA_REQUESTS] = q->requests,
                                         [QUOTA_MUTATIONS] = q->mutations,
                                         [QUOTA_CONNECTIONS] = q->connections}};
+}
+
+/* NULL: it has no quota. */
+static struct quota_payer *payer_of(struct broker *b, struct conn *c)
+{
+    if (!c || c->node != PEER_CLIENT || c->administers)
+        return NULL;
+    if (quota_is_empty(b->quotas) && !c->payer.edition)
+        return NULL;
+    if (quota_is_current(b->quotas, &c->payer))
+        return &c->payer;
+    char address[HOST_TEXT_BYTES];
+    quota_enter(b->quotas, &c->payer, conn_principal(c), slice_str(c->client_id),
+                host_normalize(access_host(c->peer), address), b->now_ms);
+    return &c->payer;
+}
+
+void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
+{
+    struct quota_payer *p = payer_of(b, c);
+    if (p)
+        quota_charge(p, kind, amount, b->now_ms);
+}
+
+/* The quotas that throttle a request, as bits. As in Kafka, request time is the only one for all.
+ */
+static unsigned kinds_of(int16_t api_key)
+{
+    switch (api_key) {
+    case WIRE_PRODUCE:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_PRODUCE;
+    case WIRE_FETCH:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_FETCH;
+    case WIRE_CREATE_TOPICS:
+    case WIRE_DELETE_TOPICS:
+    case WIRE_CREATE_PARTITIONS:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_MUTATIONS;
+    default:
+        return 1u << QUOTA_REQUESTS;
+    }
+}
+
+static int32_t pause_ms(struct broker *b, struct conn *c, unsigned kinds)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    int64_t ms = p ? quota_pause_ms(p, kinds, b->now_ms) : 0;
+    return ms < PAUSE_MAX_MS ? (int32_t)ms : PAUSE_MAX_MS;
+}
+
+int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key)
+{
+    return pause_ms(b, c, kinds_of(api_key));
+}
+
+uint64_t quotas_fetch_most(struct broker *b, struct conn *c)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    return p ? quota_most(p, QUOTA_FETCH) : UINT64_MAX;
+}
+
+static void rest(struct broker *b, struct conn *c, unsigned kinds)
+{
+    int64_t from_ms = c->rest.place ? c->rest.at_ms : b->now_ms;
+    int64_t until_ms = b->now_ms + pause_ms(b, c, kinds);
+    c->rest_kinds = (c->rest.place ? c->rest_kinds : 0) | kinds;
+    if (until_ms <= from_ms)
+        return;
+    /* What had come already when the rest began was served, and makes it longer. */
+    b->metrics.throttled += !c->rest.place;
+    b->metrics.throttled_ms += (uint64_t)(until_ms - from_ms);
+    deadlines_remove(&b->rests, &c->rest);
+    deadlines_add(&b->rests, &c->rest, until_ms);
+}
+
+void quotas_rest(struct broker *b, struct conn *c, int16_t api_key)
+{
+    rest(b, c, kinds_of(api_key));
+}
+
+void quotas_conn_opened(struct broker *b, struct conn *c)
+{
+    quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
+    rest(b, c, 1u << QUOTA_CONNECTIONS);
+}
+
+/* A quota that was raised or removed counts at once. */
+static void shorten_rests(struct broker *b)
+{
+    size_t at = 0;
+    for (struct conn *c; (c = idmap_next(&b->conns, &at));) {
+        if (!c->rest.place)
+            continue;
+        int64_t until_ms = b->now_ms + pause_ms(b, c, c->rest_kinds);
+        if (until_ms >= c->rest.at_ms)
+            continue;
+        deadlines_remove(&b->rests, &c->rest);
+        deadlines_add(&b->rests, &c->rest, until_ms);
+    }
 }
 
 void quotas_view_moved(struct broker *b)
@@ -30,57 +128,16 @@ void quotas_view_moved(struct broker *b)
     if (n == b->quotas_n && newest == b->quotas_newest)
         return;
     struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);
+    char *address = mem_zalloc(n + 1, HOST_TEXT_BYTES);
     for (size_t i = 0; i < n; i++)
-        rule[i] = rule_of(&view_document_at(v, from + i)->document->quota);
-    quota_set_rules(b->quotas, rule, n);
+        rule[i] =
+            rule_of(&view_document_at(v, from + i)->document->quota, address + i * HOST_TEXT_BYTES);
+    quota_set_rules(b->quotas, rule, n, b->now_ms);
+    mem_free(address);
     mem_free(rule);
     b->quotas_n = n;
     b->quotas_newest = newest;
-}
-
-/* NULL: it has no quota. */
-static struct quota_payer *payer_of(struct broker *b, struct conn *c)
-{
-    if (!c || c->node != PEER_CLIENT)
-        return NULL;
-    if (quota_is_empty(b->quotas) && !c->payer.edition)
-        return NULL;
-    quota_enter(b->quotas, &c->payer, slice_of(c->principal, c->principal_n),
-                slice_str(c->client_id), access_host(c->peer), b->now_ms);
-    return &c->payer;
-}
-
-void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
-{
-    struct quota_payer *p = payer_of(b, c);
-    if (p)
-        quota_charge(p, kind, amount, b->now_ms);
-}
-
-int32_t quotas_pause_ms(struct broker *b, struct conn *c)
-{
-    const struct quota_payer *p = payer_of(b, c);
-    int64_t ms = p ? quota_pause_ms(p, b->now_ms) : 0;
-    return ms < PAUSE_MAX_MS ? (int32_t)ms : PAUSE_MAX_MS;
-}
-
-uint64_t quotas_fetch_most(struct broker *b, struct conn *c)
-{
-    const struct quota_payer *p = payer_of(b, c);
-    return p ? quota_most(p, QUOTA_FETCH) : UINT64_MAX;
-}
-
-void quotas_rest(struct broker *b, struct conn *c)
-{
-    int64_t from_ms = c->rest.place ? c->rest.at_ms : b->now_ms;
-    int64_t until_ms = b->now_ms + quotas_pause_ms(b, c);
-    if (until_ms <= from_ms)
-        return;
-    /* What had come already when the rest began was served, and makes it longer. */
-    b->metrics.throttled += !c->rest.place;
-    b->metrics.throttled_ms += (uint64_t)(until_ms - from_ms);
-    deadlines_remove(&b->rests, &c->rest);
-    deadlines_add(&b->rests, &c->rest, until_ms);
+    shorten_rests(b);
 }
 
 void quotas_tick(struct broker *b)

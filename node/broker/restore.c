@@ -21,7 +21,7 @@
 
 bool restore_by(const struct broker *b, const struct request_row *row)
 {
-    return b->view->restore != RESTORE_NONE && row->conn && row->conn->node == PEER_OPERATOR;
+    return b->view->restore != RESTORE_NONE && row->conn && row->conn->administers;
 }
 
 bool restore_hides(const struct broker *b, const struct request_row *row,
@@ -29,7 +29,7 @@ bool restore_hides(const struct broker *b, const struct request_row *row,
 {
     /* A Produce with acks=0 has only the connection's id; the node's own requests have none. */
     return view_topic_is_restoring(b->view, t) && row->conn_id != 0 &&
-           (!row->conn || row->conn->node == PEER_CLIENT);
+           (!row->conn || (row->conn->node == PEER_CLIENT && !row->conn->administers));
 }
 
 struct partition *restore_find_partition(const struct broker *b, const struct request_row *row,

@@ -2,7 +2,7 @@
 
 #include "access/rules.h"
 #include "access/seen.h"
-#include "policy/caller.h"
+#include "catalogue/tokens.h"
 
 enum {
     ANSWERS = 4,
@@ -21,9 +21,6 @@ struct answer {
 };
 
 struct rights {
-    char principal[CALLER_PRINCIPAL_MAX +
-                   1]; /* of whom they are: who logs in later is another one */
-    size_t principal_n;
     unsigned next;
     struct answer answer[ANSWERS];
 };
@@ -39,7 +36,7 @@ static bool counts(const struct access_question *q)
 static void count(const struct broker *b, const struct conn *c, struct answer *a)
 {
     struct access_question q = {
-        .principal = slice_of(c->rights->principal, c->rights->principal_n),
+        .principal = conn_principal(c),
         .need = a->need,
         .name = a->named ? slice_of(a->name, a->name_n) : SLICE_NULL,
         .host = access_host(c->peer),
@@ -55,20 +52,6 @@ static void count_all(const struct broker *b, const struct conn *c)
     for (unsigned i = 0; c->rights && i < ANSWERS; i++)
         if (c->rights->answer[i].version)
             count(b, c, &c->rights->answer[i]);
-}
-
-/* Begins anew when it is not the principal's that it was made for. */
-static void settle(const struct broker *b, struct conn *c)
-{
-    struct rights *r = c->rights;
-    if (r && r->principal_n == c->principal_n &&
-        !memcmp(r->principal, c->principal, r->principal_n))
-        return;
-    count_all(b, c);
-    if (!r)
-        r = c->rights = mem_alloc(sizeof *r);
-    *r = (struct rights){.principal_n = c->principal_n};
-    memcpy(r->principal, c->principal, c->principal_n);
 }
 
 static bool is_same(const struct answer *a, const struct access_question *q)
@@ -93,30 +76,54 @@ static struct answer *find(const struct broker *b, struct conn *c, const struct 
     return a;
 }
 
+struct access_question rights_question(const struct broker *b, const struct conn *c,
+                                       struct access_need need, struct slice name)
+{
+    static const struct access_bounds nothing = {.role = ACCESS_ROLE_NONE};
+    struct access_question q = {.principal = conn_principal(c),
+                                .need = need,
+                                .name = name,
+                                .root = c && caller_is_root(&c->caller),
+                                .rules = b->view->access,
+                                .view = b->view};
+    if (c && c->caller.via == CALLER_NAMED_TOKEN) {
+        const struct view_token *t = view_token_by_name(b->view, slice_str(c->caller.token));
+        q.bounds = t && !c->closing ? &t->bounds : &nothing;
+    }
+    return q;
+}
+
 /* The host is looked at here only: most questions are answered from what was asked before. */
-static bool decide(const struct conn *c, const struct access_question *q)
+bool rights_allow(const struct broker *b, const struct conn *c, const struct access_question *q)
 {
     struct access_question whole = *q;
     whole.host = c ? access_host(c->peer) : SLICE_NULL;
-    return access_allows(&whole);
+    return b->config.access ? b->config.access(&whole) : access_allows(&whole);
+}
+
+bool rights_administers(const struct broker *b, const struct conn *c)
+{
+    struct access_question q =
+        rights_question(b, c, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
+    return !(q.bounds && q.bounds->topics_n) && rights_allow(b, c, &q);
 }
 
 bool rights_may(const struct broker *b, struct conn *c, const struct access_question *q)
 {
-    if (q->root) /* needs no rule, so a dry run must not miss one */
-        return true;
-    if (q->bounds) /* nor does a named token: its role is its right */
-        return decide(c, q);
+    /* Root and named tokens need no rule, so a dry run must not miss one. */
+    if (q->root || q->bounds || b->config.access)
+        return rights_allow(b, c, q);
     if (!c || q->name.n > NAME_MAX_BYTES || !counts(q)) {
         if (counts(q))
             access_seen_add(b->seen, q, 1, b->time_ms);
-        return decide(c, q);
+        return rights_allow(b, c, q);
     }
-    settle(b, c);
+    if (!c->rights)
+        c->rights = MEM_NEW(struct rights);
     struct answer *a = find(b, c, q);
     if (a->version != b->view->version + 1) {
         a->version = b->view->version + 1;
-        a->allowed = decide(c, q);
+        a->allowed = rights_allow(b, c, q);
     }
     a->times++;
     if (a->counted_ms == 0 || b->now_ms - a->counted_ms > COUNT_EACH_MS)

@@ -60,6 +60,13 @@ struct vain_topic {
     int64_t told_ms; /* 0: the place is free */
 };
 
+/* A denied write that the ledger was told of recently (kafka/denied.c). */
+struct denial {
+    uint64_t principal, what; /* hashes */
+    int64_t told_ms;          /* 0: the place is free */
+    uint32_t untold;          /* repetitions since then */
+};
+
 struct broker {
     struct broker_config config;
     char host[256];
@@ -170,6 +177,7 @@ struct broker {
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
     struct vain_topic vain[BROKER_VAIN_TOPICS];
+    struct denial denial[BROKER_DENIALS];
 
     struct metrics metrics;
 };

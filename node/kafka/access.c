@@ -3,8 +3,9 @@
 
 #include "access/rules.h"
 #include "broker/groups.h"
+#include "broker/restore.h"
 #include "broker/rights.h"
-#include "catalogue/tokens.h"
+#include "policy/quarantine.h"
 
 /* What each request declares, up to an empty place. */
 enum { NEEDS_MAX = 4 };
@@ -29,14 +30,16 @@ static bool is_declared(int16_t api_key, struct access_need need)
     return false;
 }
 
-/* Of a connection that came by the admin port: a named token that has ended or was revoked opens
- * nothing more. */
-static bool token_holds(const struct broker *b, const struct conn *c,
-                        const struct access_bounds **bounds)
+/* Produce with acks=0 stands in no connection's line. NULL: the connection is gone. */
+static inline struct conn *conn_of(const struct broker *b, const struct request_row *row)
 {
-    const struct view_token *t = view_token_by_name(b->view, slice_str(c->token));
-    *bounds = t ? &t->bounds : NULL;
-    return t && view_token_is_good(t, b->time_ms);
+    return row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
+}
+
+/* This node itself asks, or another one. */
+static inline bool is_of_node(const struct request_row *row, const struct conn *c)
+{
+    return row->conn_id == 0 || (c && peer_is_node(c->node));
 }
 
 static bool only_reads(struct access_need need)
@@ -49,25 +52,18 @@ static bool only_reads(struct access_need need)
 static inline bool may_by_name(const struct broker *b, const struct request_row *row,
                                struct access_need need, struct slice name)
 {
-    /* Produce with acks=0 stands in no connection's line. */
-    struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
-    if (row->conn_id == 0 || (c && peer_is_node(c->node)))
-        return true; /* this node itself asks, or another one */
-    struct access_question q = {
-        .principal = c ? slice_of(c->principal, c->principal_n) : SLICE_LIT("anonymous"),
-        .need = need,
-        .name = name,
-        .root = c && c->node == PEER_OPERATOR,
-        .rules = b->view->access,
-        .view = b->view,
-    };
-    if (c && c->token && !token_holds(b, c, &q.bounds))
-        return false;
+    struct conn *c = conn_of(b, row);
+    if (is_of_node(row, c))
+        return true;
     if (c && c->backs_up && only_reads(need)) {
-        q.need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
-        q.name = SLICE_NULL;
+        need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
+        name = SLICE_NULL;
     }
-    return b->config.access ? b->config.access(&q) : rights_may(b, c, &q);
+    struct access_question q = rights_question(b, c, need, name);
+    /* As in the API: while access control is off, the catalogue does not check who owns a Grant. */
+    if (q.bounds && !q.rules && need.resource == ACCESS_GRANT && need.operation == ACCESS_ALTER)
+        return rights_administers(b, c);
+    return rights_may(b, c, &q);
 }
 
 struct asker {
@@ -85,18 +81,12 @@ static bool asker_may(void *arg, struct access_need need, struct slice name)
 static bool is_denied(const struct broker *b, const struct request_row *row,
                       struct access_need need, struct slice name)
 {
-    const struct conn *c = row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
-    if (!b->view->access || row->conn_id == 0 ||
-        (c && (c->node != PEER_CLIENT || (c->backs_up && only_reads(need)))))
+    const struct conn *c = conn_of(b, row);
+    if (!b->view->access || is_of_node(row, c) || (c && c->backs_up && only_reads(need)))
         return false;
-    struct access_question q = {
-        .principal = c ? slice_of(c->principal, c->principal_n) : SLICE_LIT("anonymous"),
-        .need = need,
-        .name = name,
-        .host = c ? access_host(c->peer) : SLICE_NULL,
-        .rules = b->view->access,
-        .view = b->view,
-    };
+    struct access_question q = rights_question(b, c, need, name);
+    q.host = c ? access_host(c->peer) : SLICE_NULL;
+    q.bounds = NULL; /* a deny also applies to what a token's role does not cover */
     struct access_answer answer;
     access_decide(&q, &answer);
     return !answer.allowed && answer.why == ACCESS_BY_GRANT;
@@ -141,10 +131,53 @@ static bool may_on_ladder(const struct broker *b, const struct request_row *row,
            view_ladder_allows(l, need, name, asker_may, &a);
 }
 
+/* ---- restores and redrives of administrators ---- */
+
+/* What a restore sends in addition to what a backup may: it writes every topic and group. */
+static bool is_step_of_restore(int16_t api_key)
+{
+    return api_key == WIRE_PRODUCE || api_key == WIRE_DELETE_RECORDS ||
+           api_key == WIRE_OFFSET_COMMIT || api_key == WIRE_OFFSET_FETCH ||
+           api_key == WIRE_METADATA || api_key == WIRE_LIST_OFFSETS ||
+           api_key == WIRE_FIND_COORDINATOR;
+}
+
+/* The topic whose records this request moves, if it is part of a redrive; else SLICE_NULL. */
+static struct slice redriven_topic(const struct broker *b, const struct request_row *row,
+                                   struct slice name)
+{
+    const struct wire_produce_request *produce = row->request;
+    const struct view_topic *t = view_topic_by_name(b->view, name);
+    struct ladder_name l = {.topic = name};
+    bool ladder = t && view_ladder_name(t, &l);
+    if (row->header.api_key == WIRE_PRODUCE && produce->redrives)
+        return ladder ? l.topic : name;
+    if (row->header.api_key != WIRE_DELETE_RECORDS || !t)
+        return SLICE_NULL;
+    if (ladder)
+        return l.rung == LADDER_DEAD ? l.topic : SLICE_NULL;
+    return view_is_quarantine(t) && quarantine_name(name, &l.topic) ? l.topic : SLICE_NULL;
+}
+
+/* Restoring and redriving are permissions of their own, which a deny on the records of a topic does
+ * not withdraw. Neither of them allows a Fetch. */
+static bool administrator_may(const struct broker *b, const struct request_row *row,
+                              struct access_need need, struct slice name)
+{
+    if (restore_by(b, row) && is_step_of_restore(row->header.api_key))
+        return true;
+    struct slice of = need.resource == ACCESS_TOPIC ? redriven_topic(b, row, name) : SLICE_NULL;
+    return of.p && may_by_name(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, of);
+}
+
+/* ---- the decision ---- */
+
 static inline bool may(const struct broker *b, const struct request_row *row,
                        struct access_need need, struct slice name)
 {
     struct ladder_name l;
+    if (row->conn && row->conn->administers && administrator_may(b, row, need, name))
+        return true;
     if (need.resource == ACCESS_TOPIC && view_ladder_origin(b->view, name, &l))
         return may_on_ladder(b, row, need, name, &l);
     return may_by_name(b, row, need, name);
@@ -184,6 +217,47 @@ int16_t access_refused_text(const struct broker *b, const struct request_row *ro
     return refused;
 }
 
+bool access_lists_all(const struct broker *b, const struct request_row *row,
+                      enum access_operation operation)
+{
+    const struct conn *c = conn_of(b, row);
+    struct access_question q =
+        rights_question(b, c, (struct access_need){operation, ACCESS_CLUSTER}, SLICE_NULL);
+    q.host = c ? access_host(c->peer) : SLICE_NULL;
+    return !q.bounds && may(b, row, q.need, SLICE_NULL) && (!q.rules || access_has_cluster_acl(&q));
+}
+
+bool access_may_list(const struct broker *b, const struct request_row *row, bool all,
+                     enum access_resource resource, struct slice name)
+{
+    struct access_need need = {ACCESS_DESCRIBE, resource};
+    return all ? !is_denied(b, row, need, name) : may(b, row, need, name);
+}
+
+/* Not counted for the preview: the client has done none of this. */
+static bool would_allow(const struct broker *b, const struct request_row *row,
+                        struct access_need need, struct slice name)
+{
+    const struct conn *c = conn_of(b, row);
+    struct access_question q = rights_question(b, c, need, name);
+    return rights_allow(b, c, &q);
+}
+
+bool access_only_hands_back(const struct broker *b, const struct request_row *row)
+{
+    if (!b->view->access ||
+        would_allow(b, row, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, SLICE_NULL) ||
+        !would_allow(b, row, (struct access_need){ACCESS_READ, ACCESS_GROUP}, SLICE_NULL))
+        return false;
+    for (size_t i = 0; i < b->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(b->view, i);
+        if (!t->deleted && t->contract && t->contract->retry.n &&
+            would_allow(b, row, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, t->name))
+            return true;
+    }
+    return false;
+}
+
 bool access_is_administrator(const struct broker *b, const struct request_row *row)
 {
     return may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
@@ -192,9 +266,7 @@ bool access_is_administrator(const struct broker *b, const struct request_row *r
 bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic)
 {
     const struct conn *c = row->conn;
-    return c &&
-           (c->node == PEER_OPERATOR ||
-            (c->by_api && may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, topic)));
+    return c && c->by_api && may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, topic);
 }
 
 int16_t access_group(struct broker *b, const struct request_row *row,

@@ -31,6 +31,15 @@ static inline bool access_is_refusal(int16_t error)
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
                             struct slice name, const char **message);
+/* For responses that Kafka fills with every name for whoever has this operation on the cluster: is
+ * it an ACL on the cluster that allows it? A role, a team or a token does not reach that far. */
+bool access_lists_all(const struct broker *b, const struct request_row *row,
+                      enum access_operation operation);
+/* May the name appear in such a response? all: the result of access_lists_all. */
+bool access_may_list(const struct broker *b, const struct request_row *row, bool all,
+                     enum access_resource resource, struct slice name);
+/* It may write to no topic, but it may hand records back, and needs a producer id for that. */
+bool access_only_hands_back(const struct broker *b, const struct request_row *row);
 /* May it change rights as it likes, and not only those over what its teams own? */
 bool access_is_administrator(const struct broker *b, const struct request_row *row);
 /* May it put back what the topic has refused? Only by the admin port: writ redrive. */

@@ -34,16 +34,14 @@ void audit_refused(struct audit_refusals *r, const char *kind, struct slice name
         message = access_is_refusal(error) ? ACCESS_REFUSED : "";
     struct arena *a = &b->fx->arena;
     int name_n = (int)(name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES);
-    enum caller_via via = c->token                   ? CALLER_NAMED_TOKEN
-                          : c->node == PEER_OPERATOR ? CALLER_TOKEN
-                                                     : CALLER_LISTENER;
+    enum caller_via via = c->by_api ? c->caller.via : CALLER_LISTENER;
     struct rejection j = {
         .request = wire_api_find(r->row->header.api_key)->name,
         .error = error,
         .time_ms = b->time_ms,
         .topic =
             slice_str(name_n ? arena_printf(a, "%s/%.*s", kind, name_n, (const char *)name.p) : ""),
-        .principal = arena_copy(a, slice_of(c->principal, c->principal_n)),
+        .principal = arena_copy(a, conn_principal(c)),
         .client_id = arena_copy(a, r->row->header.client_id),
         .path = arena_copy(a, access_host(c->peer)),
         .rule = slice_str(caller_via_name(via)),
@@ -60,13 +58,38 @@ int16_t audit_cluster_refused(struct broker *b, const struct request_row *row)
 }
 
 /* The chain is for ever, and who has not logged in could add to it without end. */
-static const struct conn *audited_client(struct broker *b, const struct request_row *row)
+static bool is_anonymous(const struct conn *c)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
-    return c && (c->node == PEER_OPERATOR || strcmp(c->principal, "anonymous") != 0) ? c : NULL;
+    return slice_eq_str(conn_principal(c), "anonymous");
+}
+
+/* So what anonymous clients do is kept with the refusals, which are bounded, and in the log. */
+static void anonymous_done(struct broker *b, const struct request_row *row, const struct conn *c,
+                           const char *action, const char *kind, struct slice name)
+{
+    struct arena *a = &b->fx->arena;
+    name.n = name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES;
+    struct rejection j = {
+        .request = action,
+        .time_ms = b->time_ms,
+        .topic = slice_str(arena_printf(a, "%s/%.*s", kind, SLICE_FMT(name))),
+        .principal = SLICE_LIT("anonymous"),
+        .client_id = arena_copy(a, row->header.client_id),
+        .path = arena_copy(a, access_host(c->peer)),
+        .rule = slice_str(caller_via_name(CALLER_LISTENER)),
+        .detail = slice_str(arena_printf(a, "client id %s", c->client_id)),
+    };
+    log_event(LOG_INFO, "broker", "change by an anonymous client", LOG_T("action", action),
+              LOG_S("target", j.topic), LOG_S("peer", c->peer), LOG_T("client", c->client_id));
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
 /* ---- resets and aborts ---- */
+
+static const char *action_of(uint32_t kind)
+{
+    return kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
+}
 
 static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
                       const struct result *r)
@@ -74,18 +97,19 @@ static void done_told(struct broker *b, struct request_row *row, uint32_t kind,
     (void)b;
     (void)row;
     if (!r || r->code)
-        log_event(
-            LOG_WARN, "broker", "an action is missing from the audit log",
-            LOG_T("action", kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort"),
-            LOG_T("why", r ? r->message : "too many changes are in progress"));
+        log_event(LOG_WARN, "broker", "an action is missing from the audit log",
+                  LOG_T("action", action_of(kind)),
+                  LOG_T("why", r ? r->message : "too many changes are in progress"));
 }
 
 void audit_done(struct broker *b, const struct request_row *row, enum request_kind kind,
                 const char *target_kind, struct slice name, const struct view_config *value,
                 size_t n)
 {
-    const struct conn *c = audited_client(b, row);
-    if (!c)
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    if (c && is_anonymous(c))
+        anonymous_done(b, row, c, action_of(kind), target_kind, name);
+    if (!c || is_anonymous(c))
         return;
     struct request *r = request_new(kind);
     struct view_config *copy = arena_zalloc(&r->arena, n, sizeof *copy);
@@ -115,8 +139,11 @@ static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n)
 {
-    const struct conn *c = audited_client(b, row);
-    if (!c)
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    for (size_t i = 0; c && is_anonymous(c) && i < n; i++)
+        if (!error[i])
+            anonymous_done(b, row, c, "group.delete", "Group", group[i]);
+    if (!c || is_anonymous(c))
         return;
     for (size_t i = 0; i < n;) {
         if (error[i]) {

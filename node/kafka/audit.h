@@ -25,7 +25,7 @@ void audit_groups_deleted(struct broker *b, struct request_row *row, const struc
 /* Whether the request comes from the command line, through the admin listener. */
 static inline bool audit_by_admin_listener(const struct request_row *row)
 {
-    return row->conn && (row->conn->by_api || row->conn->node == PEER_OPERATOR);
+    return row->conn && row->conn->by_api;
 }
 /* Adds an entry to the chained log for something that this client has done, without waiting for
  * it. kind is REQUEST_GROUP_RESET or REQUEST_TRANSACTION_ABORTED; the values are copied. */

@@ -101,7 +101,7 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
         o->log_start_offset = p->start_wish;
     }
     const struct conn *c = part->row->conn;
-    if (work->follower >= 0 || (c && (c->backs_up || c->node == PEER_OPERATOR)))
+    if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
         o->purged_offset = plog_purged_offset(p->log);
     uint64_t size_bytes = fetch_size_bytes(part);
     if (size_bytes == 0)
@@ -211,7 +211,7 @@ void fetch_answer(struct broker *b, struct request_row *row)
     struct wire_fetch_response resp = wire_fetch_response_default;
     fetch_unlink_all(work);
     fetch_count(b, work, row->conn);
-    resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn) : 0;
+    resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn, WIRE_FETCH) : 0;
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
     struct fetch_part *part = work->part;

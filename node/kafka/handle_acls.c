@@ -2,6 +2,7 @@
  * (access/acl.h). What is created here is a Grant of its own, and only such ones are deleted here.
  */
 #include "access/acl.h"
+#include "kafka/acls_visible.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 
@@ -16,6 +17,9 @@ struct found {
     struct slice document;
 };
 struct search {
+    const struct broker *b;
+    const struct request_row *row;
+    bool all; /* the client may see every ACL */
     struct arena *arena;
     struct acl filter;
     const struct view_document *at;
@@ -26,7 +30,7 @@ struct search {
 static void visit(void *arg, const struct acl *acl)
 {
     struct search *s = arg;
-    if (!acl_matches(&s->filter, acl))
+    if (!acl_matches(&s->filter, acl) || !acl_is_visible(s->b, s->row, s->all, acl))
         return;
     MEM_ROOM(s->item, s->n, s->cap, 64);
     struct found *f = &s->item[s->n++];
@@ -37,8 +41,11 @@ static void visit(void *arg, const struct acl *acl)
 }
 
 /* s->item is the caller's to free. */
-static void search(const struct broker *b, struct search *s)
+static void search(const struct broker *b, const struct request_row *row, struct search *s)
 {
+    s->b = b;
+    s->row = row;
+    s->all = access_lists_all(b, row, ACCESS_DESCRIBE) || access_is_administrator(b, row);
     for (size_t i = 0; i < b->view->documents_n; i++) {
         s->at = view_document_at(b->view, i);
         acl_unfold(s->at->document, visit, s);
@@ -113,7 +120,7 @@ static void describe_acls_begin(struct broker *b, struct request_row *row)
         resp.error_code = WIRE_E_INVALID_REQUEST;
         resp.error_message = slice_str(no_filter);
     } else {
-        search(b, &s);
+        search(b, row, &s);
         if (s.n)
             qsort(s.item, s.n, sizeof *s.item, compare_found);
         put_resources(row, &s, &resp);
@@ -164,8 +171,7 @@ static void changes_send(struct broker *b, struct request_row *row, struct chang
     /* Members of teams may give rights, too: over what is theirs. */
     c->request->owner_checked = !access_is_administrator(b, row);
     if (conn)
-        c->request->principal =
-            arena_copy(&c->request->arena, slice_of(conn->principal, conn->principal_n));
+        c->request->principal = arena_copy(&c->request->arena, conn_principal(conn));
     if (c->n) {
         admin_ask(b, row, 0, c->request);
     } else {
@@ -314,7 +320,7 @@ static void delete_one(struct broker *b, struct request_row *row,
         o->error_message = slice_str(no_filter);
         return;
     }
-    search(b, &s);
+    search(b, row, &s);
     o->matching_acls = arena_alloc(&row->arena, (s.n + 1) * sizeof *o->matching_acls);
     for (size_t i = 0; i < s.n; i++)
         put_deleted(row, &s.item[i], c, &o->matching_acls[o->matching_acls_n++]);

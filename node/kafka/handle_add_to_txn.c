@@ -1,5 +1,6 @@
 /* AddPartitionsToTxn (24), AddOffsetsToTxn (25): where a transaction will write. For offsets that
  * is the group's partition of __consumer_offsets. All are added, or none. */
+#include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -21,16 +22,18 @@ struct add_work {
     bool refused; /* some has one */
 };
 
-static int16_t topic_refused(const struct broker *b, const struct request_row *row,
-                             struct slice name, const struct topic_row *t)
+static int16_t topic_refused(struct broker *b, const struct request_row *row, struct slice name,
+                             const struct topic_row *t)
 {
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
+    if (refused)
+        denied_tell(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
     if (refused || !t)
         return refused ? refused : WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
     return t->view->internal ? WIRE_E_TOPIC_AUTHORIZATION_FAILED : 0;
 }
 
-static struct add_work *add_work(const struct broker *b, struct request_row *row)
+static struct add_work *add_work(struct broker *b, struct request_row *row)
 {
     const struct wire_add_partitions_to_txn_request *req = row->request;
     struct add_work *work = arena_zalloc(&row->arena, 1, sizeof *work);

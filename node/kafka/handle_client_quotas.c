@@ -159,7 +159,7 @@ static const char *quota_request(const struct broker *b, const struct request_ro
     r->target_kind = DOCUMENT_QUOTA;
     r->config = item;
     r->config_n = limits || old;
-    r->principal = arena_copy(a, slice_of(row->conn->principal, row->conn->principal_n));
+    r->principal = arena_copy(a, conn_principal(row->conn));
     r->dry_run = ((const struct wire_alter_client_quotas_request *)row->request)->validate_only;
     return NULL;
 }

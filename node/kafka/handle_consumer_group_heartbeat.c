@@ -58,7 +58,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     work->row = row;
     work->may_be_old = groups_may_be_old(b, c);
     if (row->conn)
-        call.principal = slice_of(row->conn->principal, row->conn->principal_n);
+        call.principal = conn_principal(row->conn);
     call.may_describe = may_describe;
     call.rights = work;
     group_consumer_heartbeat(c->shard, &call, req, b->now_ms, &row->arena, &work->resp,

@@ -43,17 +43,18 @@ static void describe_log_dirs_begin(struct broker *b, struct request_row *row)
     dir.total_bytes = b->total_bytes;
     dir.usable_bytes = b->free_bytes;
     dir.topics = arena_alloc(&row->arena, (n + 1) * sizeof *dir.topics);
+    bool all = access_lists_all(b, row, ACCESS_DESCRIBE);
     if (req->topics_n < 0) {
         struct map_iter it = {0};
         while (map_next(&b->topics_by_id, &it)) {
             const struct topic_row *t = it.value;
-            if (!t->view->kept_until_ms)
+            if (!t->view->kept_until_ms && access_may_list(b, row, all, ACCESS_TOPIC, t->name))
                 describe_topic(row, t, NULL, t->partitions_n, &dir);
         }
     } else {
         for (int32_t i = 0; i < req->topics_n; i++) {
             const struct topic_row *t = topic_by_name(b, req->topics[i].topic);
-            if (t)
+            if (t && access_may_list(b, row, all, ACCESS_TOPIC, t->name))
                 describe_topic(row, t, req->topics[i].partitions, req->topics[i].partitions_n,
                                &dir);
         }

@@ -9,6 +9,7 @@
 #include "broker/fetch_session.h"
 #include "broker/ladder.h"
 #include "broker/lease.h"
+#include "broker/login.h"
 #include "broker/quotas.h"
 #include "broker/repair.h"
 #include "broker/restore.h"
@@ -130,7 +131,7 @@ static int16_t fetch_refused(const struct broker *b, const struct request_row *r
 {
     int16_t refused =
         topic.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, topic) : (int16_t)0;
-    if (!refused && !lease_lets_read(b, row->conn))
+    if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
         return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client asks who is, and comes again */
     return refused;
 }
@@ -140,9 +141,10 @@ static int16_t fetch_refused(const struct broker *b, const struct request_row *r
 static void fetch_ask_again(const struct broker *b, struct request_row *row)
 {
     struct fetch_work *work = row->work;
-    if (!b->view->access && !row->conn->token)
+    bool expired = login_has_expired(b, row->conn);
+    if (!b->view->access && !expired)
         return;
-    bool same = work->view_version == b->view->version && !row->conn->token && lease_confirmed(b);
+    bool same = work->view_version == b->view->version && !expired && lease_confirmed(b);
     if (same || work->follower >= 0 || work->reads) /* reads: it is asked when they are back */
         return;
     work->view_version = b->view->version;

@@ -69,7 +69,7 @@ static int16_t find_refused(const struct broker *b, const struct request_row *ro
     return 0;
 }
 
-static struct found find_one(const struct broker *b, const struct request_row *row,
+static struct found find_one(struct broker *b, const struct request_row *row,
                              const struct alive *alive, struct slice key)
 {
     int8_t key_type = ((const struct wire_find_coordinator_request *)row->request)->key_type;

@@ -2,6 +2,7 @@
  * idempotent producer that asks again, a new id is the safe answer; a transactional one gets the
  * next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
+#include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -135,9 +136,12 @@ static void init_producer_id_begin(struct broker *b, struct request_row *row)
         struct txn_init *init = row->work = arena_zalloc(&row->arena, 1, sizeof *init);
         init->timeout_ms = req->transaction_timeout_ms;
         init->unused_id = -1;
-    } else if (access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL)) {
+    } else if (!access_only_hands_back(b, row) &&
+               access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL)) {
         /* Who may write to any topic may do it idempotently (KIP-679). */
         refused = access_cluster_refused(b, row, ACCESS_IDEMPOTENT_WRITE);
+        if (refused)
+            denied_tell(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL);
     }
     if (refused)
         ids_answer(b, row, refused, -1, -1);

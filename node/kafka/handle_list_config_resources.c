@@ -55,12 +55,15 @@ static void list_config_resources_begin(struct broker *b, struct request_row *ro
     }
     resp.config_resources =
         arena_alloc(a, (topics + nodes + b->view->groups_n) * sizeof *resp.config_resources);
+    bool all = access_lists_all(b, row, ACCESS_DESCRIBE_CONFIGS);
     for (size_t i = 0; i < topics && list_wants(row, TOPIC); i++)
-        list_add(&resp, TOPIC, view_topic_at(b->view, i)->name);
+        if (access_may_list(b, row, all, ACCESS_TOPIC, view_topic_at(b->view, i)->name))
+            list_add(&resp, TOPIC, view_topic_at(b->view, i)->name);
     for (size_t i = 0; i < nodes && list_wants(row, BROKER); i++)
         list_add(&resp, BROKER, slice_str(arena_printf(a, "%d", node[i].id)));
     for (size_t i = 0; i < b->view->groups_n && list_wants(row, GROUP); i++)
-        list_add(&resp, GROUP, b->view->group[i].id);
+        if (access_may_list(b, row, all, ACCESS_GROUP, b->view->group[i].id))
+            list_add(&resp, GROUP, b->view->group[i].id);
     row_answer(b, row, &resp);
 }
 

@@ -6,7 +6,7 @@
 struct list_work {
     const struct broker *b;
     const struct request_row *row;
-    bool sees_all; /* who may describe the cluster, sees every group */
+    bool sees_all; /* access_lists_all */
     const struct wire_list_groups_request *req;
     struct arena *arena;
     struct wire_list_groups_response resp;
@@ -27,7 +27,7 @@ static void list_one(void *arg, const struct group_fact *g)
     struct list_work *w = arg;
     if (!list_wanted(w->req->states_filter, w->req->states_filter_n, g->state) ||
         !list_wanted(w->req->types_filter, w->req->types_filter_n, g->type) ||
-        (!w->sees_all && access_refused(w->b, w->row, ACCESS_DESCRIBE, ACCESS_GROUP, g->id)))
+        !access_may_list(w->b, w->row, w->sees_all, ACCESS_GROUP, g->id))
         return;
     if (w->resp.groups_n == w->cap) {
         int32_t cap = w->cap ? w->cap * 2 : 64;
@@ -51,7 +51,7 @@ static void list_begin(struct broker *b, struct request_row *row)
     struct list_work w = {
         .b = b,
         .row = row,
-        .sees_all = !access_cluster_refused(b, row, ACCESS_DESCRIBE),
+        .sees_all = access_lists_all(b, row, ACCESS_DESCRIBE),
         .req = row->request,
         .arena = &row->arena,
         .resp = wire_list_groups_response_default,

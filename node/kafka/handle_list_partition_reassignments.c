@@ -59,15 +59,16 @@ static void list_reassignments_begin(struct broker *b, struct request_row *row)
     }
     size_t n = req->topics_n >= 0 ? (size_t)req->topics_n : b->view->topics_n;
     resp.topics = arena_alloc(&row->arena, (n + 1) * sizeof *resp.topics);
+    bool all = access_lists_all(b, row, ACCESS_DESCRIBE);
     for (size_t i = 0; i < n; i++) {
         if (req->topics_n < 0) {
             const struct view_topic *t = view_topic_at(b->view, i);
-            if (!t->deleted)
+            if (!t->deleted && access_may_list(b, row, all, ACCESS_TOPIC, t->name))
                 list_topic(row, t, NULL, t->partitions_n, &resp);
             continue;
         }
         const struct topic_row *t = topic_by_name(b, req->topics[i].name);
-        if (t)
+        if (t && access_may_list(b, row, all, ACCESS_TOPIC, t->name))
             list_topic(row, t->view, req->topics[i].partition_indexes,
                        req->topics[i].partition_indexes_n, &resp);
     }

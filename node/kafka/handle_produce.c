@@ -6,6 +6,7 @@
 #include "broker/repair_peer.h"
 #include "broker/restore.h"
 #include "broker/sequence.h"
+#include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -121,7 +122,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
 }
 
 /* An error that concerns the request as a whole; 0: none. */
-static int16_t produce_request_error(const struct broker *b, const struct request_row *row)
+static int16_t produce_request_error(struct broker *b, const struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
     if (!wire_api_serves(WIRE_PRODUCE, row->header.api_version))
@@ -189,7 +190,7 @@ static void produce_begin(struct broker *b, struct request_row *row)
     struct conn *c = idmap_get(&b->conns, row->conn_id);
     quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
     if (c) /* at once: more may lie in its socket, and acks=0 has no answer */
-        quotas_rest(b, c);
+        quotas_rest(b, c, WIRE_PRODUCE);
     int16_t whole = produce_request_error(b, row);
     bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
     bool by_id = row->header.api_version >= PRODUCE_BY_ID;
@@ -201,10 +202,11 @@ static void produce_begin(struct broker *b, struct request_row *row)
         int16_t refused = whole;
         if (!whole && (in->name.n || !by_id))
             refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, in->name);
-        bool redrives = req->redrives && !refused && row->conn &&
-                        (row->conn->by_api || row->conn->node == PEER_OPERATOR);
+        bool redrives = req->redrives && !refused && row->conn && row->conn->by_api;
         if (redrives && !access_may_redrive(b, row, in->name))
             refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+        if (refused == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
+            denied_tell(b, row, redrives ? ACCESS_ALTER : ACCESS_WRITE, ACCESS_TOPIC, in->name);
         struct topic_row *t = refused ? NULL : topic_by_name(b, in->name);
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
             part->row = row;

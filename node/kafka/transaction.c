@@ -1,11 +1,14 @@
 #include "kafka/transaction.h"
 #include "kafka/access.h"
+#include "kafka/denied.h"
 
-int16_t transaction_refused(const struct broker *b, const struct request_row *row, struct slice id)
+int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)
 {
     if (b->view->level < VIEW_LEVEL_ONCE) /* as the older node answers */
         return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
+    if (refused)
+        denied_tell(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
     return refused ? refused : groups_id_valid(id, false) ? 0 : WIRE_E_INVALID_REQUEST;
 }
 

@@ -6,7 +6,7 @@
 #include "broker/transactions.h"
 
 /* 0: the client may write with this id, and the cluster has transactions. */
-int16_t transaction_refused(const struct broker *b, const struct request_row *row, struct slice id);
+int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id);
 /* The same, and its coordinator is here: *call is for it. */
 int16_t transaction_call(struct broker *b, struct request_row *row, struct slice id,
                          int64_t producer_id, int16_t epoch, struct coordinator **c,

@@ -2,6 +2,7 @@
  * producer never sends its record: it asks who leads the topic until the record's time is over, and
  * shows a time-out. The ledger and the log say why, once in a while for each name. */
 #include "kafka/vain.h"
+#include "kafka/denied.h"
 #include "kafka/permits.h"
 
 #include "access/seen.h"
@@ -45,7 +46,7 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
         .partition = -1,
         .batch_index = -1,
         .code = deleted ? VERDICT_TOPIC_DELETED : VERDICT_TOPIC_UNKNOWN,
-        .principal = arena_copy(a, slice_str(c ? c->principal : "anonymous")),
+        .principal = arena_copy(a, conn_principal(c)),
         .client_id = arena_copy(a, row->header.client_id),
         .contract_version = t ? t->version : 0,
         .count = 1,
@@ -59,15 +60,17 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
-void vain_refused(const struct broker *b, const struct request_row *row,
-                  enum access_resource resource, struct slice name)
+void vain_refused(struct broker *b, const struct request_row *row, enum access_resource resource,
+                  struct slice name)
 {
     const struct conn *c = idmap_get(&b->conns, row->conn_id);
     if (!c)
         return;
-    struct access_question q = {.principal = slice_of(c->principal, c->principal_n),
+    struct access_question q = {.principal = conn_principal(c),
                                 .need = {ACCESS_DESCRIBE, resource},
                                 .name = name,
                                 .host = access_host(c->peer)};
     access_seen_add(b->seen, &q, 1, b->time_ms);
+    if (resource != ACCESS_GROUP) /* a producer gets no further than this */
+        denied_tell(b, row, ACCESS_DESCRIBE, resource, name);
 }

@@ -9,7 +9,7 @@
 void vain_tell(struct broker *b, const struct request_row *row, struct slice name);
 /* A client named what it may not even see, and so never comes to read or write it: `writ access
  * preview` has it. */
-void vain_refused(const struct broker *b, const struct request_row *row,
-                  enum access_resource resource, struct slice name);
+void vain_refused(struct broker *b, const struct request_row *row, enum access_resource resource,
+                  struct slice name);
 
 #endif

@@ -42,8 +42,9 @@ void issuer_enter(const struct node *n, struct slice token, struct caller *c)
 {
     struct jwt_who who;
     if (n->oidc && memchr(token.p, '.', token.n) &&
-        !oidc_verify(n->oidc, token, thread_time_ms(), &who, NULL))
-        (void)caller_enter(c, CALLER_OAUTH, slice_str(who.principal));
+        !oidc_verify(n->oidc, token, thread_time_ms(), &who, NULL) &&
+        caller_enter(c, CALLER_OAUTH, slice_str(who.principal)))
+        c->credential.expires_ms = who.expires_ms;
 }
 
 void issuer_alarm(const struct node *n, struct json_writer *w)

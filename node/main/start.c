@@ -63,7 +63,7 @@ static void on_rejection(void *arg, const struct rejection *r)
         ledger_add(n->ledger, r);
         return;
     }
-    const char *code = r->login ? "login.failed" : wire_error_name(r->error);
+    const char *code = r->login ? "login.failed" : r->error ? wire_error_name(r->error) : "";
     refusals_add(ledger_refusals(n->ledger),
                  &(struct refusal){.time_ms = r->time_ms,
                                    .principal = r->principal,
@@ -72,7 +72,8 @@ static void on_rejection(void *arg, const struct rejection *r)
                                    .action = slice_str(r->login ? "login" : r->request),
                                    .target = r->topic,
                                    .code = slice_str(code),
-                                   .detail = r->detail});
+                                   .detail = r->detail,
+                                   .done = !r->login && !r->error});
 }
 
 static void on_enforced(void *arg, uint64_t version)

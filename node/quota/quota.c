@@ -28,6 +28,7 @@ struct quota_book {
     struct map purses; /* kind and names -> struct quota_purse, owned */
     struct bytes key;  /* scratch */
     uint64_t edition;
+    int64_t edition_us; /* when the rules were set */
     size_t sweep_from;
 };
 
@@ -85,10 +86,11 @@ static struct slice key_of(struct quota_book *q, int kind, const struct slice *n
     return bytes_slice(&q->key);
 }
 
-void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t n)
+void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t n, int64_t now_ms)
 {
     rules_clear(q);
     q->edition++;
+    q->edition_us = now_ms * US_PER_MS;
     for (size_t i = 0; i < n; i++) {
         struct slice name[3] = {rule[i].principal, rule[i].client_id, rule[i].address};
         struct slice key = key_of(q, 0, name);
@@ -131,6 +133,17 @@ static void sweep(struct quota_book *q, int64_t now_us)
     q->sweep_from = 2 * q->purses.n < PURSES_SWEPT_FROM ? PURSES_SWEPT_FROM : 2 * q->purses.n;
 }
 
+/* What had been taken when the rules changed is paid for at the higher rate. A lower one applies
+ * only to what is taken afterwards. */
+static void purse_set_rate(const struct quota_book *q, struct quota_purse *p, int64_t rate)
+{
+    int64_t full_us = q->edition_us - (int64_t)QUOTA_BURST_MS * US_PER_MS;
+    if (p->rate && rate > p->rate && p->paid_us > full_us)
+        p->paid_us =
+            full_us + (int64_t)((double)(p->paid_us - full_us) * (double)p->rate / (double)rate);
+    p->rate = rate;
+}
+
 static struct quota_purse *purse_get(struct quota_book *q, int kind, const struct slice *name,
                                      int64_t rate, int64_t now_ms)
 {
@@ -148,7 +161,7 @@ static struct quota_purse *purse_get(struct quota_book *q, int kind, const struc
         p->paid_us = (now_ms - QUOTA_BURST_MS) * US_PER_MS;
         map_put(&q->purses, p->key, p);
     }
-    p->rate = rate;
+    purse_set_rate(q, p, rate);
     p->refs++;
     return p;
 }
@@ -193,10 +206,15 @@ static struct quota_purse *find(struct quota_book *q, int kind, const struct sli
     return NULL;
 }
 
+bool quota_is_current(const struct quota_book *q, const struct quota_payer *p)
+{
+    return p->edition == q->edition;
+}
+
 void quota_enter(struct quota_book *q, struct quota_payer *p, struct slice principal,
                  struct slice client_id, struct slice address, int64_t now_ms)
 {
-    if (p->edition == q->edition)
+    if (quota_is_current(q, p))
         return;
     struct slice own[3] = {principal, client_id, address};
     struct quota_payer now = {.edition = q->edition};
@@ -233,11 +251,11 @@ void quota_charge(struct quota_payer *payer, enum quota_kind kind, uint64_t amou
         p->paid_us = now_us + DEBT_MAX_US;
 }
 
-int64_t quota_pause_ms(const struct quota_payer *payer, int64_t now_ms)
+int64_t quota_pause_ms(const struct quota_payer *payer, unsigned kinds, int64_t now_ms)
 {
     int64_t until_us = now_ms * US_PER_MS;
     for (int k = 0; k < QUOTA_KINDS; k++)
-        if (payer->purse[k] && payer->purse[k]->paid_us > until_us)
+        if (kinds >> k & 1 && payer->purse[k] && payer->purse[k]->paid_us > until_us)
             until_us = payer->purse[k]->paid_us;
     return until_us / US_PER_MS - now_ms;
 }

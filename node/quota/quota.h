@@ -42,8 +42,9 @@ struct quota_payer {
 
 struct quota_book *quota_book_new(uint64_t seed);
 void quota_book_free(struct quota_book *q); /* when nobody pays any more */
-/* Copies the rules. Purses that go on existing keep what is owed. */
-void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t n);
+/* Copies the rules. Purses that go on existing keep what is owed; from now on a higher rate pays it
+ * off sooner. */
+void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t n, int64_t now_ms);
 /* Nobody has a quota: nothing need be asked. */
 bool quota_is_empty(const struct quota_book *q);
 
@@ -51,12 +52,13 @@ bool quota_is_empty(const struct quota_book *q);
  * set to 0 first). */
 void quota_enter(struct quota_book *q, struct quota_payer *p, struct slice principal,
                  struct slice client_id, struct slice address, int64_t now_ms);
+bool quota_is_current(const struct quota_book *q, const struct quota_payer *p);
 void quota_leave(struct quota_payer *p);
 
 /* He has taken so much: bytes, microseconds of a processor, partitions, connections. */
 void quota_charge(struct quota_payer *p, enum quota_kind kind, uint64_t amount, int64_t now_ms);
-/* How long he has to pause until all is paid; 0: not at all. */
-int64_t quota_pause_ms(const struct quota_payer *p, int64_t now_ms);
+/* How long he has to pause until these kinds (bits: 1 << kind) are paid; 0: not at all. */
+int64_t quota_pause_ms(const struct quota_payer *p, unsigned kinds, int64_t now_ms);
 /* The most that one answer should bring, so that the pause after it is no longer than the burst;
  * UINT64_MAX: any. */
 uint64_t quota_most(const struct quota_payer *p, enum quota_kind kind);

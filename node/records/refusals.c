@@ -12,6 +12,9 @@
 
 enum { TEXTS = 9, TEXT_MAX = 400, PAUSE_US = 20000 };
 
+/* In the column `code` of a change that was made. */
+static const char done_code[] = "(done)";
+
 /* The columns of text, in the order of the table. Those before DETAIL make two refusals the same.
  */
 enum text { PRINCIPAL, VIA, ADDRESS, ACTION, TARGET, CODE, DETAIL, REASON, CORRELATION_ID };
@@ -175,6 +178,8 @@ void refusals_add(struct refusals *r, const struct refusal *refusal)
     struct waiting w = {.first_ms = refusal->time_ms};
     for (int i = 0; i < TEXTS; i++)
         put(w.text[i], text[i]);
+    if (refusal->done)
+        put(w.text[CODE], slice_str(done_code));
     pthread_mutex_lock(&r->lock);
     struct waiting *at = place_of(r, &w);
     at->times++;
@@ -232,6 +237,12 @@ static void put_time(struct json_writer *w, const char *name, int64_t ms)
     json_member_cstr(w, name, text);
 }
 
+static struct slice column_text(sqlite3_stmt *s, int i)
+{
+    const unsigned char *text = sqlite3_column_text(s, i);
+    return slice_of(text, (size_t)sqlite3_column_bytes(s, i));
+}
+
 static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out)
 {
     static const char *const names[TEXTS] = {"principal", "via",    "address",
@@ -243,10 +254,10 @@ static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out
     json_member_int(&w, "id", sqlite3_column_int64(s, TEXTS));
     put_time(&w, "time", sqlite3_column_int64(s, TEXTS + 1));
     json_member_int(&w, "node", r->node_id);
-    json_member_cstr(&w, "result", "refused");
+    bool done = slice_eq_str(column_text(s, CODE), done_code);
+    json_member_cstr(&w, "result", done ? "done" : "refused");
     for (int i = 0; i < TEXTS; i++)
-        json_member_text(&w, names[i],
-                         slice_of(sqlite3_column_text(s, i), (size_t)sqlite3_column_bytes(s, i)));
+        json_member_text(&w, names[i], done && i == CODE ? SLICE_LIT("") : column_text(s, i));
     json_member_int(&w, "times", sqlite3_column_int64(s, TEXTS + 3));
     put_time(&w, "last_at", sqlite3_column_int64(s, TEXTS + 2));
     json_end_object(&w);

@@ -21,6 +21,7 @@ struct refusal {
     struct slice action, target;          /* "login", or the operation of the API */
     struct slice code, detail;            /* why not */
     struct slice reason, correlation_id;  /* as the caller gave them */
+    bool done; /* no refusal: a change by an anonymous client, which the chain does not record */
 };
 
 struct refusals;

@@ -12,7 +12,8 @@ struct guest {
     struct runtime *rt;
     int fd;
     struct broker_visitor visitor;
-    char peer[ADDRESS_TEXT_BYTES], principal[CALLER_PRINCIPAL_MAX + 1], token[64];
+    char peer[ADDRESS_TEXT_BYTES], principal[CALLER_PRINCIPAL_MAX + 1];
+    struct caller caller;
 };
 
 /* On the data thread; b NULL: it has ended. */
@@ -33,8 +34,10 @@ void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
     *g = (struct guest){.rt = rt, .fd = fd, .visitor = *visitor};
     (void)snprintf(g->peer, sizeof g->peer, "%.*s", SLICE_FMT(peer));
     (void)snprintf(g->principal, sizeof g->principal, "%.*s", SLICE_FMT(visitor->principal));
-    (void)snprintf(g->token, sizeof g->token, "%.*s", SLICE_FMT(visitor->token));
     g->visitor.principal = *g->principal ? slice_str(g->principal) : SLICE_NULL;
-    g->visitor.token = slice_str(g->token);
+    if (visitor->caller) {
+        g->caller = *visitor->caller;
+        g->visitor.caller = &g->caller;
+    }
     runtime_ask_broker(rt, enter, g);
 }

@@ -22,7 +22,6 @@ enum message_kind {
     MESSAGE_METRICS,
     MESSAGE_CALL, /* id: the function */
     MESSAGE_GROUP_DELETE,
-    MESSAGE_OPERATOR, /* id: the socket; p: who it is, owned */
     MESSAGE_BUDGET,
     MESSAGE_LEASE, /* id: until when */
     MESSAGE_EPOCH, /* id */

@@ -38,7 +38,7 @@ static void go_on_crossed(struct conn *c)
         conn_mark(c);
 }
 
-static const struct broker_visitor nobody; /* nodes, and operators */
+static const struct broker_visitor nobody; /* nodes */
 
 /* It has shown who it is: whoever dialled may write, whoever came is made known. */
 static void proven(struct conn *c)
@@ -93,10 +93,12 @@ static void on_poll(uv_poll_t *h, int status, int events)
 
 uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor)
 {
-    if (listen_is_full(n, CONN_CLIENT)) {
+    if (!visitor->beyond_limit && listen_is_full(n, CONN_CLIENT)) {
         listen_refuse(n, CONN_CLIENT, fd);
         return 0;
     }
+    if (visitor->caller)
+        conn_set_options(fd, CONN_CLIENT);
     struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_CLIENT);
     if (!c)
         return 0;
@@ -109,19 +111,6 @@ void net_admit(struct net *n, uint64_t conn)
     struct conn *c = conn_find(n, conn);
     if (c)
         c->login = false;
-}
-
-void net_adopt_operator(struct net *n, int fd, struct slice principal)
-{
-    struct broker_visitor visitor = {.principal = principal};
-    struct address peer = {.size = sizeof peer.at};
-    char text[ADDRESS_TEXT_BYTES] = "?";
-    if (getpeername(fd, (struct sockaddr *)&peer.at, &peer.size) == 0)
-        address_text(&peer, text);
-    conn_set_options(fd, CONN_CLIENT);
-    struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_OPERATOR);
-    if (c)
-        conn_greet(c, slice_str(text), &visitor);
 }
 
 /* A consumer under back-pressure leaves its records unread for minutes. They take no memory, since

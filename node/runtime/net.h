@@ -95,8 +95,6 @@ void net_stop_listening(struct net *n);
 uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor);
 /* It has logged in, as it had to (broker_visitor.login_needed). */
 void net_admit(struct net *n, uint64_t conn);
-/* The same for one that has shown the operators' token at the admin port: PEER_OPERATOR. */
-void net_adopt_operator(struct net *n, int fd, struct slice principal);
 
 /* Queues parts for a connection; the references in them are taken. A connection that has gone eats
  * them. */

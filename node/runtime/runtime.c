@@ -497,11 +497,6 @@ void runtime_renew(struct runtime *rt, const struct runtime_tls *tls)
     runtime_ask_broker(rt, renew, r);
 }
 
-void runtime_take_operator(struct runtime *rt, int fd, struct slice principal)
-{
-    post(rt, MESSAGE_OPERATOR, (uint64_t)fd, mem_strndup((const char *)principal.p, principal.n));
-}
-
 void runtime_delete_group(struct runtime *rt, struct slice group_id,
                           void (*done)(void *arg, int16_t error), void *arg)
 {

@@ -112,10 +112,6 @@ void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
  * begin from now on. Copied; from any thread. */
 void runtime_renew(struct runtime *rt, const struct runtime_tls *tls);
 
-/* Takes over the socket of an operator, who speaks Kafka's protocol on it from now on, under this
- * name (copied). */
-void runtime_take_operator(struct runtime *rt, int fd, struct slice principal);
-
 /* Deletes a consumer group (copied) if this node coordinates it. done comes on the data thread with
  * the error of EFFECT_GROUP_DONE; not when the thread ends meanwhile. */
 void runtime_delete_group(struct runtime *rt, struct slice group_id,

@@ -98,10 +98,6 @@ static void discard(const struct inbox_message *m)
     case MESSAGE_GROUP_DELETE:
         group_delete_free(m->p);
         break;
-    case MESSAGE_OPERATOR:
-        close((int)m->id);
-        mem_free(m->p);
-        break;
     case MESSAGE_ANSWER:
         result_free(m->p);
         mem_free(m->p);
@@ -122,12 +118,6 @@ static void note_health(struct runtime *rt)
     broker_damage(rt->broker, &rt->damage);
     pthread_mutex_unlock(&rt->damage_lock);
     atomic_store(&rt->full, broker_is_full(rt->broker));
-}
-
-static void adopt_operator(struct runtime *rt, const struct inbox_message *m)
-{
-    net_adopt_operator(rt->net, (int)m->id, slice_str(m->p));
-    mem_free(m->p);
 }
 
 void runtime_receive(void *arg, const struct inbox_message *m)
@@ -192,12 +182,6 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         return;
     case MESSAGE_GROUP_DELETE:
         begin_delete(rt, m->p);
-        return;
-    case MESSAGE_OPERATOR:
-        if (rt->stopping)
-            discard(m);
-        else
-            adopt_operator(rt, m);
         return;
     case MESSAGE_BUDGET:
         net_budget_returned(rt->net);

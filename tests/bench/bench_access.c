@@ -66,7 +66,7 @@ int main(int argc, char **argv)
     printf("%zu rules are made anew in %.1f ms\n", n, (cpu_ns() - from) / 1e6);
     struct view view = {.version = 7, .access = rules};
     struct broker b = {.view = &view, .seen = access_seen_new(1), .now_ms = 1};
-    struct conn c = {.principal = "p7", .principal_n = 2, .peer = SLICE_LIT("10.0.0.1:5000")};
+    struct conn c = {.caller = {.principal = "p7"}, .peer = SLICE_LIT("10.0.0.1:5000")};
     struct access_question q = {.principal = SLICE_LIT("p7"),
                                 .need = {ACCESS_WRITE, ACCESS_TOPIC},
                                 .name = SLICE_LIT("area0.topic7.orders"),

@@ -131,7 +131,8 @@ def test_audit_finds_by_target():
             kafka_says(node["kafka"], (42, 0, struct.pack(">i", 1) + text("by-nobody")))
         c.writ("delete", "group", "by-api", "--reason", "no longer used")
         wait(lambda: found("Group/by-api") == {("admin", "group.delete", None)})
-        assert not found("Group/by-nobody") and "by-nobody" not in c.writ("get", "groups").stdout
+        assert found("Group/by-nobody") == {("anonymous", "group.delete", None)}
+        assert "by-nobody" not in c.writ("get", "groups").stdout
         assert "no longer used" in c.writ("audit", "--target", "Group/by-api").stdout
 
         c.writ("user", "add", "bob", "--password-file", "-", stdin="words of bob")

@@ -224,7 +224,7 @@ static void test_delays(void **state)
     assert_int_equal(batch.bytes.n, records.n); /* and not the second */
     uint64_t consumer = s.conn;
     s.conn = world_connect_as(
-        s.w, (struct broker_visitor){.by_api = true, .principal = SLICE_LIT("op")});
+        s.w, (struct broker_visitor){.caller = &(struct caller){.principal = "op"}});
     assert_int_equal(shown(&s, RUNG_1), 2);
     s.conn = consumer;
     world_doubt_time(s.w, 3600000, 0); /* a clock that has jumped makes nothing due */
@@ -394,7 +394,7 @@ static int16_t redrive(struct shop *s)
     struct wire_produce_request_topic t = wire_produce_request_topic_default;
     struct wire_produce_request_partition p = wire_produce_request_partition_default;
     uint64_t conn = world_connect_as(
-        s->w, (struct broker_visitor){.by_api = true, .principal = SLICE_LIT("op")});
+        s->w, (struct broker_visitor){.caller = &(struct caller){.principal = "op"}});
     p.records = arena_copy(world_arena(s->w),
                            client_fetch(s->w, conn, DEAD, 0, &f)->responses->partitions->records);
     wire_batch_clear_attributes((uint8_t *)p.records.p, WIRE_BATCH_LOG_APPEND_TIME);
@@ -447,7 +447,7 @@ static void test_who_redrives_may_no_more(void **state)
     assert_int_equal(hand_back(&s, DEAD, signed_record(&s, GOOD)), 0);
     assert_int_equal(redrive(&s), 0);
     s.conn = world_connect_as(
-        s.w, (struct broker_visitor){.by_api = true, .principal = SLICE_LIT("op")});
+        s.w, (struct broker_visitor){.caller = &(struct caller){.principal = "op"}});
     req.topic_names = &dead;
     req.topic_names_n = 1;
     req.timeout_ms = 5000;

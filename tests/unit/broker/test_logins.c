@@ -191,7 +191,7 @@ static void test_scram(void **state)
         assert_true(slice_starts(r->auth_bytes, SLICE_LIT("v=")));
         assert_int_equal(r->session_lifetime_ms, 0);
         assert_true(is_served(w, c));
-        assert_string_equal(conn_of(w, c)->principal, "alice");
+        assert_string_equal(conn_of(w, c)->caller.principal, "alice");
     }
     world_free(w);
 }
@@ -275,7 +275,7 @@ static void test_token(void **state)
         say(w, c, SLICE_LIT("n,,\001auth=Bearer good\001\001"));
     assert_int_equal(r->error_code, 0);
     assert_in_range(r->session_lifetime_ms, 59000, 60000);
-    assert_string_equal(conn_of(w, c)->principal, "ann");
+    assert_string_equal(conn_of(w, c)->caller.principal, "ann");
     assert_true(is_served(w, c));
     world_sleep_ms(w, 61000); /* the token has ended */
     assert_false(is_served(w, c));
@@ -320,7 +320,7 @@ static void test_bare(void **state)
     world_run_ms(w, 100);
     assert_false(world_closed(w, c));
     assert_int_equal(world_last_frame(w, c).n, 0); /* PLAIN has nothing to say */
-    assert_string_equal(conn_of(w, c)->principal, "al");
+    assert_string_equal(conn_of(w, c)->caller.principal, "al");
     c = connect_to(w, 1);
     assert_int_equal(
         ((struct wire_sasl_handshake_response *)world_call(w, c, WIRE_SASL_HANDSHAKE, 0, &req))

@@ -405,8 +405,8 @@ static int32_t put_back(struct shop *s, int64_t offset, int32_t sequence)
     assert_int_equal(wire_batch_parse(r->responses[0].partitions[0].records, &first, NULL), 0);
     bytes_add_slice(&batch, first.bytes);
     wire_batch_set_producer(batch.p, batch.n, QUARANTINE_PRODUCER_ID, 0, sequence);
-    uint64_t root = world_connect(s->w);
-    ((struct conn *)idmap_get(&world_broker(s->w)->conns, root))->node = PEER_OPERATOR;
+    const struct caller socket = {.via = CALLER_SOCKET, .principal = "admin"};
+    uint64_t root = world_connect_as(s->w, (struct broker_visitor){.caller = &socket});
     p.records = bytes_slice(&batch);
     t = (struct wire_produce_request_topic){
         .name = SLICE_LIT("shop.tried"), .partition_data = &p, .partition_data_n = 1};

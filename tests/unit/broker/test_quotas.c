@@ -89,6 +89,75 @@ static void test_connections_are_paced(void **state)
     world_free(w);
 }
 
+#define QUOTA(name, by, whom, limit, rate)                                                         \
+    ("[{\"kind\":\"Quota\",\"name\":\"" name "\",\"" by "\":\"" whom "\",\"" limit "\":" rate "}"  \
+     "]")
+
+static bool pauses(struct world *w, uint64_t c)
+{
+    return broker_conn_pending(world_broker(w), c) == UINT32_MAX;
+}
+
+enum { PRODUCES, FETCHES, CREATES, BEATS, KINDS };
+
+/* Sends one request of a kind on a connection of its own; is that paused afterwards? */
+static bool is_throttled(struct world *w, uint64_t c, int kind)
+{
+    struct client_fetch f = {.max_wait_ms = 1, .leader_epoch = -1};
+    if (kind == PRODUCES)
+        produce(w, c, 1);
+    else if (kind == FETCHES)
+        client_fetch(w, c, "t", 0, &f);
+    else if (kind == CREATES)
+        client_create_topic(w, c, "other", 1);
+    else
+        world_call(w, c, WIRE_HEARTBEAT, 4, &wire_heartbeat_request_default);
+    return pauses(w, c);
+}
+
+static void test_each_quota_throttles_its_own_kind(void **state)
+{
+    (void)state;
+    static const char *const quotas[] = {
+        [PRODUCES] = QUOTA("q", "principal", "*", "produce", "1024"),
+        [FETCHES] = QUOTA("q", "principal", "*", "fetch", "1024"),
+        [CREATES] = QUOTA("q", "principal", "*", "mutations", "1"),
+        [BEATS] = QUOTA("q", "address", "::ffff:127.0.0.1", "connections", "1")};
+    for (int limited = 0; limited < KINDS; limited++) {
+        struct world *w = open_world(quotas[limited]);
+        struct client_fetched got[40];
+        uint64_t c[KINDS], greedy = world_connect(w);
+        for (int kind = 0; kind < KINDS; kind++)
+            c[kind] = world_connect(w);
+        produce(w, greedy, 40);
+        assert_int_equal(client_read_all(w, greedy, "t", 0, 0, got, 40), 40);
+        client_create_topic(w, greedy, "wide", 30);
+        for (int i = 0; i < 30; i++)
+            greedy = world_connect(w);
+        assert_int_equal(pauses(w, greedy), limited == BEATS); /* only new connections wait */
+        for (int kind = 0; kind < KINDS; kind++)
+            assert_int_equal(is_throttled(w, c[kind], kind), kind == limited && kind != BEATS);
+        world_free(w);
+    }
+}
+
+static void test_raised_quota_counts_at_once(void **state)
+{
+    (void)state;
+    static const char *const raised[] = {QUOTA("q", "principal", "*", "produce", "1000000"),
+                                         QUOTA("r", "principal", "anonymous", "produce", "1000000"),
+                                         QUOTA("q", "principal", "*", "fetch", "1024")};
+    for (size_t i = 0; i < sizeof raised / sizeof *raised; i++) {
+        struct world *w = open_world(QUOTA("q", "principal", "*", "produce", "1024"));
+        uint64_t c = world_connect(w);
+        assert_int_equal(produce(w, c, 100), 25000);
+        world_apply(w, raised[i]);
+        assert_false(pauses(w, c));
+        assert_int_equal(produce(w, c, 1), 0);
+        world_free(w);
+    }
+}
+
 /* One entry for a user (NULL: the default): limits to set or, below 0, to take away. */
 static struct wire_alter_client_quotas_response_entry
 alter(struct world *w, uint64_t c, const char *user, const char *key, double value)
@@ -162,6 +231,8 @@ int main(void)
         cmocka_unit_test(test_producer_pauses),
         cmocka_unit_test(test_consumer_pauses),
         cmocka_unit_test(test_connections_are_paced),
+        cmocka_unit_test(test_each_quota_throttles_its_own_kind),
+        cmocka_unit_test(test_raised_quota_counts_at_once),
         cmocka_unit_test(test_kafka_changes_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,66 @@
+#include "kafka/acls_visible.h"
+
+#include "access/rules.h"
+#include "kafka/access.h"
+
+/* Topics are sorted by name. */
+static bool covers_visible_topic(const struct broker *b, const struct request_row *row,
+                                 struct slice prefix)
+{
+    size_t from = 0, to = b->view->topics_n;
+    while (from < to) {
+        size_t middle = from + (to - from) / 2;
+        if (slice_cmp(view_topic_at(b->view, middle)->name, prefix) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    for (; from < b->view->topics_n; from++) {
+        const struct view_topic *t = view_topic_at(b->view, from);
+        if (!slice_starts(t->name, prefix))
+            break;
+        if (!t->deleted && access_may_list(b, row, false, ACCESS_TOPIC, t->name))
+            return true;
+    }
+    return false;
+}
+
+/* Of the teams whose names it begins with, a group or transactional id belongs to the longest. */
+static bool belongs_to(const struct view *v, struct slice name, struct slice team)
+{
+    if (!slice_starts(name, team))
+        return false;
+    for (size_t n = team.n + 1; n <= name.n; n++)
+        if (view_document_by_name(v, DOCUMENT_TEAM, slice_of(name.p, n)))
+            return false;
+    return true;
+}
+
+static bool names_principal(const struct acl *acl, struct slice type, struct slice name)
+{
+    return slice_starts(acl->principal, type) &&
+           slice_eq(slice_of(acl->principal.p + type.n, acl->principal.n - type.n), name);
+}
+
+static bool is_own(const struct view *v, struct slice principal, const struct acl *acl)
+{
+    struct slice team;
+    for (size_t i = 0; (team = access_team(v->access, principal, i)).p; i++)
+        if (names_principal(acl, SLICE_LIT("Team:"), team) ||
+            (acl->resource != ACCESS_TOPIC && belongs_to(v, acl->name, team)))
+            return true;
+    return names_principal(acl, SLICE_LIT("User:"), principal);
+}
+
+bool acl_is_visible(const struct broker *b, const struct request_row *row, bool all,
+                    const struct acl *acl)
+{
+    const struct conn *c = row->conn;
+    if (all || acl->resource == ACCESS_CLUSTER || slice_eq_str(acl->name, "*") ||
+        access_may_list(b, row, false, (enum access_resource)acl->resource, acl->name))
+        return true;
+    if (acl->resource == ACCESS_TOPIC && acl->pattern == ACL_PATTERN_PREFIXED &&
+        covers_visible_topic(b, row, acl->name))
+        return true;
+    return c && c->caller.via != CALLER_NAMED_TOKEN && is_own(b->view, conn_principal(c), acl);
+}

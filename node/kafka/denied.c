@@ -1,0 +1,63 @@
+#include "kafka/denied.h"
+
+enum { NAME_MAX_BYTES = 255 };
+
+/* How many denials an entry made now stands for; 0: none is due. */
+static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what)
+{
+    struct denial *place = NULL;
+    unsigned of_principal = 0;
+    for (size_t i = 0; i < BROKER_DENIALS; i++) {
+        struct denial *d = &b->denial[i];
+        bool recent = d->told_ms && b->now_ms - d->told_ms < BROKER_DENIAL_EVERY_MS;
+        bool same = d->told_ms && d->principal == principal && d->what == what;
+        if (same && recent) {
+            d->untold += d->untold < UINT32_MAX - 1;
+            return 0;
+        }
+        of_principal += recent && d->principal == principal;
+        bool found = place && place->principal == principal && place->what == what;
+        if (!recent && !found && (same || !place || d->told_ms < place->told_ms))
+            place = d;
+    }
+    if (!place || of_principal >= BROKER_DENIALS_OF_PRINCIPAL)
+        return 0;
+    uint32_t n = place->principal == principal && place->what == what ? place->untold + 1 : 1;
+    *place = (struct denial){.principal = principal, .what = what, .told_ms = b->now_ms};
+    return n;
+}
+
+void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
+                 enum access_resource resource, struct slice name)
+{
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    struct arena *a = &b->fx->arena;
+    if (!c)
+        return;
+    name.n = name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES;
+    struct slice principal = conn_principal(c);
+    uint64_t what =
+        hash_bytes(name, hash_bytes(row->header.client_id, (uint64_t)operation << 8 | resource));
+    uint32_t count = denied_count(b, hash_bytes(principal, 0), what);
+    if (!count)
+        return;
+    struct slice topic = resource == ACCESS_TOPIC && name.n ? arena_copy(a, name) : SLICE_LIT("");
+    const struct view_topic *t = view_topic_by_name(b->view, topic);
+    struct rejection j = {
+        .time_ms = b->time_ms,
+        .topic = topic,
+        .partition = -1,
+        .batch_index = -1,
+        .code = VERDICT_ACCESS_DENIED,
+        .principal = arena_copy(a, principal),
+        .client_id = arena_copy(a, row->header.client_id),
+        .contract_version = t && t->contract ? t->version : 0,
+        .count = count,
+        .detail = slice_str(arena_printf(
+            a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)",
+            SLICE_FMT(principal), access_operation_name(operation), name.n ? "" : "any ",
+            access_resource_name(resource), name.n ? " " : "", SLICE_FMT(name),
+            wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)))),
+    };
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}

@@ -1,0 +1,13 @@
+/* Denied writes, for the ledger. A client without permission rarely gets as far as Produce, so the
+ * requests that precede it count too. */
+#ifndef KAFKA_DENIED_H
+#define KAFKA_DENIED_H
+
+#include "broker/conn.h"
+
+/* The client lacks `operation` on this resource (name SLICE_NULL: on any). Repetitions are counted,
+ * and one client cannot fill the ledger: BROKER_DENIALS. */
+void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
+                 enum access_resource resource, struct slice name);
+
+#endif
