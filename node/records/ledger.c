@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "policy/correlation.h"
 #include "records/refusals.h"
 #include "runtime/thread.h"
 
@@ -16,14 +17,14 @@
 #include <sys/stat.h>
 
 enum {
-    TEXTS = 8,
+    TEXTS = 9,
     TEXT_MAX = 1000, /* bytes of one field; longer ones are cut */
     AGE_EVERY_MS = 60000,
     BATCH_WAIT_MS = 10, /* refusals come in bursts: let some gather */
 };
 
 /* The text columns, in the order of the table. */
-enum text { TOPIC, PATH, RULE, DETAIL, KEY_ID, PRINCIPAL, CLIENT_ID, CORRELATION_ID };
+enum text { TOPIC, PATH, RULE, DETAIL, KEY_ID, PRINCIPAL, CLIENT_ID, CORRELATION_ID, TRACE_ID };
 
 static const char *const outcomes[] = {[REJECTION_REFUSED] = "refused",
                                        [REJECTION_SHADOW] = "shadow",
@@ -90,15 +91,19 @@ static int try_open(struct ledger *l, struct err *err)
     sqlite3_busy_timeout(l->db, 1000);
     if (sqlite3_exec(l->db, schema, NULL, NULL, NULL) != SQLITE_OK)
         return fail(l, "create its table", err);
-    /* A file of an earlier release has no such column; where it is there this fails. */
+    /* A file of an earlier release lacks these columns; where they exist this fails. */
     (void)sqlite3_exec(l->db,
                        "ALTER TABLE rejection ADD COLUMN outcome TEXT NOT NULL DEFAULT 'refused'",
+                       NULL, NULL, NULL);
+    (void)sqlite3_exec(l->db,
+                       "ALTER TABLE rejection ADD COLUMN trace_id TEXT NOT NULL DEFAULT '';"
+                       "CREATE INDEX by_trace ON rejection(trace_id, id) WHERE trace_id <> ''",
                        NULL, NULL, NULL);
     if (sqlite3_prepare_v2(
             l->db,
             "INSERT INTO rejection(time_ms,partition,batch_index,code,"
             "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
-            "client_id,correlation_id,outcome) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
+            "client_id,correlation_id,trace_id,outcome) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
             -1, &l->insert, NULL) != SQLITE_OK)
         return fail(l, "prepare", err);
     return 0;
@@ -143,8 +148,9 @@ struct refusals *ledger_refusals(struct ledger *l)
 
 static struct slice *text_of(struct rejection *r, enum text i)
 {
-    struct slice *const at[TEXTS] = {&r->topic,  &r->path,      &r->rule,      &r->detail,
-                                     &r->key_id, &r->principal, &r->client_id, &r->correlation_id};
+    struct slice *const at[TEXTS] = {&r->topic,     &r->path,           &r->rule,
+                                     &r->detail,    &r->key_id,         &r->principal,
+                                     &r->client_id, &r->correlation_id, &r->trace_id};
     return at[i];
 }
 
@@ -350,10 +356,23 @@ static void bind_filter(sqlite3_stmt *s, int *at, struct slice v)
         sqlite3_bind_text(s, (*at)++, (const char *)v.p, (int)v.n, SQLITE_STATIC);
 }
 
+/* An id is found as the ledger shows it, as the record had it, and by its traceparent or trace id.
+ */
+static void bind_correlation(sqlite3_stmt *s, int *at, struct slice id)
+{
+    char stored[CORRELATION_ID_BYTES];
+    struct slice trace = correlation_trace_id(id);
+    correlation_text(id, stored);
+    bind_filter(s, at, id);
+    sqlite3_bind_text(s, (*at)++, stored, -1, SQLITE_TRANSIENT);
+    bind_filter(s, at, trace.p ? trace : id);
+    bind_filter(s, at, trace.p ? trace : id);
+}
+
 static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q)
 {
-    const struct slice value[] = {q->topic, q->code, q->principal, q->key_id, q->correlation_id};
-    static const char *const column[] = {"topic", "code", "principal", "key_id", "correlation_id"};
+    const struct slice value[] = {q->topic, q->code, q->principal, q->key_id};
+    static const char *const column[] = {"topic", "code", "principal", "key_id"};
     struct bytes sql = {0};
     bytes_add_str(&sql,
                   "SELECT id,time_ms,partition,batch_index,code,contract_version,digest,count,"
@@ -362,6 +381,12 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
     bytes_printf(&sql, " AND id %s ?", q->ascending ? ">" : "<");
     for (size_t i = 0; i < sizeof column / sizeof *column; i++)
         add_filter(&sql, column[i], value[i]);
+    if (q->correlation_id.n)
+        bytes_add_str(&sql, " AND id IN (SELECT id FROM rejection WHERE correlation_id <> ''"
+                            " AND correlation_id IN (?,?,?) UNION SELECT id FROM rejection"
+                            " WHERE trace_id <> '' AND trace_id = ?)");
+    else if (q->correlation_id.p)
+        bytes_add_str(&sql, " AND correlation_id = ''");
     if (q->topics.p)
         bytes_add_str(&sql, " AND instr(?, char(10) || topic || char(10)) > 0");
     bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
@@ -373,6 +398,8 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
         sqlite3_bind_int64(s, at++, q->after >= 0 ? q->after : q->ascending ? 0 : INT64_MAX);
         for (size_t i = 0; i < sizeof column / sizeof *column; i++)
             bind_filter(s, &at, value[i]);
+        if (q->correlation_id.n)
+            bind_correlation(s, &at, q->correlation_id);
         bind_filter(s, &at, q->topics);
         sqlite3_bind_int(s, at, q->limit + 1); /* one more, to know whether there is a next page */
     }
