@@ -19,6 +19,9 @@ extern const struct record_format avro_record_format;
  * and *err, each of which may be NULL. */
 int avro_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                  struct avro_schema **out, struct schema_problem *problem, struct err *err);
+/* The same, but accepts the invalid names and defaults that other registries hold. */
+int avro_compile_lenient(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                         struct avro_schema **out, struct schema_problem *problem, struct err *err);
 void avro_free(struct avro_schema *s);
 
 /* The schema in Parsing Canonical Form; two schemas with equal forms read and write the same. */
@@ -26,10 +29,21 @@ void avro_canonical(const struct avro_schema *s, struct bytes *out);
 /* The specification's 64-bit fingerprint (CRC-64-AVRO) of such a form. */
 uint64_t avro_fingerprint(struct slice canonical);
 
+/* Appends the schema with its references inlined. False: it nests too deeply. */
+bool avro_inline(const struct avro_schema *s, struct bytes *out);
+enum schema_likeness avro_likeness(const struct avro_schema *writer,
+                                   const struct avro_schema *known);
+
 /* Can everything that was written under `writer` be read with `reader`? If not, *found (NULL is
  * allowed) gets the reasons, in the reader's order. */
 bool avro_reads(const struct avro_schema *reader, const struct avro_schema *writer,
                 struct schema_conflicts *found);
+/* The same, and every value keeps its meaning: logical types agree, and the branch that readers
+ * choose in a union is the right one. */
+bool avro_preserves(const struct avro_schema *reader, const struct avro_schema *writer,
+                    struct schema_conflicts *found);
+/* In addition no field, symbol or digit is lost, but the names of types may differ. */
+bool avro_resolves(const struct avro_schema *reader, const struct avro_schema *writer);
 /* The same for who does not know the writer's schema, as brokers and readers of single values: is a
  * value under `older` one under `newer`, byte for byte, and does it mean the same? */
 bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older,

@@ -45,6 +45,7 @@ struct avro_field {
 struct avro_type {
     uint8_t kind;
     uint8_t logical;
+    uint8_t meaning;               /* of any logical type, for logical_name; 0: it has none */
     uint32_t n;                    /* fields, branches, symbols, bytes of a fixed; 1 of items */
     const struct avro_type **part; /* of fields or branches; what an array or a map holds */
     struct avro_field *field;      /* of a record, beside part */
@@ -86,6 +87,10 @@ void avro_problem(struct schema_problem *out, struct bytes *path, const char *ru
 
 /* logical.c: reads logicalType of the type at node. Returns why it is ignored, or NULL. */
 const char *logical_read(const struct json_doc *doc, uint32_t node, struct avro_type *t);
+const char *logical_name(const struct avro_type *t); /* NULL: it has none */
+/* What Kafka Connect calls a number without a logical type, such as
+ * "io.debezium.time.MicroTimestamp"; or an empty text. */
+struct slice logical_connect_name(const struct avro_schema *s, const struct avro_type *t);
 /* The words for what a value breaks, or NULL; v is the number of an int or a long, bytes those of a
  * fixed, bytes or string. */
 const char *logical_check(const struct avro_type *t, int64_t v, struct slice bytes);

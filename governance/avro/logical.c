@@ -63,11 +63,27 @@ const char *logical_read(const struct json_doc *doc, uint32_t node, struct avro_
             return "is ignored: it does not apply to this type";
         const char *why =
             logicals[i].logical == LOGICAL_DECIMAL ? read_decimal(doc, node, t) : NULL;
-        if (why == NULL)
+        if (why == NULL) {
             t->logical = logicals[i].logical;
+            t->meaning = (uint8_t)(i + 1);
+        }
         return why;
     }
     return "is ignored: the specification does not define it";
+}
+
+const char *logical_name(const struct avro_type *t)
+{
+    return t->meaning ? logicals[t->meaning - 1].name : NULL;
+}
+
+struct slice logical_connect_name(const struct avro_schema *s, const struct avro_type *t)
+{
+    const struct json_doc *doc = &s->documents[t->document];
+    bool may_have = (t->kind == AVRO_INT || t->kind == AVRO_LONG) && !t->meaning &&
+                    json_type(doc, t->node) == JSON_OBJECT;
+    uint32_t name = may_have ? json_get(doc, t->node, "connect.name") : JSON_NONE;
+    return json_type(doc, name) == JSON_STRING ? json_raw(doc, name) : SLICE_LIT("");
 }
 
 static bool is_uuid(struct slice s)

@@ -18,6 +18,7 @@ struct parser {
     struct schema_problem *problem;
     struct err *err;
     int rc;
+    bool lenient;
 };
 
 static const struct avro_type *parse_type(struct parser *p, uint32_t node, struct slice space);
@@ -71,6 +72,15 @@ static void warn(struct parser *p, uint32_t node, const char *message)
     bytes_free(&path);
 }
 
+/* Other registries do not validate names. valid: by the specification. */
+static bool accepts_name(const struct parser *p, struct slice name, bool valid)
+{
+    bool printable = p->lenient && name.n > 0 && name.p[name.n - 1] != '.';
+    for (size_t i = 0; printable && i < name.n; i++)
+        printable = name.p[i] >= ' ' && name.p[i] != 0x7f;
+    return valid || printable;
+}
+
 static bool is_kind(struct slice name, enum avro_kind *kind)
 {
     for (unsigned k = 0; k < AVRO_UNION; k++) {
@@ -122,12 +132,12 @@ static bool parse_name(struct parser *p, uint32_t node, struct avro_type *t, str
     if (json_type(p->doc, name) != JSON_STRING)
         return fail(p, ERR_INVALID, node, "name", "a %s needs a name", avro_kind_names[t->kind]);
     t->name = json_string(p->doc, name, p->arena);
-    if (!avro_is_fullname(t->name))
+    if (!accepts_name(p, t->name, avro_is_fullname(t->name)))
         return fail(p, ERR_INVALID, name, "name",
                     "is not a valid name: use only letters, digits and _");
     if (json_type(p->doc, own) == JSON_STRING) {
         *space = json_string(p->doc, own, p->arena);
-        if (space->n > 0 && !avro_is_fullname(*space))
+        if (space->n > 0 && !accepts_name(p, *space, avro_is_fullname(*space)))
             return fail(p, ERR_INVALID, own, "namespace",
                         "is not a valid namespace: use names separated by dots");
     }
@@ -154,7 +164,7 @@ static bool parse_aliases(struct parser *p, uint32_t node, uint32_t *out)
         return fail(p, ERR_INVALID, list, "aliases", "must be an array of names");
     for (uint32_t i = json_first(p->doc, list); i != JSON_NONE; i = json_sibling(p->doc, list, i))
         if (json_type(p->doc, i) != JSON_STRING ||
-            !avro_is_fullname(json_string(p->doc, i, p->arena)))
+            (!p->lenient && !avro_is_fullname(json_string(p->doc, i, p->arena))))
             return fail(p, ERR_INVALID, i, "aliases", "must be a name");
     return true;
 }
@@ -179,10 +189,10 @@ static bool parse_field(struct parser *p, uint32_t node, struct slice space,
     if (json_type(p->doc, name) != JSON_STRING || of == JSON_NONE)
         return fail(p, ERR_INVALID, node, "fields", "a field needs a name and a type");
     field->name = json_string(p->doc, name, p->arena);
-    if (!avro_is_name(field->name))
+    if (!accepts_name(p, field->name, avro_is_name(field->name)))
         return fail(p, ERR_INVALID, name, "name",
                     "is not a valid name: use only letters, digits and _");
-    bool known = order == JSON_NONE;
+    bool known = order == JSON_NONE || p->lenient;
     for (size_t i = 0; i < 3 && !known; i++)
         known = json_string_is(p->doc, order, slice_str(orders[i]));
     if (!known)
@@ -229,13 +239,14 @@ static bool parse_enum(struct parser *p, uint32_t node, struct avro_type *t, str
         return fail(p, ERR_INVALID, node, "symbols", "an enum needs an array of symbols");
     t->symbol = arena_zalloc(p->arena, p->doc->node[symbols].count + 1, sizeof *t->symbol);
     struct map seen = {0};
-    bool ok = true, found = standard == JSON_NONE;
+    bool ok = true, found = standard == JSON_NONE || p->lenient;
     for (uint32_t i = json_first(p->doc, symbols); ok && i != JSON_NONE;
          i = json_sibling(p->doc, symbols, i)) {
         struct slice symbol =
             json_type(p->doc, i) == JSON_STRING ? json_string(p->doc, i, p->arena) : SLICE_NULL;
-        ok = avro_is_name(symbol) ? unique(p, &seen, symbol, i, "the symbol")
-                                  : fail(p, ERR_INVALID, i, "symbols", "must be a name");
+        ok = accepts_name(p, symbol, avro_is_name(symbol))
+                 ? unique(p, &seen, symbol, i, "the symbol")
+                 : fail(p, ERR_INVALID, i, "symbols", "must be a name");
         found = found || json_string_is(p->doc, standard, symbol);
         t->symbol[t->n++] = symbol;
     }
@@ -386,11 +397,13 @@ static bool parse_document(struct parser *p, uint32_t i, struct slice text)
     return p->schema->root != NULL;
 }
 
-int avro_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
-                 struct avro_schema **out, struct schema_problem *problem, struct err *err)
+static int compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                   bool lenient, struct avro_schema **out, struct schema_problem *problem,
+                   struct err *err)
 {
     struct avro_schema *s = MEM_NEW(struct avro_schema);
-    struct parser p = {.schema = s, .arena = &s->arena, .problem = problem, .err = err};
+    struct parser p = {
+        .schema = s, .arena = &s->arena, .problem = problem, .err = err, .lenient = lenient};
     size_t size = text.n;
     bool ok = true;
     arena_init(&s->arena, 0);
@@ -407,7 +420,7 @@ int avro_compile(struct slice text, const struct schema_reference *refs, size_t 
         s->names[i] = arena_copy(&s->arena, refs[i].name);
         ok = parse_document(&p, i, refs[i].text);
     }
-    ok = ok && parse_document(&p, s->documents_n - 1, text) && check_defaults(&p);
+    ok = ok && parse_document(&p, s->documents_n - 1, text) && (lenient || check_defaults(&p));
     map_free(&p.types);
     bytes_free(&p.text);
     if (!ok) {
@@ -416,6 +429,18 @@ int avro_compile(struct slice text, const struct schema_reference *refs, size_t 
     }
     *out = s;
     return 0;
+}
+
+int avro_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                 struct avro_schema **out, struct schema_problem *problem, struct err *err)
+{
+    return compile(text, refs, refs_n, false, out, problem, err);
+}
+
+int avro_compile_lenient(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                         struct avro_schema **out, struct schema_problem *problem, struct err *err)
+{
+    return compile(text, refs, refs_n, true, out, problem, err);
 }
 
 void avro_free(struct avro_schema *s)

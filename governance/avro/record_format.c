@@ -1,13 +1,16 @@
 /* Avro as a format of records. */
 #include "avro/internal.h"
 
+#include "base/codec.h"
+
 static int compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                    const struct schema_options *options, void **compiled,
                    struct schema_problem *problem, struct err *err)
 {
-    (void)options;
     struct avro_schema *s = NULL;
-    int rc = avro_compile(text, refs, refs_n, &s, problem, err);
+    int rc = options && options->lenient
+                 ? avro_compile_lenient(text, refs, refs_n, &s, problem, err)
+                 : avro_compile(text, refs, refs_n, &s, problem, err);
     *compiled = s;
     return rc;
 }
@@ -100,7 +103,49 @@ static bool same_text(struct slice a, struct slice b)
 
 static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
 {
+    return avro_preserves(reader, writer, found);
+}
+
+static bool registry_reads(const void *reader, const void *writer, struct schema_conflicts *found)
+{
     return avro_reads(reader, writer, found);
+}
+
+static bool resolves(const void *reader, const void *writer)
+{
+    return avro_resolves(reader, writer);
+}
+
+static enum schema_likeness likeness(const void *writer, const void *known)
+{
+    return avro_likeness(writer, known);
+}
+
+static bool convert(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                    enum schema_form form, struct bytes *out)
+{
+    struct avro_schema *s = NULL;
+    if (form != SCHEMA_AS_RESOLVED || refs_n == 0) {
+        bytes_add_slice(out, text);
+        return true;
+    }
+    bool ok = avro_compile_lenient(text, refs, refs_n, &s, NULL, NULL) == 0 && avro_inline(s, out);
+    avro_free(s);
+    return ok;
+}
+
+/* With the schema "bytes", Confluent's serializers write the value without its length. */
+static bool unencoded(const void *compiled, struct slice payload, struct bytes *encoded)
+{
+    const struct avro_type *root = ((const struct avro_schema *)compiled)->root;
+    uint8_t length[10];
+    if (root->kind != AVRO_BYTES || logical_check(root, 0, payload) != NULL)
+        return false;
+    if (encoded) {
+        bytes_add(encoded, length, varint_put(length, zigzag_encode((int64_t)payload.n)));
+        bytes_add_slice(encoded, payload);
+    }
+    return true;
 }
 
 static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
@@ -146,7 +191,12 @@ const struct record_format avro_record_format = {
     .needs = needs,
     .same_text = same_text,
     .normal = normal,
+    .convert = convert,
     .reads = reads,
+    .registry_reads = registry_reads,
+    .resolves = resolves,
+    .likeness = likeness,
+    .unencoded = unencoded,
     .takes = takes,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,

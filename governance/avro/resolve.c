@@ -4,14 +4,22 @@
 #include "avro/internal.h"
 
 #include "base/map.h"
+#include "base/mem.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
+enum rules {
+    RULES_APACHE,    /* as Apache's compatibility checker and other registries decide */
+    RULES_MEANING,   /* and every value keeps its meaning */
+    RULES_LOSSLESS,  /* and nothing is dropped or rounded; names of types do not matter */
+    RULES_UNCHANGED, /* the reader does not know the writer's schema */
+};
+
 struct resolver {
     const struct avro_schema *reader, *writer;
-    bool as_it_stands; /* the reader does not know the writer's schema */
-    struct map seen;   /* pairs of types; what is not settled yet counts as readable */
+    enum rules rules;
+    struct map seen; /* pairs of types; what is not settled yet counts as readable */
     uint32_t depth;
     int64_t steps;                  /* that are left */
     struct schema_conflicts *found; /* NULL: only whether it can */
@@ -26,7 +34,8 @@ static const char *const remedies[][3] = {
     {"default", "give the field a default", "keep the field"},
     {"fields", "keep the fields in their order, or let each value name its schema",
      "keep the fields in their order, or let each value name its schema"},
-    {"logicalType", "keep the scale", "keep the scale"},
+    {"logicalType", "keep the logical type with its scale and precision, or add a new field",
+     "keep the logical type with its scale and precision, or add a new field"},
     {"name", "keep the name, or give the old one as an alias", "keep the name"},
     {"size", "keep the size", "keep the size"},
     {"symbols", "keep the symbol, or give the enum a default",
@@ -97,9 +106,31 @@ static bool is_alias(const struct avro_schema *s, const struct avro_type *t, uin
     return false;
 }
 
+/* Readers convert neither scales nor units, so they would get another value. */
+static bool same_meaning(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
+{
+    const char *now = logical_name(r), *then = logical_name(w);
+    const char *was = v->rules == RULES_UNCHANGED ? "was" : "is written as";
+    const char *had = v->rules == RULES_UNCHANGED ? "had" : "is written with";
+    struct slice a = logical_connect_name(v->reader, r), b = logical_connect_name(v->writer, w);
+    if (v->rules == RULES_APACHE || (!now && w->logical == LOGICAL_UUID))
+        return true;
+    if (r->meaning != w->meaning)
+        return fail(v, r, w, "logicalType", "is %s%s, but %s %s%s", now ? "" : "a plain ",
+                    now ? now : avro_kind_names[r->kind], was, then ? "" : "a plain ",
+                    then ? then : avro_kind_names[w->kind]);
+    if (r->scale != w->scale)
+        return fail(v, r, w, "logicalType", "has the scale %u, but %s %u", r->scale, had, w->scale);
+    if (r->precision < w->precision)
+        return fail(v, r, w, "logicalType", "has the precision %u, but %s %u", r->precision, had,
+                    w->precision);
+    return !a.n || !b.n || slice_eq(a, b) ||
+           fail(v, r, w, "logicalType", "is %.*s, but %s %.*s", SLICE_FMT(a), was, SLICE_FMT(b));
+}
+
 static bool same_name(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    return slice_eq(last_part(r->name), last_part(w->name)) ||
+    return v->rules == RULES_LOSSLESS || slice_eq(last_part(r->name), last_part(w->name)) ||
            is_alias(v->reader, r, r->aliases, w->name) ||
            fail(v, r, w, "name", "is %.*s, but is written as %.*s", SLICE_FMT(r->name),
                 SLICE_FMT(w->name));
@@ -158,20 +189,26 @@ static bool fail_field(struct resolver *v, const struct avro_type *r, uint32_t i
 static bool reads_record(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     bool ok = true;
+    bool *read = v->rules == RULES_LOSSLESS ? mem_zalloc(w->n + 1, sizeof *read) : NULL;
     for (uint32_t i = 0; i < r->n && (ok || v->found); i++) {
         uint32_t k = find_field(v, r, i, w);
+        if (read)
+            read[k] = true;
         if (k < w->n)
             ok = reads(v, r->part[i], w->part[k]) && ok;
         else if (r->field[i].standard == JSON_NONE)
             ok = fail_field(v, r, i, w);
     }
+    for (uint32_t k = 0; read && k < w->n; k++)
+        ok = ok && read[k];
+    mem_free(read);
     return ok;
 }
 
 static bool reads_enum(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     const struct json_doc *doc = &v->reader->documents[r->document];
-    if (json_get(doc, r->node, "default") != JSON_NONE)
+    if (v->rules != RULES_LOSSLESS && json_get(doc, r->node, "default") != JSON_NONE)
         return true;
     bool ok = true;
     v->steps -= (int64_t)r->n * w->n / 64;
@@ -232,11 +269,11 @@ static bool stands_kind(struct resolver *v, const struct avro_type *r, const str
 {
     bool grows = (w->kind == AVRO_INT && r->kind == AVRO_LONG) ||
                  (w->kind == AVRO_STRING && r->kind == AVRO_BYTES);
-    if (r->kind != w->kind)
-        return grows || fail(v, r, w, "type", "is %s, but was %s", avro_kind_names[r->kind],
-                             avro_kind_names[w->kind]);
-    if (r->logical == LOGICAL_DECIMAL && w->logical == LOGICAL_DECIMAL && r->scale != w->scale)
-        return fail(v, r, w, "logicalType", "has the scale %u, but had %u", r->scale, w->scale);
+    if (r->kind != w->kind && !grows)
+        return fail(v, r, w, "type", "is %s, but was %s", avro_kind_names[r->kind],
+                    avro_kind_names[w->kind]);
+    if (!same_meaning(v, r, w))
+        return false;
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
         return r->n == w->n || fail(v, r, w, "size", "has %u bytes, but had %u", r->n, w->n);
@@ -260,13 +297,20 @@ static bool promotes(enum avro_kind from, enum avro_kind to)
     return (from == AVRO_STRING && to == AVRO_BYTES) || (from == AVRO_BYTES && to == AVRO_STRING);
 }
 
+static bool promotes_exactly(enum avro_kind from, enum avro_kind to)
+{
+    return (from == AVRO_INT && to == AVRO_LONG) || (from == AVRO_STRING && to == AVRO_BYTES) ||
+           ((from == AVRO_INT || from == AVRO_FLOAT) && to == AVRO_DOUBLE);
+}
+
 static bool reads_kind(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
-    if (r->kind != w->kind)
-        return promotes((enum avro_kind)w->kind, (enum avro_kind)r->kind) ||
-               fail(v, r, w, "type", "is %s, but is written as %s", avro_kind_names[r->kind],
-                    avro_kind_names[w->kind]);
-    if (r->name.n > 0 && !same_name(v, r, w))
+    enum avro_kind from = (enum avro_kind)w->kind, to = (enum avro_kind)r->kind;
+    if (from != to &&
+        !(v->rules == RULES_LOSSLESS ? promotes_exactly(from, to) : promotes(from, to)))
+        return fail(v, r, w, "type", "is %s, but is written as %s", avro_kind_names[to],
+                    avro_kind_names[from]);
+    if ((r->name.n > 0 && !same_name(v, r, w)) || !same_meaning(v, r, w))
         return false;
     switch ((enum avro_kind)r->kind) {
     case AVRO_FIXED:
@@ -282,6 +326,60 @@ static bool reads_kind(struct resolver *v, const struct avro_type *r, const stru
     default:
         return true;
     }
+}
+
+/* The branches of a union that a named type could be taken for, if none has its full name. */
+static uint32_t similar_branches(const struct resolver *v, const struct avro_type *of,
+                                 const struct avro_type *w, const struct avro_type **last)
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; of->kind == AVRO_UNION && i < of->n; i++) {
+        const struct avro_type *t = of->part[i];
+        if (t->kind == w->kind &&
+            (v->rules == RULES_LOSSLESS || slice_eq(last_part(t->name), last_part(w->name)))) {
+            *last = t;
+            n++;
+        }
+    }
+    return n;
+}
+
+/* The branch that a reader uses for `w`, which is `written` or one of its branches. Java takes the
+ * one with the same full name, even if another could read the value. NULL: there is none, or the
+ * choice is ambiguous. */
+static const struct avro_type *chosen_branch(struct resolver *v, const struct avro_type *r,
+                                             const struct avro_type *written,
+                                             const struct avro_type *w)
+{
+    const struct avro_type *found = NULL, *other;
+    v->steps -= (r->n + written->n) / 64;
+    for (uint32_t i = 0; i < r->n; i++)
+        if (r->part[i]->kind == w->kind && slice_eq(r->part[i]->name, w->name))
+            return r->part[i];
+    for (uint32_t i = 0; i < r->n; i++) {
+        const struct avro_type *t = r->part[i];
+        if (w->name.n ? t->kind == w->kind && is_alias(v->reader, t, t->aliases, w->name)
+                      : promotes((enum avro_kind)w->kind, (enum avro_kind)t->kind))
+            return t;
+    }
+    return similar_branches(v, r, w, &found) == 1 && similar_branches(v, written, w, &other) <= 1
+               ? found
+               : NULL;
+}
+
+static bool reads_chosen(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
+{
+    bool ok = true, several = w->kind == AVRO_UNION;
+    for (uint32_t i = 0; i < (several ? w->n : 1) && (ok || v->found) && v->steps >= 0; i++) {
+        const struct avro_type *one = several ? w->part[i] : w;
+        const struct avro_type *branch = chosen_branch(v, r, w, one);
+        if (branch)
+            ok = reads(v, branch, one) && ok;
+        else
+            ok = fail(v, r, one, "union", "has no branch that reads %.*s",
+                      SLICE_FMT(avro_branch_name(one)));
+    }
+    return ok;
 }
 
 /* Every branch that was written must be readable; one branch that reads it is enough. */
@@ -323,8 +421,10 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
     map_put(&v->seen, key, (void *)(uintptr_t)readable);
     v->depth++;
     bool has_union = r->kind == AVRO_UNION || w->kind == AVRO_UNION, ok;
-    if (v->as_it_stands)
+    if (v->rules == RULES_UNCHANGED)
         ok = has_union ? stands_union(v, r, w) : stands_kind(v, r, w);
+    else if (v->rules != RULES_APACHE && r->kind == AVRO_UNION)
+        ok = reads_chosen(v, r, w);
     else
         ok = has_union ? reads_union(v, r, w) : reads_kind(v, r, w);
     v->depth--;
@@ -334,11 +434,11 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
 }
 
 static bool resolve(const struct avro_schema *reader, const struct avro_schema *writer,
-                    bool as_it_stands, struct schema_conflicts *found)
+                    enum rules rules, struct schema_conflicts *found)
 {
     struct resolver v = {.reader = reader,
                          .writer = writer,
-                         .as_it_stands = as_it_stands,
+                         .rules = rules,
                          .steps = AVRO_RESOLVE_STEPS,
                          .found = found};
     bool ok = reads(&v, reader->root, writer->root);
@@ -351,11 +451,22 @@ static bool resolve(const struct avro_schema *reader, const struct avro_schema *
 bool avro_reads(const struct avro_schema *reader, const struct avro_schema *writer,
                 struct schema_conflicts *found)
 {
-    return resolve(reader, writer, false, found);
+    return resolve(reader, writer, RULES_APACHE, found);
+}
+
+bool avro_preserves(const struct avro_schema *reader, const struct avro_schema *writer,
+                    struct schema_conflicts *found)
+{
+    return resolve(reader, writer, RULES_MEANING, found);
+}
+
+bool avro_resolves(const struct avro_schema *reader, const struct avro_schema *writer)
+{
+    return resolve(reader, writer, RULES_LOSSLESS, NULL);
 }
 
 bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older,
                 struct schema_conflicts *found)
 {
-    return resolve(newer, older, true, found);
+    return resolve(newer, older, RULES_UNCHANGED, found);
 }

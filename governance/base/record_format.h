@@ -22,12 +22,24 @@ struct schema_options {
     bool unknown_fields; /* Protobuf: fields that the schema does not know are taken, not refused */
     bool brief;          /* nobody vouches for it: what would take long is refused (ERR_LIMIT) */
     bool no_values;      /* it is only there for others: of Protobuf it needs no message */
+    bool lenient; /* Avro: accept the invalid names and defaults that other registries hold */
 };
 
 /* Forms of a schema text that some registries' clients ask for. */
 enum schema_form {
     SCHEMA_AS_TEXT,
     SCHEMA_AS_SERIALIZED, /* Protobuf: the base64 of a FileDescriptorProto */
+    SCHEMA_AS_RESOLVED,   /* Avro: with its references inlined */
+};
+
+/* How a serializer's schema relates to a known one. */
+enum schema_likeness {
+    SCHEMA_DIFFERENT,
+    /* It writes the same bytes with the same meaning, and adds or changes annotations such as
+     * defaults, aliases or custom options. */
+    SCHEMA_ANNOTATED,
+    SCHEMA_SAME_BYTES, /* likewise, but it only omits annotations or has other documentation */
+    SCHEMA_SAME,       /* only the spelling differs, as when a library parses and prints it */
 };
 
 /* Where a schema or a payload is wrong. path is a JSON Pointer into what was judged ("" is the
@@ -49,6 +61,9 @@ struct schema_conflict {
     char remedy[160];                /* "give the field a default": for the newer schema */
     bool forward;                    /* the newer schema is the writer's */
 };
+
+/* The rule of a conflict in `takes`: a value that does not name its message is now another one. */
+#define SCHEMA_RULE_ROOT "root"
 
 /* What a comparison finds, in the reader's order. item has room for cap of them and is the
  * caller's; n counts all, also those that have no room. */
@@ -92,6 +107,18 @@ struct record_format {
     /* Can everything that is valid under `writer` be read with `reader`? `found`, which may be
      * NULL, gets every reason. May be missing: the format cannot tell. */
     bool (*reads)(const void *reader, const void *writer, struct schema_conflicts *found);
+    /* The same as a schema registry decides it, for subjects without a contract. May be missing:
+     * `reads` applies. */
+    bool (*registry_reads)(const void *reader, const void *writer, struct schema_conflicts *found);
+    /* Does `reader` get all that a value under `writer` holds, whatever the types are named? May be
+     * missing. */
+    bool (*resolves)(const void *reader, const void *writer);
+    /* May be missing: schemas with different normal forms are different. */
+    enum schema_likeness (*likeness)(const void *writer, const void *known);
+    /* A digest of the options that `normal` leaves out; 0 if there are none, or if the text does
+     * not compile. May be missing. */
+    uint64_t (*custom_options)(struct slice text, const struct schema_reference *refs,
+                               size_t refs_n);
     /* Does a payload that is valid under `older` stay so under `newer`, as it stands, and mean the
      * same? As above. */
     bool (*takes)(const void *newer, const void *older, struct schema_conflicts *found);
@@ -110,6 +137,10 @@ struct record_format {
 
     /* Appends that for the message that values are judged by. Missing as well. */
     void (*put_index)(const void *compiled, struct bytes *out);
+
+    /* Is this a value as such serializers write it without any encoding? If so, its encoded form is
+     * appended to `encoded`, which may be NULL. May be missing. */
+    bool (*unencoded)(const void *compiled, struct slice payload, struct bytes *encoded);
 
     void *(*scratch_new)(void);
     void (*scratch_free)(void *scratch);

@@ -15,7 +15,8 @@ struct pair {
 
 struct comparison {
     bool as_it_stands; /* the question is whether the reader's schema takes the values */
-    struct map seen;
+    bool registry;     /* by the rules for subjects without a contract */
+    struct map seen;   /* pairs of messages, and of enums */
     struct pair *pair;
     uint32_t n, cap, next;
     int64_t steps; /* that are left */
@@ -144,13 +145,50 @@ static void compare_symbols(struct comparison *c, const struct place *at)
                      (int)writer->symbol[i].number);
 }
 
+/* Stored numbers would be read as other symbols. */
+static void compare_numbers(struct comparison *c, const struct place *at)
+{
+    const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
+    const struct proto_enum *key[2] = {reader, writer};
+    if (map_put(&c->seen, slice_of(key, sizeof key), c) != NULL)
+        return;
+    c->steps -= writer->n / 8;
+    for (uint32_t i = 0; i < writer->n; i++) {
+        const struct proto_symbol *w = &writer->symbol[i];
+        uint32_t k = proto_find_name(reader->by_name, reader->n, w->name);
+        if (k != UINT32_MAX && reader->symbol[k].number != w->number)
+            conflict(c, at, "number", "keep the numbers, and give a new symbol a new one",
+                     "the symbol %.*s has the number %d, but is written with %d",
+                     SLICE_FMT(w->name), (int)reader->symbol[k].number, (int)w->number);
+    }
+}
+
+/* Its name without the package. */
+static struct slice local_name(const struct proto_message *m)
+{
+    return slice_of(m->name.p + m->local, m->name.n - m->local);
+}
+
+/* A message may be renamed under a contract, but a Timestamp is not a Duration. */
+static bool is_other_message(const struct comparison *c, const struct place *at)
+{
+    const struct proto_message *r = at->reader->message, *w = at->writer->message;
+    if (!c->registry)
+        return r->known != KNOWN_NONE && w->known != KNOWN_NONE && r->known != w->known;
+    if (r->entry || w->entry)
+        return r->entry != w->entry;
+    if (r->imported || w->imported)
+        return !slice_eq(short_name(at->reader), short_name(at->writer));
+    return !slice_eq(local_name(r), local_name(w));
+}
+
 static void compare_types(struct comparison *c, const struct place *at)
 {
     const struct proto_field *r = at->reader, *w = at->writer;
     char other[160];
     (void)snprintf(other, sizeof other,
                    "give the new field a number of its own, and add: reserved %u", w->number);
-    if (types[r->type].kind != types[w->type].kind) {
+    if (types[r->type].kind != types[w->type].kind || (r->message && is_other_message(c, at))) {
         conflict(c, at, "type", other, "is %.*s, but is written as %.*s", SLICE_FMT(short_name(r)),
                  SLICE_FMT(short_name(w)));
         return;
@@ -159,6 +197,8 @@ static void compare_types(struct comparison *c, const struct place *at)
         add_pair(c, r->message, w->message);
         return;
     }
+    if (r->symbols && w->symbols && !c->registry)
+        compare_numbers(c, at);
     if (r->symbols && r->symbols->closed)
         compare_symbols(c, at);
     else if (c->as_it_stands && (types[r->type].below < types[w->type].below ||
@@ -188,6 +228,26 @@ static const struct proto_field *by_name(const struct proto_message *m, const st
     return i == UINT32_MAX ? NULL : &m->field[i];
 }
 
+/* The writer's field of the same name, if that has another number. A field may be replaced by one
+ * of a new type and number while the old one stays under another name. */
+static const struct proto_field *renumbered(const struct place *at)
+{
+    const struct proto_field *r = at->reader, *w = by_name(at->in->writer, r);
+    if (!w || w->number == r->number || !slice_eq(w->name, r->name))
+        return NULL;
+    bool reader_has_both = proto_field_at(at->in->reader, w->number) != NULL;
+    bool same_type =
+        r->type == w->type && r->repeated == w->repeated && slice_eq(short_name(r), short_name(w));
+    return !same_type && reader_has_both != (at->writer != NULL) ? NULL : w;
+}
+
+static void tell_number(struct comparison *c, const struct place *at,
+                        const struct proto_field *other)
+{
+    conflict(c, &(struct place){at->in, at->reader, other}, "number", "keep the number",
+             "has the number %u, but is written with %u", at->reader->number, other->number);
+}
+
 static void only_reader(struct comparison *c, const struct place *at)
 {
     const struct proto_field *other = by_name(at->in->writer, at->reader);
@@ -195,8 +255,32 @@ static void only_reader(struct comparison *c, const struct place *at)
         conflict(c, at, "required", remedy(c, "make it optional", "keep the field"),
                  "is required, but is not written");
     else if (other && !proto_field_at(at->in->reader, other->number))
-        conflict(c, &(struct place){at->in, at->reader, other}, "number", "keep the number",
-                 "has the number %u, but is written with %u", at->reader->number, other->number);
+        tell_number(c, at, other);
+}
+
+static bool has_oneof(const struct proto_message *m, struct slice name)
+{
+    for (uint32_t i = 0; i < m->oneofs_n; i++)
+        if (slice_eq(m->oneof[i], name))
+            return true;
+    return false;
+}
+
+/* Confluent's registry lets no field leave a oneof that stays, and no required field go. */
+static void compare_removal(struct comparison *c, const struct place *at)
+{
+    const struct proto_field *r = at->reader, *w = at->writer;
+    const char *fix = remedy(c, "keep the field, as deprecated", "add it when all readers know it");
+    if (!r && w->required)
+        conflict(c, at, "required", fix, "lacks the required field %.*s", SLICE_FMT(w->name));
+    if (!w->oneof)
+        return;
+    struct slice oneof = at->in->writer->oneof[w->oneof - 1];
+    c->steps -= at->in->reader->oneofs_n / 64;
+    if (has_oneof(at->in->reader, oneof) &&
+        !(r && r->oneof && slice_eq(at->in->reader->oneof[r->oneof - 1], oneof)))
+        conflict(c, at, "oneof", fix, "the oneof %.*s lacks the field %.*s", SLICE_FMT(oneof),
+                 SLICE_FMT(w->name));
 }
 
 /* Readers pass over what they do not know; here it is refused, unless the contract has it taken. */
@@ -245,7 +329,12 @@ static void compare_messages(struct comparison *c, struct pair in)
         }
         i += at.reader != NULL;
         k += at.writer != NULL;
-        if (at.reader && at.writer)
+        const struct proto_field *moved = at.reader && !c->registry ? renumbered(&at) : NULL;
+        if (c->registry && at.writer)
+            compare_removal(c, &at);
+        if (moved)
+            tell_number(c, &at, moved);
+        else if (at.reader && at.writer)
             compare_field(c, &at);
         else if (at.reader)
             only_reader(c, &at);
@@ -256,41 +345,99 @@ static void compare_messages(struct comparison *c, struct pair in)
         compare_oneofs(c, &in);
 }
 
-/* Where no type names the one message that values are, they may be any that is no part of others.
+/* --- messages ------------------------------------------------------------------------------------
  */
-static void add_others(struct comparison *c, const struct proto_schema *reader,
-                       const struct proto_schema *writer)
+
+/* The schema's own message with the name that `m` has within its package. */
+static const struct proto_message *namesake(const struct proto_schema *s,
+                                            const struct proto_message *m)
 {
-    for (uint32_t i = 0; i < writer->top_n; i++) {
-        const struct proto_message *w = writer->top[i], *r = proto_find_message(reader, w->name);
-        if (w->held || w == writer->root)
+    struct bytes name = {0};
+    bytes_printf(&name, "%.*s%s%.*s", SLICE_FMT(s->package), s->package.n ? "." : "",
+                 SLICE_FMT(local_name(m)));
+    const struct proto_message *found = proto_find_message(s, bytes_slice(&name));
+    bytes_free(&name);
+    return found;
+}
+
+static void tell_missing(struct comparison *c, const struct proto_message *w)
+{
+    conflict(c, &(struct place){.in = &(struct pair){NULL, w}}, "message",
+             remedy(c, "keep the message", "add it when all readers know it"),
+             "the message %.*s does not exist", SLICE_FMT(w->name));
+}
+
+/* Was the first message renamed, rather than moved or removed? */
+static bool is_renamed(const struct proto_schema *reader, const struct proto_schema *writer)
+{
+    return !namesake(reader, writer->root) && !namesake(writer, reader->root) &&
+           (writer->top_n == 1 || (!writer->root->held && !reader->root->held));
+}
+
+/* Where no type names the one message that values are, they may be any: messages are paired by
+ * name. One that is only a part of others may go with the fields that held it. */
+static void add_declared(struct comparison *c, const struct proto_schema *reader,
+                         struct proto_message *const *list, uint32_t n, bool top)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        const struct proto_message *w = list[i], *r = namesake(reader, w);
+        if (w->entry || (c->as_it_stands && w->held))
             continue;
-        if (r)
+        if (r) {
             add_pair(c, r, w);
-        else
-            conflict(c, &(struct place){.in = &(struct pair){NULL, w}}, "message",
-                     remedy(c, "keep the message", "add it when all readers know it"),
-                     "the message %.*s does not exist", SLICE_FMT(w->name));
+            if (!c->as_it_stands)
+                add_declared(c, reader, w->inner, w->inner_n, false);
+        } else if (!c->registry && w == w->schema->root && is_renamed(reader, w->schema)) {
+            continue;
+        } else if (c->registry || (top && !w->held)) {
+            tell_missing(c, w);
+        }
     }
 }
 
-static bool compare(const struct proto_message *reader, const struct proto_message *writer,
-                    bool as_it_stands, struct schema_conflicts *found)
+static void add_unnamed(struct comparison *c, const struct proto_message *reader,
+                        const struct proto_message *writer)
 {
-    struct comparison c = {
-        .as_it_stands = as_it_stands, .steps = PROTO_COMPARE_STEPS, .found = found, .fits = true};
-    const struct proto_message *same = reader->schema->named && !writer->schema->named
-                                           ? proto_find_message(writer->schema, reader->name)
-                                           : NULL;
-    add_pair(&c, reader, same ? same : writer);
-    if (!reader->schema->named && !writer->schema->named)
-        add_others(&c, reader->schema, writer->schema);
-    while (c.next < c.n && c.steps >= 0 && (c.fits || found))
+    const struct proto_schema *r = reader->schema, *w = writer->schema;
+    const struct place roots = {.in = &(struct pair){reader, writer}};
+    bool same_root = slice_eq(local_name(reader), local_name(writer));
+    if (c->registry && !slice_eq(r->package, w->package))
+        conflict(c, &roots, "package", "keep the package",
+                 "is in the package \"%.*s\", but is written in \"%.*s\"", SLICE_FMT(r->package),
+                 SLICE_FMT(w->package));
+    if (same_root || (!c->registry && is_renamed(r, w)))
+        add_pair(c, reader, writer);
+    else if (c->as_it_stands)
+        conflict(c, &roots, SCHEMA_RULE_ROOT, "keep the first message, or set the contract's type",
+                 "values are validated as %.*s, the first message, but are written as %.*s",
+                 SLICE_FMT(reader->name), SLICE_FMT(writer->name));
+    add_declared(c, r, w->top, w->top_n, true);
+}
+
+/* The message of an unnamed schema that corresponds to the other's type. */
+static const struct proto_message *counterpart(const struct proto_message *m,
+                                               const struct proto_message *other)
+{
+    const struct proto_message *found = m->schema->named ? NULL : proto_typed(m, other->name);
+    return found ? found : m;
+}
+
+static bool compare(struct comparison c, const struct proto_message *reader,
+                    const struct proto_message *writer)
+{
+    c.steps = PROTO_COMPARE_STEPS;
+    c.fits = true;
+    if (reader->schema->named || writer->schema->named)
+        add_pair(&c, c.as_it_stands ? reader : counterpart(reader, writer),
+                 counterpart(writer, reader));
+    else
+        add_unnamed(&c, reader, writer);
+    while (c.next < c.n && c.steps >= 0 && (c.fits || c.found))
         compare_messages(&c, c.pair[c.next++]);
     if (c.steps < 0) {
         c.fits = false;
-        if (found)
-            found->unknown = true;
+        if (c.found)
+            c.found->unknown = true;
     }
     map_free(&c.seen);
     mem_free(c.pair);
@@ -300,11 +447,17 @@ static bool compare(const struct proto_message *reader, const struct proto_messa
 bool proto_reads(const struct proto_message *reader, const struct proto_message *writer,
                  struct schema_conflicts *found)
 {
-    return compare(reader, writer, false, found);
+    return compare((struct comparison){.found = found}, reader, writer);
+}
+
+bool proto_registry_reads(const struct proto_message *reader, const struct proto_message *writer,
+                          struct schema_conflicts *found)
+{
+    return compare((struct comparison){.registry = true, .found = found}, reader, writer);
 }
 
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
                  struct schema_conflicts *found)
 {
-    return compare(newer, older, true, found);
+    return compare((struct comparison){.as_it_stands = true, .found = found}, newer, older);
 }

@@ -119,6 +119,8 @@ struct proto_schema {
     bool named;   /* the contract's type names the root */
     bool unknown; /* what the schema does not know is taken */
     struct slice warning;
+    uint64_t digest, custom_options; /* of all declarations; of those options alone */
+    struct slice package;            /* of the text itself */
 };
 
 extern const char *const proto_type_names[PROTO_TYPES];
@@ -139,5 +141,7 @@ void proto_place(const struct proto_message *m, const struct proto_field *f, str
 
 /* tables.c: from a FileDescriptorSet. */
 struct proto_schema *proto_tables(struct slice set);
+/* likeness.c: from the same set. */
+void proto_set_digests(struct proto_schema *s, struct slice set);
 
 #endif

@@ -55,5 +55,12 @@ bool proto_reads(const struct proto_message *reader, const struct proto_message 
                  struct schema_conflicts *found);
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
                  struct schema_conflicts *found);
+/* As proto_reads, for subjects without a contract: what Confluent's registry rejects is rejected
+ * too, and fields and symbols may exchange their names, as they may there. */
+bool proto_registry_reads(const struct proto_message *reader, const struct proto_message *writer,
+                          struct schema_conflicts *found);
+
+enum schema_likeness proto_likeness(const struct proto_message *writer,
+                                    const struct proto_message *known);
 
 #endif

@@ -48,6 +48,19 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
         bytes_add_slice(out, text);
 }
 
+static uint64_t custom_options(struct slice text, const struct schema_reference *refs,
+                               size_t refs_n)
+{
+    static const struct schema_options options = {.no_values = true};
+    struct proto_message *root = NULL;
+    bool may_have = slice_find(text, '(') || !slice_find(text, ';') || refs_n > 0;
+    if (!may_have || proto_compile(text, refs, refs_n, &options, &root, NULL, NULL) != 0)
+        return 0;
+    uint64_t digest = root->schema->custom_options;
+    proto_free(root);
+    return digest;
+}
+
 static bool same_text(struct slice a, struct slice b)
 {
     struct bytes one = {0}, other = {0};
@@ -56,12 +69,22 @@ static bool same_text(struct slice a, struct slice b)
     bool same = slice_eq(bytes_slice(&one), bytes_slice(&other));
     bytes_free(&one);
     bytes_free(&other);
-    return same;
+    return same && custom_options(a, NULL, 0) == custom_options(b, NULL, 0);
 }
 
 static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
 {
     return proto_reads(reader, writer, found);
+}
+
+static bool registry_reads(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return proto_registry_reads(reader, writer, found);
+}
+
+static enum schema_likeness likeness(const void *writer, const void *known)
+{
+    return proto_likeness(writer, known);
 }
 
 static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
@@ -74,8 +97,8 @@ static bool convert(struct slice text, const struct schema_reference *refs, size
 {
     const struct proto_text t = {.text = text, .refs = refs, .refs_n = refs_n};
     struct proto_text_error error;
-    return proto_text_read(&t, form == SCHEMA_AS_TEXT ? PROTO_TEXT_PROTO : PROTO_TEXT_BASE64, out,
-                           &error);
+    return proto_text_read(&t, form == SCHEMA_AS_SERIALIZED ? PROTO_TEXT_BASE64 : PROTO_TEXT_PROTO,
+                           out, &error);
 }
 
 static const void *indexed(const void *compiled, struct slice *index,
@@ -131,6 +154,9 @@ const struct record_format proto_record_format = {
     .normal = normal,
     .convert = convert,
     .reads = reads,
+    .registry_reads = registry_reads,
+    .likeness = likeness,
+    .custom_options = custom_options,
     .takes = takes,
     .indexed = indexed,
     .typed = typed,

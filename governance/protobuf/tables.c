@@ -278,6 +278,7 @@ static void add_file(struct builder *b, struct slice raw, bool last)
     b->features = inherit(defaults, b->edition, get(raw, 8).bytes, OF_FILE);
     b->own = is_own(get(raw, 1).bytes);
     b->last = last;
+    b->schema->package = package;
     b->local = last && package.n > 0 ? (uint32_t)package.n + 1 : 0;
     b->schema->top = arena_zalloc(b->a, count(raw, 4) + 1, sizeof(void *));
     b->schema->top_n = 0; /* that of the last file stays */
@@ -439,6 +440,7 @@ struct proto_schema *proto_tables(struct slice set)
             s->message[s->messages_n++] = b.pending[i].m;
         }
     qsort(s->message, s->messages_n, sizeof(void *), by_full_name);
+    proto_set_digests(s, set);
     map_free(&b.messages);
     map_free(&b.enums);
     mem_free(b.pending);

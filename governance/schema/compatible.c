@@ -34,6 +34,16 @@ bool schema_level_is_transitive(enum schema_level level)
     return levels[level].transitive;
 }
 
+bool schema_level_is_backward(enum schema_level level)
+{
+    return levels[level].backward;
+}
+
+bool schema_level_is_forward(enum schema_level level)
+{
+    return levels[level].forward;
+}
+
 enum schema_level schema_level_both(enum schema_level a, enum schema_level b)
 {
     bool backward = levels[a].backward || levels[b].backward;

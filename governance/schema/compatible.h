@@ -18,6 +18,8 @@ bool schema_level_parse(struct slice name, enum schema_level *out);
 const char *schema_level_name(enum schema_level level); /* "BACKWARD_TRANSITIVE" */
 
 bool schema_level_is_transitive(enum schema_level level);
+bool schema_level_is_backward(enum schema_level level);
+bool schema_level_is_forward(enum schema_level level);
 /* What asks as much as either. */
 enum schema_level schema_level_both(enum schema_level a, enum schema_level b);
 

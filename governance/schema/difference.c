@@ -253,8 +253,11 @@ static size_t lines_apart(struct slice old, struct slice now)
 static void compare_protobuf(struct difference *d, struct slice old, struct slice now)
 {
     struct bytes a = {0}, b = {0};
-    schema_normal(SCHEMA_PROTOBUF, old, NULL, 0, &a);
-    schema_normal(SCHEMA_PROTOBUF, now, NULL, 0, &b);
+    if (schema_custom_options(SCHEMA_PROTOBUF, old, NULL, 0) ==
+        schema_custom_options(SCHEMA_PROTOBUF, now, NULL, 0)) { /* these forms leave them out */
+        schema_normal(SCHEMA_PROTOBUF, old, NULL, 0, &a);
+        schema_normal(SCHEMA_PROTOBUF, now, NULL, 0, &b);
+    }
     size_t normal_n = lines_apart(bytes_slice(&a), bytes_slice(&b));
     if (normal_n && normal_n < lines_apart(old, now)) {
         old = bytes_slice(&a);

@@ -160,6 +160,39 @@ bool schema_reads(const struct schema *reader, const struct schema *writer,
            reader->room->reads(reader->compiled, writer->compiled, found);
 }
 
+bool schema_registry_reads(const struct schema *reader, const struct schema *writer,
+                           struct schema_conflicts *found)
+{
+    if (reader->room != writer->room || !reader->room || !reader->room->registry_reads)
+        return schema_reads(reader, writer, found);
+    return reader->room->registry_reads(reader->compiled, writer->compiled, found);
+}
+
+bool schema_resolves(const struct schema *reader, const struct schema *writer)
+{
+    return reader->room == writer->room && reader->room && reader->room->resolves &&
+           reader->room->resolves(reader->compiled, writer->compiled);
+}
+
+enum schema_likeness schema_likeness(const struct schema *writer, const struct schema *known)
+{
+    if (writer->room != known->room || !writer->room || !writer->room->likeness)
+        return SCHEMA_DIFFERENT;
+    return writer->room->likeness(writer->compiled, known->compiled);
+}
+
+bool schema_interchangeable(const struct schema *a, const struct schema *b)
+{
+    return schema_likeness(a, b) != SCHEMA_DIFFERENT && schema_likeness(b, a) != SCHEMA_DIFFERENT;
+}
+
+uint64_t schema_custom_options(enum schema_format format, struct slice text,
+                               const struct schema_reference *refs, size_t refs_n)
+{
+    const struct record_format *room = formats[format].room;
+    return room && room->custom_options ? room->custom_options(text, refs, refs_n) : 0;
+}
+
 bool schema_takes(const struct schema *newer, const struct schema *older,
                   struct schema_conflicts *found)
 {
@@ -236,6 +269,8 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
 {
     if (!s->room)
         return SCHEMA_VALID;
+    if (index && s->room->unencoded && s->room->unencoded(s->compiled, *payload, NULL))
+        return SCHEMA_VALID;
     const void *only = type.n > 0 && s->room->typed ? s->room->typed(s->compiled, type) : NULL;
     const void *compiled = index ? indexed(s, index, problem) : only ? only : s->compiled;
     if (compiled && only && compiled != only) {
@@ -253,8 +288,15 @@ bool schema_print_indexed(const struct schema *s, struct slice *index, struct sl
                           struct schema_scratch *scratch, struct bytes *out)
 {
     const void *compiled = indexed(s, index, NULL);
-    return compiled && s->room->print &&
-           s->room->print(compiled, *payload, scratch->of[s->format], out);
+    if (!compiled || !s->room->print)
+        return false;
+    if (s->room->print(compiled, *payload, scratch->of[s->format], out))
+        return true;
+    struct bytes encoded = {0};
+    bool printed = s->room->unencoded && s->room->unencoded(compiled, *payload, &encoded) &&
+                   s->room->print(compiled, bytes_slice(&encoded), scratch->of[s->format], out);
+    bytes_free(&encoded);
+    return printed;
 }
 
 void schema_put_index(const struct schema *s, struct bytes *out)

@@ -50,6 +50,20 @@ bool schema_convert(enum schema_format format, struct slice text,
  * cannot tell. If not, *found, which may be NULL, has the reasons. */
 bool schema_reads(const struct schema *reader, const struct schema *writer,
                   struct schema_conflicts *found);
+/* The same by the rules of a schema registry, which apply to subjects without a contract. */
+bool schema_registry_reads(const struct schema *reader, const struct schema *writer,
+                           struct schema_conflicts *found);
+/* Does `reader` get all that a value under `writer` holds, whatever the types are named? False
+ * where the format has no schema resolution. */
+bool schema_resolves(const struct schema *reader, const struct schema *writer);
+/* May a serializer that has `writer` use the id of `known`? */
+enum schema_likeness schema_likeness(const struct schema *writer, const struct schema *known);
+/* Do both write the same bytes and allow the same values? */
+bool schema_interchangeable(const struct schema *a, const struct schema *b);
+/* A digest of the custom options of a Protobuf text, which its normal form leaves out. 0: it has
+ * none, or does not compile. */
+uint64_t schema_custom_options(enum schema_format format, struct slice text,
+                               const struct schema_reference *refs, size_t refs_n);
 /* Does a payload that is valid under `older` stay so under `newer`, and mean the same? As above:
  * where the two differ in this, producers have to change with the schema. */
 bool schema_takes(const struct schema *newer, const struct schema *older,
