@@ -51,6 +51,8 @@ static struct registry_call call_of(struct api_ctx *x)
     for (size_t i = 0; i < REGISTRY_PARAMS_MAX && i < API_PARAMS_MAX; i++)
         if (x->param[i].p)
             call.param[i] = percent_decode(x->param[i], false, x->arena);
+    if (x->route->handle == api_registry)
+        registry_redirect(x->view, &call, x->arena);
     call.trusted = api_is_trusted(x, strstr(x->route->path, "{subject}")
                                          ? registry_subject_name(&call, x->arena)
                                          : SLICE_NULL);

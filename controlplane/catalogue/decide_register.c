@@ -39,12 +39,20 @@ static void note_given(struct plan *p, int32_t id)
     p->next_schema_id = next > id ? next : (int64_t)id + 1;
 }
 
+void subjects_reserve(struct plan *p)
+{
+    int64_t next = plan_schema_number(p), id = p->r->subject->id;
+    p->next_schema_id = next > id ? 0 : id + 1; /* 0: nothing is written */
+    bytes_printf(&p->detail, ",\"max_id\":%d", p->r->subject->id);
+    bytes_add_str(&p->body, "\"set\":true}");
+}
+
 static bool pick_number(struct plan *p, const struct request_subject *r,
                         const struct leaf_schema **known, int32_t *id)
 {
     const uint8_t *identity = r->prepared->content;
     *known = r->id ? schema_leaf(p->v, r->context, r->id)
-                   : schema_leaf_by_identity(p->v, r->context, identity);
+                   : schema_leaf_find(p->v, r->context, identity, r->options);
     if (r->id && *known && memcmp((*known)->identity, identity, DIGEST_BYTES) != 0) {
         outcome_set(p->out, ERR_CONFLICT, "id.taken", "another schema has the id %d", r->id);
         return false;
@@ -64,13 +72,16 @@ static bool pick_number(struct plan *p, const struct request_subject *r,
 /* --- rows ----------------------------------------------------------------------------------------
  */
 
-static void pick_guid(const struct request_subject *r, uint8_t guid[16])
+static void pick_guid(struct plan *p, const struct request_subject *r,
+                      const struct leaf_schema *known, uint8_t guid[16])
 {
     static const uint8_t none[16];
-    if (memcmp(r->guid, none, 16) == 0)
-        schema_guid(r->prepared->content, guid);
-    else
+    if (memcmp(r->guid, none, 16) != 0)
         memcpy(guid, r->guid, 16);
+    else if (known)
+        memcpy(guid, known->v.guid, 16);
+    else
+        schema_new_guid(p->v, r->context, r->format, r->prepared->content, r->options, guid);
 }
 
 static void put_schema(struct plan *p, const struct request_subject *r, int32_t id,
@@ -119,14 +130,15 @@ static bool check_references(struct plan *p, const struct request_subject *r)
  */
 
 /* The latest living version of the subject with this schema. */
-static const struct view_version *same_version(const struct view_subject *s,
+static const struct view_version *same_version(struct plan *p, const struct view_subject *s,
                                                const struct request_subject *r)
 {
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct leaf_schema *leaf = (const struct leaf_schema *)s->version[i].schema;
         if (!s->version[i].deleted && (!r->id || r->id == leaf->v.id) &&
             (!r->version || r->version == s->version[i].version) &&
-            memcmp(leaf->identity, r->prepared->content, DIGEST_BYTES) == 0)
+            memcmp(leaf->identity, r->prepared->content, DIGEST_BYTES) == 0 &&
+            (r->id || view_schema_options(p->v, &leaf->v) == r->options))
             return &s->version[i];
     }
     return NULL;
@@ -192,7 +204,7 @@ void subject_register(struct plan *p)
     int32_t id, version;
     uint8_t guid[16];
     subject_prepare(r);
-    const struct view_version *same = same_version(s.is, r);
+    const struct view_version *same = same_version(p, s.is, r);
     if (same) {
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
@@ -202,7 +214,7 @@ void subject_register(struct plan *p)
     if (!may_register(p, r, s.is) || !check_references(p, r) || !pick_version(p, r, &s, &version) ||
         !pick_number(p, r, &known, &id))
         return;
-    pick_guid(r, guid);
+    pick_guid(p, r, known, guid);
     if (!known || !known->text.n)
         put_schema(p, r, id, known, guid);
     else

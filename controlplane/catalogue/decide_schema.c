@@ -1,5 +1,7 @@
 /* A contract's schema changes: whom that leaves behind, and whether the contract or a policy lets
  * it. */
+#include "catalogue/decide_level.h"
+#include "catalogue/plan_producers.h"
 #include "catalogue/subject_plan.h"
 
 #include <stdio.h>
@@ -120,6 +122,23 @@ static void check_level(const struct change *of, enum schema_level level)
     }
 }
 
+static enum framing framing_of(const struct change *of)
+{
+    return of->is_key ? of->k->key.framing : of->k->value.framing;
+}
+
+/* A Protobuf value that does not name its message is read as the first of the schema. */
+static void check_root(const struct change *of, enum schema_level level)
+{
+    struct schema_conflict first = {0};
+    struct schema_conflicts found = {.item = &first, .cap = 1};
+    if (schema_format_of(of->now) != SCHEMA_PROTOBUF || framing_of(of) != FRAMING_NONE ||
+        schema_takes(of->now, of->was.schema, &found) || strcmp(first.rule, SCHEMA_RULE_ROOT) != 0)
+        return;
+    found.n = 1;
+    tell_conflicts(of, level, &of->was, &found);
+}
+
 /* What the contract says and what a policy asks, both. */
 static enum schema_level level_of(struct plan *p, const struct contract *k)
 {
@@ -156,11 +175,20 @@ static const char *old_name(const struct change *of)
                         of->was.name);
 }
 
+/* Whatever its version, as view_topic_takes decides. */
+static bool is_still_accepted(const struct change *of, const struct schema *older)
+{
+    return (of->p->v->level >= VIEW_LEVEL_THIRD && schema_interchangeable(older, of->now)) ||
+           (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
+}
+
 /* Values that name their schema are judged by that, or refused with it. */
 static void tell_senders(const struct change *of)
 {
     struct schema_conflict c = {0};
     char more[32];
+    if (is_still_accepted(of, of->was.schema))
+        return;
     if (of->k->value.accept == ACCEPT_LATEST)
         plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
                     "producers that still send %s will be rejected; value.accept: compatible "
@@ -171,6 +199,89 @@ static void tell_senders(const struct change *of)
                     "producers that still send %s will be rejected, because the new schema cannot "
                     "read it: at %s: %s%s",
                     old_name(of), place_of(&c), c.message, more);
+    else if (!schema_reads(of->now, of->was.schema, NULL))
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s will be rejected, because comparing it exceeds "
+                    "the work limit",
+                    old_name(of));
+}
+
+/* `v` and the versions before it, back to `oldest`, are not accepted any more. */
+static void tell_retired(const struct change *of, int32_t oldest, const struct view_version *v)
+{
+    struct schema_conflict c = {0};
+    struct arena *a = &of->p->arena;
+    const struct schema *older = version_compiled(of->p, v, of->k);
+    const char *why = "which is too far back to be compared";
+    char more[32];
+    if (of->k->value.accept == ACCEPT_LATEST)
+        why = "which value.accept: latest does not accept";
+    else if (older && breaks(schema_reads, of->now, older, &c, more))
+        why = arena_printf(a, "because the new schema cannot read version %d: at %s: %s%s",
+                           v->version, place_of(&c), c.message, more);
+    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                "producers that still send %s of the subject %.*s will be rejected, %s",
+                oldest < v->version ? arena_printf(a, "versions %d to %d", oldest, v->version)
+                                    : arena_printf(a, "version %d", v->version),
+                SLICE_FMT(v->subject->name), why);
+}
+
+/* Of the versions that were accepted beside the contract's own, `before`. */
+static void tell_older(const struct change *of, const struct view_version *before)
+{
+    const struct view_version *v = NULL;
+    if (schema_reads(of->now, of->was.schema, NULL))
+        v = version_unreadable(of->p, before, of->now, of->k);
+    else if (before > before->subject->version && before[-1].version >= before->since)
+        v = before - 1;
+    if (v)
+        tell_retired(of, before->since, v);
+}
+
+/* Of the versions that applications registered before the topic's first contract, other than the
+ * latest. */
+static void tell_registered(const struct change *of)
+{
+    const struct view_subject *s = of->subject;
+    bool reads = of->k->value.accept != ACCEPT_LATEST;
+    if (framing_of(of) == FRAMING_NONE || !of->now || !registered_latest(s))
+        return;
+    for (size_t i = s->versions_n - 1, n = 1; i-- > 0; n++) {
+        const struct view_version *v = &s->version[i];
+        const struct schema *older =
+            n < TAKEN_OVER_MAX && !v->deleted ? version_compiled(of->p, v, of->k) : NULL;
+        reads = reads && older && schema_reads(of->now, older, NULL);
+        if (!reads && !v->deleted && !(older && is_still_accepted(of, older))) {
+            tell_retired(of, s->version[0].version, v);
+            return;
+        }
+    }
+}
+
+static void tell_writers(const struct change *of, const struct view_topic *old)
+{
+    const struct view_subject *s = view_topic_writers(of->p->v, old, of->is_key);
+    size_t bytes = 0;
+    for (size_t i = s ? s->versions_n : 0; i-- > 0 && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+        const struct view_version *v = &s->version[i];
+        const struct schema *writer = v->deleted ? NULL : version_compiled(of->p, v, of->k);
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        if (writer && schema_resolves(of->was.schema, writer) && !schema_resolves(of->now, writer))
+            plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                        "producers that send the schema %d (version %d of the subject %.*s) will "
+                        "be rejected, because it does not resolve to the new schema without loss",
+                        v->schema->id, v->version, SLICE_FMT(s->name));
+    }
+}
+
+/* Partitioning and compaction use the bytes of a key, including a schema id in front. */
+static void tell_keys_move(const struct change *of, const char *why)
+{
+    plan_impact(of->p, "key.moves", DOCUMENT_TOPIC, of->k->name, -1,
+                "%s, so the same key is written as other bytes: its new records may go to another "
+                "partition, lose their order relative to the old ones, and do not replace them in "
+                "compaction",
+                why);
 }
 
 static void tell_users(const struct change *of)
@@ -180,7 +291,7 @@ static void tell_users(const struct change *of)
     const struct contract *k = of->k;
     const struct schema *now = of->now, *known = of->was.schema;
     char more[32];
-    bool framed = (of->is_key ? k->key.framing : k->value.framing) != FRAMING_NONE;
+    bool framed = framing_of(of) != FRAMING_NONE;
     bool producers = !framed && breaks(schema_takes, now, known, &c, more);
     if (framed)
         tell_senders(of);
@@ -235,9 +346,16 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         tell_other_format(of, level);
         return;
     }
-    if (level != LEVEL_NONE)
+    if (level != LEVEL_NONE) {
         check_level(of, level);
+        check_root(of, level);
+    }
     tell_users(of);
+    if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
+        of->k->value.accept != ACCEPT_LATEST)
+        tell_older(of, v);
+    if (old && of->k->value.accept == ACCEPT_RESOLVABLE)
+        tell_writers(of, old);
 }
 
 static bool is_same(const struct contract *was, const struct contract *now)
@@ -252,6 +370,8 @@ static void plan_values(struct change of, int32_t id, const struct view_topic *o
     if (old ? !is_same(&view_topic_document(old, &of.p->arena)->topic, of.k)
             : latest && latest->schema->id != id)
         plan_change_of(&of, old);
+    if (!old)
+        tell_registered(&of);
 }
 
 static void plan_keys(struct change of, const struct view_topic *old)
@@ -259,12 +379,20 @@ static void plan_keys(struct change of, const struct view_topic *old)
     const struct view_version *latest = registered_latest(of.subject);
     if (old && contract_key_schema(old->contract) == SCHEMA_BYTES)
         old = NULL;
+    bool has_id = of.k->key.framing == FRAMING_CONFLUENT;
+    bool reframed = old && has_id != (old->contract->key.framing == FRAMING_CONFLUENT);
+    if (reframed)
+        tell_keys_move(&of, "key.framing changes");
     if (old ? !contract_key_changes(old->contract, of.k) : !latest)
         return;
     struct schema *now = contract_key_compile(of.k);
     of.now = now;
     if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.k, now))
         plan_change_of(&of, old);
+    if (now && of.was.schema && !reframed && (has_id || !schema_takes(now, of.was.schema, NULL)))
+        tell_keys_move(&of, has_id ? "the key's schema gets a new id" : "the key's schema changes");
+    if (!old)
+        tell_registered(&of);
     schema_unref(now);
 }
 
@@ -278,6 +406,10 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     keys.is_key = true;
     if (old && !old->contract)
         old = NULL;
+    if (d->topic.value.accept == ACCEPT_RESOLVABLE)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.accept: resolvable\"");
+    if (old)
+        plan_producers(p, old->contract, &d->topic);
     if (now)
         plan_values(values, id, old);
     if (contract_key_schema(&d->topic) != SCHEMA_BYTES)

@@ -1,4 +1,5 @@
 /* Changes of the schema registry: versions come (decide_register.c), and go; settings. */
+#include "catalogue/decide_level.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/subject_plan.h"
 
@@ -213,6 +214,8 @@ static bool may_change(struct plan *p)
     }
     if (is_kept(p))
         return false;
+    if (!settings && view_subject_is_writers(p->v, r->context, r->subject))
+        return true;
     const struct view_topic *t = view_subject_file_topic(p->v, r->context, r->subject);
     if (!t && !registers)
         t = view_subject_topic(p->v, r->context, r->subject, &is_key);
@@ -238,6 +241,7 @@ void decide_subject(struct plan *p)
         [SUBJECT_REFUSE] = {"subject.refuse", subject_refuse},
         [SUBJECT_RESTORE] = {"subject.restore", subjects_import},
         [SUBJECT_ADOPT] = {"subject.adopt", subjects_adopt},
+        [SUBJECT_RESERVE] = {"subject.reserve", subjects_reserve},
     };
     const struct request_subject *r = p->r->subject;
     if (!r) { /* as a node sent it on: these come as HTTP calls only */
@@ -246,6 +250,9 @@ void decide_subject(struct plan *p)
     }
     bool named = r->change <= SUBJECT_MODE;
     if (!is_ready(p) || (named && !may_change(p)))
+        return;
+    if (r->lenient &&
+        !plan_needs_level(p, VIEW_LEVEL_THIRD, "an Avro schema with an invalid name or default"))
         return;
     p->schema_context = r->context;
     p->action = changes[r->change].action;

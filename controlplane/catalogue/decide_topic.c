@@ -302,12 +302,6 @@ static bool is_granted(struct plan *p, struct slice topic)
     return found;
 }
 
-bool plan_is_judged(const struct plan *p, const struct contract *k)
-{
-    return k->mode != MODE_OFF &&
-           policy_governance(p->policy, p->policies_n, k->name, p->v->governance) != GOVERNANCE_OFF;
-}
-
 /* Who gives a topic in use its first contract mostly forgets those who write to it. */
 void topic_tell_nobody(struct plan *p, const struct contract *k)
 {

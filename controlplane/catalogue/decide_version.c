@@ -64,7 +64,11 @@ static void put_schema(struct plan *p, const struct contract_schema *s)
     if (before == p || (known && known->text.n && before != let_go(p)))
         return;
     uint8_t guid[16];
-    schema_guid(s->identity, guid);
+    if (known)
+        memcpy(guid, known->v.guid, sizeof guid);
+    else
+        schema_new_guid(p->v, SLICE_NULL, s->format, s->identity,
+                        schema_custom_options(s->format, s->text, NULL, 0), guid);
     struct row row = row_new(TABLE_SCHEMA);
     row.cell[SCHEMA_CONTEXT].b = SLICE_LIT("");
     row.cell[SCHEMA_ID].i = s->id;
@@ -119,7 +123,7 @@ static bool is_same_whole(enum schema_format format, struct slice a, struct slic
 }
 
 /* Applications may have registered the contract's schema in another form: with references where it
- * has one text, or without namespaces that go without saying. Its number is the contract's then.
+ * has one text, or as their library prints it. Its number is the contract's then.
  * now: compiled, may be NULL. 0: they have not. */
 static int32_t registered_id(struct plan *p, const struct view_subject *s, const struct contract *k,
                              enum schema_format format, struct slice text, const struct schema *now)
@@ -128,18 +132,20 @@ static int32_t registered_id(struct plan *p, const struct view_subject *s, const
     struct schema_reference *refs;
     struct bytes whole = {0};
     size_t n, missing;
-    if (!v || v->schema->format != format ||
-        (!v->schema->references_n && (format != SCHEMA_AVRO || v->since)) ||
+    if (!v || v->schema->format != format)
+        return 0;
+    const struct schema *theirs = now && !v->since ? version_compiled(p, v, k) : NULL;
+    if (theirs && schema_likeness(now, theirs) == SCHEMA_SAME)
+        return v->schema->id;
+    if ((!v->schema->references_n && (format != SCHEMA_AVRO || v->since)) ||
         !view_references(p->v, SLICE_LIT(""), v->schema->reference, v->schema->references_n,
                          &p->arena, &refs, &n, &missing))
         return 0;
     bool same = schema_bundle(format, view_schema_text(v->schema, &p->arena), refs, n, &whole) &&
                 is_same_whole(format, bytes_slice(&whole), text);
     bytes_free(&whole);
-    if (!same && format == SCHEMA_JSON && now && !v->since) {
-        const struct schema *theirs = version_compiled(p, v, k);
-        same = theirs && schema_same_values(now, theirs);
-    }
+    if (!same && format == SCHEMA_JSON && theirs)
+        same = schema_same_values(now, theirs);
     return same ? v->schema->id : 0;
 }
 
@@ -161,9 +167,13 @@ int32_t contract_schema_id(struct plan *p, enum schema_format format, struct sli
         if (!other || memcmp(other->identity, identity, DIGEST_BYTES) == 0)
             return (int32_t)r.cell[SCHEMA_ID_ID].i;
     }
-    struct slice same = arena_copy(&p->arena, slice_of(identity, sizeof identity));
+    uint64_t options = schema_custom_options(format, text, NULL, 0);
+    uint8_t both[sizeof identity + sizeof options];
+    memcpy(both, identity, sizeof identity);
+    memcpy(both + sizeof identity, &options, sizeof options);
+    struct slice same = arena_copy(&p->arena, slice_of(both, sizeof both));
     given = map_get(&p->schemas, same);
-    other = schema_leaf_by_identity(p->v, SLICE_NULL, identity);
+    other = schema_leaf_find(p->v, SLICE_NULL, identity, options);
     if (given || other)
         return given ? (int32_t)given->cell[SCHEMA_ID_ID].i : other->v.id;
     r.cell[SCHEMA_ID_ID].i = plan_schema_number(p);
@@ -201,6 +211,8 @@ static void make_room(struct plan *p, const struct subject_edit *s)
         return;
     drop_version(p, s, &is->version[i]);
     for (size_t k = 0; (file = view_subject_file(p->v, is->name, k)) != NULL; k++) {
+        if (view_subject_is_writers(p->v, SLICE_NULL, file->name))
+            continue; /* its versions have numbers of their own */
         struct subject_edit e = subject_open(p, SLICE_NULL, file->name);
         for (size_t n = 0; n < file->versions_n; n++)
             if (file->version[n].version == is->version[i].version)
@@ -270,26 +282,48 @@ static struct subject_edit open_subject(struct plan *p, struct slice topic, bool
     return subject_open(p, SLICE_NULL, slice_str(name));
 }
 
-/* Since which version values can be read with the new schema: the one before it, and those that
- * this one reads. 0: none but its own. */
-static int32_t reads_since(const struct view_version *before, const struct view_topic *old,
-                           const struct schema *now)
-{
-    struct schema *known = NULL;
-    if (!before || !now || !old || before->schema->id != old->schema_id ||
-        !view_topic_schema(old, &known) || !known)
-        return 0;
-    return schema_reads(now, known, NULL) ? before->since : 0;
-}
-
-enum { TAKEN_OVER_MAX = 16 }; /* versions: each is compiled here */
-
 static bool reads_version(struct plan *p, const struct view_version *v, const struct schema *now,
                           const struct contract *k)
 {
     const struct schema *older = now ? version_compiled(p, v, k) : NULL;
     return older && schema_format_of(older) == schema_format_of(now) &&
            schema_reads(now, older, NULL);
+}
+
+const struct view_version *version_unreadable(struct plan *p, const struct view_version *before,
+                                              const struct schema *now, const struct contract *k)
+{
+    size_t bytes = 0;
+    for (size_t i = (size_t)(before - before->subject->version); i-- > 0;) {
+        const struct view_version *v = &before->subject->version[i];
+        if (v->version < before->since)
+            break;
+        if (v->deleted || !v->since)
+            continue;
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        if (bytes > CATALOGUE_COMPARED_MAX_BYTES || !reads_version(p, v, now, k))
+            return v;
+    }
+    return NULL;
+}
+
+/* For a schema that reads `before`. Reading is not transitive, so it is compared with each. */
+static int32_t oldest_read(struct plan *p, const struct view_version *before,
+                           const struct schema *now, const struct contract *k)
+{
+    const struct view_version *unreadable = version_unreadable(p, before, now, k);
+    return unreadable ? unreadable->version + 1 : before->since;
+}
+
+/* Since which version values can be read with the new schema. 0: none but its own. */
+static int32_t reads_since(struct plan *p, const struct view_version *before,
+                           const struct view_topic *old, const struct request_document *d)
+{
+    struct schema *known = NULL;
+    if (!before || !d->schema || !old || before->schema->id != old->schema_id ||
+        !view_topic_schema(old, &known) || !known || !schema_reads(d->schema, known, NULL))
+        return 0;
+    return oldest_read(p, before, d->schema, &d->document->topic);
 }
 
 /* A topic's first contract comes to schemas that its applications have registered. The latest ones
@@ -325,11 +359,12 @@ static bool add_value(struct plan *p, struct subject_edit *s, const struct reque
     const struct contract *k = &d->document->topic;
     const struct view_version *before = view_contract_version(s->is);
     size_t written = 0;
-    int32_t had = before ? before->schema->id : 0, since = reads_since(before, old, d->schema);
+    int32_t had = before ? before->schema->id : 0;
     if (!s->is && old && old->contract)
         had = add_history(p, s, old, &written);
     if (had == id)
         return written > 0;
+    int32_t since = reads_since(p, before, old, d);
     if (!before && take_over(p, s, k, d->schema, id, &since))
         return true;
     struct contract_schema of = {.format = k->value.format, .is_value = true, .id = id};
@@ -355,7 +390,7 @@ static bool add_key_version(struct plan *p, struct subject_edit *s, const struct
 {
     struct contract_schema of = {.format = contract_key_schema(k), .text = k->key.schema_text};
     const struct view_version *before = view_contract_version(s->is);
-    int32_t since = before && reads_version(p, before, now, k) ? before->since : 0;
+    int32_t since = before && reads_version(p, before, now, k) ? oldest_read(p, before, now, k) : 0;
     of.id = contract_key_id(p, s->is, k, now);
     if (before && before->schema->id == of.id)
         return false;

@@ -26,6 +26,9 @@ struct leaf_schema {
     _Atomic uint32_t refs;
     atomic_bool broken;
     _Atomic(struct schema *) compiled[2]; /* references; by contract_variant */
+    atomic_bool options_known;
+    _Atomic uint64_t options;  /* view_schema_options */
+    _Atomic uint64_t relation; /* to the contract's schema that last asked (subject_takes.c) */
     uint64_t rev;
     uint8_t identity[DIGEST_BYTES];
     struct packed_text text; /* n 0: no version has it, and nobody finds it */
@@ -95,6 +98,9 @@ bool references_unpack(struct slice packed, struct view_reference *out, size_t n
 const struct leaf_schema *schema_leaf(const struct view *v, struct slice context, int32_t id);
 const struct leaf_schema *schema_leaf_by_identity(const struct view *v, struct slice context,
                                                   const uint8_t identity[DIGEST_BYTES]);
+/* The one with this identity and these custom options, even if its text is gone. */
+const struct leaf_schema *schema_leaf_find(const struct view *v, struct slice context,
+                                           const uint8_t identity[DIGEST_BYTES], uint64_t options);
 /* Compiled as contracts ask, strictly or not: whether JSON Schema's "format" asserts, whether
  * Protobuf values may have unknown fields. */
 static inline bool contract_variant(const struct contract *c, const struct view_schema *s)
@@ -106,6 +112,9 @@ bool schema_leaf_compiled(const struct view *v, const struct leaf_schema *s, boo
                           struct schema **out);
 /* RFC 9562, version 8: made of what the schema is. */
 void schema_guid(const uint8_t identity[DIGEST_BYTES], uint8_t guid[16]);
+/* For a schema that gets a new number: schema_guid, unless custom options tell it from others. */
+void schema_new_guid(const struct view *v, struct slice context, enum schema_format format,
+                     const uint8_t identity[DIGEST_BYTES], uint64_t options, uint8_t guid[16]);
 /* A contract's schema as its author wrote it, from the JSON value that is stored. */
 struct slice contract_text(struct slice value, struct arena *a);
 /* Members of an object: what a backup keeps of the registry; nothing when there is none. */

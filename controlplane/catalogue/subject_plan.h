@@ -23,6 +23,7 @@ bool schema_let_go(struct plan *p, const struct view_schema *s, const struct vie
 struct row version_row(const struct subject_edit *s, const struct view_version *v);
 
 void subject_register(struct plan *p);
+void subjects_reserve(struct plan *p);
 
 /* A schema of a contract on its way into the registry. */
 struct contract_schema {
@@ -41,6 +42,11 @@ const struct view_version *registered_latest(const struct view_subject *s);
 /* As strictly as the contract asks; the view's. NULL: it does not compile. */
 const struct schema *version_compiled(struct plan *p, const struct view_version *v,
                                       const struct contract *k);
+/* The newest version before `before`, among those that are accepted with it, that a new schema
+ * cannot read or that is too far back to be compared. NULL: there is none. */
+const struct view_version *version_unreadable(struct plan *p, const struct view_version *before,
+                                              const struct schema *now, const struct contract *k);
+enum { TAKEN_OVER_MAX = 16 }; /* versions that a first contract accepts: each is compiled */
 struct schema *contract_key_compile(const struct contract *k); /* the caller's; NULL as above */
 /* The number of the schema of its keys. s: their subject, may be NULL; now: compiled, may be NULL.
  */

@@ -1,6 +1,7 @@
 /* Which schemas the values of a topic may have, as the data path asks. */
 #include "catalogue/subject.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,6 +32,14 @@ const struct view_subject *view_topic_subject(const struct view *v, const struct
     return sorted_get(&subjects_of(v)->subjects, compare_name, &name);
 }
 
+const struct view_subject *view_topic_writers(const struct view *v, const struct view_topic *t,
+                                              bool is_key)
+{
+    const struct subject_name name = {t->name, is_key ? SLICE_LIT("-key" SUBJECT_WRITERS_SUFFIX)
+                                                      : SLICE_LIT("-value" SUBJECT_WRITERS_SUFFIX)};
+    return sorted_get(&subjects_of(v)->subjects, compare_name, &name);
+}
+
 /* The latest version with this schema. */
 static const struct view_version *version_with(const struct view_subject *s, int32_t id)
 {
@@ -38,6 +47,24 @@ static const struct view_version *version_with(const struct view_subject *s, int
         if (s->version[i].schema->id == id)
             return &s->version[i];
     return NULL;
+}
+
+enum { INTERCHANGEABLE = 1, RESOLVES = 2, RELATION_BITS = 2 };
+
+/* How a schema relates to the contract's, whose id is `own_id`. Every batch asks, so the last
+ * result is kept with that id. */
+static uint64_t relation_of(const struct view_schema *s, const struct schema *compiled,
+                            int32_t own_id, const struct schema *own)
+{
+    struct leaf_schema *leaf = (struct leaf_schema *)(uintptr_t)s;
+    uint64_t known = atomic_load_explicit(&leaf->relation, memory_order_relaxed);
+    if (known >> RELATION_BITS == (uint64_t)own_id)
+        return known;
+    known = (uint64_t)own_id << RELATION_BITS |
+            (schema_interchangeable(compiled, own) ? INTERCHANGEABLE : 0) |
+            (schema_resolves(own, compiled) ? RESOLVES : 0);
+    atomic_store_explicit(&leaf->relation, known, memory_order_relaxed);
+    return known;
 }
 
 enum view_taken view_topic_takes(const struct view *v, const struct view_topic *t, bool is_key,
@@ -50,6 +77,8 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
         return view_topic_schema(t, out) ? VIEW_TAKEN : VIEW_BROKEN;
     const struct view_subject *subject = s->context.n ? NULL : view_topic_subject(v, t, is_key);
     const struct view_version *its = version_with(subject, s->id);
+    if (!its && subject)
+        its = version_with(view_topic_writers(v, t, is_key), s->id);
     const struct view_version *now = its ? view_contract_version(subject) : NULL;
     if (!its)
         return VIEW_OTHER_SUBJECT;
@@ -58,9 +87,19 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     if (!schema_leaf_compiled(v, (const struct leaf_schema *)s, contract_variant(t->contract, s),
                               out))
         return VIEW_BROKEN;
-    /* since 0: somebody registered it while the contract did not count. */
-    bool older = t->contract->value.accept == ACCEPT_COMPATIBLE && its->since;
-    return older && now && !its->deleted && its->version >= now->since ? VIEW_TAKEN : VIEW_RETIRED;
+    enum contract_accept accept = t->contract->value.accept;
+    struct schema *own = NULL;
+    if (!now || its->deleted)
+        return VIEW_RETIRED;
+    /* since 0: it has never been a version of the contract. */
+    if (accept != ACCEPT_LATEST && its->since && its->version >= now->since)
+        return VIEW_TAKEN;
+    /* Nodes of release 0.2.0 would decide otherwise. */
+    if (v->level < VIEW_LEVEL_THIRD ||
+        !(is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) || !own)
+        return VIEW_RETIRED;
+    uint64_t enough = accept == ACCEPT_RESOLVABLE ? INTERCHANGEABLE | RESOLVES : INTERCHANGEABLE;
+    return relation_of(s, *out, now->schema->id, own) & enough ? VIEW_TAKEN : VIEW_RETIRED;
 }
 
 /* --- what the judge asks -------------------------------------------------------------------------
@@ -101,13 +140,20 @@ static void tell_other(const struct view_judging *j, bool is_key, const struct v
                    is_key ? "keys" : "values");
 }
 
-static void tell_retired(const struct view_judging *j, bool is_key, const char *name,
-                         struct judge_named *out)
+static void tell_retired(const struct view_judging *j, bool is_key, const struct view_schema *s,
+                         const char *name, struct judge_named *out)
 {
-    const struct view_version *latest =
-        view_contract_version(view_topic_subject(j->view, j->topic, is_key));
-    bool all = j->topic->contract->value.accept == ACCEPT_COMPATIBLE;
+    const struct view_subject *subject = view_topic_subject(j->view, j->topic, is_key);
+    const struct view_version *latest = view_contract_version(subject);
+    bool all = j->topic->contract->value.accept != ACCEPT_LATEST;
     out->code = VERDICT_SCHEMA_RETIRED;
+    if (!version_with(subject, s->id)) {
+        (void)snprintf(out->detail, sizeof out->detail,
+                       "the %sschema %s is accepted only with value.accept: resolvable, and while "
+                       "it resolves to the contract's schema without loss: send with version %d",
+                       is_key ? "key's " : "", name, latest ? latest->version : 0);
+        return;
+    }
     (void)snprintf(
         out->detail, sizeof out->detail,
         "the %sschema %s is an older version; the contract accepts %s: send with version %d%s",
@@ -133,7 +179,7 @@ static void find_schema(void *arg, bool is_key, const struct frame_name *name,
         tell_other(j, is_key, s, text, out);
         return;
     case VIEW_RETIRED:
-        tell_retired(j, is_key, text, out);
+        tell_retired(j, is_key, s, text, out);
         return;
     case VIEW_BROKEN:
         (void)snprintf(out->detail, sizeof out->detail,

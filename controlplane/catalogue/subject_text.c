@@ -51,6 +51,24 @@ void schema_guid(const uint8_t identity[DIGEST_BYTES], uint8_t guid[16])
     guid[8] = (uint8_t)((guid[8] & 0x3f) | 0x80);
 }
 
+static void options_guid(const uint8_t identity[DIGEST_BYTES], uint64_t options, uint8_t guid[16])
+{
+    uint8_t both[DIGEST_BYTES + 8], digest[DIGEST_BYTES];
+    memcpy(both, identity, DIGEST_BYTES);
+    be64_put(both + DIGEST_BYTES, options);
+    digest_of(slice_of(both, sizeof both), digest);
+    schema_guid(digest, guid);
+}
+
+void schema_new_guid(const struct view *v, struct slice context, enum schema_format format,
+                     const uint8_t identity[DIGEST_BYTES], uint64_t options, uint8_t guid[16])
+{
+    if (options || (format == SCHEMA_PROTOBUF && schema_leaf_by_identity(v, context, identity)))
+        options_guid(identity, options, guid);
+    else
+        schema_guid(identity, guid);
+}
+
 void subject_prepare(struct request_subject *s)
 {
     bool is_schema = s->change == SUBJECT_REGISTER || s->change == SUBJECT_PROPOSE;
@@ -115,36 +133,111 @@ static bool is_listed(const struct schema_reference *list, size_t n, struct slic
     return false;
 }
 
+/* An Avro type must be defined before it is used, so each text goes behind those that it refers to.
+ * A schema that is referred to by several names is listed once. */
+static size_t sort_references(struct schema_reference *list, const struct view_schema *const *of,
+                              size_t n, struct arena *a)
+{
+    struct schema_reference *was = arena_zalloc(a, n + 1, sizeof *was);
+    size_t stack[CATALOGUE_REFERENCES_MAX], sorted = 0;
+    bool seen[CATALOGUE_REFERENCES_MAX] = {0};
+    memcpy(was, list, n * sizeof *list);
+    for (size_t first = 0; first < n; first++) {
+        size_t depth = 0;
+        if (!seen[first])
+            seen[stack[depth++] = first] = true;
+        while (depth > 0) {
+            const struct view_schema *s = of[stack[depth - 1]];
+            size_t next = n, twin = 0;
+            for (size_t i = 0; i < s->references_n && next == n; i++)
+                for (size_t k = 0; k < n && next == n; k++)
+                    if (!seen[k] && slice_eq(was[k].name, s->reference[i].name))
+                        next = k;
+            if (next < n) {
+                seen[stack[depth++] = next] = true;
+                continue;
+            }
+            struct schema_reference done = was[stack[--depth]];
+            while (twin < sorted && !slice_eq(list[twin].text, done.text))
+                twin++;
+            if (twin == sorted)
+                list[sorted++] = done;
+        }
+    }
+    return sorted;
+}
+
 bool view_references(const struct view *v, struct slice context, const struct view_reference *refs,
                      size_t refs_n, struct arena *a, struct schema_reference **out, size_t *out_n,
                      size_t *missing)
 {
-    struct {
-        const struct view_schema *schema;
-        size_t root; /* of the caller's */
-    } at[CATALOGUE_REFERENCES_MAX];
+    const struct view_schema *of[CATALOGUE_REFERENCES_MAX];
+    size_t root_of[CATALOGUE_REFERENCES_MAX]; /* the caller's reference that leads to it */
     struct schema_reference *list = arena_zalloc(a, CATALOGUE_REFERENCES_MAX, sizeof *list);
     size_t n = 0, next = 0;
     for (bool first = true;; first = false) {
         for (size_t i = 0; i < refs_n; i++) {
-            size_t root = *missing = first ? i : at[next - 1].root;
+            size_t root = *missing = first ? i : root_of[next - 1];
             const struct view_schema *s = referred(v, context, &refs[i]);
             if (!s || n == CATALOGUE_REFERENCES_MAX)
                 return false;
             if (is_listed(list, n, refs[i].name))
                 continue;
-            at[n].schema = s;
-            at[n].root = root;
+            of[n] = s;
+            root_of[n] = root;
             list[n++] = (struct schema_reference){refs[i].name, view_schema_text(s, a)};
         }
         if (next == n)
             break;
-        refs = at[next].schema->reference; /* what it refers to itself */
-        refs_n = at[next++].schema->references_n;
+        refs = of[next]->reference; /* what it refers to itself */
+        refs_n = of[next++]->references_n;
     }
     *out = list;
-    *out_n = n;
+    *out_n = n > 1 && of[0]->format == SCHEMA_AVRO ? sort_references(list, of, n, a) : n;
     return true;
+}
+
+/* --- custom options ------------------------------------------------------------------------------
+ */
+
+uint64_t view_schema_options(const struct view *v, const struct view_schema *s)
+{
+    struct leaf_schema *leaf = (struct leaf_schema *)(uintptr_t)s;
+    if (s->format != SCHEMA_PROTOBUF || atomic_load(&leaf->options_known))
+        return atomic_load(&leaf->options);
+    struct schema_reference *refs;
+    size_t refs_n, missing;
+    uint64_t options = 0;
+    struct arena a;
+    arena_init(&a, 0);
+    if (view_references(v, s->context, s->reference, s->references_n, &a, &refs, &refs_n, &missing))
+        options = schema_custom_options(s->format, text_of(leaf, &a), refs, refs_n);
+    arena_free(&a);
+    atomic_store(&leaf->options, options);
+    atomic_store(&leaf->options_known, true);
+    return options;
+}
+
+/* Of a schema whose text is gone, only the GUID tells the options. */
+const struct leaf_schema *schema_leaf_find(const struct view *v, struct slice context,
+                                           const uint8_t identity[DIGEST_BYTES], uint64_t options)
+{
+    const struct sorted *list = &subjects_of(v)->by_identity;
+    const struct leaf_schema *gone = NULL;
+    struct leaf_schema key = {.v = {.context = context}};
+    uint8_t guid[16];
+    memcpy(key.identity, identity, sizeof key.identity);
+    options_guid(identity, options, guid);
+    for (size_t i = sorted_find(list, kind_identity.compare, &key); i < list->n; i++) {
+        const struct leaf_schema *s = sorted_at(list, i);
+        if (!view_schema_has_identity(&s->v, identity) || !slice_eq(s->v.context, context))
+            break;
+        if (s->text.n && view_schema_options(v, &s->v) == options)
+            return s;
+        if (!s->text.n && !gone && (!options || memcmp(s->v.guid, guid, sizeof guid) == 0))
+            gone = s;
+    }
+    return gone;
 }
 
 /* --- compiled ------------------------------------------------------------------------------------
@@ -154,7 +247,7 @@ static struct schema *compile(const struct view *v, const struct leaf_schema *s,
                               struct err *err)
 {
     const struct schema_options options = {
-        .check_formats = variant, .unknown_fields = variant, .no_values = true};
+        .check_formats = variant, .unknown_fields = variant, .no_values = true, .lenient = true};
     struct schema_reference *refs;
     size_t refs_n, missing;
     struct schema *made = NULL;

@@ -82,6 +82,17 @@ const struct view_topic *view_subject_file_topic(const struct view *v, struct sl
                : NULL;
 }
 
+bool view_subject_is_writers(const struct view *v, struct slice context, struct slice name)
+{
+    struct slice subject;
+    bool is_key;
+    const struct view_topic *t = ends(name, SLICE_LIT(SUBJECT_WRITERS_SUFFIX), &subject)
+                                     ? view_subject_topic(v, context, subject, &is_key)
+                                     : NULL;
+    return t &&
+           (is_key ? contract_key_schema(t->contract) : t->contract->value.format) == SCHEMA_AVRO;
+}
+
 const struct view_version *view_contract_version(const struct view_subject *s)
 {
     for (size_t i = s ? s->versions_n : 0; i-- > 0;)
@@ -169,10 +180,9 @@ const struct view_schema *view_schema_by_id(const struct view *v, struct slice c
     return found(schema_leaf(v, context, id));
 }
 
-const struct view_schema *view_schema_by_identity(const struct view *v, struct slice context,
-                                                  const uint8_t identity[32])
+bool view_schema_has_identity(const struct view_schema *s, const uint8_t identity[32])
 {
-    return found(schema_leaf_by_identity(v, context, identity));
+    return memcmp(((const struct leaf_schema *)s)->identity, identity, DIGEST_BYTES) == 0;
 }
 
 const struct view_schema *view_schema_by_guid(const struct view *v, const uint8_t guid[16],

@@ -15,8 +15,8 @@ struct view_reference {
     int32_t version;
 };
 
-/* A schema that has a number. Equal ones (schema_normal, with the same references, metadata and
- * rules) have one number in their context for ever. */
+/* A schema that has a number. Equal ones (schema_normal, with the same references, metadata, rules
+ * and custom options) have one number in their context for ever. */
 struct view_schema {
     struct slice context;
     int32_t id; /* from 1 */
@@ -72,6 +72,12 @@ const struct view_topic *view_subject_topic(const struct view *v, struct slice c
  * not; NULL: it has none. */
 const struct view_subject *view_topic_subject(const struct view *v, const struct view_topic *t,
                                               bool is_key);
+/* The subject that holds the schemas which resolve to the contract's (`accept: resolvable`). They
+ * need ids, but are not versions of the contract. NULL: there is none. */
+#define SUBJECT_WRITERS_SUFFIX "/writers"
+const struct view_subject *view_topic_writers(const struct view *v, const struct view_topic *t,
+                                              bool is_key);
+bool view_subject_is_writers(const struct view *v, struct slice context, struct slice name);
 /* The version that is the contract's own schema now; NULL: the subject has none of a contract. */
 const struct view_version *view_contract_version(const struct view_subject *s);
 /* The i-th subject that holds a file which schemas of this contract's subject import, by the same
@@ -88,9 +94,10 @@ const struct view_schema *view_schema_by_id(const struct view *v, struct slice c
 /* The i-th by context and number: contexts have it each with a number of their own. */
 const struct view_schema *view_schema_by_guid(const struct view *v, const uint8_t guid[16],
                                               size_t i);
-/* By what it means: `identity` is schema_identity's. */
-const struct view_schema *view_schema_by_identity(const struct view *v, struct slice context,
-                                                  const uint8_t identity[32]);
+/* `identity` is schema_identity's. That leaves out the custom options of Protobuf
+ * (schema_custom_options), so schemas that differ only in these have the same. */
+bool view_schema_has_identity(const struct view_schema *s, const uint8_t identity[32]);
+uint64_t view_schema_options(const struct view *v, const struct view_schema *s);
 void schema_identity(enum schema_format format, struct slice text,
                      const struct view_reference *refs, size_t refs_n, struct slice metadata,
                      struct slice rules, uint8_t out[32]);
@@ -155,6 +162,7 @@ enum subject_change {
     SUBJECT_REFUSE,   /* the proposal `id` goes */
     SUBJECT_RESTORE,  /* text: subjects, numbers and proposals as the catalogue's export has them */
     SUBJECT_ADOPT,    /* the controller's: contracts from before the registry get their versions */
+    SUBJECT_RESERVE,  /* no new schema of the context gets a number up to `id` */
 };
 
 struct request_prepared;
@@ -167,6 +175,8 @@ struct request_subject {
     bool permanent, remove, force;
     enum schema_format format;
     struct slice text; /* it compiles */
+    bool lenient;      /* but only with schema_options.lenient */
+    uint64_t options;  /* its schema_custom_options */
     const struct view_reference *reference;
     size_t references_n;
     uint8_t guid[16]; /* REGISTER in mode IMPORT: that it is to have; zeros: one is made */

@@ -53,9 +53,9 @@ int registry_error_code(int status, struct slice problem_code)
 
 bool registry_has_path(struct slice path)
 {
-    static const char *const roots[] = {"/subjects",      "/schemas",    "/config",
-                                        "/mode",          "/contexts",   "/associations",
-                                        "/compatibility", "/v1/metadata"};
+    static const char *const roots[] = {
+        "/subjects",     "/schemas",       "/config",      "/mode",      "/contexts",
+        "/associations", "/compatibility", "/v1/metadata", "/exporters", "/dek-registry"};
     if (path.n == 1)
         return true;
     for (size_t i = 0; i < sizeof roots / sizeof *roots; i++) {
@@ -125,6 +125,20 @@ static void put_references(struct json_writer *w, const struct view_reference *r
     json_end_array(w);
 }
 
+static struct slice resolved_text(struct registry_ctx *x, const struct view_schema *schema,
+                                  struct slice text)
+{
+    struct schema_reference *refs = NULL;
+    struct bytes out = {0};
+    size_t n = 0, missing;
+    if (view_references(x->view, schema->context, schema->reference, schema->references_n, x->arena,
+                        &refs, &n, &missing) &&
+        schema_convert(schema->format, text, refs, n, SCHEMA_AS_RESOLVED, &out))
+        text = arena_copy(x->arena, bytes_slice(&out));
+    bytes_free(&out);
+    return text;
+}
+
 /* Of Protobuf clients send a .proto text or a FileDescriptorProto in base64, and ask for either. */
 struct slice registry_schema_text(struct registry_ctx *x, const struct view_schema *schema,
                                   const struct view_version *version, struct registry_files *files)
@@ -141,6 +155,9 @@ struct slice registry_schema_text(struct registry_ctx *x, const struct view_sche
     bool asked = x->call && (slice_eq_str(registry_query(x, "format", 0), "serialized") ||
                              (body.n > 0 && !slice_find(body, ';')));
     registry_files(x, schema, version, text, files);
+    if (schema->format == SCHEMA_AVRO && x->call &&
+        slice_eq_str(registry_query(x, "format", 0), "resolved"))
+        return resolved_text(x, schema, text);
     if (schema->format != SCHEMA_PROTOBUF || packed == asked ||
         !view_references(x->view, schema->context, schema->reference, schema->references_n,
                          x->arena, &refs, &from.refs_n, &missing))

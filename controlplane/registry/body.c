@@ -201,8 +201,8 @@ bool registry_read(struct registry_ctx *x, struct slice context, struct registra
     return good;
 }
 
-bool registry_compile(struct registry_ctx *x, struct slice context, const struct registration *r,
-                      struct schema **out)
+static bool compile(struct registry_ctx *x, struct slice context, const struct registration *r,
+                    bool lenient, struct schema **out)
 {
     struct schema_reference *refs = NULL;
     size_t refs_n = 0, missing = 0;
@@ -225,7 +225,8 @@ bool registry_compile(struct registry_ctx *x, struct slice context, const struct
                       SLICE_FMT(r->reference[missing].subject));
         return false;
     }
-    struct schema_options options = {.brief = !x->call->trusted, .no_values = true};
+    struct schema_options options = {
+        .brief = !x->call->trusted, .no_values = true, .lenient = lenient};
     int rc = schema_compile(r->format, r->text, refs, refs_n, &options, out, &problem, &err);
     if (rc)
         registry_fail(x, rc == ERR_LIMIT ? SCHEMA_TOO_LARGE : SCHEMA_WRONG,
@@ -235,52 +236,116 @@ bool registry_compile(struct registry_ctx *x, struct slice context, const struct
     return rc == 0;
 }
 
+/* As `compile`, without a response. */
+static bool try_compile(const struct registry_ctx *x, struct slice context,
+                        const struct registration *r, bool lenient, struct schema **out)
+{
+    struct registry_answer unsent = {0};
+    struct registry_ctx quiet = *x;
+    quiet.out = &unsent;
+    bool ok = compile(&quiet, context, r, lenient, out);
+    bytes_free(&unsent.body);
+    return ok;
+}
+
+bool registry_compile(struct registry_ctx *x, struct slice context, struct registration *r,
+                      struct schema **out)
+{
+    r->lenient = false;
+    if (r->format == SCHEMA_AVRO && try_compile(x, context, r, false, out))
+        return true;
+    r->lenient = r->format == SCHEMA_AVRO && try_compile(x, context, r, true, out);
+    return r->lenient || compile(x, context, r, false, out);
+}
+
+static bool has_lenient_latest(struct registry_ctx *x, const struct view_subject *s)
+{
+    const struct view_version *latest = s ? registry_latest(s, false) : NULL;
+    struct schema *strict = NULL;
+    if (!latest || latest->schema->format != SCHEMA_AVRO)
+        return false;
+    const struct registration r = {.format = SCHEMA_AVRO,
+                                   .text = view_schema_text(latest->schema, x->arena),
+                                   .reference = (struct view_reference *)latest->schema->reference,
+                                   .references_n = latest->schema->references_n};
+    bool valid = try_compile(x, s->context, &r, false, &strict);
+    schema_unref(strict);
+    return !valid;
+}
+
+bool registry_is_valid(struct registry_ctx *x, struct registry_name name,
+                       const struct view_subject *s, const struct registration *r)
+{
+    struct schema *strict = NULL;
+    if (!r->lenient || view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT ||
+        has_lenient_latest(x, s))
+        return true;
+    bool valid = compile(x, name.context, r, false, &strict); /* says why not */
+    schema_unref(strict);
+    return valid;
+}
+
+uint64_t registry_options(struct registry_ctx *x, struct slice context,
+                          const struct registration *r)
+{
+    struct schema_reference *refs = NULL;
+    size_t n = 0, missing = 0;
+    if (r->format != SCHEMA_PROTOBUF ||
+        !view_references(x->view, context, r->reference, r->references_n, x->arena, &refs, &n,
+                         &missing))
+        return 0;
+    return schema_custom_options(r->format, r->text, refs, n);
+}
+
 /* ---- Is it there? ---- */
 
-static const struct view_schema *known(struct registry_ctx *x, const struct view_subject *s,
-                                       const struct registration *r, struct slice normal,
-                                       struct slice metadata, struct slice rules)
+/* A registration's identity with the metadata and rules that were last asked for. */
+struct identity {
+    struct slice normal, metadata, rules;
+    uint8_t digest[32];
+    bool known;
+};
+
+static bool has_identity(const struct view_schema *s, const struct registration *r,
+                         struct identity *of, struct slice metadata, struct slice rules)
 {
-    uint8_t identity[32];
-    schema_identity_normal(r->format, normal, r->reference, r->references_n, metadata, rules,
-                           identity);
-    return view_schema_by_identity(x->view, s->context, identity);
+    if (!of->known || !slice_eq(metadata, of->metadata) || !slice_eq(rules, of->rules))
+        schema_identity_normal(r->format, of->normal, r->reference, r->references_n, metadata,
+                               rules, of->digest);
+    of->metadata = metadata;
+    of->rules = rules;
+    of->known = true;
+    return view_schema_has_identity(s, of->digest);
 }
 
 static const struct view_version *same_registration(struct registry_ctx *x,
                                                     const struct view_subject *s,
-                                                    const struct registration *r, bool deleted)
+                                                    const struct registration *r, bool deleted,
+                                                    bool any_options)
 {
     struct bytes text = {0};
     schema_normal(r->format, r->text, NULL, 0, &text);
-    struct slice normal = text.n ? arena_copy(x->arena, bytes_slice(&text)) : r->text;
+    struct identity of = {.normal = text.n ? arena_copy(x->arena, bytes_slice(&text)) : r->text};
+    uint64_t options = any_options ? 0 : registry_options(x, s->context, r);
     bytes_free(&text);
-    const struct view_schema *plain = known(x, s, r, normal, r->metadata, r->rules), *found = plain;
-    struct slice metadata = r->metadata, rules = r->rules;
-    for (size_t i = s->versions_n; plain && i--;)
-        if (s->version[i].schema == plain && (deleted || !s->version[i].deleted))
-            return &s->version[i];
-    for (size_t i = s->versions_n; (!r->metadata.n || !r->rules.n) && i--;) {
-        const struct view_version *v = &s->version[i];
-        struct slice m = r->metadata.n ? r->metadata : v->schema->metadata;
-        struct slice u = r->rules.n ? r->rules : v->schema->rules;
-        if ((v->deleted && !deleted) || v->schema->format != r->format)
-            continue;
-        if (!slice_eq(m, metadata) || !slice_eq(u, rules)) {
-            metadata = m;
-            rules = u;
-            found = known(x, s, r, normal, m, u);
+    for (int inherits = 0; inherits < 2; inherits++) {
+        for (size_t i = s->versions_n; i--;) {
+            const struct view_schema *its = s->version[i].schema;
+            if ((deleted || !s->version[i].deleted) && its->format == r->format &&
+                has_identity(its, r, &of, r->metadata.n || !inherits ? r->metadata : its->metadata,
+                             r->rules.n || !inherits ? r->rules : its->rules) &&
+                (any_options || view_schema_options(x->view, its) == options))
+                return &s->version[i];
         }
-        if (found && v->schema == found)
-            return v;
     }
     return NULL;
 }
 
 const struct view_version *registry_same(struct registry_ctx *x, const struct view_subject *s,
-                                         const struct registration *r, bool deleted)
+                                         const struct registration *r, bool deleted,
+                                         bool any_options)
 {
-    const struct view_version *v = same_registration(x, s, r, deleted);
+    const struct view_version *v = same_registration(x, s, r, deleted, any_options);
     struct schema_reference *refs = NULL;
     size_t n = 0, missing = 0;
     bool is_key;
@@ -294,7 +359,7 @@ const struct view_version *registry_same(struct registry_ctx *x, const struct vi
     one.references_n = 0;
     if (schema_bundle(r->format, r->text, refs, n, &whole)) {
         one.text = arena_copy(x->arena, bytes_slice(&whole));
-        v = same_registration(x, s, &one, deleted);
+        v = same_registration(x, s, &one, deleted, any_options);
     }
     bytes_free(&whole);
     return v;

@@ -16,6 +16,9 @@ enum {
     REGISTRY_CONFLICTS_MAX = 50,      /* told one by one */
 };
 
+/* In the paths of settings, the name of the whole registry. No new subject may have it. */
+#define REGISTRY_GLOBAL "__GLOBAL"
+
 /* Error codes: the first three digits are the HTTP status. */
 enum registry_error {
     BODY_WRONG = 400,
@@ -135,16 +138,25 @@ struct registration {
     struct slice metadata, rules; /* canonical JSON, or NULL */
     int32_t version, id;          /* 0: unset */
     uint8_t guid[16];             /* counts with an id only; zeros: one is made */
+    bool lenient;                 /* by registry_compile: Avro that only other registries accept */
 };
 bool registry_body(struct registry_ctx *x, struct json_doc *doc);
 bool registry_read(struct registry_ctx *x, struct slice context, struct registration *out);
-/* Compiles it with its references. Answers and returns false when it is no schema. */
-bool registry_compile(struct registry_ctx *x, struct slice context, const struct registration *r,
+/* Compiles it with its references, if need be leniently. Answers and returns false when it is no
+ * schema. */
+bool registry_compile(struct registry_ctx *x, struct slice context, struct registration *r,
                       struct schema **out);
+/* Answers and returns false if it compiled only leniently, unless the subject (which may be NULL)
+ * is being imported or already has such a schema as its latest. */
+bool registry_is_valid(struct registry_ctx *x, struct registry_name name,
+                       const struct view_subject *s, const struct registration *r);
+uint64_t registry_options(struct registry_ctx *x, struct slice context,
+                          const struct registration *r); /* schema_custom_options */
 /* The version that has this schema already; where the metadata or rules were left out, those of the
- * version count. */
+ * version count. any_options: custom options are not compared. */
 const struct view_version *registry_same(struct registry_ctx *x, const struct view_subject *s,
-                                         const struct registration *r, bool deleted);
+                                         const struct registration *r, bool deleted,
+                                         bool any_options);
 
 /* Metadata and rules alone. */
 bool registry_read_metadata(struct registry_ctx *x, const struct json_doc *doc,
@@ -152,6 +164,20 @@ bool registry_read_metadata(struct registry_ctx *x, const struct json_doc *doc,
 /* The member as canonical JSON, or NULL; answers and returns false when a client would stumble. */
 bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, const char *member,
                          struct slice *out);
+
+/* ---- known.c ---- */
+struct registry_search {
+    const struct registration *schema;
+    const struct schema *compiled;
+    bool deleted;   /* such versions count too */
+    bool registers; /* otherwise it is a look-up */
+};
+/* The version whose id a serializer with this schema uses, or NULL. For a contract it may be one of
+ * the subject that view_topic_writers returns. */
+const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
+                                          const struct registry_search *q);
+/* Does the contract accept the schema because it resolves to its own? */
+bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 
 /* ---- register.c ---- */
 /* Asks the catalogue: out->change, to be filled in further. r and s may be NULL. */

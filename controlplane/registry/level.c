@@ -31,6 +31,7 @@ enum schema_level registry_level(const struct view *v, struct registry_name name
 struct comparison {
     struct registry_ctx *x;
     const struct schema *newer;
+    bool contract; /* otherwise the rules are those of Confluent's registry */
     struct schema_conflicts found;
     struct bytes *reasons;
     struct json_writer *w;
@@ -57,7 +58,10 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
     struct arena *a = c->x->arena;
     c->found.n = 0;
     c->found.unknown = false;
-    bool fits = schema_compatible(direction, c->newer, &older, 1, &c->found, NULL);
+    bool back = direction == LEVEL_BACKWARD;
+    c->found.forward = !back;
+    bool fits = (c->contract ? schema_reads : schema_registry_reads)(
+        back ? c->newer : older, back ? older : c->newer, &c->found);
     if (!fits && !c->found.n)
         put_reason(c, arena_printf(a, "%s: comparing version %d exceeds the work limit",
                                    schema_level_name(direction), version));
@@ -65,7 +69,6 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
         const struct schema_conflict *f = &c->found.item[i];
         const char *reader = place(c->x, f->path, f->text);
         const char *writer = place(c->x, f->other_path, f->other_text);
-        bool back = direction == LEVEL_BACKWARD;
         put_reason(c, arena_printf(a, "%s, %s: %s (the new schema %s; version %d %s)%s%s",
                                    schema_level_name(direction), f->rule, f->message,
                                    back ? reader : writer, version, back ? writer : reader,
@@ -76,13 +79,21 @@ static bool compare_one_way(struct comparison *c, enum schema_level direction,
 
 static bool compare(struct comparison *c, enum schema_level level, const struct view_version *v)
 {
+    enum schema_format format = schema_format_of(c->newer);
+    if (v->schema->format != format && (!c->contract || v == view_contract_version(v->subject))) {
+        put_reason(c,
+                   arena_printf(c->x->arena, "%s, type: the new schema is %s, but version %d is %s",
+                                schema_level_name(level), registry_type_name(format), v->version,
+                                registry_type_name(v->schema->format)));
+        return false;
+    }
     struct schema *older = view_schema_compile(c->x->view, v->schema);
     if (!older)
         return true; /* nobody can use it any more */
-    bool back = level == LEVEL_FORWARD || level == LEVEL_FORWARD_TRANSITIVE ||
-                compare_one_way(c, LEVEL_BACKWARD, older, v->version);
-    bool forth = level == LEVEL_BACKWARD || level == LEVEL_BACKWARD_TRANSITIVE ||
-                 compare_one_way(c, LEVEL_FORWARD, older, v->version);
+    bool back =
+        !schema_level_is_backward(level) || compare_one_way(c, LEVEL_BACKWARD, older, v->version);
+    bool forth =
+        !schema_level_is_forward(level) || compare_one_way(c, LEVEL_FORWARD, older, v->version);
     schema_unref(older);
     return back && forth;
 }
@@ -94,7 +105,8 @@ bool registry_compatible(struct registry_ctx *x, struct registry_name name,
     enum schema_level level = registry_level(x->view, name);
     bool transitive = schema_level_is_transitive(level);
     struct comparison c = {.x = x, .newer = newer, .reasons = reasons, .w = w};
-    bool fits = true;
+    bool fits = true, is_key;
+    c.contract = view_subject_topic(x->view, name.context, name.name, &is_key) != NULL;
     c.found.cap = REGISTRY_CONFLICTS_MAX;
     c.found.item = mem_zalloc(c.found.cap, sizeof *c.found.item);
     for (size_t i = s ? s->versions_n : 0; level != LEVEL_NONE && i--;) {

@@ -55,6 +55,41 @@ struct slice registry_subject_name(const struct registry_call *call, struct aren
     return registry_name_text(n.context, n.name, a);
 }
 
+static void follow_alias(const struct view *v, struct registry_call *call, struct registry_name n,
+                         struct arena *a)
+{
+    const struct view_subject *s = n.name.n ? view_subject_by_name(v, n.context, n.name) : NULL;
+    struct json_doc doc = {0};
+    bool is_key;
+    if (s && !s->versions_n && s->config.n && !view_subject_topic(v, n.context, n.name, &is_key) &&
+        json_parse(&doc, s->config, NULL, NULL) == 0) {
+        uint32_t alias = json_get(&doc, 0, "alias");
+        if (json_type(&doc, alias) == JSON_STRING && json_raw(&doc, alias).n) {
+            call->context = n.context.n ? n.context : SLICE_NULL;
+            call->param[0] = arena_copy(a, json_string(&doc, alias, a));
+        }
+    }
+    json_free(&doc);
+}
+
+void registry_redirect(const struct view *v, struct registry_call *call, struct arena *a)
+{
+    static const char *const paths[] = {
+#define REGISTRY_ROUTE(operation, method, path, ...) [REGISTRY_##operation] = method " " path,
+#include "registry/routes.def"
+#undef REGISTRY_ROUTE
+    };
+    const char *route = paths[call->operation];
+    struct registry_name n = registry_name_parse(call->context, call->param[0]);
+    if (strstr(route, " /config") || strstr(route, " /mode")) {
+        if (slice_eq_str(n.name.n ? n.name : n.context, REGISTRY_GLOBAL) &&
+            (!n.name.n || !n.context.n))
+            call->context = call->param[0] = SLICE_NULL;
+    } else if (strstr(route, "/subjects/{subject}") && !strstr(route, "DELETE ")) {
+        follow_alias(v, call, n, a);
+    }
+}
+
 /* No control characters: names stand in logs, and on terminals. */
 static bool is_name(struct slice s)
 {

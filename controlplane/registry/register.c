@@ -3,64 +3,6 @@
 
 #include "base/check.h"
 #include "policy/policy.h"
-#include "schema/bundle.h"
-
-/* Answers with a version that is there. */
-static void put_known(struct registry_ctx *x, const struct view_subject *s,
-                      const struct view_version *v)
-{
-    registry_put_version(x, s, v);
-}
-
-/* Newest versions: a look-up may not cost a multiple of all. */
-enum { SPELT_OUT_MAX = 16, SAME_VALUES_MAX = 4 };
-
-/* A contract has the files of a JSON Schema in one text, with other references than theirs. */
-static const struct view_version *same_values(struct registry_ctx *x, const struct view_subject *s,
-                                              const struct schema *compiled)
-{
-    const struct view_version *found = NULL;
-    for (size_t i = s->versions_n, left = SAME_VALUES_MAX; !found && left && i--; left--) {
-        const struct view_version *v = &s->version[i];
-        struct schema *old = v->deleted ? NULL : view_schema_compile(x->view, v->schema);
-        if (old && schema_same_values(compiled, old))
-            found = v;
-        schema_unref(old);
-    }
-    return found;
-}
-
-/* The version that a schema is. Serializers leave out an Avro type's namespace where it is that of
- * the type around; in contracts whose types had files of their own it stands there. */
-static const struct view_version *version_of(struct registry_ctx *x, const struct view_subject *s,
-                                             const struct registration *r,
-                                             const struct schema *compiled, bool deleted)
-{
-    const struct view_version *found = registry_same(x, s, r, deleted);
-    struct bytes wanted = {0}, has = {0};
-    bool is_key;
-    if (found || !view_subject_topic(x->view, s->context, s->name, &is_key))
-        return found;
-    if (r->format == SCHEMA_JSON && r->references_n)
-        return same_values(x, s, compiled);
-    if (r->format != SCHEMA_AVRO || r->references_n)
-        return NULL;
-    avro_spell_out(r->text, &wanted);
-    for (size_t i = s->versions_n, left = SPELT_OUT_MAX; !found && left && i--; left--) {
-        const struct view_schema *old = s->version[i].schema;
-        if (old->format != SCHEMA_AVRO || (s->version[i].deleted && !deleted))
-            continue;
-        struct registration same = *r;
-        same.text = view_schema_text(old, x->arena);
-        bytes_clear(&has);
-        avro_spell_out(same.text, &has);
-        if (schema_same_text(SCHEMA_AVRO, bytes_slice(&wanted), bytes_slice(&has)))
-            found = registry_same(x, s, &same, deleted);
-    }
-    bytes_free(&wanted);
-    bytes_free(&has);
-    return found;
-}
 
 void registry_find_schema(struct registry_ctx *x)
 {
@@ -73,11 +15,12 @@ void registry_find_schema(struct registry_ctx *x)
     struct schema *compiled = NULL;
     if (!registry_compile(x, name.context, &r, &compiled))
         return;
-    const struct view_version *v = version_of(x, s, &r, compiled, deleted);
+    const struct registry_search search = {.schema = &r, .compiled = compiled, .deleted = deleted};
+    const struct view_version *v = registry_known(x, s, &search);
     schema_unref(compiled);
     if (v)
-        put_known(x, s, v);
-    else
+        registry_put_version(x, v->subject, v);
+    else if (registry_is_valid(x, name, s, &r))
         registry_fail(x, SCHEMA_UNKNOWN, "Schema not found");
 }
 
@@ -93,9 +36,12 @@ static void answer_compatible(struct registry_ctx *x, struct registry_name name,
     struct json_writer w;
     if (!registry_read(x, name.context, &r))
         return;
-    bool compiles = registry_compile(x, name.context, &r, &newer);
-    if (!compiles && !verbose)
+    bool compiles =
+        registry_compile(x, name.context, &r, &newer) && registry_is_valid(x, name, s, &r);
+    if (!compiles && !verbose) {
+        schema_unref(newer);
         return;
+    }
     struct slice problem = SLICE_NULL;
     if (!compiles) { /* with verbose it is one of the reasons */
         struct json_doc doc = {0};
@@ -215,6 +161,8 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
             memcpy(q->guid, r->guid, sizeof q->guid);
         q->format = r->format;
         q->text = r->text;
+        q->lenient = r->lenient;
+        q->options = registry_options(x, name.context, r);
         q->reference = r->reference;
         q->references_n = r->references_n;
         q->metadata = r->metadata;
@@ -223,13 +171,14 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
     x->out->change = q;
 }
 
-/* With normalize=true the text is kept in the form in which equal ones are the same bytes. */
+/* With normalize=true the text is kept in the form in which equal ones are the same bytes. That
+ * form would lose custom options. */
 static void normalise(struct registry_ctx *x, struct slice context, struct registration *r)
 {
     struct schema_reference *refs = NULL;
     size_t refs_n = 0, missing = 0;
     struct bytes text = {0};
-    if (!registry_flag(x, "normalize") ||
+    if (!registry_flag(x, "normalize") || registry_options(x, context, r) != 0 ||
         !view_references(x->view, context, r->reference, r->references_n, x->arena, &refs, &refs_n,
                          &missing))
         return;
@@ -255,12 +204,51 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
     bytes_free(&reasons);
 }
 
+/* A schema that resolves to the contract's gets an id, and the contract stays as it is. */
+static void add_writer(struct registry_ctx *x, struct registry_name name,
+                       const struct registration *r)
+{
+    name.name =
+        slice_str(arena_printf(x->arena, "%.*s" SUBJECT_WRITERS_SUFFIX, SLICE_FMT(name.name)));
+    if (may_register(x, name, r))
+        registry_change(x, SUBJECT_REGISTER, name,
+                        view_subject_by_name(x->view, name.context, name.name), r);
+}
+
+static void add_new(struct registry_ctx *x, struct registry_name name, const struct view_subject *s,
+                    struct registration *r, const struct schema *newer)
+{
+    bool is_key, import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
+    const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
+    struct bytes reasons = {0};
+    if (t && registry_resolves(t, is_key, newer)) {
+        add_writer(x, name, r);
+    } else if (t) {
+        propose(x, name, s, r, newer);
+    } else if (may_register(x, name, r)) {
+        if (!r->id) /* an imported version has what it had */
+            fill_from(x, s, r);
+        if (!r->id && is_next(s, r->version))
+            r->version = 0;
+        if (!import && !registry_compatible(x, name, s, NULL, newer, &reasons, NULL)) {
+            registry_fail(x, INCOMPATIBLE,
+                          "Schema being registered is incompatible with an earlier schema for "
+                          "subject \"%.*s\", details: [%.*s]",
+                          SLICE_FMT(registry_name_text(name.context, name.name, x->arena)),
+                          SLICE_FMT(bytes_slice(&reasons)));
+        } else {
+            normalise(x, name.context, r);
+            registry_change(x, SUBJECT_REGISTER, name, s, r);
+        }
+    }
+    bytes_free(&reasons);
+}
+
 void registry_add_version(struct registry_ctx *x)
 {
     struct registry_name name;
     struct registration r;
     struct schema *newer = NULL;
-    bool is_key;
     if (!registry_subject(x, &name) || !registry_read(x, name.context, &r))
         return;
     if (!name.name.n) {
@@ -276,32 +264,20 @@ void registry_add_version(struct registry_ctx *x)
         return;
     }
     const struct view_subject *s = view_subject_by_name(x->view, name.context, name.name);
+    if (!(s && s->versions_n) &&
+        (slice_eq_str(name.name, REGISTRY_GLOBAL) || slice_eq_str(name.context, REGISTRY_GLOBAL))) {
+        registry_fail(x, SUBJECT_WRONG, "The name " REGISTRY_GLOBAL " is reserved");
+        return;
+    }
     fill_from(x, r.text.n ? NULL : s, &r);
     if (!registry_compile(x, name.context, &r, &newer))
         return;
+    const struct registry_search search = {.schema = &r, .compiled = newer, .registers = true};
     const struct view_version *same =
-        s && !r.version && !r.id ? version_of(x, s, &r, newer, false) : NULL;
-    struct bytes reasons = {0};
-    if (same) {
-        put_known(x, s, same);
-    } else if (view_subject_topic(x->view, name.context, name.name, &is_key)) {
-        propose(x, name, s, &r, newer);
-    } else if (may_register(x, name, &r)) {
-        fill_from(x, s, &r);
-        if (!r.id && is_next(s, r.version))
-            r.version = 0;
-        bool import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
-        if (!import && !registry_compatible(x, name, s, NULL, newer, &reasons, NULL)) {
-            registry_fail(x, INCOMPATIBLE,
-                          "Schema being registered is incompatible with an earlier schema for "
-                          "subject \"%.*s\", details: [%.*s]",
-                          SLICE_FMT(registry_name_text(name.context, name.name, x->arena)),
-                          SLICE_FMT(bytes_slice(&reasons)));
-        } else {
-            normalise(x, name.context, &r);
-            registry_change(x, SUBJECT_REGISTER, name, s, &r);
-        }
-    }
-    bytes_free(&reasons);
+        s && !r.version && !r.id ? registry_known(x, s, &search) : NULL;
+    if (same)
+        registry_put_version(x, same->subject, same);
+    else if (registry_is_valid(x, name, s, &r))
+        add_new(x, name, s, &r, newer);
     schema_unref(newer);
 }

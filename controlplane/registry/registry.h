@@ -59,6 +59,9 @@ void registry_put_error(struct bytes *out, int error_code, struct slice message)
 /* The registry's number for a problem that another part of the program has. */
 int registry_error_code(int status, struct slice problem_code);
 
+/* Where the path's subject stands for another, puts that into the call: an alias for its subject,
+ * __GLOBAL for the whole registry. Permissions are checked after this. */
+void registry_redirect(const struct view *v, struct registry_call *call, struct arena *a);
 /* "orders-value", or ":.dev:orders-value" in another context than the default one. */
 struct slice registry_subject_name(const struct registry_call *call, struct arena *a);
 

@@ -49,6 +49,23 @@ void registry_get_schema(struct registry_ctx *x)
         put(x, s);
 }
 
+/* Stored records may name ids of another registry, whether or not their schemas are imported. */
+void registry_reserve_ids(struct registry_ctx *x)
+{
+    struct registry_name name;
+    struct json_doc doc = {0};
+    int64_t id = 0;
+    bool good = registry_subject(x, &name) && registry_body(x, &doc);
+    if (good && (!json_int64(&doc, json_get(&doc, 0, "maxId"), &id) || id < 1 || id >= INT32_MAX)) {
+        registry_fail(x, ID_WRONG, "maxId must be a whole number from 1 to %d", INT32_MAX - 1);
+    } else if (good) {
+        registry_change(x, SUBJECT_RESERVE, name, NULL, NULL);
+        x->out->change->id = (int32_t)id;
+        x->out->done = slice_str(arena_printf(x->arena, "{\"maxId\":%d}", (int)id));
+    }
+    json_free(&doc);
+}
+
 /* The text as it is: of Avro and JSON Schema it is JSON. */
 void registry_put_text(struct registry_ctx *x, const struct view_schema *s)
 {

@@ -23,7 +23,8 @@ enum document_kind {
 };
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
 enum contract_mode { MODE_ENFORCE, MODE_QUARANTINE, MODE_SHADOW, MODE_OFF };
-enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE }; /* of a schema's versions */
+/* Of a schema's versions. Each accepts what the one before it accepts. */
+enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE, ACCEPT_RESOLVABLE };
 enum contract_cleanup { CLEANUP_DELETE, CLEANUP_COMPACT, CLEANUP_COMPACT_DELETE };
 /* The later ones have a schema, as values have. */
 enum contract_key_format {

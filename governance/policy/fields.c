@@ -53,6 +53,8 @@ static const struct field_choice accepts[] = {
     {"latest", ACCEPT_LATEST, true, "only the latest version"},
     {"compatible", ACCEPT_COMPATIBLE, true,
      "also older versions, back to the last incompatible change"},
+    {"resolvable", ACCEPT_RESOLVABLE, true,
+     "in addition, any Avro schema that resolves to the contract's schema without loss"},
     END_OF_CHOICES,
 };
 

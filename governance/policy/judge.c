@@ -170,7 +170,7 @@ static struct slice type_beside(const struct judge *j, bool is_key, const struct
 static bool older_takes(struct judge *j, bool is_key, struct slice payload)
 {
     const struct judge_context *ctx = j->ctx;
-    if (ctx->contract->value.accept != ACCEPT_COMPATIBLE || ctx->older_schema == NULL)
+    if (ctx->contract->value.accept == ACCEPT_LATEST || ctx->older_schema == NULL)
         return false;
     struct schema *older;
     for (size_t i = 0; (older = ctx->older_schema(ctx->find_schema_arg, is_key, i)) != NULL; i++)

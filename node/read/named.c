@@ -159,7 +159,9 @@ static struct named_schema ask(struct named *n, const struct frame_name *name)
         take_references(&t, &doc, DEPTH_MAX)) {
         enum schema_format format = format_of(&doc);
         struct slice text = json_string(&doc, json_get(&doc, 0, "schema"), &t.arena);
-        if (schema_compile(format, text, t.ref, t.n, &n->options, &found.schema, NULL, NULL) == 0)
+        struct schema_options options = n->options;
+        options.lenient = true; /* it may have been imported */
+        if (schema_compile(format, text, t.ref, t.n, &options, &found.schema, NULL, NULL) == 0)
             found.identity = identity_of(&t, format, text);
         else
             found.schema = NULL;

@@ -71,7 +71,8 @@ static struct schema *of_contract(const struct json_doc *history, int32_t id)
     return schema;
 }
 
-/* From the latest version back, until one is not read by the contract that came after it. */
+/* From the latest version back, until one is not read by this contract or by the one that came
+ * after it. */
 static void walk_versions(struct takens *t, const struct contract *k, bool is_key,
                           const struct json_doc *history)
 {
@@ -94,7 +95,8 @@ static void walk_versions(struct takens *t, const struct contract *k, bool is_ke
         struct schema *had = v.schema && !is_key ? of_contract(history, v.name.id) : NULL;
         bool stays = part->older_n == 0 && v.identity == part->registered;
         more = v.schema != NULL && (had != NULL || taken_over++ < TAKEN_OVER_MAX) &&
-               (stays || schema_reads(reader, had ? had : v.schema, NULL));
+               (stays || (schema_reads(reader, had ? had : v.schema, NULL) &&
+                          schema_reads(part->schema, had ? had : v.schema, NULL)));
         if (more) {
             MEM_ROOM(part->older, part->older_n, part->older_cap, 8);
             part->older[part->older_n++] = v;
@@ -145,7 +147,8 @@ int takens_open(struct takens *t, const struct cli *c, struct document *now)
                       errors.n > 0 ? errors.item[0].detail
                                    : "the registry did not return the references of its schema");
     document_errors_free(&errors);
-    bool older = k->value.accept == ACCEPT_COMPATIBLE;
+    bool older = k->value.accept != ACCEPT_LATEST;
+    t->part[0].resolvable = t->part[1].resolvable = k->value.accept == ACCEPT_RESOLVABLE;
     if (ok && t->part[1].schema && (older || k->key.framing != FRAMING_NONE))
         find_own(t, k, true);
     if (ok && t->part[0].schema && (older || k->value.framing != FRAMING_NONE))
@@ -174,6 +177,9 @@ void takens_find(void *arg, bool is_key, const struct frame_name *name, struct j
     char id[16] = "";
     for (size_t i = 0; i < part->older_n && !taken; i++)
         taken = part->older[i].identity == its.identity;
+    if (!taken && its.schema)
+        taken = schema_interchangeable(its.schema, part->schema) ||
+                (part->resolvable && schema_resolves(part->schema, its.schema));
     out->schema = own ? part->schema : its.schema;
     out->code = !its.schema ? VERDICT_SCHEMA_UNKNOWN
                 : taken     ? VERDICT_ACCEPTED

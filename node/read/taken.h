@@ -13,6 +13,7 @@ struct taken {
     uint64_t identity, registered;
     struct named_schema *older; /* that count with accept: compatible, the latest first; owned */
     size_t older_n, older_cap;
+    bool resolvable; /* accept: resolvable */
 };
 
 /* Of a contract's values (0) and keys (1). */

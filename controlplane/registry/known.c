@@ -1,0 +1,107 @@
+/* The version that a client's schema is, although its text may differ. */
+#include "registry/internal.h"
+
+#include "policy/policy.h"
+
+/* Of the newest versions, each of which is compiled: a look-up may not cost a multiple of all. */
+enum { SIMILAR_MAX = 100, SIMILAR_MAX_BYTES = 1 << 20, SAME_VALUES_MAX = 4 };
+
+/* A contract has the files of a JSON Schema in one text, with other references than theirs. */
+static const struct view_version *same_values(struct registry_ctx *x, const struct view_subject *s,
+                                              const struct schema *compiled)
+{
+    const struct view_version *found = NULL;
+    for (size_t i = s->versions_n, left = SAME_VALUES_MAX; !found && left && i--; left--) {
+        const struct view_version *v = &s->version[i];
+        struct schema *old = v->deleted ? NULL : view_schema_compile(x->view, v->schema);
+        if (old && schema_same_values(compiled, old))
+            found = v;
+        schema_unref(old);
+    }
+    return found;
+}
+
+static bool same_references(const struct registration *r, const struct view_schema *s)
+{
+    for (size_t i = 0; i < r->references_n && r->references_n == s->references_n; i++) {
+        const struct view_reference *a = &r->reference[i];
+        bool found = false;
+        for (size_t k = 0; k < s->references_n && !found; k++)
+            found = slice_eq(a->name, s->reference[k].name) &&
+                    slice_eq(a->subject, s->reference[k].subject) &&
+                    a->version == s->reference[k].version;
+        if (!found)
+            return false;
+    }
+    return r->references_n == s->references_n;
+}
+
+/* What a client leaves out is not compared. */
+static bool is_candidate(const struct registration *r, const struct view_schema *s, bool contract)
+{
+    return s->format == r->format && (contract || same_references(r, s)) &&
+           (!r->metadata.n || slice_eq(r->metadata, s->metadata)) &&
+           (!r->rules.n || slice_eq(r->rules, s->rules));
+}
+
+/* The newest version that is at least so similar. */
+static const struct view_version *similar(struct registry_ctx *x, const struct view_subject *s,
+                                          const struct registry_search *q, bool contract,
+                                          enum schema_likeness least)
+{
+    size_t bytes = 0, left = SIMILAR_MAX;
+    if (q->schema->format != SCHEMA_AVRO && q->schema->format != SCHEMA_PROTOBUF)
+        return NULL;
+    for (size_t i = s->versions_n; i-- && left && bytes < SIMILAR_MAX_BYTES;) {
+        const struct view_version *v = &s->version[i];
+        if ((v->deleted && !q->deleted) || !is_candidate(q->schema, v->schema, contract))
+            continue;
+        struct schema *old = view_schema_compile(x->view, v->schema);
+        bool found = old && schema_likeness(q->compiled, old) >= least;
+        bytes +=
+            view_schema_text(v->schema, x->arena).n + (old ? schema_memory_bytes(old) / 16 : 0);
+        left--;
+        schema_unref(old);
+        if (found)
+            return v;
+    }
+    return NULL;
+}
+
+/* A serializer needs an id for its bytes. Only where a policy applies new schemas at once does one
+ * with new defaults or options become a version. */
+static enum schema_likeness least_likeness(const struct registry_ctx *x, const struct view_topic *t,
+                                           bool registers)
+{
+    if (!t)
+        return SCHEMA_SAME;
+    struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
+    return registers && rules.proposals == PROPOSALS_COMPATIBLE ? SCHEMA_SAME_BYTES
+                                                                : SCHEMA_ANNOTATED;
+}
+
+const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
+                                          const struct registry_search *q)
+{
+    bool is_key;
+    const struct view_topic *t = view_subject_topic(x->view, s->context, s->name, &is_key);
+    const struct view_version *found = registry_same(x, s, q->schema, q->deleted, false);
+    if (!found && t && q->schema->format == SCHEMA_JSON && q->schema->references_n)
+        found = same_values(x, s, q->compiled);
+    if (!found)
+        found = similar(x, s, q, t != NULL, least_likeness(x, t, q->registers));
+    if (!found && !q->registers && q->schema->format == SCHEMA_PROTOBUF)
+        found = registry_same(x, s, q->schema, q->deleted, true);
+    if (found || !t || !registry_resolves(t, is_key, q->compiled))
+        return found;
+    const struct view_subject *writers = view_topic_writers(x->view, t, is_key);
+    return writers ? registry_known(x, writers, q) : NULL;
+}
+
+bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer)
+{
+    struct schema *own = NULL;
+    return t->contract->value.accept == ACCEPT_RESOLVABLE &&
+           (is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) && own &&
+           schema_resolves(own, writer);
+}

@@ -1,0 +1,203 @@
+"""Schemas of serializers against contracts and subjects: which get an id, and what a change does to running producers."""
+import json
+import os
+import struct
+import sys
+from typing import Any, Self
+
+import node
+
+BASE = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous"]}]
+ID, NOTE = {"name": "id", "type": "string"}, {"name": "note", "type": "string", "default": ""}
+USER = 'syntax = "proto3"; import "confluent/meta.proto"; message User { %s }'
+TAGGED = USER % 'string email = 1 [(confluent.field_meta).tags = "%s"];'
+FLINK = "org.apache.flink.avro.generated.record"
+
+
+def record(*fields: dict[str, Any], name: str = "shop.Order") -> dict[str, Any]:
+    return {"type": "record", "name": name, "fields": list(fields)}
+
+
+def contract(schema: Any, name: str = "o", **value: Any) -> dict[str, Any]:
+    kind = "protobuf" if isinstance(schema, str) and ";" in schema else "avro"
+    return {"kind": "Topic", "name": name, "team": "t", "timestamp": {"source": "append"},
+            "value": {"format": kind, "schema": schema, "framing": "confluent", **value}}
+
+
+class Cluster(node.Node):
+    def __enter__(self) -> Self:
+        super().__enter__()
+        self.apply(*BASE)
+        return self
+
+    def apply(self, *documents: dict[str, Any], path: str = "/v1/apply") -> str:
+        """The impacts, one a line."""
+        status, told, _ = self.http("POST", path, {"documents": list(documents)})
+        assert status == 200, told
+        return "\n".join(f"{i['code']}: {i['detail']}" for i in told["impact"])
+
+    def plan(self, *documents: dict[str, Any]) -> str:
+        return self.apply(*documents, path="/v1/plan")
+
+    def post(self, path: str, schema: Any, **more: Any) -> dict[str, Any]:
+        protobuf = isinstance(schema, str) and ";" in schema
+        body = {"schemaType": "PROTOBUF", "schema": schema} if protobuf else {"schema": json.dumps(schema)}
+        return self.http("POST", path, {**body, **more})[1]
+
+    def register(self, subject: str, schema: Any, **more: Any) -> dict[str, Any]:
+        return self.post(f"/subjects/{subject}/versions", schema, **more)
+
+    def latest(self, subject: str = "o-value") -> dict[str, Any]:
+        return self.http("GET", f"/subjects/{subject}/versions/latest")[1]
+
+    def sends(self, schema_id: int, payload: bytes, topic: str = "o") -> bool:
+        path = os.path.join(self.base, "value")
+        with open(path, "wb") as f:
+            f.write(struct.pack(">bi", 0, schema_id) + payload)
+        return self.kcat("-P", "-t", topic, "-X", "acks=all", path, check=False).returncode == 0
+
+
+def test_serializers_get_the_contracts_id() -> None:
+    java = {"type": "record", "name": "Order", "namespace": "shop",
+            "fields": [{"name": "id", "type": {"type": "string", "avro.java.string": "String"}}]}
+    own = record({**ID, "doc": "The number"})
+    with Cluster("--governance", "on") as n:
+        n.apply(contract(own), contract(USER % "string a = 1; int32 b = 2;", "u"), contract('"bytes"', "b"))
+        first = n.latest()["id"]
+        for schema in java, record(ID, name=FLINK), record({**ID, "default": "x"}):
+            assert n.register("o-value", schema).get("id") == n.post("/subjects/o-value", schema).get("id") == first, schema
+        assert n.register("o-value", record(ID, name="shop.Refund"))["error_code"] == 42205
+        assert n.register("u-value", USER % "int32 b = 2; string a = 1;").get("id") == n.latest("u-value")["id"]
+        assert n.sends(n.latest("b-value")["id"], b"raw", "b")
+        # A policy that applies schemas does so for a new default, but not for omitted documentation.
+        n.apply({"kind": "Policy", "name": "root", "proposals": "compatible"})
+        assert n.register("o-value", java)["id"] == first
+        assert n.register("o-value", record({**ID, "default": "x"}))["version"] == 2
+        assert n.sends(first, b"\x02a")
+        # In a plain subject only the spelling may differ. A first contract takes over the id.
+        plain = n.register("p-value", java)["id"]
+        assert n.register("p-value", record(ID))["id"] == n.post("/subjects/p-value", record(ID))["id"] == plain
+        n.apply(contract(record(ID), "p"))
+        assert n.latest("p-value")["id"] == plain
+        assert [n.register("q", schema)["version"] for schema in (java, own)] == [1, 2]
+
+
+def test_writers_that_resolve() -> None:
+    count = {"name": "n", "type": "long"}
+    table = record({"name": "n", "type": "int"}, ID, name=FLINK)
+    with Cluster("--governance", "on") as n:
+        n.apply(contract(record(ID, count, NOTE), accept="compatible"))
+        assert n.register("o-value", table)["error_code"] == 42205
+        n.apply(contract(record(ID, count, NOTE), accept="resolvable"))
+        own, writer = n.latest(), n.register("o-value", table)["id"]
+        assert n.latest() == own and writer != own["id"]
+        assert n.register("o-value", table)["id"] == n.post("/subjects/o-value", table)["id"] == writer
+        assert json.loads(n.http("GET", f"/schemas/ids/{writer}")[1]["schema"]) == table
+        assert n.sends(writer, b"\x02\x02a") and not n.sends(writer, b"\x02")
+        assert n.register("o-value", record(ID, count, {"name": "more", "type": "int"}, name=FLINK))["error_code"] == 42205
+        assert n.register("o-value%2Fwriters", record(ID))["error_code"] == 42205
+        assert "producers.rejected: value.accept" in n.plan(contract(record(ID, count, NOTE), accept="compatible"))
+        assert f"the schema {writer} " in n.apply(contract(record(ID, NOTE), accept="resolvable"))
+        assert not n.sends(writer, b"\x02\x02a")
+        assert n.http("DELETE", "/subjects/o-value%2Fwriters")[1] == [1]
+
+
+def test_options_reach_the_registry() -> None:
+    texts = [USER % "string email = 1;", TAGGED % "PII", TAGGED % "SECRET"]
+    with Cluster("--governance", "on") as n:
+        seen = []
+        for text in texts:
+            assert "schema.producers" not in n.apply(contract(text))
+            seen.append(n.latest())
+            assert seen[-1]["schema"] == text
+        assert len({v["id"] for v in seen}) == len({v["guid"] for v in seen}) == 3, seen
+        assert all(n.sends(v["id"], b"\x00\x0a\x01a") for v in seen)
+        n.apply(contract("// A user\n" + texts[2]))
+        assert n.latest() == seen[2]
+        for text, version in zip(texts, seen):
+            assert n.post("/subjects/plain/versions?normalize=true", text)["id"] == version["id"]
+            packed = n.http("GET", f"/schemas/ids/{version['id']}?format=serialized")[1]["schema"]
+            again = n.http("POST", "/subjects/plain/versions", {"schemaType": "PROTOBUF", "schema": packed})[1]
+            assert again["version"] == version["version"]
+        assert "OTHER" in n.post("/subjects/plain/versions?normalize=true", TAGGED % "OTHER")["schema"]
+        assert "schema.producers" in n.apply(contract(USER % "string email = 1; int32 n = 2;"))
+        assert not n.sends(seen[0]["id"], b"\x00\x0a\x01a")
+
+
+def test_versions_far_back_are_retired() -> None:
+    with Cluster("--governance", "on") as n:
+        ids = []
+        for fields in [ID], [ID, NOTE], [ID, NOTE, {**NOTE, "name": "more"}]:
+            assert "schema.producers" not in n.apply(contract(record(*fields), accept="compatible"))
+            ids.append(n.latest()["id"])
+        assert n.sends(ids[0], b"\x02a")
+        told = n.apply(contract(record(ID, {"name": "note", "type": "string"}), accept="compatible"))
+        assert "still send version 1 of the subject o-value will be rejected" in told, told
+        assert not n.sends(ids[0], b"\x02a") and n.sends(ids[1], b"\x02a\x02b")
+        for schema in record(ID), record(ID, NOTE):
+            n.register("late-value", schema)
+        assert "version 1 of the subject late-value" in n.plan(contract(record(ID, NOTE), "late"))
+        assert "schema.producers" not in n.plan(contract(record(ID, NOTE), "late", accept="compatible"))
+
+
+def test_changes_that_stop_producers_are_impacts() -> None:
+    base = contract(record(ID), accept="compatible")
+    key = {"format": "avro", "schema": record(ID), "framing": "confluent"}
+    changes = {
+        "value.framing": contract(record(ID), accept="compatible", framing="none"),
+        "value.accept": contract(record(ID)),
+        "key.required": {**base, "key": {"required": True}},
+        "key.format": {**base, "key": {"format": "string"}},
+        "key.schema": {**base, "key": key},
+        "headers.required": {**base, "headers": {"required": ["trace"]}},
+        "signing.required": {**base, "signing": {"required": True}},
+        "limits.record": {**base, "limits": {"record": "1KiB"}},
+        "timestamp.past": {**base, "timestamp": {"past": "1h"}},
+        "retention.cleanup": {**base, "retention": {"cleanup": "compact"}},
+    }
+    with Cluster("--governance", "on") as n:
+        n.apply(base, {**base, "name": "k", "key": key}, {**base, "name": "s", "mode": "shadow"})
+        assert "producers.rejected" not in n.plan({**base, "description": "Orders"})
+        for field, changed in changes.items():
+            status, told, _ = n.http("POST", "/v1/plan", {"documents": [changed], "accept": ["loses-records"]})
+            assert any(i["code"] == "producers.rejected" and i["detail"].startswith(field) for i in told["impact"]), (field, status, told)
+        assert "producers.rejected: mode" in n.plan({**base, "name": "s"})
+        assert "key.moves" not in n.plan({**base, "name": "k", "key": key, "description": "Orders"})
+        for other in {"schema": record({**ID, "doc": "d"})}, {"framing": "header"}:
+            assert "key.moves" in n.plan({**base, "name": "k", "key": {**key, **other}})
+        # Without a type or framing, a value is the first message.
+        order = 'syntax = "proto3"; %s message Order { string id = 1; }'
+        for framing, violations in ("none", ["breaks-schema"]), ("confluent", []):
+            before, after = (contract(order % top, framing, framing=framing, compatibility="BACKWARD")
+                             for top in ("", "message Trace { string id = 1; }"))
+            n.apply(before)
+            assert [v["code"] for v in n.http("POST", "/v1/plan", {"documents": [after]})[1]["violations"]] == violations
+
+
+def test_plain_subjects() -> None:
+    def refer(*names: str) -> list[dict[str, Any]]:
+        return [{"name": f"s.{name}", "subject": name, "version": 1} for name in names]
+
+    def holds(name: str, *types: str) -> dict[str, Any]:
+        return record(*({"name": f"f{i}", "type": t, "doc": "d"} for i, t in enumerate(types)), name=f"s.{name}")
+    with Cluster("--governance", "on") as n:
+        for name, types, references in ("Price", ["long"], []), ("Line", ["s.Price"], ["Price"]), ("Tax", ["s.Price"], ["Price"]):
+            assert "id" in n.register(name, holds(name, *types), references=refer(*references))
+        order = n.register("Order", holds("Order", "s.Line", "s.Tax", "s.Price"), references=refer("Line", "Tax"))
+        whole = json.loads(n.http("GET", f"/schemas/ids/{order['id']}?format=resolved")[1]["schema"])
+        assert whole["fields"][0]["type"]["fields"][0]["type"]["fields"] == holds("Price", "long")["fields"]
+        assert "id" in n.register("whole", whole)
+        assert n.register("Price", USER % "")["error_code"] == 40901
+        assert n.register("__GLOBAL", "int")["error_code"] == 42208
+        for name, level in ("__GLOBAL", "FULL"), (":.__GLOBAL:", "NONE"):
+            assert n.http("PUT", f"/config/{name}", {"compatibility": level})[0] == 200
+            assert n.http("GET", "/config")[1] == n.http("GET", f"/config/{name}")[1] == {"compatibilityLevel": level}
+        assert n.register("Price", USER % "")["version"] == 2
+        assert n.http("PUT", "/config/cost", {"alias": "Price"})[0] == 200
+        assert n.latest("cost") == n.latest("Price")
+        for path in "/exporters", "/dek-registry/v1/keks":
+            assert n.http("GET", path, token=False)[1].get("error_code") == 404
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
