@@ -15,7 +15,8 @@ enum { PURSES_SWEPT_FROM = 1024 };
 struct quota_purse {
     struct slice key; /* owned */
     int64_t rate;
-    int64_t paid_us; /* what was taken is paid for at this time */
+    int64_t paid_us;  /* what was taken is paid for at this time */
+    uint64_t edition; /* of the rules that gave it its rate */
     uint32_t refs;
 };
 
@@ -138,10 +139,11 @@ static void sweep(struct quota_book *q, int64_t now_us)
 static void purse_set_rate(const struct quota_book *q, struct quota_purse *p, int64_t rate)
 {
     int64_t full_us = q->edition_us - (int64_t)QUOTA_BURST_MS * US_PER_MS;
-    if (p->rate && rate > p->rate && p->paid_us > full_us)
+    if (p->rate && p->edition != q->edition && rate > p->rate && p->paid_us > full_us)
         p->paid_us =
             full_us + (int64_t)((double)(p->paid_us - full_us) * (double)p->rate / (double)rate);
     p->rate = rate;
+    p->edition = q->edition;
 }
 
 static struct quota_purse *purse_get(struct quota_book *q, int kind, const struct slice *name,
