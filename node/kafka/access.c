@@ -42,10 +42,15 @@ static inline bool is_of_node(const struct request_row *row, const struct conn *
     return row->conn_id == 0 || (c && peer_is_node(c->node));
 }
 
-static bool only_reads(struct access_need need)
+/* A backup fetches and describes. The permission to read would also let it join groups, commit
+ * offsets and hand records back. */
+static bool is_step_of_backup(const struct conn *c, const struct request_row *row,
+                              struct access_need need)
 {
-    return need.operation == ACCESS_READ || need.operation == ACCESS_DESCRIBE ||
-           need.operation == ACCESS_DESCRIBE_CONFIGS;
+    return c && c->backs_up &&
+           (need.operation == ACCESS_DESCRIBE || need.operation == ACCESS_DESCRIBE_CONFIGS ||
+            (need.operation == ACCESS_READ && (row->header.api_key == WIRE_FETCH ||
+                                               row->header.api_key == WIRE_DESCRIBE_PRODUCERS)));
 }
 
 /* Inline: it is in the way of every Produce and Fetch. */
@@ -55,7 +60,7 @@ static inline bool may_by_name(const struct broker *b, const struct request_row 
     struct conn *c = conn_of(b, row);
     if (is_of_node(row, c))
         return true;
-    if (c && c->backs_up && only_reads(need)) {
+    if (is_step_of_backup(c, row, need)) {
         need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
         name = SLICE_NULL;
     }
@@ -82,7 +87,7 @@ static bool is_denied(const struct broker *b, const struct request_row *row,
                       struct access_need need, struct slice name)
 {
     const struct conn *c = conn_of(b, row);
-    if (!b->view->access || is_of_node(row, c) || (c && c->backs_up && only_reads(need)))
+    if (!b->view->access || is_of_node(row, c) || is_step_of_backup(c, row, need))
         return false;
     struct access_question q = rights_question(b, c, need, name);
     q.host = c ? access_host(c->peer) : SLICE_NULL;

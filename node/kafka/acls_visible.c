@@ -47,7 +47,8 @@ static bool is_own(const struct view *v, struct slice principal, const struct ac
     struct slice team;
     for (size_t i = 0; (team = access_team(v->access, principal, i)).p; i++)
         if (names_principal(acl, SLICE_LIT("Team:"), team) ||
-            (acl->resource != ACCESS_TOPIC && belongs_to(v, acl->name, team)))
+            ((acl->resource == ACCESS_GROUP || acl->resource == ACCESS_TRANSACTIONAL_ID) &&
+             belongs_to(v, acl->name, team)))
             return true;
     return names_principal(acl, SLICE_LIT("User:"), principal);
 }
@@ -56,8 +57,12 @@ bool acl_is_visible(const struct broker *b, const struct request_row *row, bool 
                     const struct acl *acl)
 {
     const struct conn *c = row->conn;
-    if (all || acl->resource == ACCESS_CLUSTER || slice_eq_str(acl->name, "*") ||
-        access_may_list(b, row, false, (enum access_resource)acl->resource, acl->name))
+    bool of_cluster = acl->resource == ACCESS_CLUSTER;
+    /* Only a rule for all topics matches the empty name. */
+    if (all || slice_eq_str(acl->name, "*") ||
+        access_may_list(b, row, false,
+                        of_cluster ? ACCESS_TOPIC : (enum access_resource)acl->resource,
+                        of_cluster ? SLICE_LIT("") : acl->name))
         return true;
     if (acl->resource == ACCESS_TOPIC && acl->pattern == ACL_PATTERN_PREFIXED &&
         covers_visible_topic(b, row, acl->name))

@@ -92,6 +92,10 @@ def test_denied_administrator_backs_up_redrives_and_restores() -> None:
         with Node() as n:
             set_up(n, "ada")
             n.produce("shop.orders", ["{}", "[1]"])
+            writ(n, "apply", "-f", "-",
+                 stdin="{kind: Grant, name: g, principals: [anonymous], role: consumer, topics: ['*'], groups: ['*']}")
+            with Client(n) as client:
+                client.commit("g", "shop.orders", 0, 1)
             writ(n, "apply", "-f", "-", stdin=WORLD.replace("PARTITIONS", "1").replace("type: object", "type: [object, array]")
                  + "---\n" + deny)
             for topic in "shop.orders", "shop.orders.quarantine":
@@ -103,6 +107,7 @@ def test_denied_administrator_backs_up_redrives_and_restores() -> None:
             writ(n, "restore", backup, token=token)
             assert [json.loads(line)["value"] for line in writ(n, "read", "shop.orders", "-o", "json").splitlines()] == [{}, [1]]
             writ(n, "read", "shop.orders", token=token, code=1)
+            assert "shop.orders" in writ(n, "describe", "group", "g")
 
 
 def test_https_is_never_downgraded() -> None:

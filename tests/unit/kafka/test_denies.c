@@ -90,6 +90,22 @@ static void test_deny_by_address(void **state)
     world_free(w);
 }
 
+static void test_backup_only_reads(void **state)
+{
+    (void)state;
+    struct world *w = open_guarded();
+    assert_int_equal(metadata_error(w, client_named(w, "ada"), RETRY), 0);
+    uint64_t c = command_of(w, add_token(w, "job", "operator", "", 1), true);
+    struct wire_heartbeat_request beat = wire_heartbeat_request_default;
+    beat.group_id = SLICE_LIT("billing");
+    assert_int_equal(metadata_error(w, c, RETRY), 0);
+    assert_int_equal(fetch_error(w, c, RETRY), 0);
+    assert_int_equal(hand_back(w, c, RETRY), DENIED);
+    const struct wire_heartbeat_response *r = world_call(w, c, WIRE_HEARTBEAT, 4, &beat);
+    assert_int_equal(r->error_code, WIRE_E_GROUP_AUTHORIZATION_FAILED);
+    world_free(w);
+}
+
 /* ---- names ---- */
 
 static void commit(struct world *w, uint64_t c, const char *group)
@@ -145,7 +161,7 @@ static void test_lists_have_visible_names_only(void **state)
              "'topics':['shop.*'],'groups':['shop.*']},"
              "{'kind':'Grant','name':'view','principals':['vic'],'role':'viewer',"
              "'topics':['shop.*'],'groups':['shop.*']},"
-             "{'kind':'Grant','name':'watch','principals':['monitor'],'cluster':true,"
+             "{'kind':'Grant','name':'watch','principals':['monitor','pay.monitor'],'cluster':true,"
              "'operations':['describe','describe_configs']}]");
     const struct {
         uint64_t conn;
@@ -225,6 +241,7 @@ int main(void)
         cmocka_unit_test(test_deny_to_read_covers_derived_topics),
         cmocka_unit_test(test_deny_to_write_does_not_stop_handing_back),
         cmocka_unit_test(test_deny_by_address),
+        cmocka_unit_test(test_backup_only_reads),
         cmocka_unit_test(test_lists_have_visible_names_only),
         cmocka_unit_test(test_denied_writes_are_in_the_ledger),
         cmocka_unit_test(test_flood_of_denied_writes),
