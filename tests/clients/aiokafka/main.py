@@ -184,9 +184,9 @@ class Client:
         await consumer.start()
         try:
             consumer.assign([tp])
-            end = (await consumer.end_offsets([tp]))[tp] if count is None else offset + count
+            end = (await consumer.end_offsets([tp]))[tp] if count is None else None
             consumer.seek(tp, offset)
-            while await consumer.position(tp) < end:
+            while await consumer.position(tp) < end if count is None else len(got) < count:
                 records = (await consumer.getmany(tp, timeout_ms=15000)).get(tp)
                 check(records, "nothing came in 15 s")
                 got += [(r.offset, r.timestamp, r.key, r.value, list(r.headers)) for r in records]

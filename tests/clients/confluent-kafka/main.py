@@ -66,6 +66,18 @@ class Transactor:
         self.producer.send_offsets_to_transaction([TopicPartition(m.topic(), 0, m.offset() + 1)],
                                                   self.consumer.consumer_group_metadata(), 30)
 
+    def go_on_after_rejections(self, topic):
+        """Each transaction with an invalid record is aborted, and each of the others commits at the first attempt."""
+        for total in -1, 1, -1, -1, 1, 1:
+            self.begin()
+            self.producer.produce(topic, steps.order(1, total))
+            try:
+                self.commit(30)
+                check(total > 0, "a transaction with an invalid record does not commit")
+            except KafkaException as e:
+                check(total < 0 and e.args[0].txn_requires_abort(), f"a valid transaction commits: {e}")
+                self.abort(30)
+
     def close(self):
         if self.consumer:
             self.consumer.close()

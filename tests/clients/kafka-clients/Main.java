@@ -84,7 +84,7 @@ public final class Main {
     static List<ConsumerRecord<byte[], byte[]>> read(String topic, int partition, long offset, int count) {
         TopicPartition place = new TopicPartition(topic, partition);
         List<ConsumerRecord<byte[], byte[]>> got = new ArrayList<>();
-        try (var consumer = consumer("enable.auto.commit", "false")) {
+        try (var consumer = consumer("enable.auto.commit", "false", "isolation.level", "read_committed")) {
             consumer.assign(List.of(place));
             long wanted = count < 0 ? consumer.endOffsets(List.of(place)).get(place) - offset : count;
             consumer.seek(place, offset);
@@ -221,6 +221,21 @@ public final class Main {
         return "no error for the producer; consumers read the good records, also from an empty offset on";
     }
 
+    private static String gaps() {
+        if (System.getenv("CLIENTS_GAPS") == null) {
+            throw new Steps.Skip("no contracts here");
+        }
+        List<String> got = new ArrayList<>();
+        for (String item : System.getenv("CLIENTS_GAPS").split(" ")) {
+            String[] words = item.split(":");
+            StringBuilder values = new StringBuilder();
+            read(words[0], 0, Long.parseLong(words[1]), Integer.parseInt(words[2]))
+                .forEach(r -> values.append((char) r.value()[0]));
+            got.add(values.toString());
+        }
+        return String.join(",", got);
+    }
+
     static String brief(Exception e) {
         return e == null ? "accepted" : e.getClass().getSimpleName() + ": " + e.getMessage();
     }
@@ -237,6 +252,7 @@ public final class Main {
             return;
         }
         admin = Admin.create(settings());
+        Steps.step("gaps", null, null, Main::gaps);
         Steps.step("admin-topics", null, null, Main::adminTopics);
         for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
             String topic = Steps.PREFIX + "codec-" + codec;

@@ -124,9 +124,9 @@ class Client:
         tp, got = TopicPartition(topic, partition), []
         consumer = KafkaConsumer(**SERVERS, enable_auto_commit=False)
         consumer.assign([tp])
-        end = consumer.end_offsets([tp])[tp] if count is None else offset + count
+        end = consumer.end_offsets([tp])[tp] if count is None else None
         consumer.seek(tp, offset)
-        while consumer.position(tp) < end:
+        while consumer.position(tp) < end if count is None else len(got) < count:
             for r in consumer.poll(timeout_ms=15000).get(tp) or check(False, "nothing came in 15 s"):
                 got.append((r.offset, r.timestamp, r.key, r.value, list(r.headers)))
         consumer.close()

@@ -157,6 +157,11 @@ def refusal():
     return f"bad record: {mine[0]}; others of its batch: {others[0] if others else mine[0]}"
 
 
+def read_from(topic, offset, count):
+    got = consume(topic, count, "--partition", "0", "--offset", str(offset), "--isolation-level", "read_committed")
+    return [line.encode() for line in got if len(line) == 1]
+
+
 def quarantine():
     topic = steps.SPLIT_TOPIC
     if not topic:
@@ -439,6 +444,7 @@ def main():
         return enter()
     if steps.WANTED == ["rights"]:
         return step("rights")(rights)
+    step("gaps")(lambda: scenes.gaps(read_from, lambda topic, count: read_from(topic, 0, count)))
     step("admin-topics")(admin_topics)
     for codec in scenes.CODECS:
         codec_step(codec)

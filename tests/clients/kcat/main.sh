@@ -87,6 +87,14 @@ split() { # split ORDER:TOTAL...: one batch, of which the producer hears no erro
         kcat -P -b "$B" -t "$CLIENTS_SPLIT_TOPIC" -p 0 -X linger.ms=300 || fail "the producer hears of an error" || return
 }
 
+gaps() {
+    local item topic offset count
+    for item in $CLIENTS_GAPS; do
+        IFS=: read -r topic offset count <<<"$item"
+        detail+=${detail:+,}$(timeout 60 kcat -C -q -b "$B" -t "$topic" -p 0 -o "$offset" -c "$count" -f %s) || return
+    done
+}
+
 quarantine() {
     local from got wanted
     from=$(kcat -Q -b "$B" -t "$CLIENTS_SPLIT_TOPIC:0:-1" | sed 's/.*offset //')
@@ -204,6 +212,11 @@ enter() { # one record, or what it says of why it is not let in
 if [ "$CLIENTS_STEPS" = enter ]; then
     step enter enter
     exit
+fi
+if [ -n "${CLIENTS_GAPS:-}" ]; then
+    step gaps gaps
+else
+    skip gaps "no contracts here"
 fi
 skip admin-topics "it cannot create, alter or delete topics"
 for codec in none gzip snappy lz4 zstd; do

@@ -119,6 +119,16 @@ async function quarantine(client) {
   return 'no error for the producer; consumers read the good records, also from an empty offset on';
 }
 
+async function gaps(client) {
+  if (!process.env.CLIENTS_GAPS) throw new Skip('no contracts here');
+  const got = [];
+  for (const [topic, offset, count] of process.env.CLIENTS_GAPS.split(' ').map((item) => item.split(':'))) {
+    const records = await client.read(topic, 0, Number(count), Number(offset)); // read_committed is their default
+    got.push(records.map((r) => String(r.value)).join(''));
+  }
+  return got.join();
+}
+
 async function transactions(client) {
   const [source, topic, group, name] = ['in', 'out', 'readers', 'writer'].map((n) => `${PREFIX}txn-${n}`);
   await client.create(source, 1, {});
@@ -303,6 +313,7 @@ async function enter(client) {
 
 export async function play(client) {
   if (steps.ENTERING) await enter(client);
+  await step('gaps', () => gaps(client));
   await step('admin-topics', () => adminTopics(client));
   for (const name of CODECS)
     await step(`codec-${name}`, () => codec(client, name), {topic: `${PREFIX}codec-${name}`, codec: name});

@@ -133,6 +133,15 @@ def quarantine(client):
     return "no error for the producer; consumers read the good records, also from an empty offset on"
 
 
+def gaps(read, committed):
+    if not os.environ.get("CLIENTS_GAPS"):
+        raise Skip("no contracts here")
+    got = []
+    for topic, offset, count in (item.split(":") for item in os.environ["CLIENTS_GAPS"].split()):
+        got.append(committed(topic, int(count)) if offset == "0" else read(topic, int(offset), int(count)))
+    return ",".join(b"".join(values).decode() for values in got)
+
+
 def transactions(client):
     source, topic, group, name = (PREFIX + "txn-" + n for n in ("in", "out", "readers", "writer"))
     client.create(source, 1, {})
@@ -158,6 +167,8 @@ def transactions(client):
     got = client.committed(topic, 3)
     check(got == [b"a", b"b", b"c"], f"what was committed is read, and nothing else: {got}")
     until(lambda: client.offsets(group, source) == {0: 1}, "the group's offset is the committed one", 20)
+    if steps.PLAIN_TOPIC and hasattr(second, "go_on_after_rejections"):
+        second.go_on_after_rejections(steps.PLAIN_TOPIC)
     first.close()
     second.close()
     return said
@@ -285,6 +296,8 @@ def enter(client):
 def play(client):
     if steps.WANTED == ["enter"]:
         return enter(client)
+    step("gaps")(lambda: gaps(lambda topic, offset, count: [r[3] for r in client.read(topic, 0, count, offset)],
+                              client.committed))
     step("admin-topics")(lambda: admin_topics(client))
     for codec in CODECS:
         codec_step(client, codec)

@@ -51,12 +51,12 @@ def ask(address, key, version, body, timeout_s=5):
     return answer
 
 
-def anyone(bootstrap, key, version, body):
+def anyone(bootstrap, key, version, body, timeout_s=5):
     """The same, of the first of these nodes that answers."""
     last = None
     for address in bootstrap.split(","):
         try:
-            return ask(address, key, version, body)
+            return ask(address, key, version, body, timeout_s)
         except (OSError, struct.error) as e:
             last = e
     raise NotThere(f"no node of {bootstrap} answers: {last}")
@@ -86,6 +86,16 @@ def coordinator(bootstrap, group):
     r = anyone(bootstrap, 10, 0, text(group))
     error, node = r.take("hi")
     return NO_NODE if error else node
+
+
+def is_settled(bootstrap, topic):
+    """Has partition 0 no open transaction? By ListOffsets 2, with both isolation levels."""
+    nodes, leaders = metadata(bootstrap, topic)
+    ends = set()
+    for isolation in 1, 0:
+        body = struct.pack(">ibi", -1, isolation, 1) + text(topic) + struct.pack(">iiq", 1, 0, -1)
+        ends.add(ask(nodes[leaders[0]], 2, 2, body, 60).data[-8:])
+    return len(ends) == 1
 
 
 def first_batch(bootstrap, topic, partition=0):

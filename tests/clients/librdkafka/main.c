@@ -63,6 +63,7 @@ int main(void)
         step("enter", step_enter, "");
         return 0;
     }
+    step("gaps", step_gaps, "");
     step("admin-topics", step_admin_topics, "");
     for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
         codec_step(codecs[i]);

@@ -359,3 +359,28 @@ bool step_quarantine(struct told *t)
              "offset on");
     return true;
 }
+
+static bool add_value(struct told *t, const rd_kafka_message_t *m, int i, void *arg)
+{
+    (void)i, (void)arg;
+    size_t n = strlen(t->text);
+    snprintf(t->text + n, DETAIL - n, "%.*s", (int)m->len, (const char *)m->payload);
+    return true;
+}
+
+bool step_gaps(struct told *t)
+{
+    const char *list = getenv("CLIENTS_GAPS");
+    char topic[250];
+    int offset, count, used;
+    t->skipped = !list;
+    NEED(t, list, "no contracts here");
+    while (sscanf(list, " %249[^:]:%d:%d%n", topic, &offset, &count, &used) == 3) {
+        if (!read_all(t, topic, 0, offset, count, add_value, NULL))
+            return false;
+        list += used;
+        size_t n = strlen(t->text);
+        snprintf(t->text + n, DETAIL - n, "%s", *list ? "," : "");
+    }
+    return true;
+}

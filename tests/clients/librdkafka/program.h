@@ -67,6 +67,7 @@ bool step_signed(struct told *t);
 bool step_enter(struct told *t);
 bool step_refusal(struct told *t);
 bool step_quarantine(struct told *t);
+bool step_gaps(struct told *t);
 
 /* admin.c */
 bool create_topic(struct told *t, const char *topic, int partitions, const char *key,

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -202,6 +204,31 @@ func quarantine(c Client) string {
 	return "no error for the producer; consumers read the good records, also from an empty offset on"
 }
 
+// gaps gives the values of each read; a dot is a transaction marker that the client takes for a record.
+func gaps(c Client) string {
+	if os.Getenv("CLIENTS_GAPS") == "" {
+		panic(Skip("no contracts here"))
+	}
+	committed, can := c.(interface{ Committed(string, int) []string })
+	var got []string
+	for _, item := range strings.Fields(os.Getenv("CLIENTS_GAPS")) {
+		words, values := strings.Split(item, ":"), ""
+		topic, offset, count := words[0], Must(strconv.Atoi(words[1])), Must(strconv.Atoi(words[2]))
+		if can && offset == 0 {
+			got = append(got, strings.Join(committed.Committed(topic, count), ""))
+			continue
+		}
+		for _, r := range c.Read(topic, 0, int64(offset), count) {
+			if len(r.Value) != 1 {
+				r.Value = []byte(".")
+			}
+			values += string(r.Value)
+		}
+		got = append(got, values)
+	}
+	return strings.Join(got, ",")
+}
+
 // group is two members over six partitions, and what they have read.
 type group struct {
 	c         Client
@@ -377,6 +404,7 @@ func Enter(c Client) bool {
 
 // Play goes through all steps.
 func Play(c Client) {
+	Step("gaps", "", "", func() string { return gaps(c) })
 	Step("admin-topics", "", "", func() string { skipped(c, "admin-topics"); return adminTopics(c) })
 	for _, codec := range codecs {
 		codecStep(c, codec)

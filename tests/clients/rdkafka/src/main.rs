@@ -145,11 +145,26 @@ fn quarantine(kafka: &Kafka) -> Outcome<String> {
     Ok("no error for the producer; consumers read the good records, also from an empty offset on".into())
 }
 
+fn gaps(kafka: &Kafka) -> Outcome<String> {
+    let mut got = Vec::new();
+    for item in var("CLIENTS_GAPS").split(' ') {
+        let words: Vec<&str> = item.split(':').collect();
+        let records = kafka.read(words[0], 0, words[1].parse()?, words[2].parse()?)?;
+        got.push(String::from_utf8(records.into_iter().flat_map(|r| r.value).collect())?);
+    }
+    Ok(got.join(","))
+}
+
 fn main() -> Outcome<()> {
     let kafka = Kafka::new()?;
     if var("CLIENTS_STEPS") == "enter" {
         step("enter", json!({}), || enter(&kafka));
         return Ok(());
+    }
+    if var("CLIENTS_GAPS").is_empty() {
+        skip("gaps", "no contracts here");
+    } else {
+        step("gaps", json!({}), || gaps(&kafka));
     }
     step("admin-topics", json!({}), || admin_topics(&kafka));
     for name in ["none", "gzip", "snappy", "lz4", "zstd"] {
