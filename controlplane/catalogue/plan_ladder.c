@@ -288,7 +288,7 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
                     "retry topics are placed by the cluster");
     else if (groups >= LADDER_GROUPS_MAX)
         outcome_set(
-            p->out, ERR_DENIED, "topic.governed",
+            p->out, ERR_LIMIT, "topic.governed",
             "%d groups have retry topics of %.*s: delete those of a group that is no longer used",
             LADDER_GROUPS_MAX, SLICE_FMT(k->name));
     else if (p->v->topics_all_n + topics > CATALOGUE_TOPICS_MAX ||

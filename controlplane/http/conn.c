@@ -1,6 +1,7 @@
 #include "http/conn.h"
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/mem.h"
 
 #include <fcntl.h>
@@ -454,6 +455,10 @@ static struct http_conn *conn_new(struct http_server *s)
 static bool enlist(struct http_conn *c, int rc)
 {
     struct http_server *s = c->server;
+    if (!rc && s->free_n == 0)
+        log_limit("http", "connections to the admin listener",
+                  "a new connection was closed because the node has too many",
+                  LOG_I("most", s->limits.max_connections));
     if (rc || s->free_n == 0 || s->stopping) {
         uv_close((uv_handle_t *)&c->tcp, on_refused);
         return false;

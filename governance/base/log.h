@@ -39,4 +39,12 @@ void log_write(enum log_level level, const char *room, const char *event,
                   sizeof log_fields_ / sizeof log_fields_[0] - 1);                                 \
     } while (0)
 
+/* A request or a connection is rejected at a limit, and the client may not learn why. `limit` is
+ * the name of its setting, or its name in docs/reference/limits.md. Clients repeat such requests,
+ * so the sink writes few of these events for each limit. */
+#define LOG_LIMIT_EVENT "rejected at a limit"
+#define log_limit(room, limit, why, ...)                                                           \
+    log_event(LOG_WARN, room, LOG_LIMIT_EVENT, LOG_T("limit", limit), LOG_T("why", why),           \
+              ##__VA_ARGS__)
+
 #endif

@@ -8,6 +8,10 @@
 
 bool groups_id_valid(struct slice group_id, bool may_be_empty)
 {
+    if (group_id.n > GROUP_ID_MAX_BYTES)
+        log_limit("broker", "group ID or transactional ID", "the ID is too long",
+                  LOG_S("begins", slice_of(group_id.p, 64)), LOG_I("bytes", group_id.n),
+                  LOG_I("most", GROUP_ID_MAX_BYTES));
     return group_id.n <= GROUP_ID_MAX_BYTES && (may_be_empty || group_id.n > 0);
 }
 

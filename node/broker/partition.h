@@ -14,7 +14,8 @@ struct topic_row {
     struct topic_counters counters;
     int64_t spared_from_ms; /* the minute for which spared_told counts (BROKER_SPARED_A_MINUTE) */
     uint32_t spared_told;
-    uint64_t described_in; /* row that describes it already: named twice, answered once */
+    int64_t record_limit_bytes; /* of its contract, when that was last compared with the node's */
+    uint64_t described_in;      /* row that describes it already: named twice, answered once */
 };
 
 struct produce_queue {

@@ -150,6 +150,7 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
                                part->job->refusals_n);
         return true;
     case REPLAY_FULL:
+        produce_log_limit(part, "replay-memory", "the memory for signatures is full");
         part_put_off(b, part, "the memory for signatures is full; try again");
         return true;
     case REPLAY_OPEN:
@@ -240,11 +241,12 @@ static void part_refuse_stale(struct broker *b, struct produce_part *part)
 
 static void part_refuse_large(struct broker *b, struct produce_part *part)
 {
-    char why[128];
-    snprintf(why, sizeof why,
-             "the batch has %zu bytes, but the journal accepts at most %llu: a third of "
-             "journal-file, or less",
-             part_size_bytes(part), (unsigned long long)store_room_max(b->store));
+    char why[200];
+    snprintf(
+        why, sizeof why,
+        "the batch has %zu bytes, but the journal accepts at most %llu: a third of "
+        "journal-file, or less; a larger limits.record or max.message.bytes does not raise that",
+        part_size_bytes(part), (unsigned long long)store_room_max(b->store));
     produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, why);
 }
 

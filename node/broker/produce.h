@@ -100,6 +100,7 @@ void produce_expired(struct broker *b, struct produce_part *part);
 /* The outcome of a part that stands in no queue any more; error 0: base_offset is set. The row goes
  * on when it was the last one that was left. */
 void produce_answer(struct broker *b, struct produce_part *part, int16_t error);
+void produce_log_limit(const struct produce_part *part, const char *limit, const char *why);
 void produce_refuse(struct broker *b, struct produce_part *part, int16_t error,
                     const char *message);
 /* The batch as a whole, before any record was looked at. */

@@ -3,6 +3,8 @@
 #include "broker/sequence.h"
 #include "broker/start.h"
 
+#include "base/log.h"
+
 #include <stdio.h>
 
 /* Is something of its transaction refused for good? Not a batch that is only too large: clients
@@ -34,8 +36,20 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         part->row->handler->resume(b, part->row);
 }
 
+void produce_log_limit(const struct produce_part *part, const char *limit, const char *why)
+{
+    log_limit("broker", limit, why, LOG_S("topic", part->partition->topic->name),
+              LOG_I("partition", part->partition->index),
+              LOG_S("client", part->row->header.client_id));
+}
+
 void produce_refuse(struct broker *b, struct produce_part *part, int16_t error, const char *message)
 {
+    /* Most clients show only the error code, and these have no entry in the ledger. */
+    if (error == WIRE_E_MESSAGE_TOO_LARGE)
+        produce_log_limit(part, "size of a batch", message);
+    else if (message && strstr(message, WIRE_TOO_MANY_HEADERS))
+        produce_log_limit(part, "headers of a record", message);
     if (message && message[0])
         part->error_message = arena_strdup(&part->row->arena, slice_str(message));
     produce_answer(b, part, error);

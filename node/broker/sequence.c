@@ -13,6 +13,8 @@
 #include "broker/lease.h"
 #include "broker/stable.h"
 
+#include "base/log.h"
+
 struct txn_batch sequence_batch(const struct wire_batch *batch)
 {
     return (struct txn_batch){
@@ -144,6 +146,9 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
         *message = early;
         return may_begin_here(b, p, &t) ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
     case TXN_FULL:
+        log_limit("broker", "producers of a partition", "too many producers write to the partition",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("most", TXN_PRODUCERS_MAX));
         sequence_put_off(b, p, batch, WIRE_E_NOT_ENOUGH_REPLICAS);
         *message = "too many producers write to this partition; try again";
         return WIRE_E_NOT_ENOUGH_REPLICAS;

@@ -76,9 +76,24 @@ static void partition_remove(struct broker *b, struct partition *p, int16_t erro
 
 /* ---- topics ---- */
 
+/* A contract cannot know the settings of the nodes, so each node compares them itself. */
+static void topic_check_record_limit(const struct broker *b, struct topic_row *t)
+{
+    int64_t limit = t->view->contract ? t->view->contract->record_limit_bytes : 0;
+    int64_t journal = (int64_t)store_room_max(b->store), request = b->config.max_request_bytes;
+    int64_t most = journal < request ? journal : request;
+    if (limit != t->record_limit_bytes && limit > most)
+        log_event(
+            LOG_WARN, "broker", "limits.record is larger than any batch that this node accepts",
+            LOG_S("topic", t->name), LOG_I("limits_record", limit), LOG_I("batch_bytes", most),
+            LOG_T("raise", journal < request ? "journal-file and journal-group" : "request-max"));
+    t->record_limit_bytes = limit;
+}
+
 static void topic_apply(struct broker *b, struct topic_row *t, const struct view_topic *v)
 {
     t->view = v;
+    topic_check_record_limit(b, t);
     if (v->partitions_n > t->partitions_n) {
         t->partition = mem_realloc(t->partition, (size_t)v->partitions_n * sizeof *t->partition);
         memset(t->partition + t->partitions_n, 0,

@@ -2,6 +2,8 @@
 #include "broker/produce.h"
 #include "broker/stable.h"
 
+#include "base/log.h"
+
 /* It is said again until it is answered, or its time is over. */
 struct question {
     struct deadline due;
@@ -88,9 +90,12 @@ static int16_t gate_look(const struct broker *b, const struct partition *p, stru
     if (permitted >= 0 && (g->number < 0 || g->number == permitted) &&
         txn_outcomes_permit_is_of(p->outcomes, g->producer_id, hash_bytes(g->id, b->config.seed))) {
         g->number = permitted;
-        return txn_outcomes_takes_batch(p->outcomes, g->producer_id)
-                   ? 0
-                   : WIRE_E_COORDINATOR_NOT_AVAILABLE;
+        if (txn_outcomes_takes_batch(p->outcomes, g->producer_id))
+            return 0;
+        log_limit("broker", "open transactions in a partition", "too many transactions are open",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("most", TXN_OPEN_MAX));
+        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     }
     struct txn_last last = txn_outcomes_writer(p->outcomes, g->producer_id).last;
     if (last.epoch > g->epoch)

@@ -92,6 +92,9 @@ static void accept_one(struct front *f, const struct listening *l, int fd,
 {
     if (atomic_load(&f->stats.open) >= f->connections_max) {
         atomic_fetch_add(&f->stats.refused, 1);
+        log_limit("front", "max-connections",
+                  "a new connection was closed because the node has too many",
+                  LOG_I("most", f->connections_max));
         close(fd);
         return;
     }
@@ -112,6 +115,8 @@ static void on_listening(void *arg, struct side *side)
         if (fd >= 0) {
             accept_one(f, l, fd, &from);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
+            log_limit("front", "open files", "a connection cannot be accepted",
+                      LOG_T("error", strerror(errno)));
             f->rest_until_ms = f->greeter.scratch.now_ms + FRONT_ACCEPT_PAUSE_MS;
             return;
         } else if (errno != ECONNABORTED && errno != EINTR) {

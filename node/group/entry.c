@@ -4,6 +4,8 @@
 
 #include "base/codec.h"
 
+#include "base/log.h"
+
 /* Its owner has a row of it too. */
 enum { ENTRY_ROW_BYTES = 512, ENTRY_COPIES = 3 };
 
@@ -77,9 +79,13 @@ uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, stru
 
 bool group_entry_has_room(const struct group_shard *s, size_t more_bytes)
 {
-    return write_has_room(s->store, more_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) &&
-           (!more_bytes || s->store->entries.memory_bytes + entry_memory(more_bytes) <=
-                               s->config.memory_max_bytes);
+    if (more_bytes &&
+        s->store->entries.memory_bytes + entry_memory(more_bytes) > s->config.memory_max_bytes) {
+        log_limit("group", "group-memory", "a coordinator's memory for transactional IDs is full",
+                  LOG_I("most", s->config.memory_max_bytes));
+        return false;
+    }
+    return write_has_room(s->store, more_bytes, GROUP_PENDING_COMMITS_MAX_BYTES);
 }
 
 size_t group_entry_max_bytes(const struct group_shard *s)

@@ -1,4 +1,5 @@
 /* JoinGroup: who may join, and the ways in. */
+#include "group/at_limit.h"
 #include "group/modern.h"
 
 /* ---- waiting ---- */
@@ -37,18 +38,31 @@ static int16_t check_request(const struct group_shard *s, const struct wire_join
 {
     if (req->group_id.n == 0 || req->group_id.n > GROUP_ID_MAX_BYTES)
         return WIRE_E_INVALID_GROUP_ID;
-    if (req->session_timeout_ms < s->config.session_timeout_min_ms ||
-        req->session_timeout_ms > s->config.session_timeout_max_ms)
-        return WIRE_E_INVALID_SESSION_TIMEOUT;
-    if (req->group_instance_id.p &&
-        (req->group_instance_id.n == 0 || req->group_instance_id.n > MEMBER_INSTANCE_MAX_BYTES))
+    if (req->session_timeout_ms < s->config.session_timeout_min_ms)
+        return group_at_limit(WIRE_E_INVALID_SESSION_TIMEOUT, req->group_id,
+                              "group-min-session-timeout", "the session timeout is too short",
+                              s->config.session_timeout_min_ms);
+    if (req->session_timeout_ms > s->config.session_timeout_max_ms)
+        return group_at_limit(WIRE_E_INVALID_SESSION_TIMEOUT, req->group_id,
+                              "group-max-session-timeout", "the session timeout is too long",
+                              s->config.session_timeout_max_ms);
+    if (req->group_instance_id.p && req->group_instance_id.n == 0)
         return WIRE_E_INVALID_REQUEST;
+    if (req->group_instance_id.n > MEMBER_INSTANCE_MAX_BYTES)
+        return group_at_limit(WIRE_E_INVALID_REQUEST, req->group_id, "instance ID",
+                              "group.instance.id is too long", MEMBER_INSTANCE_MAX_BYTES);
     if (req->protocols_n > GROUP_PROTOCOLS_MAX)
-        return WIRE_E_INCONSISTENT_GROUP_PROTOCOL;
+        return group_at_limit(WIRE_E_INCONSISTENT_GROUP_PROTOCOL, req->group_id,
+                              "protocols of a member", "the member offers too many protocols",
+                              GROUP_PROTOCOLS_MAX);
     uint64_t bytes = req->protocol_type.n;
     for (int32_t i = 0; i < req->protocols_n; i++)
         bytes += req->protocols[i].name.n + req->protocols[i].metadata.n;
-    return bytes > GROUP_MEMBER_MAX_BYTES ? WIRE_E_GROUP_MAX_SIZE_REACHED : 0;
+    if (bytes > GROUP_MEMBER_MAX_BYTES)
+        return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, req->group_id, "metadata of a group",
+                              "the member's subscription has too many bytes",
+                              GROUP_MEMBER_MAX_BYTES);
+    return 0;
 }
 
 /* KIP-389. While the join phase lasts those count that have joined, so that a group that is too
@@ -71,7 +85,9 @@ static int16_t check_room(const struct group *g, const struct member *m,
 {
     uint64_t record = member_record_bytes(about, req->protocols, req->protocols_n);
     if (g->members_record_bytes - (m ? m->record_bytes : 0) + record > GROUP_RECORD_MAX_BYTES)
-        return WIRE_E_GROUP_MAX_SIZE_REACHED;
+        return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "metadata of a group",
+                              "the subscriptions of all members have too many bytes",
+                              GROUP_RECORD_MAX_BYTES);
     if (!group_has_room(g->shard, member_memory_bytes(about, req->protocols, req->protocols_n)))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     return 0;
@@ -219,7 +235,10 @@ static void join_group(struct group *g, const struct group_call *call,
             rebalance_take_out(m, out);
             rebalance_after(g, out);
         }
-        join_refuse_call(call, SLICE_LIT(""), WIRE_E_GROUP_MAX_SIZE_REACHED, out);
+        int16_t error =
+            group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "group-max-members",
+                           "the group has too many members", g->shard->config.members_max);
+        join_refuse_call(call, SLICE_LIT(""), error, out);
     } else if (!protocols_fit(g, req->protocol_type, req->protocols, req->protocols_n)) {
         join_refuse_call(call, req->member_id, WIRE_E_INCONSISTENT_GROUP_PROTOCOL, out);
     } else if (req->member_id.n == 0) {

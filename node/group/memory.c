@@ -1,6 +1,8 @@
 /* The memory of groups: texts on the heap, and what is counted against the limit. */
 #include "group/internal.h"
 
+#include "base/log.h"
+
 struct slice slice_own(struct slice s)
 {
     if (s.p == NULL)
@@ -29,5 +31,8 @@ bool group_has_room(const struct group_shard *s, uint64_t bytes)
     uint64_t max = s->config.memory_max_bytes;
     if (!s->loaded) /* what was taken once can be loaded, whatever the way there */
         max += max / 4;
+    if (s->bytes + bytes > max)
+        log_limit("group", "group-memory", "a coordinator's memory for groups and offsets is full",
+                  LOG_I("most", max));
     return s->bytes + bytes <= max;
 }

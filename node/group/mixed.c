@@ -2,6 +2,7 @@
  * while it runs. Nobody leads there: a classic member is called to join when its target asks
  * something of it, says in its join what it still owns, and hears in its sync what it holds then.
  * Its generation is its epoch. */
+#include "group/at_limit.h"
 #include "group/modern.h"
 
 enum { RECORD_SLACK_BYTES = 4096 }; /* of a classic group's record, beside its members */
@@ -265,7 +266,9 @@ static int16_t check_joiner(const struct group *g, const struct member_about *ab
 {
     uint64_t bytes = member_memory_bytes(about, req->protocols, req->protocols_n);
     if (bytes > GROUP_SUBSCRIPTION_MAX_BYTES)
-        return WIRE_E_GROUP_MAX_SIZE_REACHED;
+        return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "subscription of a member",
+                              "the member's subscription has too many bytes",
+                              GROUP_SUBSCRIPTION_MAX_BYTES);
     return modern_has_room(g->shard) && group_has_room(g->shard, bytes)
                ? 0
                : WIRE_E_COORDINATOR_NOT_AVAILABLE;

@@ -1,4 +1,5 @@
 /* Committed offsets: commit, fetch, delete, and whole groups deleted. */
+#include "group/at_limit.h"
 #include "group/internal.h"
 
 /* ---- commit ---- */
@@ -11,7 +12,9 @@ static int16_t commit_refusal(struct group_shard *s, int16_t version, const stru
     if (c->group_id.n > GROUP_ID_MAX_BYTES)
         return WIRE_E_INVALID_GROUP_ID;
     if (c->items_n > GROUP_ITEMS_MAX)
-        return WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
+        return group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, c->group_id,
+                              "size of an offset commit", "the commit has too many partitions",
+                              GROUP_ITEMS_MAX);
     if (g == NULL && c->generation >= 0) /* KIP-848: as old clients know it, or as it is */
         return version < 9 ? WIRE_E_ILLEGAL_GENERATION : WIRE_E_GROUP_ID_NOT_FOUND;
     if (g == NULL) /* as Kafka does: without a generation a client keeps its offsets here */
@@ -103,7 +106,9 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
     }
     struct commit_need need = commit_weigh(g, c);
     if (need.record_bytes > GROUP_PENDING_COMMITS_MAX_BYTES)
-        error = WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
+        error = group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, c->group_id,
+                               "size of an offset commit", "the commit has too many bytes",
+                               GROUP_PENDING_COMMITS_MAX_BYTES);
     else if (!write_has_room(s->store, need.record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) ||
              (need.memory_bytes > 0 &&
               !group_has_room(s, need.memory_bytes + s->store->waiting_offsets.reserved_bytes)))

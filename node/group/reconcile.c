@@ -1,6 +1,7 @@
 /* Epochs, and members on their way to their targets. A member first gives back what is not its any
  * more, in its old epoch; then it gets the new epoch, and each partition of its target as soon as
  * that is free. */
+#include "group/at_limit.h"
 #include "group/modern.h"
 
 #include <stddef.h>
@@ -92,7 +93,8 @@ int16_t modern_admit(struct group *g, const struct member_about *about, struct w
     struct subscription *sub;
     if (g->members_n >= (size_t)g->shard->config.members_max) {
         *why = "the group has reached its member limit (group-max-members)";
-        return WIRE_E_GROUP_MAX_SIZE_REACHED;
+        return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "group-max-members",
+                              "the group has too many members", g->shard->config.members_max);
     }
     if (!group_has_room(g->shard, member_memory_bytes(about, NULL, 0) + sizeof *g->first->modern)) {
         *why = "the memory for groups is full (group-memory)";
@@ -156,8 +158,13 @@ static bool take_free(struct member *m)
         if (slot_of(p)->owner)
             continue;
         bytes += PART_RECORD_BYTES + (p.topic == last ? 0 : TOPIC_RECORD_BYTES + p.topic->name.n);
-        if (bytes > GROUP_HELD_MAX_BYTES)
+        if (bytes > GROUP_HELD_MAX_BYTES) {
+            group_at_limit(
+                0, m->group->id, "partitions of a member",
+                "a member does not get all its partitions, because their list has too many bytes",
+                GROUP_HELD_MAX_BYTES);
             break;
+        }
         last = p.topic;
         holding_give(m, p, mm->epoch, false);
     }

@@ -1,4 +1,5 @@
 /* SyncGroup: the assignment is stored, then given out. */
+#include "group/at_limit.h"
 #include "group/modern.h"
 
 /* ---- the assignment is stored ---- */
@@ -26,7 +27,11 @@ static void store_assignment(struct group *g, const struct wire_sync_group_reque
     for (int32_t i = 0; i < req->assignments_n; i++)
         bytes += req->assignments[i].assignment.n;
     if (g->members_record_bytes + bytes > GROUP_RECORD_MAX_BYTES) {
-        assignment_failed(g, WIRE_E_INVALID_COMMIT_OFFSET_SIZE, out);
+        int16_t error =
+            group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, g->id, "metadata of a group",
+                           "the subscriptions and assignments of all members have too many bytes",
+                           GROUP_RECORD_MAX_BYTES);
+        assignment_failed(g, error, out);
         return;
     }
     if (!group_has_room(g->shard, bytes)) {

@@ -1,5 +1,6 @@
 /* Offsets within transactions (KIP-98, KIP-447). Those of one producer wait in one entry; its
  * commit writes them as any other offsets, so the log never shows one that was aborted. */
+#include "group/at_limit.h"
 #include "group/internal.h"
 
 #include "base/codec.h"
@@ -151,7 +152,9 @@ int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c)
     for (size_t k = 0; k < c->items_n; k++)
         bytes += ITEM_BYTES + group.n + c->item[k].topic.n + c->item[k].metadata.n;
     if ((w ? w->bytes : 0) + bytes > group_entry_max_bytes(s))
-        return WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
+        return group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, group, "offsets in a transaction",
+                              "the transaction's offsets have too many bytes",
+                              (int64_t)group_entry_max_bytes(s));
     if (!group_entry_has_room(s, bytes))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     w = w ? w : waiting_new(st, c->producer_id, c->number);

@@ -78,8 +78,12 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     default:
         if (wanted < 0)
             return WIRE_E_UNSUPPORTED_VERSION;
-        if (row->left++ >= BROKER_TIME_LOOKUPS_MAX) /* counts look-ups here */
+        if (row->left++ >= BROKER_TIME_LOOKUPS_MAX) { /* counts look-ups here */
+            log_limit("broker", "timestamp lookups in a request",
+                      "the request has too many partitions", LOG_S("client", row->header.client_id),
+                      LOG_I("most", BROKER_TIME_LOOKUPS_MAX));
             return WIRE_E_INVALID_REQUEST;
+        }
         if (plog_find_time(b->store, p->log, wanted, &out->offset, &out->timestamp, &err)) {
             log_event(LOG_ERROR, "broker", "time look-up failed", LOG_S("topic", p->topic->name),
                       LOG_I("partition", p->index), LOG_T("why", err.msg));

@@ -7,6 +7,8 @@
 #include "kafka/permits.h"
 #include "kafka/vain.h"
 
+#include "base/log.h"
+
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */
 };
@@ -112,6 +114,8 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     else
         o->error_code = topic_name_valid(in->name) ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
                                                    : WIRE_E_INVALID_TOPIC_EXCEPTION;
+    if (work && work->error[i] && in->name.p && view_ladder_is_wanted(b->view, in->name))
+        return true; /* it needs no contract of its own; metadata_created logs the real reason */
     if (in->name.p && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
         vain_tell(b, row, in->name);
     return true;
@@ -151,6 +155,11 @@ static void metadata_created(struct broker *b, struct request_row *row, uint32_t
     /* Made by another request in the meantime: it is there, which is what was wanted. */
     if (r->code != ERR_OK && !slice_eq_str(slice_str(r->reason), "topic.exists"))
         work->error[part] = catalogue_error(r);
+    const struct wire_metadata_request *req = row->request;
+    /* The response has no place for the message. */
+    if (r->code == ERR_LIMIT || slice_eq_str(slice_str(r->reason), "replicas.too-many"))
+        log_limit("broker", "topics that are created on first use", r->message,
+                  LOG_S("topic", req->topics[part].name), LOG_S("client", row->header.client_id));
     if (--row->left == 0)
         metadata_answer(b, row);
 }

@@ -186,6 +186,10 @@ static void marker_begin(struct broker *b, struct request_row *row, const asked_
             struct item *item = &work->item[work->n++];
             t->partitions[k].partition_index = m->topics[i].partition_indexes[k];
             *item = (struct item){.marker = m, .topic = t->name, .answer = &t->partitions[k]};
+            if (!refused && work->n == BROKER_TXN_ABORTS_MAX + 1)
+                log_limit("broker", "partitions in a request to abort",
+                          "the request has too many partitions",
+                          LOG_I("most", BROKER_TXN_ABORTS_MAX));
             item_begin(b, item,
                        refused                           ? refused
                        : work->n > BROKER_TXN_ABORTS_MAX ? WIRE_E_INVALID_REQUEST

@@ -97,7 +97,10 @@ enum {
     READER_STEP_BYTES = 128 * 1024,   /* in one request: kernels cut larger ones */
     READER_TOUCH_BYTES = 64 * 1024,   /* one byte looked at in each */
 
-    LOG_LINES_PER_S = 2000, /* further lines of the second are counted, not written */
+    LOG_LIMITS = 64,            /* limits whose events are counted separately */
+    LOG_LIMIT_LINES = 5,        /* written of each, */
+    LOG_LIMIT_EVERY_MS = 60000, /* within this time */
+    LOG_LINES_PER_S = 2000,     /* further lines of the second are counted, not written */
     LOG_LINE_BYTES = 8192,
 };
 

@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "runtime/thread.h"
 
+#include "base/log.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
@@ -16,8 +18,15 @@ void listen_refuse(struct net *n, enum conn_kind kind, int fd)
 {
     struct net_stats *s = &n->stats;
     ++*(kind == CONN_CLIENT ? &s->refused : &s->replica_refused);
-    if (fd >= 0)
-        close(fd);
+    if (fd < 0) {
+        log_limit("runtime", "open files", "a connection cannot be accepted",
+                  LOG_T("error", strerror(errno)));
+        return;
+    }
+    log_limit("runtime", kind == CONN_CLIENT ? "max-connections" : "connections of replicas",
+              "a new connection was closed because the node has too many",
+              LOG_I("most", kind == CONN_CLIENT ? n->config.max_connections : n->replicas_max));
+    close(fd);
 }
 
 bool listen_is_full(const struct net *n, enum conn_kind kind)

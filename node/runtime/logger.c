@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/map.h"
 #include "runtime/limits.h"
 #include "runtime/thread.h"
 
@@ -20,6 +21,11 @@ static struct {
     struct bytes line;
     int64_t second;
     uint32_t in_second, dropped;
+    struct limit_count {
+        uint64_t name; /* its hash; 0: the place is free */
+        int64_t since_ms;
+        uint32_t lines;
+    } limit[LOG_LIMITS];
 } logger = {.lock = PTHREAD_MUTEX_INITIALIZER, .fd = 2};
 
 static const char *const level_name[] = {"debug", "info", "warn", "error"};
@@ -71,12 +77,31 @@ static void write_line(int64_t now_ms, enum log_level level, const char *room, c
         bytes_free(&logger.line);
 }
 
+/* Of an event of log_limit. The last place is shared by the limits that find none. */
+static bool limit_is_written(const char *name, int64_t now_ms)
+{
+    uint64_t hash = hash_bytes(slice_str(name), 0) | 1;
+    struct limit_count *c = logger.limit;
+    while (c->name && c->name != hash && c < &logger.limit[LOG_LIMITS - 1])
+        c++;
+    if (!c->name || now_ms < c->since_ms || now_ms - c->since_ms >= LOG_LIMIT_EVERY_MS)
+        *c = (struct limit_count){.name = hash, .since_ms = now_ms};
+    if (c->lines == LOG_LIMIT_LINES)
+        return false;
+    c->lines++;
+    return true;
+}
+
 static void sink(void *arg, enum log_level level, const char *room, const char *event,
                  const struct log_field *fields, size_t n)
 {
     (void)arg;
     int64_t now_ms = thread_wall_ms();
     pthread_mutex_lock(&logger.lock);
+    if (strcmp(event, LOG_LIMIT_EVENT) == 0 && !limit_is_written(fields[0].text, now_ms)) {
+        pthread_mutex_unlock(&logger.lock);
+        return;
+    }
     if (now_ms / 1000 != logger.second) {
         uint32_t dropped = logger.dropped;
         logger.second = now_ms / 1000;

@@ -164,6 +164,20 @@ static bool stands_still(const struct conn *c, uint64_t now_ms)
            !c->net->paused && now_ms - c->active_ms > NET_PRESSED_MS;
 }
 
+/* A connection that is only idle has not been denied anything. */
+static void close_at_limit(struct conn *c, const char *limit, const char *why)
+{
+    c->net->stats.closed_by_limit++;
+    if (c->kind == CONN_CLIENT && limit) {
+        char from[ADDRESS_TEXT_BYTES];
+        struct address peer = {.size = sizeof peer.at};
+        getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size);
+        address_text(&peer, from);
+        log_limit("runtime", limit, why, LOG_T("from", from));
+    }
+    conn_kill(c, why);
+}
+
 /* Requests that wait for memory while none comes back may hold all of it themselves: the largest
  * must go, once in each sweep. */
 static void make_room(struct net *n, uint64_t now_ms)
@@ -180,8 +194,7 @@ static void make_room(struct net *n, uint64_t now_ms)
     }
     if (!long_ago || !largest)
         return;
-    n->stats.closed_by_limit++;
-    conn_kill(largest, "other connections are waiting for memory");
+    close_at_limit(largest, "memory", "other connections are waiting for memory");
 }
 
 static void on_sweep(uv_timer_t *t)
@@ -196,13 +209,15 @@ static void on_sweep(uv_timer_t *t)
         struct conn *c = n->slot[i];
         if (!c || c->dead)
             continue;
-        const char *why = stands_still(c, now_ms)
-                              ? "stalled while other connections are waiting for memory"
-                              : overdue(c, now_ms);
-        if (!why)
-            continue;
-        n->stats.closed_by_limit++;
-        conn_kill(c, why);
+        const char *why = overdue(c, now_ms);
+        if (stands_still(c, now_ms))
+            close_at_limit(c, "memory", "stalled while other connections are waiting for memory");
+        else if (why)
+            close_at_limit(c,
+                           c->out_n                ? "write-timeout"
+                           : c->frame || c->head_n ? "request-timeout"
+                                                   : NULL,
+                           why);
     }
 }
 

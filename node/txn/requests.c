@@ -1,6 +1,8 @@
 /* What producers and partitions ask of the coordinator. */
 #include "txn/internal.h"
 
+#include "base/log.h"
+
 enum { EPOCH_LAST = INT16_MAX - 2 };       /* that is given out: fencing needs one more */
 enum { ID_BYTES = 128, PLACE_BYTES = 24 }; /* of a record, about */
 
@@ -93,6 +95,9 @@ static int16_t init_decide(struct txn_coordinator *c, const struct txn_call *cal
 {
     struct txn_id *t = map_get(&c->ids, call->id);
     c->now = call->now;
+    if (init->timeout_ms > c->config.timeout_max_ms)
+        log_limit("txn", "transaction-max-timeout", "the transaction timeout is too long",
+                  LOG_S("transactional_id", call->id), LOG_I("most", c->config.timeout_max_ms));
     if (init->timeout_ms <= 0 || init->timeout_ms > c->config.timeout_max_ms)
         return WIRE_E_INVALID_TRANSACTION_TIMEOUT;
     if (!t) {
@@ -182,8 +187,12 @@ static int16_t add_places(struct txn_coordinator *c, struct txn_id *t,
         unlisted |= !p || !p->listed;
     }
     size_t places = t->places_n + unknown, most = c->config.record_max_bytes;
-    if (places > TXN_PARTITIONS_MAX || (most && t->name.n + ID_BYTES + places * PLACE_BYTES > most))
+    if (places > TXN_PARTITIONS_MAX ||
+        (most && t->name.n + ID_BYTES + places * PLACE_BYTES > most)) {
+        log_limit("txn", "partitions in a transaction", "the transaction has too many partitions",
+                  LOG_S("transactional_id", t->name), LOG_I("partitions", places));
         return WIRE_E_POLICY_VIOLATION;
+    }
     if (unlisted && !has_room(c, unknown * PLACE_BYTES))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     for (size_t i = 0; i < n; i++) {

@@ -33,6 +33,7 @@
 #define WIRE_BATCH_PREFIX_BYTES 12
 #define WIRE_RECORD_MIN_BYTES   7
 #define WIRE_RECORD_HEADERS_MAX 10000
+#define WIRE_TOO_MANY_HEADERS   "it has more than 10,000 headers" /* ends the error's message */
 
 enum wire_batch_attribute {
     WIRE_BATCH_CODEC_MASK = 0x07,

@@ -104,9 +104,10 @@ static int read_body(struct wire_record_iter *it, const uint8_t *p, const uint8_
         return bad(err, it, "key length");
     if (!read_bytes(&p, end, &out->value))
         return bad(err, it, "value length");
-    if (!read_varint(&p, end, &out->headers_count) || out->headers_count < 0 ||
-        out->headers_count > WIRE_RECORD_HEADERS_MAX)
+    if (!read_varint(&p, end, &out->headers_count) || out->headers_count < 0)
         return bad(err, it, "number of headers");
+    if (out->headers_count > WIRE_RECORD_HEADERS_MAX)
+        return bad(err, it, WIRE_TOO_MANY_HEADERS);
     const uint8_t *headers = p;
     for (int32_t i = 0; i < out->headers_count; i++) {
         struct wire_record_header h;

@@ -1,0 +1,15 @@
+/* The classic group protocol has no error messages, so the log says which limit a request met. */
+#ifndef GROUP_AT_LIMIT_H
+#define GROUP_AT_LIMIT_H
+
+#include "base/log.h"
+
+/* Returns `error`. */
+static inline int16_t group_at_limit(int16_t error, struct slice group, const char *limit,
+                                     const char *why, int64_t most)
+{
+    log_limit("group", limit, why, LOG_S("group", group), LOG_I("most", most));
+    return error;
+}
+
+#endif
