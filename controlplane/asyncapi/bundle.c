@@ -1,26 +1,45 @@
-/* Schemas out of a document. A "$ref" within a schema stays one within it; what it refers to
- * elsewhere in the document is put into the schema's "definitions", once. */
+/* JSON Schemas out of a document. A "$ref" within a schema stays one within it; what it refers to
+ * elsewhere in the document is put into the schema's "definitions", once. The text is copied, and
+ * changed only where JSON Schema would read it differently than AsyncAPI or OpenAPI. */
 #include "asyncapi/taking.h"
 
 #include "base/mem.h"
-#include "base/uri.h"
 
 #include <stdio.h>
 
 enum { PARTS_MAX = 4096 };
-enum { AVRO_DEPTH_MAX = 64, AVRO_MAX_BYTES = 1 << 20 }; /* while references are followed */
+enum { SEARCH_DEPTH_MAX = 16, SEARCH_STEPS_MAX = 200 * 1000 }; /* for subtypes, in one bundle */
+enum { COPY_DEPTH_MAX = 200, BUNDLE_MAX_BYTES = 64 << 20 };
+
+#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
+#define DRAFT_7  "http://json-schema.org/draft-07/schema#"
 
 struct part {
     uint32_t node;
+    bool openapi;
+    bool base;     /* without the list of its subtypes, for these to extend */
     char name[80]; /* in the container */
 };
 
 struct bundle {
     struct taking *t;
     uint32_t root; /* the schema itself; JSON_NONE: all are parts */
+    bool own;
     const char *container;
     struct part *part;
     size_t n, cap;
+    struct slice dialect; /* empty: 2020-12 */
+    bool declared;        /* by the root or its file, so parts cannot change it */
+    struct map ids;       /* that the bundle has */
+    unsigned steps, depth;
+};
+
+/* One schema on its way into the bundle. */
+struct copy {
+    struct bundle *b;
+    struct part of;
+    struct bytes *out;
+    uint32_t at; /* in the document's text: all before it is done */
 };
 
 static bool name_is_taken(const struct bundle *b, const char *name)
@@ -54,232 +73,507 @@ static void choose_name(const struct bundle *b, struct slice pointer, char name[
         (void)snprintf(name, 80, "%s-%zu", word, k);
 }
 
-static const char *part_of(struct bundle *b, uint32_t node)
+static const char *part_of(struct bundle *b, struct part wanted)
 {
     for (size_t i = 0; i < b->n; i++)
-        if (b->part[i].node == node)
+        if (b->part[i].node == wanted.node && b->part[i].base == wanted.base &&
+            b->part[i].openapi == wanted.openapi)
             return b->part[i].name;
     struct bytes pointer = {0};
+    json_pointer(b->t->doc, wanted.node, &pointer);
+    bytes_add_str(&pointer, wanted.base ? "-base" : "");
+    choose_name(b, bytes_slice(&pointer), wanted.name);
     MEM_ROOM(b->part, b->n, b->cap, 16);
-    json_pointer(b->t->doc, node, &pointer);
-    choose_name(b, bytes_slice(&pointer), b->part[b->n].name);
-    b->part[b->n].node = node;
+    b->part[b->n] = wanted;
     bytes_free(&pointer);
     return b->part[b->n++].name;
 }
 
-/* The reference in a document's text becomes one in the schema's. */
-static void put_reference(struct bundle *b, uint32_t value, struct bytes *out)
+/* ---- Base types that list their subtypes ---- */
+
+static const char *const choices[] = {"oneOf", "anyOf"};
+
+static uint32_t schema_referred(struct taking *t, uint32_t node)
 {
+    uint32_t to = taking_target(t, node), inner = taking_wrapped(t, to);
+    return inner != JSON_NONE ? inner : to;
+}
+
+/* Does validation get from `node` to a reference to `base` without entering the value? by: the
+ * object with that reference, or JSON_NONE for any. */
+static bool leads_back(struct bundle *b, uint32_t node, uint32_t base, uint32_t by, unsigned depth)
+{
+    static const char *const lists[] = {"allOf", "oneOf", "anyOf"};
     const struct json_doc *doc = b->t->doc;
-    uint32_t to = JSON_NONE;
-    struct slice reference = json_string(doc, value, &b->t->out->arena), decoded;
-    if (reference.n > 0 && reference.p[0] == '#' &&
-        uri_decode(slice_of(reference.p + 1, reference.n - 1), &b->t->out->arena, &decoded))
-        to = json_at(doc, 0, decoded);
+    if (node == JSON_NONE || depth == SEARCH_DEPTH_MAX || b->steps == SEARCH_STEPS_MAX)
+        return false;
+    b->steps++;
+    if (json_type(doc, node) == JSON_ARRAY) {
+        for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i))
+            if (leads_back(b, i, base, by, depth + 1))
+                return true;
+        return false;
+    }
+    uint32_t to = schema_referred(b->t, node);
+    if (to == base ? by == JSON_NONE || by == node : leads_back(b, to, base, by, depth + 1))
+        return true;
+    for (size_t i = 0; i < COUNT(lists); i++)
+        if (leads_back(b, json_get(doc, node, lists[i]), base, by, depth + 1))
+            return true;
+    return false;
+}
+
+/* Is `by` the reference with which a subtype extends the base type that lists it? */
+static bool extends(struct bundle *b, uint32_t by, uint32_t base)
+{
+    for (size_t i = 0; i < COUNT(choices); i++)
+        if (leads_back(b, json_get(b->t->doc, base, choices[i]), base, by, 0))
+            return true;
+    return false;
+}
+
+/* ---- Copying ---- */
+
+static uint32_t start_of(const struct json_doc *doc, uint32_t node)
+{
+    return doc->node[node].start - (json_type(doc, node) == JSON_STRING);
+}
+
+static uint32_t end_of(const struct json_doc *doc, uint32_t node)
+{
+    return doc->node[node].start + doc->node[node].length + (json_type(doc, node) == JSON_STRING);
+}
+
+static void copy_until(struct copy *c, uint32_t end)
+{
+    bytes_add(c->out, c->b->t->doc->text.p + c->at, end - c->at);
+    c->at = end;
+}
+
+/* What is appended next takes the node's place. */
+static void replace(struct copy *c, uint32_t node, const char *with)
+{
+    copy_until(c, start_of(c->b->t->doc, node));
+    bytes_add_str(c->out, with);
+    c->at = end_of(c->b->t->doc, node);
+}
+
+static void add_node(struct copy *c, uint32_t node)
+{
+    const struct json_doc *doc = c->b->t->doc;
+    bytes_add(c->out, doc->text.p + start_of(doc, node), end_of(doc, node) - start_of(doc, node));
+}
+
+static bool is_within(const struct json_doc *doc, uint32_t node, uint32_t outer)
+{
+    return outer != JSON_NONE && node >= outer && node < doc->node[outer].next;
+}
+
+/* The reference in a document's text becomes one in the schema's. */
+static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool may_extend)
+{
+    struct bundle *b = c->b;
+    const struct json_doc *doc = b->t->doc;
+    uint32_t to = taking_target(b->t, object), inner = taking_wrapped(b->t, to);
+    bool inside = is_within(doc, to, b->root), verbatim = b->own && inside;
+    bool base = may_extend && !verbatim && extends(b, object, inner != JSON_NONE ? inner : to);
+    replace(c, value, "\"");
     if (to == JSON_NONE) {
-        taking_note(b->t, value, true,
-                    "\"%.*s\" points outside the document or does not resolve; merge the files "
-                    "first, for example with `asyncapi bundle`",
-                    (int)(reference.n > 200 ? 200 : reference.n), (const char *)reference.p);
-    } else if (b->root != JSON_NONE && to >= b->root && to < doc->node[b->root].next) {
+        taking_note_unresolved(b->t, object);
+    } else if (inside && !base && (to == b->root || !c->of.openapi)) {
         struct bytes root = {0}, pointer = {0};
         json_pointer(doc, b->root, &root);
         json_pointer(doc, to, &pointer);
-        bytes_add_u8(out, '#');
+        bytes_add_u8(c->out, '#');
         if (pointer.n > root.n)
-            asyncapi_add_fragment(out, slice_of(pointer.p + root.n, pointer.n - root.n));
+            asyncapi_add_fragment(c->out, slice_of(pointer.p + root.n, pointer.n - root.n));
         bytes_free(&root);
         bytes_free(&pointer);
     } else if (b->n < PARTS_MAX) {
-        bytes_printf(out, "#/%s/%s", b->container, part_of(b, to));
+        const struct part part = {.node = to, .openapi = c->of.openapi, .base = base};
+        bytes_printf(c->out, "#/%s/%s", b->container, part_of(b, part));
     } else {
         taking_note(b->t, value, true, "more than %d schemas refer to each other", PARTS_MAX);
     }
+    bytes_add_u8(c->out, '"');
 }
 
-/* Copies a value with its references changed. */
-static void put_schema(struct bundle *b, uint32_t node, struct bytes *out)
+/* What is no schema: readers of AsyncAPI follow references there too. */
+static void copy_data(struct copy *c, uint32_t node)
 {
-    const struct json_doc *doc = b->t->doc;
-    struct slice whole = json_raw(doc, node);
-    const uint8_t *from = whole.p;
-    if (json_type(doc, node) == JSON_STRING) {
-        bytes_add(out, whole.p - 1, whole.n + 2);
-        return;
-    }
+    const struct json_doc *doc = c->b->t->doc;
     for (uint32_t i = node; i + 1 < doc->node[node].next; i++) {
         if (!asyncapi_is_reference(doc, i) || json_type(doc, i + 1) != JSON_STRING)
             continue;
-        struct slice value = json_raw(doc, i + 1);
-        bytes_add(out, from, (size_t)(value.p - from));
-        put_reference(b, i + 1, out);
-        from = slice_end(value);
+        uint32_t object = i - 1;
+        while (json_type(doc, object) != JSON_OBJECT || doc->node[object].next <= i)
+            object--;
+        put_reference(c, object, i + 1, false);
     }
-    bytes_add(out, from, (size_t)(whole.p + whole.n - from));
 }
 
-static void put_parts(struct bundle *b, struct json_writer *w)
+static void copy_schema(struct copy *c, uint32_t node, bool is_choice);
+
+static void put_schema(struct bundle *b, struct part of, bool is_choice, struct bytes *out)
 {
-    json_name(w, b->container);
-    json_begin_object(w);
-    for (size_t i = 0; i < b->n; i++) { /* parts bring others along */
-        struct bytes text = {0};
-        put_schema(b, b->part[i].node, &text);
-        json_name(w, b->part[i].name);
-        json_put_raw(w, bytes_slice(&text));
-        bytes_free(&text);
-    }
-    json_end_object(w);
+    struct copy c = {.b = b, .of = of, .out = out, .at = start_of(b->t->doc, of.node)};
+    copy_schema(&c, of.node, is_choice);
+    copy_until(&c, end_of(b->t->doc, of.node));
 }
 
-/* The members of the one schema, then what it brings along. */
-static void put_one(struct bundle *b, const char *dialect, struct bytes *out)
+static struct slice last_word(struct slice text)
 {
-    const struct json_doc *doc = b->t->doc;
-    struct bytes text = {0};
+    const uint8_t *slash = text.n > 0 ? memrchr(text.p, '/', text.n) : NULL;
+    return slash ? slice_of(slash + 1, (size_t)(slice_end(text) - slash) - 1) : text;
+}
+
+/* The values of the discriminator that select the branch: those of the mapping, or its name. */
+static void put_selectors(struct taking *t, uint32_t mapping, uint32_t branch, struct bytes *out)
+{
+    struct slice name = last_word(taking_text(t, branch, "$ref"));
     struct json_writer w;
-    put_schema(b, b->root, &text);
-    bool add = dialect && json_get(doc, b->root, "$schema") == JSON_NONE;
-    if (json_type(doc, b->root) != JSON_OBJECT || (!add && !b->n)) {
-        bytes_add_slice(out, bytes_slice(&text));
-        bytes_free(&text);
+    bool mapped = false;
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    mapping = json_type(t->doc, mapping) == JSON_OBJECT ? mapping : JSON_NONE;
+    for (uint32_t i = json_first(t->doc, mapping); i != JSON_NONE;
+         i = json_sibling(t->doc, mapping, i + 1)) {
+        if (json_type(t->doc, i + 1) != JSON_STRING ||
+            !slice_eq(last_word(json_string(t->doc, i + 1, &t->out->arena)), name))
+            continue;
+        json_put_string(&w, json_string(t->doc, i, &t->out->arena));
+        mapped = true;
+    }
+    if (!mapped)
+        json_put_string(&w, name);
+    json_end_array(&w);
+}
+
+static uint32_t discriminator_of(struct taking *t, uint32_t schema)
+{
+    uint32_t node = json_get(t->doc, schema, "discriminator");
+    if (json_type(t->doc, node) == JSON_OBJECT)
+        node = json_get(t->doc, node, "propertyName");
+    return json_type(t->doc, node) == JSON_STRING ? node : JSON_NONE;
+}
+
+/* Subtypes seldom exclude each other, so a value could never match exactly one. It has to match
+ * the one that its discriminator names, and at least one in any case. */
+static void put_discriminated(struct copy *c, uint32_t schema, uint32_t list)
+{
+    struct taking *t = c->b->t;
+    uint32_t property = discriminator_of(t, schema);
+    uint32_t mapping = json_get(t->doc, json_get(t->doc, schema, "discriminator"), "mapping");
+    replace(c, list, "[{\"anyOf\":");
+    put_schema(c->b, (struct part){.node = list, .openapi = c->of.openapi}, true, c->out);
+    bytes_add_str(c->out, ",\"allOf\":[{}");
+    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i)) {
+        if (!taking_text(t, i, "$ref").n)
+            continue;
+        bytes_add_str(c->out, ",{\"if\":{\"required\":[");
+        add_node(c, property);
+        bytes_add_str(c->out, "],\"properties\":{");
+        add_node(c, property);
+        bytes_add_str(c->out, ":{\"enum\":");
+        put_selectors(t, mapping, i, c->out);
+        bytes_add_str(c->out, "}}},\"then\":");
+        put_schema(c->b, (struct part){.node = i, .openapi = c->of.openapi}, true, c->out);
+        bytes_add_u8(c->out, '}');
+    }
+    bytes_add_str(c->out, "]}]");
+    taking_note(
+        t, property, false,
+        "a value whose discriminator names no subtype is accepted if it matches any of them");
+}
+
+/* Is the list one that a discriminator selects from? Where plain JSON Schema works, it decides. */
+static bool is_discriminated(struct copy *c, uint32_t schema, uint32_t list)
+{
+    return list != JSON_NONE && discriminator_of(c->b->t, schema) != JSON_NONE &&
+           (c->of.openapi || leads_back(c->b, list, schema, JSON_NONE, 0));
+}
+
+static bool has_reference(const struct json_doc *doc, uint32_t node)
+{
+    for (uint32_t i = node; i < doc->node[node].next; i++)
+        if (asyncapi_is_reference(doc, i))
+            return true;
+    return false;
+}
+
+/* AsyncAPI resolves references from the root, whatever $id is around them, and may repeat an $id.
+ */
+static bool is_id_harmful(struct copy *c, uint32_t schema, uint32_t value)
+{
+    struct bundle *b = c->b;
+    struct slice id = json_string(b->t->doc, value, &b->t->out->arena);
+    bool repeated = map_put(&b->ids, id, b) != NULL;
+    return repeated || (id.n > 0 && id.p[0] != '#' && (schema != b->root || c->of.base) &&
+                        has_reference(b->t->doc, schema));
+}
+
+/* Draft 4 and OpenAPI make a bound exclusive with a boolean. */
+static void copy_bound(struct copy *c, uint32_t schema, uint32_t name, const char *bound)
+{
+    const struct json_doc *doc = c->b->t->doc;
+    uint32_t number = json_get(doc, schema, bound);
+    enum json_type type = json_type(doc, name + 1);
+    if ((type != JSON_TRUE && type != JSON_FALSE) || taking_has(c->b->dialect, "/draft-04"))
+        return;
+    if (type == JSON_TRUE && json_type(doc, number) == JSON_NUMBER) {
+        replace(c, name + 1, "");
+        add_node(c, number);
+    } else {
+        replace(c, name, bound[1] == 'i' ? "\"x-exclusive-low\"" : "\"x-exclusive-high\"");
+    }
+}
+
+static bool is_nullable(const struct copy *c, uint32_t schema)
+{
+    return c->of.openapi &&
+           json_type(c->b->t->doc, json_get(c->b->t->doc, schema, "nullable")) == JSON_TRUE;
+}
+
+/* Is "type" the only keyword that keeps null out? */
+static bool is_simply_typed(struct taking *t, uint32_t schema)
+{
+    static const char *const others[] = {"enum", "const", "$ref", "allOf", "anyOf", "oneOf", "not"};
+    for (size_t i = 0; i < COUNT(others); i++)
+        if (json_get(t->doc, schema, others[i]) != JSON_NONE)
+            return false;
+    struct slice type = taking_text(t, schema, "type");
+    return type.n > 0 && !slice_eq_str(type, "null");
+}
+
+/* Keywords that need translating. False: it is none of them. */
+static bool translate(struct copy *c, uint32_t schema, uint32_t name, struct slice word)
+{
+    struct taking *t = c->b->t;
+    uint32_t value = name + 1;
+    bool text = json_type(t->doc, value) == JSON_STRING;
+    bool filed = taking_file_of(t, schema) != JSON_NONE;
+    bool choice = slice_eq_str(word, "oneOf") || slice_eq_str(word, "anyOf");
+    if (text && (slice_eq_str(word, "$id") || (filed && slice_eq_str(word, "id")))) {
+        if (is_id_harmful(c, schema, value))
+            replace(c, name, word.n == 2 ? "\"x-former-id\"" : "\"x-id\"");
+    } else if (slice_eq_str(word, "$schema") && filed && (schema != c->b->root || c->of.base)) {
+        replace(c, name, "\"x-dialect\"");
+    } else if (slice_eq_str(word, "exclusiveMinimum") || slice_eq_str(word, "exclusiveMaximum")) {
+        copy_bound(c, schema, name, word.p[10] == 'i' ? "minimum" : "maximum");
+    } else if (slice_eq_str(word, "nullable") && c->of.openapi) {
+        replace(c, name, "\"x-was-nullable\"");
+    } else if (slice_eq_str(word, "type") && is_nullable(c, schema) && is_simply_typed(t, schema)) {
+        replace(c, value, "[");
+        add_node(c, value);
+        bytes_add_str(c->out, ",\"null\"]");
+    } else if (choice && c->of.base && schema == c->of.node &&
+               leads_back(c->b, value, schema, JSON_NONE, 0)) {
+        replace(c, value, "[{}]");
+    } else if (choice && is_discriminated(c, schema, value)) {
+        put_discriminated(c, schema, value);
+    } else if (slice_eq_str(word, "discriminator") &&
+               !is_discriminated(c, schema, json_get(t->doc, schema, "oneOf")) &&
+               !is_discriminated(c, schema, json_get(t->doc, schema, "anyOf"))) {
+        taking_note(t, name, false,
+                    "discriminator is not enforced: it does not select the schema of a value");
+        return false;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static bool is_one_of(struct slice word, const char *const *list)
+{
+    for (; *list; list++)
+        if (slice_eq_str(word, *list))
+            return true;
+    return false;
+}
+
+static bool is_verbatim(const struct copy *c)
+{
+    return c->b->own && c->of.node == c->b->root;
+}
+
+static void copy_member(struct copy *c, uint32_t schema, uint32_t name, bool is_choice)
+{
+    static const char *const maps[] = {"properties",   "patternProperties", "definitions", "$defs",
+                                       "dependencies", "dependentSchemas",  NULL};
+    static const char *const schemas[] = {"allOf",
+                                          "anyOf",
+                                          "oneOf",
+                                          "not",
+                                          "if",
+                                          "then",
+                                          "else",
+                                          "items",
+                                          "prefixItems",
+                                          "additionalItems",
+                                          "contains",
+                                          "additionalProperties",
+                                          "propertyNames",
+                                          "unevaluatedItems",
+                                          "unevaluatedProperties",
+                                          NULL};
+    const struct json_doc *doc = c->b->t->doc;
+    struct slice word = json_string(doc, name, &c->b->t->out->arena);
+    uint32_t value = name + 1;
+    if (slice_eq_str(word, "$ref") && json_type(doc, value) == JSON_STRING) {
+        put_reference(c, schema, value, !is_choice);
+    } else if (!is_verbatim(c) && translate(c, schema, name, word)) {
+        return;
+    } else if (is_one_of(word, maps) && json_type(doc, value) == JSON_OBJECT &&
+               !taking_text(c->b->t, value, "$ref").p) {
+        for (uint32_t i = json_first(doc, value); i != JSON_NONE;
+             i = json_sibling(doc, value, i + 1))
+            copy_schema(c, i + 1, false);
+    } else if (is_one_of(word, schemas)) {
+        copy_schema(c, value, slice_eq_str(word, "oneOf") || slice_eq_str(word, "anyOf"));
+    } else {
+        copy_data(c, value);
+    }
+}
+
+/* {schemaFormat, schema} is replaced by its schema. */
+static void copy_wrapped(struct copy *c, uint32_t node, uint32_t inner, bool is_choice)
+{
+    struct slice format = taking_text(c->b->t, node, "schemaFormat");
+    const struct part of = {.node = inner,
+                            .openapi = format.n ? taking_has(format, "openapi") : c->of.openapi,
+                            .base = c->of.base && node == c->of.node};
+    replace(c, node, taking_is_json_format(format) ? "" : "{}");
+    if (taking_is_json_format(format))
+        put_schema(c->b, of, is_choice, c->out);
+    else
+        taking_note(c->b->t, node, false,
+                    "this schema is not enforced: %.*s cannot be part of a JSON Schema, so any "
+                    "value is accepted in its place",
+                    (int)(format.n > 100 ? 100 : format.n), (const char *)format.p);
+}
+
+/* A schema, or a list of them. is_choice: it is a branch of oneOf or anyOf. */
+static void copy_schema(struct copy *c, uint32_t node, bool is_choice)
+{
+    struct bundle *b = c->b;
+    const struct json_doc *doc = b->t->doc;
+    uint32_t inner = is_verbatim(c) ? JSON_NONE : taking_wrapped(b->t, node);
+    if (b->depth == COPY_DEPTH_MAX || c->out->n > BUNDLE_MAX_BYTES) {
+        taking_note(b->t, c->of.node, true, "this schema is too large or nested too deeply");
         return;
     }
+    b->depth++;
+    if (inner != JSON_NONE) {
+        copy_wrapped(c, node, inner, is_choice);
+    } else if (json_type(doc, node) == JSON_ARRAY) {
+        for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i))
+            copy_schema(c, i, is_choice);
+    } else if (json_type(doc, node) == JSON_OBJECT) {
+        bool or_null = is_nullable(c, node) && !is_simply_typed(b->t, node);
+        copy_until(c, start_of(doc, node));
+        bytes_add_str(c->out, or_null ? "{\"anyOf\":[{\"type\":\"null\"}," : "");
+        for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i + 1))
+            copy_member(c, node, i, is_choice);
+        copy_until(c, end_of(doc, node));
+        bytes_add_str(c->out, or_null ? "]}" : "");
+    }
+    b->depth--;
+}
+
+/* ---- The whole ---- */
+
+/* A number that is higher for later drafts. */
+static int rank_of(struct slice dialect)
+{
+    static const char *const drafts[] = {"/draft-04", "/draft-06", "/draft-07", "/2019-09"};
+    int rank = 0;
+    while (rank < (int)COUNT(drafts) && !taking_has(dialect, drafts[rank]))
+        rank++;
+    return rank;
+}
+
+/* A bundle has one dialect: that of its root, or else the latest of its files. */
+static void meet_dialect(struct bundle *b, uint32_t node)
+{
+    uint32_t file = taking_file_of(b->t, node);
+    struct slice dialect = taking_text(b->t, file, "$schema");
+    if (!dialect.n || rank_of(dialect) == rank_of(b->dialect))
+        return;
+    if (!b->declared && rank_of(dialect) > rank_of(b->dialect))
+        b->dialect = dialect;
+    else
+        taking_note(b->t, file, false,
+                    "this file is validated by the draft of the schema that uses it");
+}
+
+/* The members of the container. */
+static void put_parts(struct bundle *b, struct bytes *out)
+{
+    for (size_t i = 0; i < b->n; i++) { /* parts bring others along */
+        bytes_printf(out, "%s\"%s\":", i > 0 ? "," : "", b->part[i].name);
+        meet_dialect(b, b->part[i].node);
+        put_schema(b, b->part[i], false, out);
+    }
+}
+
+/* Its "$schema" if it needs one, and its members with what they bring along. */
+static void put_whole(struct bundle *b, struct slice own, struct bytes *out)
+{
+    struct bytes parts = {0};
+    struct json_writer w;
+    put_parts(b, &parts);
+    bool add = b->dialect.n && json_get(b->t->doc, b->root, "$schema") == JSON_NONE;
+    if (own.p[0] != '{' || (!add && !b->n)) {
+        bytes_add_slice(out, own);
+        bytes_free(&parts);
+        return;
+    }
+    struct slice members = slice_of(own.p + 1, own.n - 2);
     json_writer_init(&w, out);
     json_begin_object(&w);
     if (add)
-        json_member_cstr(&w, "$schema", dialect);
-    if (b->n)
-        put_parts(b, &w);
-    if (doc->node[b->root].count) /* without its braces */
-        json_put_raw(&w, slice_of(text.p + 1, text.n - 2));
-    json_end_object(&w);
-    bytes_free(&text);
-}
-
-/* One of several: each is a part. */
-static void put_choice(struct bundle *b, const uint32_t *node, size_t n, const char *dialect,
-                       struct bytes *out)
-{
-    struct json_writer w;
-    json_writer_init(&w, out);
-    json_begin_object(&w);
-    if (dialect)
-        json_member_cstr(&w, "$schema", dialect);
-    json_name(&w, "anyOf");
-    json_begin_array(&w);
-    for (size_t i = 0; i < n; i++) {
-        char to[120];
-        (void)snprintf(to, sizeof to, "#/%s/%s", b->container, part_of(b, node[i]));
+        json_member_text(&w, "$schema", b->dialect);
+    if (b->root == JSON_NONE)
+        json_put_raw(&w, members);
+    if (b->n) {
+        json_name(&w, b->container);
         json_begin_object(&w);
-        json_member_cstr(&w, "$ref", to);
+        json_put_raw(&w, bytes_slice(&parts));
         json_end_object(&w);
     }
-    json_end_array(&w);
-    put_parts(b, &w);
+    if (b->root != JSON_NONE && slice_find(members, '"'))
+        json_put_raw(&w, members);
     json_end_object(&w);
+    bytes_free(&parts);
 }
 
-struct slice taking_schema(struct taking *t, const uint32_t *node, size_t n, const char *dialect)
+struct slice taking_json(struct taking *t, const struct taking_schema *schema, size_t n, bool own)
 {
-    struct bundle b = {.t = t, .root = n == 1 ? node[0] : JSON_NONE, .container = "definitions"};
-    struct bytes text = {0};
-    if (b.root != JSON_NONE && json_get(t->doc, b.root, "definitions") != JSON_NONE)
+    struct bundle b = {
+        .t = t, .root = n == 1 ? schema->node : JSON_NONE, .own = own, .container = "definitions"};
+    struct bytes root = {0}, text = {0};
+    b.dialect = taking_text(t, b.root, "$schema");
+    if (!b.dialect.n)
+        b.dialect = taking_text(t, taking_file_of(t, b.root), "$schema");
+    b.declared = b.dialect.n > 0;
+    if (!b.declared && !own && !taking_has(schema->format, "2020-12"))
+        b.dialect = SLICE_LIT(DRAFT_7);
+    if (json_get(t->doc, b.root, "definitions") != JSON_NONE)
         b.container = json_get(t->doc, b.root, "$defs") == JSON_NONE ? "$defs" : "x-definitions";
-    if (n == 1)
-        put_one(&b, dialect, &text);
-    else
-        put_choice(&b, node, n, dialect, &text);
+    for (size_t i = 0; i < n; i++) {
+        const struct part part = {.node = schema[i].node,
+                                  .openapi = taking_has(schema[i].format, "openapi")};
+        if (n == 1)
+            put_schema(&b, part, false, &root);
+        else
+            bytes_printf(&root, "%s{\"$ref\":\"#/%s/%s\"}%s", i == 0 ? "{\"anyOf\":[" : ",",
+                         b.container, part_of(&b, part), i + 1 == n ? "]}" : "");
+    }
+    put_whole(&b, bytes_slice(&root), &text);
     struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));
     mem_free(b.part);
+    map_free(&b.ids);
+    bytes_free(&root);
     bytes_free(&text);
-    return found;
-}
-
-uint32_t taking_foreign(struct taking *t, uint32_t node)
-{
-    node = taking_follow(t, node);
-    uint32_t inner = json_get(t->doc, node, "schema");
-    return inner != JSON_NONE && taking_text(t, node, "schemaFormat").n ? taking_follow(t, inner)
-                                                                        : node;
-}
-
-/* ---- Avro ---- */
-
-struct avro {
-    struct taking *t;
-    struct bytes text;
-    uint32_t defined[PARTS_MAX]; /* records, enums and fixed that the text has */
-    size_t defined_n, followed;
-    bool failed;
-};
-
-/* Avro defines a named type once and calls it by its name from then on. NULL: not that case. */
-static struct slice known_name(struct avro *a, uint32_t node)
-{
-    struct slice kind = taking_text(a->t, node, "type"), name = taking_text(a->t, node, "name");
-    struct slice space = taking_text(a->t, node, "namespace");
-    if (!name.n || !(slice_eq_str(kind, "record") || slice_eq_str(kind, "enum") ||
-                     slice_eq_str(kind, "fixed")))
-        return SLICE_NULL;
-    for (size_t i = 0; i < a->defined_n; i++)
-        if (a->defined[i] == node)
-            return !space.n || slice_find(name, '.')
-                       ? name
-                       : slice_str(arena_printf(&a->t->out->arena, "%.*s.%.*s", SLICE_FMT(space),
-                                                SLICE_FMT(name)));
-    if (a->defined_n < PARTS_MAX)
-        a->defined[a->defined_n++] = node;
-    return SLICE_NULL;
-}
-
-static void put_avro(struct avro *a, uint32_t node, unsigned depth)
-{
-    const struct json_doc *doc = a->t->doc;
-    if (node != JSON_NONE && !a->failed && depth &&
-        (depth > AVRO_DEPTH_MAX || ++a->followed > PARTS_MAX || a->text.n > AVRO_MAX_BYTES)) {
-        taking_note(a->t, node, true,
-                    "this Avro schema expands without end or is too large with its references");
-        a->failed = true;
-    }
-    if (node == JSON_NONE || a->failed) {
-        bytes_add_str(&a->text, "null");
-        return;
-    }
-    struct slice whole = json_raw(doc, node);
-    if (json_type(doc, node) == JSON_STRING)
-        whole = slice_of(whole.p - 1, whole.n + 2);
-    const uint8_t *from = whole.p;
-    for (uint32_t i = node; i < doc->node[node].next; i++) {
-        if (json_type(doc, i) != JSON_OBJECT)
-            continue;
-        struct slice name = known_name(a, i), raw = json_raw(doc, i);
-        if (!name.p && !taking_text(a->t, i, "$ref").p)
-            continue;
-        bytes_add(&a->text, from, (size_t)(raw.p - from));
-        if (name.p) {
-            struct json_writer w;
-            json_writer_init(&w, &a->text);
-            json_put_string(&w, name);
-        } else {
-            put_avro(a, taking_foreign(a->t, i), depth + 1);
-        }
-        from = slice_end(raw);
-        i = doc->node[i].next - 1;
-    }
-    bytes_add(&a->text, from, (size_t)(slice_end(whole) - from));
-}
-
-struct slice taking_avro(struct taking *t, const uint32_t *node, size_t n)
-{
-    struct avro a = {.t = t};
-    for (size_t i = 0; i < n; i++) {
-        bytes_add_str(&a.text, n == 1 ? "" : i == 0 ? "[" : ",");
-        put_avro(&a, node[i], 0);
-    }
-    bytes_add_str(&a.text, n == 1 ? "" : "]");
-    struct slice found = arena_copy(&t->out->arena, bytes_slice(&a.text));
-    bytes_free(&a.text);
     return found;
 }

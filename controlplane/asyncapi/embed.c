@@ -1,6 +1,7 @@
 /* A schema within the document. Whoever reads AsyncAPI follows each "$ref" from the root of the
  * document, whatever "$id" stands around it; JSON Schema follows it from the schema's own base. */
 #include "asyncapi/internal.h"
+#include "asyncapi/read.h"
 
 #include "base/mem.h"
 #include "base/uri.h"

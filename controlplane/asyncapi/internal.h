@@ -24,7 +24,5 @@ bool asyncapi_embed(struct slice text, struct slice place, struct bytes *out);
 /* Has it a member "$ref"? Some readers stumble over any. */
 bool asyncapi_has_reference(struct slice text);
 bool asyncapi_is_reference(const struct json_doc *doc, uint32_t name);
-/* A pointer as a fragment of a URI: blanks, quotes and all that is not ASCII as %XX. */
-void asyncapi_add_fragment(struct bytes *out, struct slice pointer);
 
 #endif

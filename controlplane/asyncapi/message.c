@@ -2,21 +2,18 @@
  * messages become a schema that takes each of them. */
 #include "asyncapi/settings.h"
 #include "asyncapi/taking.h"
+#include "schema/bundle.h"
 
 enum { EXAMPLES_MAX = 16 };
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
-#define DRAFT_7  "http://json-schema.org/draft-07/schema#"
 
-struct kind {
-    const char *format; /* value.format */
-    const char *dialect;
+/* What the values of a topic are. */
+struct values {
+    const char *format;  /* value.format; NULL: of no kind that Writ validates */
+    struct slice schema; /* empty: none, or the one of x-writ */
+    bool own;            /* Writ has exported the channel */
 };
-
-static bool has(struct slice text, const char *word)
-{
-    return text.n && memmem(text.p, text.n, word, strlen(word)) != NULL;
-}
 
 /* Later traits count more than earlier ones; the message itself counts most in AsyncAPI 3, and
  * least in 2. */
@@ -67,174 +64,188 @@ static struct slice word_of(struct taking *t, uint32_t node)
 /* The format of values without a schema, or under a JSON Schema. */
 static const char *format_of_type(struct slice type)
 {
-    if (!type.n || has(type, "json"))
+    if (!type.n || taking_has(type, "json"))
         return "json";
-    return has(type, "msgpack") ? "msgpack" : NULL;
+    return taking_has(type, "msgpack") ? "msgpack" : NULL;
 }
 
-/* Where the schema stands, and what it is. format NULL: of no kind that Writ judges. */
-static uint32_t find_schema(struct taking *t, const struct taking_message *message,
-                            struct kind *kind)
+/* Finds the schema behind references and {schemaFormat, schema}. One that refers to a component of
+ * the document stays a reference. */
+static void find_behind(struct taking *t, uint32_t node, bool own, struct taking_schema *out)
+{
+    node = taking_follow(t, node);
+    out->node = taking_wrapped(t, node);
+    if (out->node == JSON_NONE) {
+        out->node = node;
+        return;
+    }
+    if (taking_text(t, node, "schemaFormat").n)
+        out->format = taking_text(t, node, "schemaFormat");
+    uint32_t to = taking_target(t, out->node);
+    if (!own && (taking_file_of(t, to) != JSON_NONE || taking_wrapped(t, to) != JSON_NONE ||
+                 taking_wrapped(t, out->node) != JSON_NONE))
+        out->node = taking_unwrap(t, out->node, &out->format);
+}
+
+/* Returns value.format for a message's payload; NULL: of no kind that Writ validates. */
+static const char *find_schema(struct taking *t, const struct taking_message *message, bool own,
+                               struct taking_schema *out)
 {
     struct slice type = word_of(t, MEMBER(t, message, "contentType"));
-    struct slice format = word_of(t, MEMBER(t, message, "schemaFormat")); /* AsyncAPI 2 */
-    uint32_t payload = taking_follow(t, json_get(t->doc, message->node, "payload"));
-    uint32_t inner = json_get(t->doc, payload, "schema");
+    out->format = word_of(t, MEMBER(t, message, "schemaFormat")); /* AsyncAPI 2 */
+    find_behind(t, json_get(t->doc, message->node, "payload"), own, out);
     if (!type.n)
         type = taking_text(t, 0, "defaultContentType");
-    if (inner != JSON_NONE && taking_text(t, payload, "schemaFormat").n) {
-        format = taking_text(t, payload, "schemaFormat");
-        payload = inner;
-    }
-    *kind = (struct kind){.dialect = has(format, "2020-12") ? NULL : DRAFT_7};
-    if (payload == JSON_NONE)
-        kind->format = "bytes";
-    else if (has(format, "avro"))
-        kind->format = "avro";
-    else if (has(format, "protobuf"))
-        kind->format = "protobuf";
-    else if (!format.n || has(format, "application/schema") || has(format, "aai.asyncapi"))
-        kind->format = format_of_type(type);
-    return payload;
+    if (out->node == JSON_NONE)
+        return "bytes";
+    if (taking_has(out->format, "avro") || (!out->format.n && avro_defines_type(t->doc, out->node)))
+        return "avro";
+    if (taking_has(out->format, "protobuf"))
+        return "protobuf";
+    return taking_is_json_format(out->format) ? format_of_type(type) : NULL;
 }
 
-/* False: the values have no schema. */
-static bool take_value(struct taking *t, struct settings *s, uint32_t channel,
-                       const struct taking_message *message, size_t n)
+static struct slice protobuf_of(struct taking *t, uint32_t node)
 {
-    uint32_t schema[TAKING_MESSAGES_MAX];
-    struct kind kind = {.format = "bytes"}, other;
-    bool own = settings_have(s, "value.format");
+    node = taking_unwrap(t, node, NULL);
+    if (json_type(t->doc, node) == JSON_STRING)
+        return json_string(t->doc, node, &t->out->arena);
+    if (node != JSON_NONE)
+        taking_note(t, node, true, "a Protobuf schema must be a string or a .proto file");
+    return SLICE_LIT("");
+}
+
+static struct slice schema_text(struct taking *t, const char *format,
+                                const struct taking_schema *schema, size_t n, bool own)
+{
+    if (strcmp(format, "avro") == 0)
+        return taking_avro(t, schema, n);
+    if (strcmp(format, "protobuf") != 0)
+        return taking_json(t, schema, n, own);
+    struct slice text = protobuf_of(t, schema[0].node);
+    for (size_t i = 1; i < n; i++)
+        if (!slice_eq(protobuf_of(t, schema[i].node), text))
+            taking_note(t, schema[i].node, true,
+                        "the messages have different Protobuf schemas, but a topic has only one; "
+                        "use one message with a oneof");
+    return text;
+}
+
+static bool is_format(const char *a, const char *b)
+{
+    return a == b || (a && b && strcmp(a, b) == 0);
+}
+
+static struct values take_value(struct taking *t, struct settings *s, uint32_t channel,
+                                const struct taking_message *message, size_t n)
+{
+    struct taking_schema schema[TAKING_MESSAGES_MAX];
+    struct values v = {.format = "bytes", .own = settings_have(s, "value.format")};
+    uint32_t without = JSON_NONE;
+    size_t found = 0;
     for (size_t i = 0; i < n; i++) {
-        schema[i] = find_schema(t, &message[i], i ? &other : &kind);
-        if (i && (!kind.format || !other.format || strcmp(kind.format, other.format) != 0 ||
-                  strcmp(kind.format, "protobuf") == 0)) {
+        const char *format = find_schema(t, &message[i], v.own, &schema[found]);
+        if (is_format(format, "bytes")) {
+            without = message[i].node;
+        } else if (found++ > 0 && !is_format(format, v.format)) {
             taking_note(t, channel, true,
                         "the messages have different formats, but a topic has only one");
-            return false;
+            return (struct values){0};
+        } else {
+            v.format = format;
         }
     }
-    if (!kind.format)
+    if (!v.format)
         taking_note(t, message[0].node, false,
                     "its payload is not imported: values of this type cannot be validated, so any "
                     "bytes are accepted");
-    else if (!own && strcmp(kind.format, "bytes") == 0)
+    else if (!v.own && found == 0)
         taking_note(t, n ? message[0].node : channel, false,
                     "there is no payload here, so any bytes are accepted");
-    const char *format = kind.format ? kind.format : "bytes";
-    settings_put_text(s, "value.format", slice_str(format));
-    if (strcmp(format, "bytes") == 0)
-        return false;
-    if (strcmp(format, "protobuf") == 0)
-        settings_put_node(s, "value.schema", t->doc, taking_foreign(t, schema[0]));
-    else if (!settings_have(s, "value.schema"))
-        settings_put_text(s, "value.schema",
-                          strcmp(format, "avro") == 0
-                              ? taking_avro(t, schema, n)
-                              : taking_schema(t, schema, n, own ? NULL : kind.dialect));
-    return true;
+    else if (found > 0 && without != JSON_NONE)
+        taking_note(
+            t, without, false,
+            "this message has no payload; values must match one of the channel's other messages");
+    settings_put_text(s, "value.format", slice_str(v.format ? v.format : "bytes"));
+    if (found == 0)
+        v.format = NULL;
+    if (v.format && !settings_have(s, "value.schema")) {
+        v.schema = schema_text(t, v.format, schema, found, v.own);
+        settings_put_text(s, "value.schema", v.schema);
+    }
+    return v;
 }
 
-static void take_examples(struct taking *t, struct settings *s,
-                          const struct taking_message *message, size_t n)
+/* NULL: there is nothing to validate examples with, or the plan will say what is wrong with it. */
+static struct schema *compile(const struct values *v, struct slice type)
+{
+    const struct schema_options options = {.type = type};
+    enum schema_format format;
+    struct schema *schema = NULL;
+    if (v->own || !v->schema.n || !schema_format_parse(slice_str(v->format), &format) ||
+        schema_compile(format, v->schema, NULL, 0, &options, &schema, NULL, NULL) != 0)
+        return NULL;
+    return schema;
+}
+
+/* A contract's examples must be valid, but those of a document are often out of date. */
+static bool is_valid_example(struct taking *t, const struct schema *schema, uint32_t node,
+                             struct slice json)
+{
+    struct schema_problem problem = {0};
+    struct schema_scratch *scratch = schema ? schema_scratch_new() : NULL;
+    bool valid = !schema || schema_judge_example(schema, json, scratch, &problem) == SCHEMA_VALID;
+    if (!valid)
+        taking_note(t, node, false,
+                    "this example is not imported, because it is not valid: %.150s%s%s",
+                    problem.path, problem.path[0] ? " " : "", problem.message);
+    schema_scratch_free(scratch);
+    return valid;
+}
+
+static uint32_t follow_if_possible(struct taking *t, uint32_t node)
+{
+    uint32_t to = taking_target(t, node);
+    return to != JSON_NONE ? to : node;
+}
+
+static void take_examples(struct taking *t, struct settings *s, const struct values *v,
+                          struct slice type, const struct taking_message *message, size_t n)
 {
     static const char *const known[] = {"name", "summary", "payload"};
     struct bytes text = {0};
     struct json_writer w;
-    size_t found = 0;
+    struct schema *schema = NULL;
+    size_t found = 0, seen = 0;
     json_writer_init(&w, &text);
     json_begin_array(&w);
     for (size_t k = 0; k < n; k++) {
         uint32_t list = MEMBER(t, &message[k], "examples");
         for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
              i = json_sibling(t->doc, list, i)) {
-            uint32_t payload = json_get(t->doc, i, "payload");
-            taking_note_others(t, i, known, COUNT(known));
+            uint32_t example = follow_if_possible(t, i);
+            uint32_t payload = follow_if_possible(t, json_get(t->doc, example, "payload"));
+            taking_note_others(t, example, known, COUNT(known));
             if (payload == JSON_NONE)
-                continue;
-            if (found++ == EXAMPLES_MAX)
-                taking_note(t, i, false, "only %d of the examples are imported", EXAMPLES_MAX);
-            if (found > EXAMPLES_MAX)
                 continue;
             struct slice raw = json_raw(t->doc, payload);
             if (json_type(t->doc, payload) == JSON_STRING)
                 raw = slice_of(raw.p - 1, raw.n + 2);
-            json_put_string(&w, raw);
+            if (seen++ == 0)
+                schema = compile(v, type);
+            if (!is_valid_example(t, schema, i, raw))
+                continue;
+            if (found++ == EXAMPLES_MAX)
+                taking_note(t, i, false, "only %d of the examples are imported", EXAMPLES_MAX);
+            if (found <= EXAMPLES_MAX)
+                json_put_string(&w, raw);
         }
     }
     json_end_array(&w);
+    schema_unref(schema);
     if (found)
         settings_put(s, "value.examples", bytes_slice(&text));
     bytes_free(&text);
-}
-
-/* Does a header's schema ask for more than a text? */
-static bool is_plain(struct taking *t, uint32_t schema)
-{
-    static const char *const known[] = {"type", "description", "title"};
-    for (uint32_t i = json_first(t->doc, schema); i != JSON_NONE;) {
-        struct slice name = json_string(t->doc, i, &t->out->arena);
-        bool found = false;
-        for (size_t k = 0; k < COUNT(known); k++)
-            found |= slice_eq_str(name, known[k]);
-        if (!found)
-            return false;
-        i = json_sibling(t->doc, schema, json_sibling(t->doc, schema, i));
-    }
-    return true;
-}
-
-static bool is_required(struct taking *t, const struct taking_message *message, struct slice name)
-{
-    uint32_t list = MEMBER(t, message, "headers", "required");
-    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i))
-        if (json_type(t->doc, i) == JSON_STRING && json_string_is(t->doc, i, name))
-            return true;
-    return false;
-}
-
-/* Names the headers of which one of the message's layers says more than can be taken over. */
-static void note_headers(struct taking *t, const struct taking_message *message, uint32_t layer)
-{
-    uint32_t headers = taking_follow(t, json_get(t->doc, layer, "headers"));
-    uint32_t all = json_get(t->doc, headers, "properties");
-    if (json_type(t->doc, all) != JSON_OBJECT)
-        return;
-    for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;) {
-        uint32_t value = json_sibling(t->doc, all, i);
-        if (!is_required(t, message, json_string(t->doc, i, &t->out->arena)) ||
-            !is_plain(t, taking_follow(t, value)))
-            taking_note(t, i, false,
-                        "only whether a header is required is imported, not its schema");
-        i = json_sibling(t->doc, all, value);
-    }
-}
-
-/* The headers that all messages require. */
-static void take_headers(struct taking *t, struct settings *s, const struct taking_message *message,
-                         size_t n)
-{
-    uint32_t list = MEMBER(t, message, "headers", "required");
-    struct bytes text = {0};
-    struct json_writer w;
-    json_writer_init(&w, &text);
-    json_begin_array(&w);
-    for (uint32_t i = json_first(t->doc, list); i != JSON_NONE; i = json_sibling(t->doc, list, i)) {
-        struct slice name = json_string(t->doc, i, &t->out->arena);
-        bool required = true;
-        for (size_t k = 1; k < n && required; k++)
-            required = is_required(t, &message[k], name);
-        if (slice_eq_str(name, ASYNCAPI_SIGNATURE))
-            settings_put_bool(s, "signing.required", required);
-        else if (required)
-            json_put_string(&w, name);
-    }
-    json_end_array(&w);
-    if (text.n > 2)
-        settings_put(s, "headers.required", bytes_slice(&text));
-    bytes_free(&text);
-    for (size_t i = 0; i < message->n; i++)
-        note_headers(t, message, message->layer[i]);
 }
 
 /* value.framing as the message's binding has it; NULL: a way that Writ does not know. */
@@ -252,14 +263,15 @@ static const char *framing_of(struct taking *t, const struct taking_message *mes
     return !place.n || slice_eq_str(place, "payload") ? "confluent" : NULL;
 }
 
-/* judged: the values have a schema that they could name. */
-static void take_framing(struct taking *t, struct settings *s, const struct taking_message *message,
-                         size_t n, bool judged)
+/* judged: the values have a schema that they could name. Returns the framing that it has set, or
+ * NULL. */
+static const char *take_framing(struct taking *t, struct settings *s,
+                                const struct taking_message *message, size_t n, bool judged)
 {
     const char *framing = framing_of(t, message), *why = NULL;
     uint32_t strategy = MEMBER(t, message, "bindings", "kafka", "schemaLookupStrategy");
     if (settings_have(s, "value.framing"))
-        return;
+        return NULL;
     for (size_t i = 0; i < n && !why; i++) {
         const char *other = framing_of(t, &message[i]);
         if (!framing || !other)
@@ -268,40 +280,96 @@ static void take_framing(struct taking *t, struct settings *s, const struct taki
             why = "the messages differ in this, but a topic has one framing";
     }
     if (!why && strcmp(framing, "none") == 0)
-        return;
+        return NULL;
     if (why || !judged) {
         taking_note(t, message->node, false, "the location of the schema id is not imported: %s",
                     why ? why : "the values have no schema");
-        return;
+        return NULL;
     }
     settings_put_text(s, "value.framing", slice_str(framing));
     if (strategy != JSON_NONE && !slice_starts(word_of(t, strategy), SLICE_LIT("TopicName")) &&
         !slice_starts(word_of(t, strategy), SLICE_LIT("TopicId")))
         taking_note(t, strategy, false,
                     "schemaLookupStrategy is not imported: the subject is named after the topic");
+    return framing;
 }
 
-static void take_key(struct taking *t, struct settings *s, const struct taking_message *message)
+struct key {
+    uint32_t node;      /* JSON_NONE: the message says nothing of it */
+    const char *format; /* key.format; NULL: any bytes */
+    struct slice schema;
+};
+
+/* The binding has no schemaFormat of its own: the key of an Avro message may be Avro. */
+static bool is_avro_key(struct taking *t, uint32_t key, const struct values *v)
+{
+    static const char *const types[] = {"int", "long", "float", "double", "bytes"};
+    bool found = json_type(t->doc, key) == JSON_STRING || json_type(t->doc, key) == JSON_ARRAY ||
+                 json_get(t->doc, key, "logicalType") != JSON_NONE;
+    for (size_t i = 0; i < COUNT(types); i++)
+        found |= slice_eq_str(taking_text(t, key, "type"), types[i]);
+    return avro_defines_type(t->doc, key) || (found && is_format(v->format, "avro"));
+}
+
+static struct key key_of(struct taking *t, const struct taking_message *message,
+                         const struct values *v)
+{
+    struct taking_schema schema = {0};
+    schema.node = taking_unwrap(t, MEMBER(t, message, "bindings", "kafka", "key"), &schema.format);
+    struct key key = {.node = schema.node};
+    struct slice type = taking_text(t, key.node, "type");
+    if (key.node == JSON_NONE)
+        return key;
+    if (taking_has(schema.format, "avro") || (!schema.format.n && is_avro_key(t, key.node, v)))
+        key.format = "avro";
+    else if (taking_has(schema.format, "protobuf"))
+        key.format = "protobuf";
+    else if (slice_eq_str(type, "object"))
+        key.format = "json";
+    if (key.format)
+        key.schema = schema_text(t, key.format, &schema, 1, false);
+    else if (slice_eq_str(type, "string"))
+        key.format = "string";
+    if (!key.schema.p && (!key.format || !taking_is_plain(t, key.node)))
+        taking_note(t, key.node, false, "only the key's string type can be imported");
+    return key;
+}
+
+static void note_bindings(struct taking *t, const struct taking_message *message)
 {
     static const char *const known[] = {"key", "bindingVersion", "schemaIdLocation",
                                         "schemaIdPayloadEncoding", "schemaLookupStrategy"};
-    uint32_t key = taking_follow(t, MEMBER(t, message, "bindings", "kafka", "key"));
     for (size_t i = 0; i < message->n; i++) {
         uint32_t bindings = taking_follow(t, json_get(t->doc, message->layer[i], "bindings"));
         uint32_t kafka = taking_follow(t, json_get(t->doc, bindings, "kafka"));
         taking_note_others(t, kafka, known, COUNT(known));
     }
-    if (key == JSON_NONE || settings_have(s, "key.format"))
-        return;
-    if (slice_eq_str(taking_text(t, key, "type"), "object")) {
-        settings_put_text(s, "key.format", SLICE_LIT("json"));
-        settings_put_text(s, "key.schema", taking_schema(t, &key, 1, DRAFT_7));
-        return;
+}
+
+/* framing: of the values. Serializers for Avro and Protobuf keys use the same. */
+static void take_key(struct taking *t, struct settings *s, const struct taking_message *message,
+                     size_t n, const struct values *v, const char *framing)
+{
+    struct key key = {.node = JSON_NONE};
+    for (size_t i = 0; i < n && !settings_have(s, "key.format"); i++) {
+        struct key other = key_of(t, &message[i], v);
+        if (key.node == JSON_NONE) {
+            key = other;
+        } else if (other.node != JSON_NONE &&
+                   (!is_format(key.format, other.format) ||
+                    (key.schema.p && !slice_eq(key.schema, other.schema) &&
+                     !json_texts_equal(key.schema, other.schema, NULL)))) {
+            taking_note(t, other.node, false,
+                        "the key is not imported: the messages of the channel have different keys");
+            return;
+        }
     }
-    if (slice_eq_str(taking_text(t, key, "type"), "string"))
-        settings_put_text(s, "key.format", SLICE_LIT("string"));
-    if (!is_plain(t, key) || !slice_eq_str(taking_text(t, key, "type"), "string"))
-        taking_note(t, key, false, "only the key's string type can be imported");
+    if (key.format)
+        settings_put_text(s, "key.format", slice_str(key.format));
+    if (key.schema.p)
+        settings_put_text(s, "key.schema", key.schema);
+    if (key.schema.p && framing && !is_format(key.format, "json"))
+        settings_put_text(s, "key.framing", slice_str(framing));
 }
 
 void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
@@ -313,14 +381,16 @@ void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < message[i].n; k++)
             taking_note_others(t, message[i].layer[k], known, COUNT(known));
-    bool judged = take_value(t, s, channel, message, n);
+    struct values v = take_value(t, s, channel, message, n);
     if (!n)
         return;
-    struct slice name = word_of(t, MEMBER(t, message, "name"));
-    if (n == 1 && name.n)
+    struct slice name = n == 1 ? word_of(t, MEMBER(t, message, "name")) : SLICE_NULL;
+    if (name.n)
         settings_put_text(s, "type", name);
-    take_examples(t, s, message, n);
-    take_headers(t, s, message, n);
-    take_framing(t, s, message, n, judged);
-    take_key(t, s, message);
+    take_examples(t, s, &v, name, message, n);
+    taking_headers(t, s, message, n);
+    const char *framing = take_framing(t, s, message, n, v.format != NULL);
+    for (size_t i = 0; i < n; i++)
+        note_bindings(t, &message[i]);
+    take_key(t, s, message, n, &v, framing);
 }

@@ -3,79 +3,11 @@
 
 #include "asyncapi/settings.h"
 #include "base/mem.h"
-#include "base/uri.h"
+#include "policy/limits.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-
-enum { REFERENCES_MAX = 16 };
+enum { ADDRESSES_MAX = 1000, ADDRESS_MAX_BYTES = 1000 }; /* of one channel with parameters */
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
-
-void taking_note(struct taking *t, uint32_t node, bool refused, const char *fmt, ...)
-{
-    struct asyncapi_reading *r = t->out;
-    char text[480];
-    if (node == JSON_NONE)
-        node = 0;
-    va_list ap;
-    va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    if (r->notes_n && r->note[r->notes_n - 1].node == node &&
-        strcmp(r->note[r->notes_n - 1].text, text) == 0)
-        return; /* a reference that leads nowhere is followed for each member behind it */
-    MEM_ROOM(r->note, r->notes_n, r->notes_cap, 16);
-    r->note[r->notes_n++] =
-        (struct asyncapi_note){node, refused, arena_strdup(&r->arena, slice_str(text))};
-}
-
-struct slice taking_text(struct taking *t, uint32_t object, const char *name)
-{
-    uint32_t i = json_get(t->doc, object, name);
-    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
-               ? json_string(t->doc, i, &t->out->arena)
-               : SLICE_NULL;
-}
-
-void taking_note_others(struct taking *t, uint32_t object, const char *const *known, size_t n)
-{
-    if (json_type(t->doc, object) != JSON_OBJECT)
-        return;
-    for (uint32_t i = json_first(t->doc, object); i != JSON_NONE;) {
-        struct slice name = json_string(t->doc, i, &t->out->arena);
-        bool found = slice_starts(name, SLICE_LIT("x-"));
-        for (size_t k = 0; k < n && !found; k++)
-            found = slice_eq_str(name, known[k]);
-        if (!found)
-            taking_note(t, i, false, "%.*s is not imported: contracts have no equivalent",
-                        (int)(name.n > 100 ? 100 : name.n), (const char *)name.p);
-        i = json_sibling(t->doc, object, json_sibling(t->doc, object, i));
-    }
-}
-
-uint32_t taking_follow(struct taking *t, uint32_t node)
-{
-    for (int i = 0; i < REFERENCES_MAX; i++) {
-        struct slice to = taking_text(t, node, "$ref"), pointer;
-        if (!to.p)
-            return node;
-        uint32_t found = JSON_NONE;
-        if (to.n && to.p[0] == '#' &&
-            uri_decode(slice_of(to.p + 1, to.n - 1), &t->out->arena, &pointer))
-            found = json_at(t->doc, 0, pointer);
-        if (found == JSON_NONE) {
-            taking_note(t, node, true,
-                        "\"%.*s\" points outside the document or does not resolve; merge the files "
-                        "first, for example with `asyncapi bundle`",
-                        (int)(to.n > 200 ? 200 : to.n), (const char *)to.p);
-            return JSON_NONE;
-        }
-        node = found;
-    }
-    taking_note(t, node, true, "circular references");
-    return JSON_NONE;
-}
 
 /* ---- A channel ---- */
 
@@ -104,6 +36,17 @@ static void take_binding(struct taking *t, struct settings *s, uint32_t channel)
                        json_get(t->doc, configuration, "cleanup.policy"));
 }
 
+static struct slice shortened(struct taking *t, uint32_t node, struct slice text)
+{
+    if (text.n <= POLICY_TEXT_MAX)
+        return text;
+    taking_note(t, node, false, "only the first %d bytes of the description are imported",
+                POLICY_TEXT_MAX);
+    for (text.n = POLICY_TEXT_MAX; (text.p[text.n] & 0xC0) == 0x80;)
+        text.n--;
+    return text;
+}
+
 /* A topic has one description: the channel's, or else the message's. */
 static void take_description(struct taking *t, struct settings *s, const uint32_t *from, size_t n)
 {
@@ -118,7 +61,8 @@ static void take_description(struct taking *t, struct settings *s, const uint32_
                 taking_note(t, json_get(t->doc, from[i], names[k]), false,
                             "%s is not imported: a topic has one description", names[k]);
             else
-                settings_put_text(s, "description", text);
+                settings_put_text(s, "description",
+                                  shortened(t, json_get(t->doc, from[i], names[k]), text));
             taken = true;
         }
 }
@@ -167,8 +111,8 @@ static void take_tags(struct taking *t, struct settings *s, uint32_t channel)
 static void add_topic(struct taking *t, struct settings *s, uint32_t channel, struct slice name)
 {
     struct bytes text = {0};
-    if (!settings_have(s, "team") && t->team)
-        settings_put_text(s, "team", slice_str(t->team));
+    if (!settings_have(s, "team") && t->options.team)
+        settings_put_text(s, "team", slice_str(t->options.team));
     if (!settings_have(s, "team"))
         taking_note(
             t, channel, true,
@@ -180,75 +124,84 @@ static void add_topic(struct taking *t, struct settings *s, uint32_t channel, st
     bytes_free(&text);
 }
 
-static void add_message(uint32_t *message, size_t *n, uint32_t one)
+/* Of those beyond TAKING_MESSAGES_MAX only the number is known. */
+struct messages {
+    uint32_t node[TAKING_MESSAGES_MAX];
+    size_t n;
+};
+
+static void add_message(struct messages *m, uint32_t one)
 {
+    for (size_t i = 0; i < m->n && i < TAKING_MESSAGES_MAX; i++)
+        if (m->node[i] == one)
+            return;
     if (one == JSON_NONE)
         return;
-    if (*n < TAKING_MESSAGES_MAX)
-        message[*n] = one;
-    ++*n;
+    if (m->n < TAKING_MESSAGES_MAX)
+        m->node[m->n] = one;
+    m->n++;
 }
 
-/* How many there are: of those beyond TAKING_MESSAGES_MAX only the number is known. */
-static size_t find_messages(struct taking *t, uint32_t channel, uint32_t *message)
+static void find_messages(struct taking *t, uint32_t channel, struct messages *m)
 {
     static const char *const operations[] = {"publish", "subscribe"};
-    size_t n = 0;
     uint32_t all = taking_follow(t, json_get(t->doc, channel, "messages"));
     if (json_type(t->doc, all) == JSON_OBJECT) {
-        for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;) {
-            i = json_sibling(t->doc, all, i);
-            add_message(message, &n, taking_follow(t, i));
-            i = json_sibling(t->doc, all, i);
-        }
-        return n;
+        for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;
+             i = json_sibling(t->doc, all, i + 1))
+            add_message(m, taking_follow(t, i + 1));
+        return;
     }
     for (size_t k = 0; k < 2; k++) { /* AsyncAPI 2 */
-        uint32_t one =
-            taking_follow(t, json_get(t->doc, json_get(t->doc, channel, operations[k]), "message"));
+        uint32_t operation = taking_follow(t, json_get(t->doc, channel, operations[k]));
+        uint32_t one = taking_follow(t, json_get(t->doc, operation, "message"));
         uint32_t list = json_get(t->doc, one, "oneOf");
         for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
              i = json_sibling(t->doc, list, i))
-            add_message(message, &n, taking_follow(t, i));
-        if (list == JSON_NONE && (n == 0 || message[0] != one))
-            add_message(message, &n, one);
+            add_message(m, taking_follow(t, i));
+        if (list == JSON_NONE)
+            add_message(m, one);
     }
-    return n;
 }
 
-static void take_channel(struct taking *t, struct slice id, uint32_t channel)
+/* A topic, and the channels that have it as their address. */
+struct address {
+    struct slice name;
+    uint32_t channel;
+    struct address *same; /* another channel */
+    struct address *next; /* another topic */
+};
+
+struct addresses {
+    struct address *first, **last;
+    struct map by_name;
+    size_t n;
+};
+
+static void take_topic(struct taking *t, const struct address *first)
 {
-    static const char *const known[] = {"address", "messages", "bindings", "description",
-                                        "summary", "title",    "tags",     "servers",
-                                        "publish", "subscribe"};
+    static const char *const known[] = {"address", "messages",  "bindings",  "description",
+                                        "summary", "title",     "tags",      "servers",
+                                        "publish", "subscribe", "parameters"};
     struct settings s = {.arena = &t->out->arena};
-    uint32_t found[TAKING_MESSAGES_MAX];
+    struct messages found = {.n = 0};
     struct taking_message message[TAKING_MESSAGES_MAX];
-    uint32_t kafka =
-        json_get(t->doc, taking_follow(t, json_get(t->doc, channel, "bindings")), "kafka");
-    struct slice name = taking_text(t, taking_follow(t, kafka), "topic");
-    if (!name.n)
-        name = taking_text(t, channel, "address");
-    if (!name.n)
-        name = id;
-    if (slice_find(name, '{')) {
-        taking_note(t, channel, false,
-                    "%.*s is not imported: a channel with parameters stands for many topics",
-                    (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
-        return;
-    }
+    uint32_t channel = first->channel;
     settings_put_text(&s, "kind", SLICE_LIT("Topic"));
-    settings_put_text(&s, "name", name);
+    settings_put_text(&s, "name", first->name);
     settings_put_members(&s, t->doc, json_get(t->doc, channel, "x-writ"));
-    taking_note_others(t, channel, known, COUNT(known));
-    size_t n = find_messages(t, channel, found);
+    for (const struct address *a = first; a; a = a->same) {
+        taking_note_others(t, a->channel, known, COUNT(known));
+        find_messages(t, a->channel, &found);
+    }
+    size_t n = found.n;
     if (n > TAKING_MESSAGES_MAX) {
         taking_note(t, channel, true, "%zu messages: a topic can have at most %d", n,
                     TAKING_MESSAGES_MAX);
         n = TAKING_MESSAGES_MAX;
     }
     for (size_t i = 0; i < n; i++)
-        taking_message(t, found[i], &message[i]);
+        taking_message(t, found.node[i], &message[i]);
     taking_messages(t, &s, channel, message, n);
     uint32_t texts[2 + TAKING_TRAITS_MAX] = {channel};
     size_t texts_n = 1;
@@ -256,8 +209,104 @@ static void take_channel(struct taking *t, struct slice id, uint32_t channel)
         texts[texts_n++] = message[0].layer[i];
     take_description(t, &s, texts, texts_n);
     take_tags(t, &s, channel);
-    take_binding(t, &s, channel);
-    add_topic(t, &s, channel, name);
+    for (const struct address *a = first; a; a = a->same)
+        take_binding(t, &s, a->channel);
+    add_topic(t, &s, channel, first->name);
+}
+
+/* ---- Addresses ---- */
+
+/* Other brokers separate the levels of a name with slashes, which Kafka does not allow. */
+static struct slice topic_name(struct taking *t, uint32_t channel, struct slice address,
+                               struct slice id)
+{
+    if (!slice_find(address, '/'))
+        return address;
+    struct slice name = address;
+    while (name.n > 0 && name.p[0] == '/')
+        name = slice_of(name.p + 1, name.n - 1);
+    while (name.n > 0 && name.p[name.n - 1] == '/')
+        name.n--;
+    char *made = arena_strdup(&t->out->arena, name.n > 0 ? name : id);
+    for (char *p = made; (p = strchr(p, '/')) != NULL;)
+        *p = '.';
+    taking_note(t, channel, false,
+                "%.*s is imported as the topic %.200s: a topic's name cannot contain a slash",
+                (int)(address.n > 200 ? 200 : address.n), (const char *)address.p, made);
+    return slice_str(made);
+}
+
+static void add_address(struct taking *t, struct addresses *all, uint32_t channel,
+                        struct slice name)
+{
+    struct address *a = arena_alloc(&t->out->arena, sizeof *a),
+                   *first = map_get(&all->by_name, name);
+    *a = (struct address){.name = name, .channel = channel};
+    if (first == NULL) {
+        map_put(&all->by_name, name, a);
+        *all->last = a;
+        all->last = &a->next;
+        all->n++;
+    } else if (first->channel != channel) {
+        taking_note(t, channel, false,
+                    "an earlier channel has the same topic, %.*s: this one adds its messages to it",
+                    (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
+        a->same = first->same;
+        first->same = a;
+    }
+}
+
+struct expansion {
+    struct addresses *all;
+    uint32_t channel;
+    struct slice id;
+    size_t steps;
+};
+
+/* Replaces the first {parameter} by each of its values. False: one has no value. */
+static bool expand(struct taking *t, struct expansion *e, struct slice address)
+{
+    const uint8_t *open = slice_find(address, '{');
+    const uint8_t *close = open ? memchr(open, '}', (size_t)(slice_end(address) - open)) : NULL;
+    bool found = false;
+    if (!open && ++e->steps > ADDRESSES_MAX)
+        taking_note(t, e->channel, true, "the parameters give more than %d topics", ADDRESSES_MAX);
+    else if (!open)
+        add_address(t, e->all, e->channel, topic_name(t, e->channel, address, e->id));
+    for (size_t i = 0; close && i < t->options.parameters_n && e->steps <= ADDRESSES_MAX; i++) {
+        const char *given = t->options.parameter[i];
+        size_t n = (size_t)(close - open) - 1;
+        if (strlen(given) <= n || memcmp(given, open + 1, n) != 0 || given[n] != '=' ||
+            strchr(given, '{'))
+            continue;
+        const char *made = arena_printf(
+            &t->out->arena, "%.*s%s%.*s", (int)(open - address.p), (const char *)address.p,
+            given + n + 1, (int)(slice_end(address) - close - 1), (const char *)close + 1);
+        if (!expand(t, e, slice_str(made)))
+            return false;
+        found = true;
+    }
+    return !open || found;
+}
+
+static void find_addresses(struct taking *t, struct addresses *all, struct slice id,
+                           uint32_t channel)
+{
+    struct expansion e = {.all = all, .channel = channel, .id = id};
+    uint32_t kafka =
+        json_get(t->doc, taking_follow(t, json_get(t->doc, channel, "bindings")), "kafka");
+    struct slice name = taking_text(t, taking_follow(t, kafka), "topic");
+    if (!name.n)
+        name = taking_text(t, channel, "address");
+    if (!name.n)
+        name = id;
+    if (name.n > ADDRESS_MAX_BYTES || !expand(t, &e, name))
+        taking_note(t, channel, name.n > ADDRESS_MAX_BYTES,
+                    name.n > ADDRESS_MAX_BYTES
+                        ? "%.*s is too long for a topic's name"
+                        : "%.*s is not imported: a channel with parameters stands for many topics; "
+                          "choose them with --parameter NAME=VALUE",
+                    (int)(name.n > 249 ? 249 : name.n), (const char *)name.p);
 }
 
 bool asyncapi_is(const struct json_doc *doc, uint32_t node)
@@ -265,26 +314,43 @@ bool asyncapi_is(const struct json_doc *doc, uint32_t node)
     return json_type(doc, node) == JSON_OBJECT && json_get(doc, node, "asyncapi") != JSON_NONE;
 }
 
-void asyncapi_read(const struct json_doc *doc, const char *team, struct asyncapi_reading *out)
+static void take_channels(struct taking *t, uint32_t channels)
+{
+    struct addresses all = {.last = &all.first};
+    for (uint32_t i = json_first(t->doc, channels); i != JSON_NONE;
+         i = json_sibling(t->doc, channels, i + 1)) {
+        uint32_t channel = taking_follow(t, i + 1);
+        if (channel != JSON_NONE)
+            find_addresses(t, &all, json_string(t->doc, i, &t->out->arena), channel);
+    }
+    t->out->topic = arena_alloc(&t->out->arena, (all.n + 1) * sizeof *t->out->topic);
+    for (const struct address *a = all.first; a; a = a->next)
+        take_topic(t, a);
+    map_free(&all.by_name);
+}
+
+void asyncapi_read_with(const struct json_doc *doc, const struct asyncapi_options *options,
+                        struct asyncapi_reading *out)
 {
     *out = (struct asyncapi_reading){0};
     arena_init(&out->arena, 0);
-    struct taking t = {.doc = doc, .out = out, .team = team};
+    struct taking t = {
+        .doc = doc, .out = out, .options = *options, .files = json_get(doc, 0, ASYNCAPI_FILES)};
     t.version = taking_text(&t, 0, "asyncapi");
-    uint32_t channels = json_get(doc, 0, "channels");
-    if (!slice_starts(t.version, SLICE_LIT("3.")) && !slice_starts(t.version, SLICE_LIT("2."))) {
+    t.files = json_type(doc, t.files) == JSON_ARRAY ? t.files : JSON_NONE;
+    bool known =
+        slice_starts(t.version, SLICE_LIT("3.")) || slice_starts(t.version, SLICE_LIT("2."));
+    uint32_t channels = known ? taking_follow(&t, json_get(doc, 0, "channels")) : JSON_NONE;
+    if (!known)
         taking_note(&t, 0, true, "only AsyncAPI versions 2 and 3 are supported");
-        return;
-    }
-    if (json_type(doc, channels) != JSON_OBJECT)
-        return;
-    out->topic = arena_alloc(&out->arena, (doc->node[channels].count + 1) * sizeof *out->topic);
-    for (uint32_t i = json_first(doc, channels); i != JSON_NONE;) {
-        uint32_t value = json_sibling(doc, channels, i), channel = taking_follow(&t, value);
-        if (channel != JSON_NONE)
-            take_channel(&t, json_string(doc, i, &out->arena), channel);
-        i = json_sibling(doc, channels, value);
-    }
+    if (json_type(doc, channels) == JSON_OBJECT)
+        take_channels(&t, channels);
+    map_free(&t.noted);
+}
+
+void asyncapi_read(const struct json_doc *doc, const char *team, struct asyncapi_reading *out)
+{
+    asyncapi_read_with(doc, &(struct asyncapi_options){.team = team}, out);
 }
 
 void asyncapi_reading_free(struct asyncapi_reading *r)

@@ -26,10 +26,25 @@ struct asyncapi_reading {
     size_t notes_n, notes_cap;
 };
 
+/* The member of a document in which the caller has put the files that it refers to: a list of
+ * objects with one member each, the file's name and its content. */
+#define ASYNCAPI_FILES "x-writ-files"
+/* A pointer as a fragment of a URI: blanks, quotes and all that is not ASCII as %XX. */
+void asyncapi_add_fragment(struct bytes *out, struct slice pointer);
+
+struct asyncapi_options {
+    const char *team;
+    /* NAME=VALUE. A channel becomes a topic for each combination of its parameters' values. */
+    const char *const *parameter;
+    size_t parameters_n;
+};
+
 bool asyncapi_is(const struct json_doc *doc, uint32_t node);
 /* doc's root is the document. team: whose the topics are that name none; may be NULL. Free with
  * asyncapi_reading_free in any case. */
 void asyncapi_read(const struct json_doc *doc, const char *team, struct asyncapi_reading *out);
+void asyncapi_read_with(const struct json_doc *doc, const struct asyncapi_options *options,
+                        struct asyncapi_reading *out);
 void asyncapi_reading_free(struct asyncapi_reading *r);
 
 #endif

@@ -1,9 +1,19 @@
 #include "cli/bundle.h"
 
 #include "base/mem.h"
+#include "cli/internal.h"
+#include "cli/text.h"
+#include "cli/yaml_read.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+
+bool path_ends_with(const char *name, const char *end)
+{
+    size_t n = strlen(name), e = strlen(end);
+    return n > e && strcasecmp(name + n - e, end) == 0; /* ORDERS.YML, as some systems write it */
+}
 
 void path_beside(const char *file, struct slice relative, struct bytes *out)
 {
@@ -13,6 +23,72 @@ void path_beside(const char *file, struct slice relative, struct bytes *out)
     bytes_add_slice(out, slice_starts(relative, SLICE_LIT("./"))
                              ? slice_of(relative.p + 2, relative.n - 2)
                              : relative);
+}
+
+struct converted {
+    const char *file;
+    struct bytes json;
+    uint32_t *line;
+};
+
+static int on_yaml(void *arg, struct slice json, const uint32_t *line, struct err *err)
+{
+    struct converted *c = arg;
+    struct json_doc doc = {0};
+    if (c->line != NULL)
+        return err_set(err, ERR_INVALID,
+                       "%s:%u: a second YAML document; this file may have only one", c->file,
+                       line[0]);
+    int rc = json_parse(&doc, json, NULL, err) != 0 ? err_wrap(err, "%s", c->file) : 0;
+    if (rc == 0) {
+        bytes_add_slice(&c->json, json);
+        c->line = mem_alloc(doc.n * sizeof *line);
+        memcpy(c->line, line, doc.n * sizeof *line);
+    }
+    json_free(&doc);
+    return rc;
+}
+
+static int convert_yaml(const char *file, struct bytes *text, uint32_t **line, struct err *err)
+{
+    struct converted c = {.file = file};
+    int rc = yaml_read_schema(file, bytes_slice(text), on_yaml, &c, err);
+    if (rc == 0 && c.line == NULL)
+        rc = err_set(err, ERR_INVALID, "%s is empty", file);
+    bytes_free(text);
+    *text = c.json;
+    if (line != NULL)
+        *line = c.line;
+    else
+        mem_free(c.line);
+    return rc;
+}
+
+int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text, uint32_t **line,
+                struct err *err)
+{
+    static const struct json_limits limits = {.max_depth = 256};
+    struct json_doc doc = {0};
+    int rc = file_read(file, CLI_FILE_MAX_BYTES, text, err);
+    if (rc == 0)
+        rc = text_decode(file, text, err);
+    if (rc != 0 || syntax == BUNDLE_TEXT)
+        return rc;
+    bool yaml = path_ends_with(file, ".yaml") || path_ends_with(file, ".yml");
+    if (syntax == BUNDLE_AVRO && !yaml)
+        avro_blank_comments(text->p, text->n);
+    if (json_parse(&doc, bytes_slice(text), &limits, NULL) != ERR_INVALID)
+        rc = 0; /* a limit is the node's to name */
+    else if (path_ends_with(file, ".avdl"))
+        rc =
+            err_set(err, ERR_INVALID,
+                    "%s is Avro IDL. Convert it with `avro-tools idl2schemata %s .` and use one of "
+                    "the resulting .avsc files",
+                    file, file);
+    else
+        rc = yaml ? convert_yaml(file, text, line, err) : text_refuse_json(file, &doc, err);
+    json_free(&doc);
+    return rc;
 }
 
 void bundles_add(struct bundles *b, const char *pointer, const char *file)

@@ -1,72 +1,47 @@
-/* Avro types in files of their own, beside a schema that names them. */
-#include "base/mem.h"
+/* Avro types in other files than the schema that names them. */
 #include "cli/bundle.h"
 #include "cli/internal.h"
-#include "cli/text.h"
 
-#include <dirent.h>
-#include <stdlib.h>
+static const struct json_limits limits = {.max_depth = 256};
 
-enum { FILES_MAX = 1000, FILE_MAX_BYTES = 1024 * 1024 };
-
-/* A type in the folder; without a name, a file that could not be read as one. */
-struct named {
-    char *file;
-    struct bytes name, text;
-};
-
-struct folder {
-    const char *file; /* whose folder it is */
-    struct named *found;
-    size_t found_n, found_cap;
-    bool looked;
+struct search {
+    struct nearby types;
     struct bundles *made;
     int rc;
     struct err *err;
 };
 
-static int is_avsc(const struct dirent *e)
+/* Every named type below the top, which is either another type or a list of types. */
+static void index_inner(struct nearby *n, const char *path, struct slice text)
 {
-    size_t n = strlen(e->d_name);
-    return n > 5 && e->d_name[0] != '.' && strcmp(e->d_name + n - 5, ".avsc") == 0;
+    struct bytes spelled = {0}, name = {0};
+    struct json_doc doc = {0};
+    avro_spell_out(text, &spelled);
+    bool parsed = json_parse(&doc, bytes_slice(&spelled), &limits, NULL) == 0;
+    uint32_t listed = parsed && json_type(&doc, 0) == JSON_ARRAY ? json_first(&doc, 0) : JSON_NONE;
+    for (uint32_t i = 1; parsed && i < doc.n; i++) {
+        bytes_clear(&name);
+        if (avro_defines_type(&doc, i) && avro_type_name(json_raw(&doc, i), &name))
+            nearby_add(n, path, bytes_slice(&name), json_raw(&doc, i), i != listed);
+        listed = i == listed ? json_sibling(&doc, 0, i) : listed;
+    }
+    json_free(&doc);
+    bytes_free(&spelled);
+    bytes_free(&name);
 }
 
-static void look_into(struct folder *b, const char *name)
+/* A file that is not JSON is noted without a name. */
+static void index_file(struct nearby *n, const char *path)
 {
-    struct named f = {0};
-    struct bytes path = {0};
-    path_beside(b->file, slice_str(name), &path);
-    if (file_read(bytes_cstr(&path), FILE_MAX_BYTES, &f.text, NULL) == 0) {
-        (void)text_decode(name, &f.text, NULL);
-        if (!avro_type_name(bytes_slice(&f.text), &f.name))
-            bytes_clear(&f.name);
-        f.file = mem_strdup(bytes_cstr(&path));
-        MEM_ROOM(b->found, b->found_n, b->found_cap, 8);
-        b->found[b->found_n++] = f;
-    } else {
-        bytes_free(&f.text);
-    }
-    bytes_free(&path);
-}
-
-static const struct named *find(struct folder *b, struct slice name)
-{
-    struct dirent **entry = NULL;
-    struct bytes folder = {0};
-    path_beside(b->file, SLICE_LIT("."), &folder);
-    int n = b->looked ? 0 : scandir(bytes_cstr(&folder), &entry, is_avsc, alphasort);
-    b->looked = true;
-    for (int i = 0; i < n; i++) {
-        if (i < FILES_MAX)
-            look_into(b, entry[i]->d_name);
-        free(entry[i]);
-    }
-    free(entry);
-    bytes_free(&folder);
-    for (size_t i = 0; i < b->found_n; i++)
-        if (slice_eq(bytes_slice(&b->found[i].name), name))
-            return &b->found[i];
-    return NULL;
+    struct bytes text = {0}, name = {0};
+    struct err err = {0};
+    bool read = bundle_read(path, BUNDLE_AVRO, &text, NULL, &err) == 0;
+    if (!read || avro_type_name(bytes_slice(&text), &name))
+        nearby_add(n, path, bytes_slice(&name), bytes_slice(&text), false);
+    if (read)
+        index_inner(n, path, bytes_slice(&text));
+    bytes_free(&text);
+    bytes_free(&name);
 }
 
 static struct slice last_part(struct slice name)
@@ -93,53 +68,53 @@ static bool seems_to_have(struct slice text, struct slice type)
     return false;
 }
 
-/* A type that is nowhere: perhaps its file has a comment. Then that is told, not its absence. */
-static void refuse_unread(struct folder *b, struct slice type)
+/* A type that is nowhere: perhaps its file has a mistake. Then that is told, not its absence. */
+static void refuse_unread(struct search *s, struct slice type)
 {
-    for (size_t i = 0; i < b->found_n && b->rc == 0; i++) {
-        struct slice text = bytes_slice(&b->found[i].text);
-        struct json_doc doc = {0};
-        if (b->found[i].name.n == 0 && seems_to_have(text, type) &&
-            json_parse(&doc, text, NULL, NULL) == ERR_INVALID)
-            b->rc = text_refuse_json(b->found[i].file, &doc, b->err);
-        json_free(&doc);
+    for (size_t i = 0; i < s->types.n && s->rc == 0; i++) {
+        const struct nearby_item *item = &s->types.item[i];
+        struct bytes text = {0};
+        if (item->name.n == 0 && item->text.n > 0 && seems_to_have(item->text, type))
+            s->rc = bundle_read(item->file, BUNDLE_AVRO, &text, NULL, s->err);
+        bytes_free(&text);
     }
 }
 
 static bool find_type(void *arg, struct slice name, struct slice *text)
 {
-    const struct named *f = find(arg, name);
-    if (f != NULL)
-        *text = bytes_slice(&f->text);
-    else
-        refuse_unread(arg, name);
-    return f != NULL;
+    struct search *s = arg;
+    struct nearby_item item = {0};
+    if (s->rc == 0 && name.n > 0)
+        s->rc = nearby_find(&s->types, name, &item, s->err);
+    if (item.file == NULL)
+        refuse_unread(s, name);
+    *text = item.text;
+    return item.file != NULL;
 }
 
 static void note_place(void *arg, struct slice name, struct slice pointer)
 {
-    struct folder *b = arg;
+    struct search *s = arg;
+    struct nearby_item item;
     struct bytes where = {0};
+    (void)nearby_find(&s->types, name, &item, NULL);
     bytes_add_slice(&where, pointer);
-    bundles_add(b->made, bytes_cstr(&where), find(b, name)->file);
+    bundles_add(s->made, bytes_cstr(&where), item.file);
     bytes_free(&where);
 }
 
 int bundle_avro(const char *file, struct bytes *text, struct bundles *made, struct err *err)
 {
-    struct folder b = {.file = file, .made = made, .err = err};
-    const struct avro_source source = {find_type, note_place, &b};
+    static const char *const endings[] = {".avsc", NULL};
+    struct search s = {
+        .types = {.file = file, .endings = endings, .index = index_file}, .made = made, .err = err};
+    const struct avro_source source = {find_type, note_place, &s};
     struct bytes out = {0};
     if (avro_bundle(bytes_slice(text), &source, &out)) {
         bytes_clear(text);
         bytes_add_slice(text, bytes_slice(&out));
     }
-    for (size_t i = 0; i < b.found_n; i++) {
-        mem_free(b.found[i].file);
-        bytes_free(&b.found[i].name);
-        bytes_free(&b.found[i].text);
-    }
-    mem_free(b.found);
+    nearby_free(&s.types);
     bytes_free(&out);
-    return b.rc;
+    return s.rc;
 }

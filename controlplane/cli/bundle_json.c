@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 struct part {
     char *file, *real; /* as messages name it; which one it is */
@@ -35,6 +36,8 @@ struct bundle {
     size_t refs_n, refs_cap;
     struct slice *id; /* every resource that the parts have */
     size_t ids_n, ids_cap;
+    const char *id_word; /* "$id", or "id" of draft 4 */
+    struct nearby nearby;
     struct err *err;
 };
 
@@ -44,11 +47,16 @@ static const struct json_limits limits = {.max_depth = 256};
 
 /* ---- what refers to what ---- */
 
-static bool is_old(const struct json_doc *doc)
+static bool has_dialect(const struct json_doc *doc, const char *part)
 {
     uint32_t dialect = json_get(doc, 0, "$schema");
     struct slice uri = json_type(doc, dialect) == JSON_STRING ? json_raw(doc, dialect) : SLICE_NULL;
-    return uri.n && memmem(uri.p, uri.n, "/draft-0", 8);
+    return uri.n && memmem(uri.p, uri.n, part, strlen(part));
+}
+
+static bool is_draft_4(const struct json_doc *doc)
+{
+    return has_dialect(doc, "/draft-04");
 }
 
 static bool is_one_of(struct slice name, const char *const *list)
@@ -80,7 +88,7 @@ static void look_through(struct bundle *b, size_t part, uint32_t at, struct slic
     bool object = json_type(doc, at) == JSON_OBJECT;
     if (!object && json_type(doc, at) != JSON_ARRAY)
         return;
-    uint32_t id = object && !names ? json_get(doc, at, "$id") : JSON_NONE;
+    uint32_t id = object && !names ? json_get(doc, at, b->id_word) : JSON_NONE;
     if (json_type(doc, id) == JSON_STRING) {
         struct slice rest;
         uri_split(uri_resolve(base, json_string(doc, id, &b->arena), &b->arena), &base, &rest);
@@ -119,21 +127,22 @@ static struct slice key_of(struct bundle *b, struct slice path)
 
 static int read_part(struct bundle *b, const char *name, struct part *p)
 {
-    int rc = file_read(name, CLI_FILE_MAX_BYTES, &p->text, b->err);
-    if (!rc)
-        rc = text_decode(name, &p->text, b->err);
+    int rc = bundle_read(name, BUNDLE_JSON, &p->text, NULL, b->err);
     if (!rc && json_parse(&p->doc, bytes_slice(&p->text), &limits, NULL) != 0)
         rc = text_refuse_json(name, &p->doc, b->err);
     return rc;
 }
 
 /* The part that is this file; a new one is read. What is no file is the node's to judge. */
-static int part_of(struct bundle *b, const char *from, struct slice path, size_t *out)
+static int part_of(struct bundle *b, const char *from, struct slice path, struct slice key,
+                   size_t *out)
 {
     struct bytes name = {0};
     int rc = 0;
     path_beside(from, path, &name);
-    char *real = realpath(bytes_cstr(&name), NULL);
+    struct stat st;
+    bool is_directory = stat(bytes_cstr(&name), &st) == 0 && S_ISDIR(st.st_mode);
+    char *real = is_directory ? NULL : realpath(bytes_cstr(&name), NULL);
     *out = REF_STAYS;
     for (size_t i = 0; real && i < b->parts_n && *out == REF_STAYS; i++)
         if (strcmp(b->part[i].real, real) == 0)
@@ -142,7 +151,7 @@ static int part_of(struct bundle *b, const char *from, struct slice path, size_t
         if (b->parts_n == PARTS_MAX) {
             rc = err_set(b->err, ERR_LIMIT, "%s refers to more than %d files", from, PARTS_MAX);
         } else {
-            struct slice key = key_of(b, path);
+            key = key_of(b, key);
             MEM_ROOM(b->part, b->parts_n, b->parts_cap, 4);
             *out = b->parts_n++;
             b->part[*out] = (struct part){
@@ -175,22 +184,123 @@ static int follow(struct bundle *b, struct reference *r)
         !uri_decode(r->place, &b->arena, &path) || memchr(path.p, 0, path.n) ||
         has_id(b, uri_resolve(r->base, r->place, &b->arena)))
         return 0;
-    int rc = part_of(b, b->part[r->from].file, path, &r->to);
+    int rc = part_of(b, b->part[r->from].file, path, path, &r->to);
     if (rc == 0 && r->to != REF_STAYS && r->base.n && !b->part[r->to].uri.n)
         b->part[r->to].uri = uri_resolve(r->base, r->place, &b->arena);
     return rc;
 }
 
+static void index_file(struct nearby *n, const char *path)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct err err = {0};
+    if (bundle_read(path, BUNDLE_JSON, &text, NULL, &err) == 0 &&
+        json_parse(&doc, bytes_slice(&text), &limits, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_OBJECT) {
+        uint32_t id = json_get(&doc, 0, is_draft_4(&doc) ? "id" : "$id");
+        struct slice uri, fragment;
+        if (json_type(&doc, id) == JSON_STRING) {
+            uri_split(json_string(&doc, id, &n->arena), &uri, &fragment);
+            nearby_add(n, path, uri, bytes_slice(&text), false);
+        }
+    }
+    json_free(&doc);
+    bytes_free(&text);
+}
+
+struct nearby bundle_json_ids(const char *file)
+{
+    static const char *const endings[] = {".json", ".jsonschema", ".schema", ".yaml", ".yml", NULL};
+    return (struct nearby){.file = file, .endings = endings, .index = index_file};
+}
+
+static struct slice after_last_slash(struct slice path)
+{
+    const uint8_t *slash = path.n > 0 ? memrchr(path.p, '/', path.n) : NULL;
+    return slash ? slice_of(slash + 1, (size_t)(slice_end(path) - slash) - 1) : path;
+}
+
+/* Without a file that has the $id, files are taken to be laid out like their URIs. */
+static int follow_layout(struct bundle *b, struct reference *r, struct slice uri)
+{
+    static const char *const endings[] = {"", ".json", ".yaml", ".yml"};
+    size_t directory = r->base.n - after_last_slash(r->base).n;
+    int rc = 0;
+    if (!slice_starts(uri, slice_of(r->base.p, directory)) || uri.n == directory)
+        return 0;
+    struct slice rest = slice_of(uri.p + directory, uri.n - directory);
+    if (rest.p[0] == '/' || slice_find(rest, ':') || slice_find(rest, '\0'))
+        return 0;
+    for (size_t i = 0; i < sizeof endings / sizeof *endings && rc == 0 && r->to == REF_STAYS; i++) {
+        struct slice path =
+            slice_str(arena_printf(&b->arena, "%.*s%s", SLICE_FMT(rest), endings[i]));
+        rc = part_of(b, b->part[r->from].file, path, path, &r->to);
+    }
+    if (rc == 0 && r->to != REF_STAYS && r->base.n && !b->part[r->to].uri.n)
+        b->part[r->to].uri = uri;
+    return rc;
+}
+
+static bool is_open(struct bundle *b, const struct reference *r)
+{
+    return r->to == REF_STAYS && r->place.n > 0 &&
+           !memmem(r->place.p, r->place.n, "//json-schema.org/", 18) &&
+           !has_id(b, uri_resolve(r->base, r->place, &b->arena));
+}
+
+/* A reference that is no path of a file: it may be the $id of one. */
+static int follow_id(struct bundle *b, struct reference *r)
+{
+    struct nearby_item item;
+    struct slice uri = uri_resolve(r->base, r->place, &b->arena);
+    int rc = nearby_find(&b->nearby, uri, &item, b->err);
+    if (rc == 0 && item.file == NULL) /* files may have relative ids */
+        rc = nearby_find(&b->nearby, r->place, &item, b->err);
+    if (rc != 0 || item.file == NULL)
+        return rc != 0 ? rc : follow_layout(b, r, uri);
+    struct slice path = arena_copy(&b->arena, slice_str(item.file));
+    return part_of(b, "", path, after_last_slash(path), &r->to);
+}
+
+/* Ids are looked for only when no path is left, because a file that a path leads to may have it. */
 static int gather(struct bundle *b)
 {
     int rc = 0;
-    size_t next = 0;
-    for (size_t i = 0; i < b->parts_n && rc == 0; i++) {
-        look_through(b, i, 0, b->part[i].uri, false);
-        for (; next < b->refs_n && rc == 0; next++)
-            rc = follow(b, &b->ref[next]);
+    size_t part = 0, by_path = 0, by_id = 0;
+    while (rc == 0 && (part < b->parts_n || by_id < b->refs_n)) {
+        if (by_path < b->refs_n) {
+            rc = follow(b, &b->ref[by_path++]);
+        } else if (part < b->parts_n) {
+            look_through(b, part, 0, b->part[part].uri, false);
+            part++;
+        } else if (is_open(b, &b->ref[by_id++])) {
+            rc = follow_id(b, &b->ref[by_id - 1]);
+        }
     }
     return rc;
+}
+
+/* In draft 4 the keyword is "id". It matters only where another file has one and refers on. */
+static int gather_in_dialect(struct bundle *b)
+{
+    int rc = gather(b);
+    bool matters = false;
+    for (size_t i = 0; i < b->refs_n && rc == 0 && is_draft_4(&b->part[0].doc); i++) {
+        const struct json_doc *doc = &b->part[b->ref[i].from].doc;
+        matters |=
+            is_open(b, &b->ref[i]) || (b->ref[i].from > 0 && json_type(doc, 0) == JSON_OBJECT &&
+                                       json_get(doc, 0, "id") != JSON_NONE);
+    }
+    if (!matters)
+        return rc;
+    b->id_word = "id";
+    b->refs_n = b->ids_n = 0;
+    for (size_t i = 0; i < b->parts_n; i++) {
+        b->part[i].uri = SLICE_NULL;
+        b->part[i].names_itself = false;
+    }
+    return gather(b);
 }
 
 /* ---- the new text ---- */
@@ -248,8 +358,8 @@ static void put_part(struct bundle *b, size_t i, const char *defs, struct slice 
     const char *comma = p->doc.node[0].count ? "," : "";
     if (i > 0 && p->uri.n && !p->names_itself)
         edit[n++] = (struct splice){begin, 0,
-                                    slice_str(arena_printf(&b->arena, "\"%s\":\"%.*s\"%s", "$id",
-                                                           SLICE_FMT(p->uri), comma))};
+                                    slice_str(arena_printf(&b->arena, "\"%s\":\"%.*s\"%s",
+                                                           b->id_word, SLICE_FMT(p->uri), comma))};
     if (more.n)
         edit[n++] = (struct splice){begin, 0, more};
     splice_apply(p->doc.text, edit, n, out);
@@ -276,7 +386,7 @@ static void put_others(struct bundle *b, const char *defs, struct bundles *made,
 static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out)
 {
     const struct json_doc *doc = &b->part[0].doc;
-    const char *defs = is_old(doc) ? "definitions" : "$defs";
+    const char *defs = has_dialect(doc, "/draft-0") ? "definitions" : "$defs";
     uint32_t has = json_get(doc, 0, defs);
     struct bytes others = {0}, more = {0};
     put_others(b, defs, made, &others);
@@ -304,7 +414,7 @@ static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out
 
 int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err)
 {
-    struct bundle b = {.err = err};
+    struct bundle b = {.id_word = "$id", .nearby = bundle_json_ids(file), .err = err};
     struct bytes out = {0};
     char *real = realpath(file, NULL);
     arena_init(&b.arena, 0);
@@ -314,7 +424,7 @@ int bundle_json(const char *file, struct bytes *text, struct bundles *made, stru
     free(real);
     int rc = 0;
     if (json_parse(&b.part[0].doc, bytes_slice(text), &limits, NULL) == 0)
-        rc = gather(&b); /* what is no JSON is told by others */
+        rc = gather_in_dialect(&b); /* what is no JSON is told by others */
     if (rc == 0 && b.parts_n > 1) {
         put_bundle(&b, made, &out);
         bytes_clear(text);
@@ -329,6 +439,7 @@ int bundle_json(const char *file, struct bytes *text, struct bundles *made, stru
     mem_free(b.part);
     mem_free(b.ref);
     mem_free(b.id);
+    nearby_free(&b.nearby);
     bytes_free(&out);
     arena_free(&b.arena);
     return rc;

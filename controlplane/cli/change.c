@@ -120,7 +120,7 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
                             "documents with that prefix that are not in the input");
     if (version != NULL && (version[0] == '\0' || strspn(version, "0123456789") != strlen(version)))
         return cli_usage(c, "--if-version must be a number, not %s", version);
-    d->team = cli_value(c, "team");
+    documents_take_options(d, c);
     for (size_t i = 0; (path = cli_value_at(c, "file", i)) != NULL; i++) {
         if (documents_add(d, path, &err) != 0)
             return cli_fail(CLI_USAGE, "%s", err.msg);

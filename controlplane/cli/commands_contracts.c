@@ -5,13 +5,14 @@
 #define FILE_OPTION {"file", 'f', "PATH", "a directory, a file, or - for standard input; can be repeated"}
 #define ACCEPT_OPTION {"accept", 0, "GUARD", "override the named guard, such as loses-records; can be repeated"}
 #define TEAM_OPTION {"team", 0, "TEAM", "owner of the topics in an AsyncAPI document that names no team"}
+#define PARAMETER_OPTION {"parameter", 0, "NAME=VALUE", "value of a parameter in the addresses of AsyncAPI channels; can be repeated"}
 #define REASON_OPTION {"reason", 0, "TEXT", "reason to record in the audit log"}
 #define CHANGE_OPTIONS \
     FILE_OPTION, \
     {"if-version", 0, "N", "fail if any document has changed since catalogue version N"}, \
     {"prune", 0, NULL, "delete documents that are not in the input (requires --scope)"}, \
     {"scope", 0, "PREFIX", "limit --prune to names with this prefix"}, \
-    ACCEPT_OPTION, TEAM_OPTION
+    ACCEPT_OPTION, TEAM_OPTION, PARAMETER_OPTION
 /* clang-format on */
 
 static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS, END_OF_OPTIONS};
@@ -29,6 +30,7 @@ static const struct cli_option check_options[] = {
      "the catalogue before the change: a directory, or the output of writ export"},
     ACCEPT_OPTION,
     TEAM_OPTION,
+    PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
 static const struct cli_option export_options[] = {
@@ -43,6 +45,7 @@ static const struct cli_option generate_options[] = {
     {"team", 0, "TEAM", "only topics of this team"},
     {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'"},
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
+    PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
 static const struct cli_option get_options[] = {

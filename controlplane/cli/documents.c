@@ -2,15 +2,17 @@
 
 #include "asyncapi/read.h"
 #include "base/codec.h"
+#include "base/map.h"
 #include "base/mem.h"
+#include "cli/asyncapi_files.h"
 #include "cli/internal.h"
 #include "cli/text.h"
 #include "cli/yaml_read.h"
+#include "policy/limits.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 struct loading {
@@ -27,15 +29,12 @@ struct loading {
     } grown[2]; /* schemas in place that have other nodes now */
     size_t grown_n;
     struct progress progress;
+    struct map used;  /* real paths of the files that documents refer to */
+    bool may_put_off; /* the file at hand was found in a directory and has given no document yet */
+    struct bytes put_off; /* such files without documents, each path ending with a NUL */
 };
 
 static const struct json_limits schema_limits = {.max_depth = 256};
-
-static bool ends_with(const char *name, const char *end)
-{
-    size_t n = strlen(name), e = strlen(end);
-    return n > e && strcasecmp(name + n - e, end) == 0; /* ORDERS.YML, as some systems write it */
-}
 
 /* A schema of several lines may begin with a comment. */
 static bool is_path(struct slice s)
@@ -45,22 +44,19 @@ static bool is_path(struct slice s)
     return begins && memchr(s.p, '\n', s.n) == NULL;
 }
 
-/* A file that is JSON to its contract is read here, so that the message can name its line. */
-static int check_json(const char *name, struct slice text, struct err *err)
+/* A file that a document refers to is no document, even if it is in a directory of them. */
+static void note_used(struct loading *l, const char *path)
 {
-    struct json_doc doc = {0};
-    int rc = json_parse(&doc, text, &schema_limits, NULL);
-    if (rc == ERR_INVALID && (ends_with(name, ".yaml") || ends_with(name, ".yml")))
-        rc = err_set(err, rc,
-                     "%s is YAML, but a referenced file must be JSON; YAML can be written inline "
-                     "instead of the path",
-                     name);
-    else if (rc == ERR_INVALID)
-        rc = text_refuse_json(name, &doc, err);
-    else
-        rc = 0; /* a limit is the node's to name */
-    json_free(&doc);
-    return rc;
+    char *real = realpath(path, NULL);
+    if (real != NULL)
+        map_put(&l->used, slice_str(real), l);
+    free(real);
+}
+
+static void note_bundled(struct loading *l, const struct bundles *b)
+{
+    for (size_t i = 0; i < b->n; i++)
+        note_used(l, b->item[i].file);
 }
 
 /* What a schema refers to in files beside its own comes along. */
@@ -80,6 +76,9 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
                     struct json_writer *w, struct err *err)
 {
     struct bytes name = {0}, text = {0};
+    enum bundle_syntax syntax = !l->json_values        ? BUNDLE_TEXT
+                                : l->avro && is_schema ? BUNDLE_AVRO
+                                                       : BUNDLE_JSON;
     const char *slash = strrchr(l->path, '/');
     if (path.p[0] != '/' && slash != NULL)
         bytes_add(&name, l->path, (size_t)(slash - l->path) + 1);
@@ -88,16 +87,21 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
     int rc = 0;
     if (memchr(path.p, 0, path.n) != NULL)
         rc = err_set(err, ERR_INVALID, "the path contains a NUL character");
+    else if (l->json_values || is_schema)
+        rc = bundle_read(bytes_cstr(&name), syntax, &text, NULL, err);
     else
         rc = file_read(bytes_cstr(&name), CLI_FILE_MAX_BYTES, &text, err);
-    if (rc == 0 && (l->json_values || is_schema))
-        rc = text_decode(bytes_cstr(&name), &text, err);
-    if (rc == 0 && l->json_values)
-        rc = check_json(bytes_cstr(&name), bytes_slice(&text), err);
+    note_used(l, bytes_cstr(&name));
     if (rc == 0 && !utf8_valid(bytes_slice(&text)))
         rc = err_set(err, ERR_INVALID, "%s is not UTF-8 text", bytes_cstr(&name));
     if (rc == 0 && is_schema)
         rc = bundle(l, bytes_cstr(&name), &text, err);
+    if (rc == 0 && is_schema && l->json_values && text.n > POLICY_SCHEMA_MAX_BYTES) {
+        struct bytes indented = text;
+        text = (struct bytes){0};
+        json_squeeze(bytes_slice(&indented), &text);
+        bytes_free(&indented);
+    }
     if (rc == 0)
         json_put_string(w, bytes_slice(&text));
     else
@@ -110,7 +114,7 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
 /* A file's name where JSON is wanted: somebody forgot the ./ */
 static bool is_bare_name(struct loading *l, struct slice s)
 {
-    static const char *const ends[] = {".json", ".yaml", ".yml", ".avsc", ".jsonschema"};
+    static const char *const ends[] = {".json", ".yaml", ".yml", ".avsc", ".avdl", ".jsonschema"};
     bool named = false;
     if (!l->json_values || s.n == 0 || s.n > 250 || memchr("{[\"\n ", s.p[0], 5) != NULL ||
         memchr(s.p, '\n', s.n) != NULL || memchr(s.p, 0, s.n) != NULL)
@@ -118,7 +122,7 @@ static bool is_bare_name(struct loading *l, struct slice s)
     char name[256];
     (void)snprintf(name, sizeof name, "%.*s", SLICE_FMT(s));
     for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++)
-        named |= ends_with(name, ends[i]);
+        named |= path_ends_with(name, ends[i]);
     return named;
 }
 
@@ -175,7 +179,13 @@ static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i,
         return refuse_bare_name(l, l->line[i], text, err);
     if (is_schema && (json_type(doc, i) == JSON_OBJECT || json_type(doc, i) == JSON_ARRAY))
         return put_schema_in_place(l, doc, i, w, err);
-    put_raw(doc, i, w);
+    if (is_schema && l->avro && slice_find(text, '/')) {
+        char *plain = arena_strdup(a, text);
+        avro_blank_comments((uint8_t *)plain, text.n);
+        json_put_string(w, slice_of(plain, text.n));
+    } else {
+        put_raw(doc, i, w);
+    }
     return 0;
 }
 
@@ -201,6 +211,7 @@ static bool has_json(const struct json_doc *doc, uint32_t part)
 {
     uint32_t format = json_get(doc, part, "format");
     return json_string_is(doc, format, SLICE_LIT("json")) ||
+           json_string_is(doc, format, SLICE_LIT("msgpack")) ||
            json_string_is(doc, format, SLICE_LIT("avro"));
 }
 
@@ -274,6 +285,7 @@ static void keep_place(struct loading *l, const struct json_doc *doc, uint32_t n
     place->from = from;
     place->n = d->json.n - from;
     place->node_lines = lines_of(l, doc, node);
+    note_bundled(l, &l->bundled);
     place->bundled = l->bundled;
     l->bundled = (struct bundles){0};
 }
@@ -301,22 +313,49 @@ static int add_taken(struct loading *l, struct slice json, uint32_t line, struct
     return rc;
 }
 
-static int add_asyncapi(struct loading *l, const struct json_doc *doc, struct err *err)
+static int add_channels(struct loading *l, const struct asyncapi_files *f, struct err *err)
 {
+    const struct asyncapi_options options = {l->d->team, l->d->parameter, l->d->parameters_n};
     struct asyncapi_reading r;
+    const char *file = l->file;
     bool refused = false;
+    uint32_t line;
     int rc = 0;
-    asyncapi_read(doc, l->d->team, &r);
+    asyncapi_read_with(&f->doc, &options, &r);
     for (size_t i = 0; i < r.notes_n; i++) {
-        (void)fprintf(stderr, "%s:%u: %s\n", l->file, l->line[r.note[i].node], r.note[i].text);
+        const char *name = asyncapi_files_place(f, r.note[i].node, &line);
+        (void)fprintf(stderr, "%s:%u: %s\n", name, line, r.note[i].text);
         refused |= r.note[i].refused;
     }
+    if (refused && f->trouble.n > 0)
+        (void)fprintf(stderr, "%.*s", SLICE_FMT(bytes_slice(&f->trouble)));
     if (refused)
         rc = err_set(err, ERR_INVALID, "%s: its channels cannot be converted to topics", l->file);
-    for (size_t i = 0; i < r.topics_n && rc == 0; i++)
-        rc = add_taken(l, r.topic[i].json, l->line[r.topic[i].node], err);
+    for (size_t i = 0; i < r.topics_n && rc == 0; i++) {
+        l->file = asyncapi_files_place(f, r.topic[i].node, &line);
+        rc = add_taken(l, r.topic[i].json, line, err);
+    }
+    l->file = file;
     asyncapi_reading_free(&r);
     return rc;
+}
+
+static int add_asyncapi(struct loading *l, const struct json_doc *doc, struct err *err)
+{
+    struct asyncapi_files f;
+    int rc = asyncapi_files_merge(&f, l->path, l->file, doc, l->line, err);
+    if (rc == 0)
+        rc = add_channels(l, &f, err);
+    note_bundled(l, &f.used);
+    asyncapi_files_free(&f);
+    return rc;
+}
+
+static bool is_json_schema(const struct json_doc *doc, uint32_t node)
+{
+    uint32_t dialect = json_get(doc, node, "$schema");
+    struct slice uri = json_type(doc, dialect) == JSON_STRING ? json_raw(doc, dialect) : SLICE_NULL;
+    return uri.n > 0 && memmem(uri.p, uri.n, "//json-schema.org/", 18) != NULL;
 }
 
 static int add_document(struct loading *l, const struct json_doc *doc, uint32_t node,
@@ -325,6 +364,13 @@ static int add_document(struct loading *l, const struct json_doc *doc, uint32_t 
     struct documents *d = l->d;
     struct json_writer w;
     struct arena a;
+    bool is_document = json_type(doc, node) == JSON_OBJECT &&
+                       (json_get(doc, node, "kind") != JSON_NONE || asyncapi_is(doc, node));
+    if (l->may_put_off && !is_document) /* a schema is skipped; see add_put_off for the rest */
+        return is_json_schema(doc, node)
+                   ? 0
+                   : err_set(err, ERR_INVALID, "%s has no documents", l->file);
+    l->may_put_off = false;
     if (json_type(doc, node) != JSON_OBJECT)
         return err_set(err, ERR_INVALID, "%s:%u: a document must be a map with kind and name",
                        l->file, l->line[node]);
@@ -360,13 +406,7 @@ static int on_yaml(void *arg, struct slice json, const uint32_t *line, struct er
 static int add_json(struct loading *l, const struct json_doc *doc, size_t first_line,
                     struct err *err)
 {
-    uint32_t *line = mem_alloc(doc->n * sizeof *line);
-    uint32_t at = 0, now = (uint32_t)first_line;
-    for (uint32_t i = 0; i < doc->n; i++) { /* nodes stand in the order of the text */
-        for (; at < doc->node[i].start; at++)
-            now += doc->text.p[at] == '\n';
-        line[i] = now;
-    }
+    uint32_t *line = text_lines_of(doc, first_line);
     l->line = line;
     uint32_t list = json_type(doc, 0) == JSON_OBJECT ? json_get(doc, 0, "documents") : 0;
     int rc = 0;
@@ -434,7 +474,7 @@ static int read_json(struct loading *l, struct slice text, bool *taken, struct e
 static int read_text(struct loading *l, struct slice text, struct err *err)
 {
     struct err json_err = {0};
-    bool named = ends_with(l->path, ".json"), taken = false;
+    bool named = path_ends_with(l->path, ".json"), taken = false;
     if (named || is_json(text)) {
         int rc = read_json(l, text, &taken, &json_err);
         if (rc == 0 || taken || named) {
@@ -449,13 +489,14 @@ static int read_text(struct loading *l, struct slice text, struct err *err)
     return rc;
 }
 
-static int add_file(struct loading *l, const char *path, struct err *err)
+static int add_file(struct loading *l, const char *path, bool found, struct err *err)
 {
     struct bytes text = {0};
     if (l->d->files_n == CLI_FILES_MAX)
         return err_set(err, ERR_LIMIT, "more than %d files", CLI_FILES_MAX);
     l->path = path;
     l->file = strcmp(path, "-") == 0 ? "standard input" : path;
+    l->may_put_off = found;
     l->d->files_n++;
     progress_step(&l->progress, l->d->files_n, 0);
     int rc = file_read(path, CLI_FILE_MAX_BYTES, &text, err);
@@ -464,6 +505,26 @@ static int add_file(struct loading *l, const char *path, struct err *err)
     if (rc == 0)
         rc = read_text(l, bytes_slice(&text), err);
     bytes_free(&text);
+    if (rc == 0 || !l->may_put_off)
+        return rc;
+    bytes_add(&l->put_off, path, strlen(path) + 1);
+    return 0;
+}
+
+/* Files without documents are mistakes, unless a document has turned out to refer to them. */
+static int add_put_off(struct loading *l, struct err *err)
+{
+    int rc = 0;
+    for (size_t at = 0; at < l->put_off.n && rc == 0;) {
+        const char *path = (const char *)l->put_off.p + at;
+        char *real = realpath(path, NULL);
+        if (real == NULL || map_get(&l->used, slice_str(real)) == NULL) {
+            l->d->files_n--;
+            rc = add_file(l, path, false, err);
+        }
+        free(real);
+        at += strlen(path) + 1;
+    }
     return rc;
 }
 
@@ -486,8 +547,10 @@ static int add_folder(struct loading *l, const char *folder, unsigned depth, str
     for (int i = 0; i < n; i++) {
         struct bytes path = {0};
         struct stat st;
-        bytes_printf(&path, "%s%s%s", folder, ends_with(folder, "/") ? "" : "/", entry[i]->d_name);
-        bool yaml = ends_with(entry[i]->d_name, ".yaml") || ends_with(entry[i]->d_name, ".yml");
+        bytes_printf(&path, "%s%s%s", folder, path_ends_with(folder, "/") ? "" : "/",
+                     entry[i]->d_name);
+        bool yaml =
+            path_ends_with(entry[i]->d_name, ".yaml") || path_ends_with(entry[i]->d_name, ".yml");
         bool is_folder = stat(bytes_cstr(&path), &st) == 0 && S_ISDIR(st.st_mode);
         if (rc == 0 && (yaml || is_folder))
             rc = add_path(l, bytes_cstr(&path), depth + 1, err);
@@ -502,10 +565,19 @@ static int add_path(struct loading *l, const char *path, unsigned depth, struct 
 {
     struct stat st;
     if (strcmp(path, "-") == 0)
-        return add_file(l, path, err);
+        return add_file(l, path, false, err);
     if (stat(path, &st) != 0)
         return err_set(err, ERR_IO, "%s: %s", path, strerror(errno));
-    return S_ISDIR(st.st_mode) ? add_folder(l, path, depth, err) : add_file(l, path, err);
+    return S_ISDIR(st.st_mode) ? add_folder(l, path, depth, err)
+                               : add_file(l, path, depth > 0, err);
+}
+
+void documents_take_options(struct documents *d, const struct cli *c)
+{
+    const char *value;
+    d->team = cli_value(c, "team");
+    for (d->parameters_n = 0; (value = cli_value_at(c, "parameter", d->parameters_n)) != NULL;)
+        d->parameter[d->parameters_n++] = value;
 }
 
 int documents_add(struct documents *d, const char *path, struct err *err)
@@ -514,7 +586,11 @@ int documents_add(struct documents *d, const char *path, struct err *err)
     size_t before = d->n, files_before = d->files_n;
     progress_start(&l.progress, "reading documents");
     int rc = add_path(&l, path, 0, err);
+    if (rc == 0)
+        rc = add_put_off(&l, err);
     progress_end(&l.progress);
+    map_free(&l.used);
+    bytes_free(&l.put_off);
     if (rc == 0 && d->n == before)
         return err_set(err, ERR_NOT_FOUND, "%s contains no documents%s",
                        strcmp(path, "-") == 0 ? "standard input" : path,

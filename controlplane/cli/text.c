@@ -1,6 +1,7 @@
 #include "cli/text.h"
 
 #include "base/codec.h"
+#include "base/mem.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -148,6 +149,18 @@ int text_decode(const char *name, struct bytes *text, struct err *err)
     if (utf8_valid(s))
         return 0;
     return refuse_encoding(name, s, first_invalid(s), err);
+}
+
+uint32_t *text_lines_of(const struct json_doc *doc, size_t first_line)
+{
+    uint32_t *line = mem_alloc(doc->n * sizeof *line);
+    uint32_t at = 0, now = (uint32_t)first_line;
+    for (uint32_t i = 0; i < doc->n; i++) { /* nodes stand in the order of the text */
+        for (; at < doc->node[i].start; at++)
+            now += doc->text.p[at] == '\n';
+        line[i] = now;
+    }
+    return line;
 }
 
 /* What stands at the place that JSON does not allow. */

@@ -14,6 +14,9 @@ int text_decode(const char *name, struct bytes *text, struct err *err);
 /* The line of a byte, from 1: \n, \r\n and \r end one. */
 size_t text_line(struct slice text, size_t offset);
 
+/* The line of each node, if the text begins on first_line. The caller frees the result. */
+uint32_t *text_lines_of(const struct json_doc *doc, size_t first_line);
+
 /* Why json_parse has refused doc's text: name:line, the reason, and what people mix up with JSON.
  */
 int text_refuse_json(const char *name, const struct json_doc *doc, struct err *err);

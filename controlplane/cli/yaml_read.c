@@ -1,6 +1,7 @@
 #include "cli/yaml_read.h"
 
 #include "base/codec.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "cli/internal.h"
 #include "cli/text.h"
@@ -18,7 +19,8 @@ struct reader {
     const char *name;
     yaml_document_t doc;
     struct json_writer w;
-    bool pairs; /* yaml_pairs_hide has replaced some */
+    bool schema, foreign; /* the file, the document at hand: see yaml_read_schema */
+    bool pairs;           /* yaml_pairs_hide has replaced some */
     struct bytes text;
     uint32_t *line; /* of each node that was written; owned */
     uint32_t lines_n, lines_cap;
@@ -63,6 +65,10 @@ static int put_plain(struct reader *r, const yaml_node_t *node, enum place place
     int rc = 0;
     if (place == DATA && (meaning == YAML_TRUE || meaning == YAML_FALSE) &&
         !is_true_or_false(text)) {
+        if (r->foreign) {
+            json_put_string(&r->w, text);
+            return 0;
+        }
         (void)snprintf(
             what, sizeof what,
             "%.*s without quotes is %s in YAML: put it in quotes (\"%.*s\"), or write %s",
@@ -176,6 +182,12 @@ static int put_sequence(struct reader *r, const yaml_node_t *node, enum place pl
     return 0;
 }
 
+static bool is_merge_key(const yaml_node_t *key)
+{
+    static const char *const merge[] = {"<<", NULL};
+    return is_word(key, merge) && key->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+}
+
 static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_pair_t *pair)
 {
     char what[160];
@@ -183,7 +195,7 @@ static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_p
     if (key->type != YAML_SCALAR_NODE)
         return refuse(r, key, "a key must be a string");
     struct slice name = slice_of(key->data.scalar.value, key->data.scalar.length);
-    if (slice_eq_str(name, "<<") && key->data.scalar.style == YAML_PLAIN_SCALAR_STYLE)
+    if (is_merge_key(key) && !r->foreign)
         return refuse(r, key, "merge keys (<<) are not supported; write the fields out");
     for (const yaml_node_pair_t *p = map->data.mapping.pairs.start; p < pair; p++) {
         const yaml_node_t *other = yaml_document_get_node(&r->doc, p->key);
@@ -196,23 +208,62 @@ static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_p
     return 0;
 }
 
-static int put_mapping(struct reader *r, const yaml_node_t *node, enum place place)
+static int put_members(struct reader *r, const yaml_node_t *node, enum place place,
+                       struct map *written);
+
+/* The value of a merge key: a map or a list of them, of which earlier ones take precedence. */
+static int put_merged(struct reader *r, const yaml_node_t *node, enum place place,
+                      struct map *written)
 {
-    json_begin_object(&r->w);
+    int rc = 0;
+    if (node->type == YAML_SCALAR_NODE)
+        return refuse(r, node, "a merge key (<<) needs a map or a list of maps");
+    if (++r->nodes > CLI_YAML_NODES_MAX || r->depth == CLI_YAML_DEPTH_MAX)
+        return refuse(r, node, "too many maps are merged");
+    r->depth++;
+    if (node->type == YAML_MAPPING_NODE)
+        rc = put_members(r, node, place, written);
+    else
+        for (const yaml_node_item_t *i = node->data.sequence.items.start;
+             i < node->data.sequence.items.top && rc == 0; i++)
+            rc = put_merged(r, yaml_document_get_node(&r->doc, *i), place, written);
+    r->depth--;
+    return rc;
+}
+
+/* written: the keys that the object has already; kept only where maps can be merged. */
+static int put_members(struct reader *r, const yaml_node_t *node, enum place place,
+                       struct map *written)
+{
+    const yaml_node_t *merged = NULL;
     for (const yaml_node_pair_t *p = node->data.mapping.pairs.start;
          p < node->data.mapping.pairs.top; p++) {
         int rc = check_key(r, node, p);
         if (rc != 0)
             return rc;
         const yaml_node_t *key = yaml_document_get_node(&r->doc, p->key);
+        if (is_merge_key(key))
+            merged = yaml_document_get_node(&r->doc, p->value);
+        if (is_merge_key(key) || (r->foreign && map_put(written, scalar_text(r, key), r) != NULL))
+            continue;
         put_line(r, key);
         json_name_slice(&r->w, scalar_text(r, key));
         rc = put_node(r, p->value, place_below(r, place, node, p));
         if (rc != 0)
             return rc;
     }
-    json_end_object(&r->w);
-    return 0;
+    return merged != NULL ? put_merged(r, merged, place, written) : 0;
+}
+
+static int put_mapping(struct reader *r, const yaml_node_t *node, enum place place)
+{
+    struct map written = {0};
+    json_begin_object(&r->w);
+    int rc = put_members(r, node, place, &written);
+    if (rc == 0)
+        json_end_object(&r->w);
+    map_free(&written);
+    return rc;
 }
 
 /* Recursion is bounded by CLI_YAML_DEPTH_MAX, what aliases multiply by CLI_YAML_NODES_MAX. */
@@ -232,11 +283,25 @@ static int put_node(struct reader *r, int index, enum place place)
     return rc;
 }
 
+static bool is_asyncapi(struct reader *r)
+{
+    static const char *const word[] = {"asyncapi", NULL};
+    const yaml_node_t *root = yaml_document_get_root_node(&r->doc);
+    if (root->type != YAML_MAPPING_NODE)
+        return false;
+    for (const yaml_node_pair_t *p = root->data.mapping.pairs.start;
+         p < root->data.mapping.pairs.top; p++)
+        if (is_word(yaml_document_get_node(&r->doc, p->key), word))
+            return true;
+    return false;
+}
+
 static int put_document(struct reader *r, yaml_document each, void *arg)
 {
     struct bytes json = {0};
     json_writer_init(&r->w, &json);
     r->nodes = r->depth = r->lines_n = 0;
+    r->foreign = r->schema || is_asyncapi(r);
     int rc = put_node(r, 1, FIELDS); /* the root is node 1 */
     /* A document of comments only is null. */
     if (rc == 0 && !slice_eq_str(bytes_slice(&json), "null"))
@@ -304,9 +369,8 @@ static int read_all(struct reader *r, struct slice text, yaml_document each, voi
     return rc;
 }
 
-int yaml_read(const char *name, struct slice text, yaml_document each, void *arg, struct err *err)
+static int read_stream(struct reader r, struct slice text, yaml_document each, void *arg)
 {
-    struct reader r = {.name = name, .err = err};
     struct bytes hidden = {0};
     if (text.n == 0)
         return 0; /* libyaml insists on a pointer */
@@ -316,4 +380,15 @@ int yaml_read(const char *name, struct slice text, yaml_document each, void *arg
     bytes_free(&r.text);
     mem_free(r.line);
     return rc;
+}
+
+int yaml_read(const char *name, struct slice text, yaml_document each, void *arg, struct err *err)
+{
+    return read_stream((struct reader){.name = name, .err = err}, text, each, arg);
+}
+
+int yaml_read_schema(const char *name, struct slice text, yaml_document each, void *arg,
+                     struct err *err)
+{
+    return read_stream((struct reader){.name = name, .schema = true, .err = err}, text, each, arg);
 }

@@ -15,6 +15,12 @@ typedef int (*yaml_document)(void *arg, struct slice json, const uint32_t *line,
  * where a schema or an example may mean the words. Messages begin with name:line. */
 int yaml_read(const char *name, struct slice text, yaml_document each, void *arg, struct err *err);
 
+/* The same for a schema in a file of its own. Like a document that has the key `asyncapi`, it is
+ * written for other tools: merge keys are allowed, and those four words are strings in its data, as
+ * in YAML 1.2. */
+int yaml_read_schema(const char *name, struct slice text, yaml_document each, void *arg,
+                     struct err *err);
+
 /* yaml_pairs.c. JSON writes a character above U+FFFF as two escapes ("\ud83d\ude00", as Python and
  * Java do), which libyaml refuses. Before it reads, each pair is replaced by two escapes of private
  * characters, equally long; afterwards a scalar gets the character, or where it was no escape its

@@ -197,6 +197,11 @@ bool registry_read(struct registry_ctx *x, struct slice context, struct registra
     *out = (struct registration){0};
     bool good =
         registry_body(x, &doc) && read_members(x, &doc, out) && settle_references(x, context, out);
+    if (good && out->format == SCHEMA_AVRO && slice_find(out->text, '/')) {
+        char *plain = arena_strdup(x->arena, out->text); /* most clients cannot read comments */
+        avro_blank_comments((uint8_t *)plain, out->text.n);
+        out->text = slice_of(plain, out->text.n);
+    }
     json_free(&doc);
     return good;
 }

@@ -4,6 +4,7 @@
 #define SCHEMA_BUNDLE_H
 
 #include "base/arena.h"
+#include "base/json.h"
 #include "schema/schema.h"
 
 /* Texts put in the place of others. */
@@ -21,14 +22,20 @@ struct avro_source {
     void (*placed)(void *arg, struct slice name, struct slice pointer);
     void *arg;
 };
-/* Appends the schema with each type that it names and does not have, where it is named first.
- * False: it has them all, and nothing is appended. */
+/* Appends the schema with each type that it names and does not have, where it is named first. A
+ * second, equal definition of a type becomes its name. False: nothing changes, and nothing is
+ * appended. */
 bool avro_bundle(struct slice text, const struct avro_source *from, struct bytes *out);
 
 /* The same schema with a namespace in each type and full names wherever types are named: equal for
  * texts that differ only in what they leave to the type around. */
 void avro_spell_out(struct slice text, struct bytes *out);
 
+/* Replaces comments, which Java's parser allows, with spaces. Lines keep their numbers. */
+void avro_blank_comments(uint8_t *text, size_t n);
+
+/* Is the node the definition of a record, an enum or a fixed? */
+bool avro_defines_type(const struct json_doc *doc, uint32_t node);
 /* Appends the full name of the type that a text defines; false: it is no such text. */
 bool avro_type_name(struct slice text, struct bytes *out);
 

@@ -13,7 +13,11 @@ struct walk {
     struct arena arena;
     uint32_t depth;
     const struct avro_source *from; /* NULL: names are spelled out, and nothing is taken */
-    struct map defined;             /* names of types */
+    struct map defined;             /* names of types -> struct definition */
+};
+
+struct definition {
+    struct slice text, space; /* the namespace that applies in it */
 };
 
 /* A text on its way into the whole. */
@@ -65,8 +69,10 @@ static void add_edit(struct text *t, size_t from, size_t n, struct slice with)
 
 static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space);
 
-/* A type by its name: what nobody has is refused when the schema is compiled. */
-static void take_name(struct walk *b, struct text *t, uint32_t at, struct slice space)
+/* A type by its name: what nobody has is refused when the schema is compiled. whole: what the
+ * definition replaces, which is the name or {"type": name}. */
+static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whole,
+                      struct slice space)
 {
     struct slice name = json_string(t->doc, at, &b->arena), found;
     struct slice full = full_name(b, name, space);
@@ -79,20 +85,54 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, struct slice 
     struct json_doc doc = {0};
     struct bytes out = {0}, pointer = {0};
     bytes_add_slice(&pointer, t->pointer);
-    json_pointer(t->doc, at, &pointer);
+    json_pointer(t->doc, whole, &pointer);
     if (json_parse(&doc, found, NULL, NULL) == 0) {
         struct text inner = {.doc = &doc, .pointer = arena_copy(&b->arena, bytes_slice(&pointer))};
         if (b->from->placed)
             b->from->placed(b->from->arg, full, inner.pointer);
         walk(b, &inner, 0, SLICE_LIT(""));
         splice_apply(found, inner.edit, inner.n, &out);
-        const struct json_node *node = &t->doc->node[at];
-        add_edit(t, node->start - 1, node->length + 2, arena_copy(&b->arena, bytes_slice(&out)));
+        const struct json_node *node = &t->doc->node[whole];
+        size_t quote = whole == at;
+        add_edit(t, node->start - quote, node->length + 2 * quote,
+                 arena_copy(&b->arena, bytes_slice(&out)));
         mem_free(inner.edit);
     }
     json_free(&doc);
     bytes_free(&pointer);
     bytes_free(&out);
+}
+
+/* Appends a definition with all names in full. */
+static void spell_out(const struct definition *d, struct bytes *out)
+{
+    struct walk b = {0};
+    struct json_doc doc = {0};
+    struct text t = {.doc = &doc};
+    arena_init(&b.arena, 0);
+    if (json_parse(&doc, d->text, NULL, NULL) == 0)
+        walk(&b, &t, 0, d->space);
+    splice_apply(d->text, t.edit, t.n, out);
+    map_free(&b.defined);
+    mem_free(t.edit);
+    json_free(&doc);
+    arena_free(&b.arena);
+}
+
+/* Texts that were written separately may each contain the same type. If they differ, the compiler
+ * reports the second definition. */
+static bool is_repeated(struct walk *b, struct slice name, const struct definition *now)
+{
+    const struct definition *first = b->from ? map_get(&b->defined, name) : NULL;
+    struct bytes one = {0}, other = {0};
+    if (first == NULL)
+        return false;
+    spell_out(first, &one);
+    spell_out(now, &other);
+    bool same = json_texts_equal(bytes_slice(&one), bytes_slice(&other), NULL);
+    bytes_free(&one);
+    bytes_free(&other);
+    return same;
 }
 
 static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slice space)
@@ -105,7 +145,10 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
     }
     bool record = slice_eq_str(type, "record") || slice_eq_str(type, "error");
     if (!record && !slice_eq_str(type, "enum") && !slice_eq_str(type, "fixed")) {
-        walk(b, t, json_get(doc, at, "type"), space);
+        if (type.p)
+            take_name(b, t, json_get(doc, at, "type"), at, space);
+        else
+            walk(b, t, json_get(doc, at, "type"), space);
         return;
     }
     if (json_get(doc, at, "namespace") != JSON_NONE)
@@ -114,7 +157,14 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
         add_edit(t, doc->node[at].start + 1, 0,
                  slice_str(arena_printf(&b->arena, "\"namespace\":\"%.*s\",", SLICE_FMT(space))));
     struct slice full = full_name(b, name, space);
-    map_put(&b->defined, full, b);
+    struct definition *d = arena_alloc(&b->arena, sizeof *d);
+    *d = (struct definition){json_raw(doc, at), space};
+    if (is_repeated(b, full, d)) {
+        add_edit(t, doc->node[at].start, doc->node[at].length,
+                 slice_str(arena_printf(&b->arena, "\"%.*s\"", SLICE_FMT(full))));
+        return;
+    }
+    map_put(&b->defined, full, d);
     uint32_t fields = record ? json_get(doc, at, "fields") : JSON_NONE;
     for (uint32_t i = json_type(doc, fields) == JSON_ARRAY ? json_first(doc, fields) : JSON_NONE;
          i != JSON_NONE; i = json_sibling(doc, fields, i))
@@ -129,7 +179,7 @@ static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space
         return;
     b->depth++;
     if (json_type(t->doc, at) == JSON_STRING)
-        take_name(b, t, at, space);
+        take_name(b, t, at, at, space);
     else if (json_type(t->doc, at) == JSON_OBJECT)
         walk_object(b, t, at, space);
     else if (json_type(t->doc, at) == JSON_ARRAY)
@@ -160,6 +210,40 @@ void avro_spell_out(struct slice text, struct bytes *out)
 {
     if (!avro_bundle(text, NULL, out))
         bytes_add_slice(out, text);
+}
+
+void avro_blank_comments(uint8_t *text, size_t n)
+{
+    bool quoted = false;
+    for (size_t i = 0; i + 1 < n; i++) {
+        if (text[i] == '"')
+            quoted = !quoted;
+        else if (quoted && text[i] == '\\')
+            i++;
+        if (quoted || text[i] != '/' || (text[i + 1] != '/' && text[i + 1] != '*'))
+            continue;
+        bool line = text[i + 1] == '/';
+        const uint8_t *close = memmem(text + i + 2, n - i - 2, line ? "\n" : "*/", line ? 1 : 2);
+        if (close == NULL && !line)
+            return; /* the parser reports it */
+        size_t end = close == NULL ? n : (size_t)(close - text) + (line ? 0 : 2);
+        for (size_t k = i; k < end; k++)
+            text[k] = text[k] == '\n' ? '\n' : ' ';
+        i = end - 1;
+    }
+}
+
+bool avro_defines_type(const struct json_doc *doc, uint32_t node)
+{
+    static const char *const kinds[][2] = {
+        {"record", "fields"}, {"error", "fields"}, {"enum", "symbols"}, {"fixed", "size"}};
+    if (json_type(doc, node) != JSON_OBJECT ||
+        json_type(doc, json_get(doc, node, "name")) != JSON_STRING)
+        return false;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        if (json_string_is(doc, json_get(doc, node, "type"), slice_str(kinds[i][0])))
+            return json_get(doc, node, kinds[i][1]) != JSON_NONE;
+    return false;
 }
 
 bool avro_type_name(struct slice text, struct bytes *out)

@@ -229,10 +229,11 @@ static int answer(void *of, const char *method, const char *path, const struct b
     return rc;
 }
 
-static int read_before(struct judge *j)
+static int read_before(struct judge *j, const struct cli *c)
 {
     struct documents d = {0};
     struct err err = {0};
+    documents_take_options(&d, c);
     int rc = documents_add(&d, j->against, &err) ? cli_fail(CLI_USAGE, "%s", err.msg) : 0;
     if (rc == 0)
         bytes_printf(&j->before, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
@@ -247,7 +248,7 @@ int check_run(struct cli *c)
         return cli_fail(CLI_REFUSED, "no random numbers");
     begin(&j);
     j.against = cli_value(c, "against");
-    int rc = j.against ? read_before(&j) : 0;
+    int rc = j.against ? read_before(&j, c) : 0;
     if (rc == 0) {
         c->instead = answer;
         c->of = &j;

@@ -9,3 +9,9 @@ set_tests_properties(octokit_verdicts PROPERTIES TIMEOUT 300 LABELS soak)
 add_test(NAME octokit_node
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/octokit_node.sh $<TARGET_FILE:writ>)
 set_tests_properties(octokit_node PROPERTIES TIMEOUT 300 LABELS soak)
+
+# Needs Go, Maven, npm and PyPI: .ci/soak.
+add_test(NAME schema_files
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/schema_files.py $<TARGET_FILE:writ>
+                 ${CMAKE_BINARY_DIR}/schema-files)
+set_tests_properties(schema_files PROPERTIES TIMEOUT 900 LABELS soak)

@@ -53,9 +53,8 @@ static void test_values(void **state)
         "");
     expect("{'messages':{'m':{'payload':{'$ref':'other.yaml'}}}}",
            "{'kind':'Topic','name':'c','value':{'format':'bytes'},'tags':{},'team':'t'}",
-           "\"other.yaml\" points outside the document or does not resolve; merge the files first, "
-           "for example with "
-           "`asyncapi bundle`!there is no payload here, so any bytes are accepted;");
+           "\"other.yaml\" is not a file that can be read!there is no payload here, so any bytes "
+           "are accepted;");
 }
 
 static void test_rest(void **state)
@@ -69,7 +68,8 @@ static void test_rest(void **state)
            ":'5ms'}}",
            "a second tag a is not imported;amqp is not imported: contracts have no equivalent;");
     expect("{'address':'a.{b}'}", "",
-           "a.{b} is not imported: a channel with parameters stands for many topics;");
+           "a.{b} is not imported: a channel with parameters stands for many topics; choose them "
+           "with --parameter NAME=VALUE;");
 }
 
 /* More messages than a contract can take; in AsyncAPI 2 the last one stands elsewhere. */
@@ -106,8 +106,7 @@ static void test_framing(void **state)
            TOPIC(INT, ""),
            NO_FRAMING "only the framings of Confluent's serializers are supported;");
     expect("{'messages':{'m':" BOUND("") ",'n':" BOUND("'schemaIdLocation':'header'") "}}",
-           TOPIC("'format':'avro','schema':'[\\'int\\',\\'int\\']'", ""),
-           NO_FRAMING "the messages differ in this, but a topic has one framing;");
+           TOPIC(INT, ""), NO_FRAMING "the messages differ in this, but a topic has one framing;");
     expect("{'messages':{'m':{'bindings':{'kafka':{'schemaIdLocation':'header'}}}}}",
            TOPIC("'format':'bytes'", ""),
            "there is no payload here, so any bytes are accepted;" NO_FRAMING
@@ -147,7 +146,7 @@ static void test_references_in_other_formats(void **state)
 #define TIMES_64(s) TIMES_4(TIMES_4(TIMES_4(s)))
 #define TIMES_4(s)  s s s s
     expect("{'x-s':[" X "],'messages':{'m':{" AVRO(X) "}}}",
-           TOPIC("'format':'avro','schema':'" TIMES_64("[") "null" TIMES_64("]") "'", ""),
+           TOPIC("'format':'avro','schema':'" TIMES_64("[") "[null]" TIMES_64("]") "'", ""),
            "this Avro schema expands without end or is too large with its references!");
     expect("{'x-s':'message M {}','messages':{'m':{'payload':{'schemaFormat':'protobuf','schema':" X
            "}}}}",

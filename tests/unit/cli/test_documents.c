@@ -210,7 +210,8 @@ static void test_sources(void **state)
     loaded("c/a.yaml", "{\"value\":{\"format\":\"bytes\",\"examples\":[\"x.json\"]}}");
     help_file("c/s.yaml", "type: object\n");
     help_file("c/b.yml", "value:\n  schema: ./s.yaml\n  format: json\n");
-    refused("c/b.yml", "c/b.yml:2: c/s.yaml is YAML, but a referenced file must be JSON");
+    loaded("c/b.yml",
+           "{\"value\":{\"schema\":\"{\\\"type\\\":\\\"object\\\"}\",\"format\":\"json\"}}");
     help_file("c/s.json", "{\n 'type': 1}\n");
     help_file("c/b.yml", "value: {schema: ./s.json, format: json}\n");
     refused("c/b.yml", "c/b.yml:1: c/s.json:2: not JSON: ");
@@ -375,7 +376,7 @@ static void test_comment_beside(void **state)
     (void)state;
     assert_int_equal(mkdir("c", 0700), 0);
     help_file("c/other.avsc", "// another one\n{\"type\":\"enum\",\"name\":\"x.Other\"}");
-    help_file("c/unit.avsc", "{\n// of goods\n\"type\":\"enum\",\"name\" : \"Unit\"}");
+    help_file("c/unit.avsc", "{\n# of goods\n\"type\":\"enum\",\"name\" : \"Unit\"}");
     help_file("c/order.avsc", "{\"type\":\"array\",\"items\":\"x.Unit\"}");
     help_file("c/a.yaml", "kind: Topic\nvalue: {format: avro, schema: ./order.avsc}\n");
     refused("c/a.yaml", "c/unit.avsc:2: not JSON: unexpected character; JSON has no comments");

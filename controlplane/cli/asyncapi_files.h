@@ -1,0 +1,30 @@
+/* An AsyncAPI document with the files that it refers to, as the one document that asyncapi/read.h
+ * takes: the files are appended to it, and every $ref points into the result. */
+#ifndef CLI_ASYNCAPI_FILES_H
+#define CLI_ASYNCAPI_FILES_H
+
+#include "base/json.h"
+#include "cli/bundle.h"
+
+struct asyncapi_file;
+
+struct asyncapi_files {
+    struct json_doc doc;  /* the result */
+    struct bundles used;  /* every file that was read */
+    struct bytes trouble; /* lines that say why files could not be read */
+    struct bytes text;
+    struct arena arena;
+    struct asyncapi_file *file;
+    size_t n, cap;
+};
+
+/* path: where doc is from; name: how messages call it; line: of each of its nodes. A reference that
+ * cannot be followed stays as it is, because it may be in a part that is never imported.
+ * asyncapi_files_free in any case. */
+int asyncapi_files_merge(struct asyncapi_files *f, const char *path, const char *name,
+                         const struct json_doc *doc, const uint32_t *line, struct err *err);
+/* The file that a node of the result is from, and its line there. */
+const char *asyncapi_files_place(const struct asyncapi_files *f, uint32_t node, uint32_t *line);
+void asyncapi_files_free(struct asyncapi_files *f);
+
+#endif
