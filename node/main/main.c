@@ -71,16 +71,33 @@ static int print_config(const char *what)
     return print(&text);
 }
 
+static int print_data_directory(const char *path)
+{
+    struct config config;
+    struct bytes text = {0};
+    struct err err;
+    conf_defaults(&config);
+    if (conf_load(&config, path, &err))
+        return complain("check-config", &err, EXIT_REFUSED);
+    if (*config.data)
+        bytes_printf(&text, "%s\n", config.data);
+    return text.n ? print(&text) : 0;
+}
+
 static int run_check_config(int argc, char **argv)
 {
     struct bytes problems = {0}, warnings = {0};
     if (argc == 2 && !strcmp(argv[0], "--print"))
         return print_config(argv[1]);
+    if (argc == 2 && !strcmp(argv[0], "--print-data"))
+        return print_data_directory(argv[1]);
     if (argc != 1 || wants_help(argc, argv)) {
         fprintf(stderr, "usage: writ check-config FILE\n"
                         "       writ check-config --print sample|markdown\n"
+                        "       writ check-config --print-data FILE\n"
                         "Lists all errors in a configuration file; the exit code is 1 if there "
-                        "are any.\n");
+                        "are any.\n"
+                        "--print-data prints the data directory that the file names.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);
