@@ -82,11 +82,21 @@ groups:
         for: 15s
         labels: {severity: ticket}
         annotations: {summary: "the clock of {{ $labels.instance }}, or the controller's, is off by {{ $value }} s"}
+      - alert: WritClockUnguarded
+        expr: writ_clock_guard_impaired == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the guard against a wrong clock is impaired on {{ $labels.instance }}; see writ status"}
       - alert: WritNodeNotReachable
         expr: writ_link_connected < writ_link_peers
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot reach all other nodes"}
+      - alert: WritIssuerUnreachable
+        expr: writ_oauth_issuer_reachable == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot fetch the keys of the token issuer"}
       - alert: WritStrangersKnock
         expr: rate(writ_link_refused_total[5m]) > 0 or rate(writ_replica_handshakes_failed_total[5m]) > 0
         for: 5m
@@ -97,7 +107,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "a node connected to {{ $labels.instance }} with a data directory other than its registered one"}
       - alert: WritControllerChanges
-        expr: sum by (job) (increase(writ_raft_elections_total[10m])) > 3
+        expr: round(sum by (job) (increase(writ_raft_elections_total[10m]))) > 3
         labels: {severity: ticket}
         annotations: {summary: "the controller changed {{ $value | humanize }} times in ten minutes"}
       - alert: WritFollowerAtTheEdge
@@ -109,7 +119,7 @@ groups:
   - name: writ-room
     rules:
       - alert: WritDiskNearlyFull # less than twice free-space-min is free
-        expr: writ_log_append_room_bytes < writ_disk_free_bytes / 2
+        expr: writ_disk_free_bytes < 2 * writ_disk_free_min_bytes
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "the disk of {{ $labels.instance }} is nearly full"}
@@ -117,7 +127,7 @@ groups:
         expr: writ_log_append_room_bytes == 0
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} rejects writes: its disk is full"}
+        annotations: {summary: "{{ $labels.instance }} rejects writes: its disk is full or has stalled"}
       - alert: WritDamagedRecords
         expr: increase(writ_corrupt_ranges_total[10m]) > 0 or increase(writ_damage_found_total[1h]) > 0
         labels: {severity: ticket}
@@ -151,52 +161,80 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} connections of {{ $labels.instance }} are waiting for memory"}
+      - alert: WritOnceMemoryNearlyFull
+        expr: writ_once_memory_bytes / writ_once_memory_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of once-memory"}
+      - alert: WritOnceMemoryFull
+        expr: increase(writ_once_full_total[5m]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} rejects records with new IDs: once-memory is full"}
+      - alert: WritReplayMemoryFull
+        expr: increase(writ_replay_full_total[5m]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} rejects signed records: replay-memory is full"}
+      - alert: WritCompactionLate
+        expr: writ_compaction_late_milliseconds > 60000
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "compaction on {{ $labels.instance }} is more than a minute behind a topic's maximum lag"}
+      - alert: WritCompactionFails
+        expr: writ_compaction_failing_replicas > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "compaction of {{ $value }} replicas keeps failing on {{ $labels.instance }}"}
       - alert: WritCatalogueNearlyFull
         expr: writ_catalogue_state_bytes > 120 * 1024 * 1024
         labels: {severity: ticket}
         annotations: {summary: "the catalogue uses {{ $value | humanize1024 }}B of 160 MiB"}
       - alert: WritBackupOld
-        expr: min(writ_backup_age_seconds) > 26 * 3600
+        expr: min by (job) (writ_backup_age_seconds) > 26 * 3600
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "the last complete backup finished {{ $value | humanizeDuration }} ago"}
       - alert: WritRestoreOpen
-        expr: max(writ_restore_open) == 1
+        expr: max by (job) (writ_restore_open) == 1
         for: 1h
         labels: {severity: ticket}
         annotations: {summary: "a restore has been open for an hour; compaction and redrive are paused"}
       - alert: WritRefusalsNotWritten
-        expr: increase(writ_ledger_dropped_total[5m]) > 0
+        expr: increase(writ_ledger_dropped_total[5m]) > 0 or increase(writ_ledger_failed_total[5m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "the ledger on {{ $labels.instance }} cannot keep up and is dropping rejections"}
+        annotations: {summary: "the ledger on {{ $labels.instance }} is dropping rejections: it cannot keep up or cannot write"}
 
   - name: writ-consumers
     rules:
       - alert: GroupFallsBehind
-        expr: max by (group, topic) (writ_group_lag_seconds) > 300
+        expr: max by (job, group, topic) (writ_group_lag_seconds) > 300
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} is more than five minutes behind on {{ $labels.topic }}"}
       - alert: GroupNeverCommits
-        expr: max by (group, topic) (delta(writ_group_uncommitted_records[10m])) > 0
+        expr: max by (job, group, topic) (delta(writ_group_uncommitted_records[10m])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} receives new records from {{ $labels.topic }} but has never committed an offset"}
       - alert: GroupNeverCatchesUp
-        expr: sum by (group) (writ_group_lag_records) > 1000 and sum by (group) (deriv(writ_group_lag_records[15m])) > 0
+        expr: sum by (job, group) (writ_group_lag_records) > 1000 and sum by (job, group) (deriv(writ_group_lag_records[15m])) > 0
         for: 30m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} consumes more slowly than records are produced"}
-      - alert: GroupHasNobody
-        expr: max by (group) (writ_group_size) == 0 and sum by (group) (writ_group_lag_records) > 0
+      - alert: GroupHasNobody # Consumers that assign partitions themselves, like Flink's, are no members, but they advance.
+        expr: max by (job, group) (writ_group_size) == 0 and sum by (job, group) (writ_group_lag_records) > 0 unless sum by (job, group) (resets(writ_group_lag_seconds[5m])) > 0
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} has unread records and no members"}
       - alert: GroupRebalances
-        expr: max by (group) (writ_group_size{state=~"PreparingRebalance|CompletingRebalance"}) > 0
+        expr: max by (job, group) (writ_group_size{state=~"PreparingRebalance|CompletingRebalance|Assigning|Reconciling"}) > 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} keeps rebalancing: its members are slow, or keep joining and leaving"}
+      - alert: GroupHasDeadLetters
+        expr: sum by (job, group, topic) (writ_retry_dead_records) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.group }} has given up on {{ $value }} records of {{ $labels.topic }}"}
       - alert: GroupLagUnknown
         expr: max by (job) (writ_group_lag_unknown) > 0
         for: 5m

@@ -69,8 +69,18 @@ struct api_question {
     int64_t first_offset, last_offset;
     bool force;
     const struct caller *caller;
-    const struct view *view; /* of AsyncAPI documents: what they are made of */
+    const struct view *view;              /* of AsyncAPI documents: what they are made of */
+    const struct api_groups_page *groups; /* of listGroups */
 };
+
+/* The groups that listGroups wants: the first `limit` by name that match, and that the caller may
+ * see. Slices with a NULL pointer do not filter. */
+struct api_groups_page {
+    struct slice after, prefix, state, protocol_type;
+    size_t limit;
+    const struct api_ctx *asker; /* the API's own */
+};
+bool api_groups_page_sees(const void *page, struct slice name); /* from any thread */
 
 /* takeKafka: question.item is this if the connection is for a backup. question.force: the caller is
  * an administrator, who is admitted beyond max-connections. */

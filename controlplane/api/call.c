@@ -55,6 +55,21 @@ bool api_page(struct api_ctx *x, int32_t *limit, struct slice *cursor)
     return true;
 }
 
+size_t api_page_start(const struct view *v, size_t from, size_t to,
+                      struct slice (*name_at)(const struct view *v, size_t i), struct slice cursor,
+                      struct slice prefix)
+{
+    while (from < to) {
+        size_t middle = from + (to - from) / 2;
+        struct slice name = name_at(v, middle);
+        if ((cursor.p && slice_cmp(name, cursor) <= 0) || slice_cmp(name, prefix) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    return from;
+}
+
 bool api_body(struct api_ctx *x, struct json_doc *doc)
 {
     struct err err = {0};

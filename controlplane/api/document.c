@@ -52,6 +52,11 @@ void api_get_document(struct api_ctx *x, enum document_kind kind)
     api_answer_resource(x, kind, x->param[0], 200);
 }
 
+static struct slice document_name_at(const struct view *v, size_t i)
+{
+    return view_document_at(v, i)->name;
+}
+
 void api_list_documents(struct api_ctx *x, enum document_kind kind)
 {
     int32_t limit;
@@ -62,11 +67,12 @@ void api_list_documents(struct api_ctx *x, enum document_kind kind)
     api_begin_list(x, &w);
     struct slice next = SLICE_NULL;
     const struct view_document *last = NULL;
-    for (size_t i = 0; i < x->view->documents_n; i++) {
+    size_t from, n = view_documents_of(x->view, kind, &from);
+    size_t start = api_page_start(x->view, from, from + n, document_name_at, cursor, prefix);
+    for (size_t i = start; i < from + n; i++) {
         const struct view_document *d = view_document_at(x->view, i);
-        if (d->kind != kind || (cursor.p && slice_cmp(d->name, cursor) <= 0) ||
-            !slice_starts(d->name, prefix))
-            continue;
+        if (!slice_starts(d->name, prefix))
+            break;
         if (limit-- == 0) {
             next = last->name;
             break;

@@ -116,7 +116,7 @@ static void answer_page(struct api_ctx *x, struct items *l, int32_t limit, bool 
     json_end_object(&w);
 }
 
-/* The shell's reply is an array of all groups that are coordinated here. */
+/* The shell's reply is an array of groups that are coordinated here. */
 static void on_own_groups(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     struct json_doc doc = {0};
@@ -156,6 +156,41 @@ static void on_all_groups(struct api_ctx *x, struct api_pending *p, const struct
         json_free(&doc[i]);
 }
 
+bool api_groups_page_sees(const void *page, struct slice name)
+{
+    const struct api_ctx *x = ((const struct api_groups_page *)page)->asker;
+    return api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, name);
+}
+
+static struct slice keep_query(struct api_ctx *x, struct api_pending *p, const char *name)
+{
+    struct slice value = api_query(x, name);
+    return value.n ? arena_copy(&p->arena, value) : value.p ? SLICE_LIT("") : SLICE_NULL;
+}
+
+/* One more than the page holds, which shows whether there is a next page. */
+static void ask_for_page(struct api_ctx *x, struct api_pending *p)
+{
+    struct api_groups_page *page = arena_alloc(&p->arena, sizeof *page);
+    struct api_ctx *asker = arena_alloc(&p->arena, sizeof *asker);
+    p->question.view = view_ref(x->view);
+    *asker = (struct api_ctx){.api = x->api,
+                              .view = x->view,
+                              .route = x->route,
+                              .caller = x->caller,
+                              .token = x->token,
+                              .principal = arena_copy(&p->arena, x->principal)};
+    *page = (struct api_groups_page){.after = p->item,
+                                     .prefix = keep_query(x, p, "prefix"),
+                                     .state = keep_query(x, p, "state"),
+                                     .protocol_type = keep_query(x, p, "protocol_type"),
+                                     .limit = (size_t)p->question.limit + 1,
+                                     .asker = asker};
+    p->question.groups = page;
+    p->on_reply = on_own_groups;
+    api_ask(x, p);
+}
+
 void api_list_groups(struct api_ctx *x)
 {
     if (!check_state(x))
@@ -173,8 +208,7 @@ void api_list_groups(struct api_ctx *x)
         api_gather_all(x, p, x->call->path, x->call->query);
         return;
     }
-    p->on_reply = on_own_groups;
-    api_ask(x, p);
+    ask_for_page(x, p);
 }
 
 static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)

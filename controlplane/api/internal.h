@@ -144,6 +144,11 @@ struct slice api_header(const struct api_call *call, const char *lower_name);
 struct slice api_query(struct api_ctx *x, const char *name);
 /* limit and cursor; answers 400 and returns false when they make no sense. */
 bool api_page(struct api_ctx *x, int32_t *limit, struct slice *cursor);
+/* In [from, to), which is sorted by name: the first index after the cursor that can have the
+ * prefix. */
+size_t api_page_start(const struct view *v, size_t from, size_t to,
+                      struct slice (*name_at)(const struct view *v, size_t i), struct slice cursor,
+                      struct slice prefix);
 /* The consumer group that a call is about, in x->arena. */
 struct slice api_group_name(struct api_ctx *x);
 /* Parses the body as one JSON object; answers 400 and returns false otherwise. */

@@ -3,6 +3,11 @@
 
 #include "base/codec.h"
 
+static struct slice topic_name_at(const struct view *v, size_t i)
+{
+    return view_topic_at(v, i)->name;
+}
+
 void api_list_topics(struct api_ctx *x)
 {
     int32_t limit;
@@ -14,11 +19,12 @@ void api_list_topics(struct api_ctx *x)
     api_begin_list(x, &w);
     const struct view_topic *last = NULL;
     bool more = false, all = api_sees_all_topics(x);
-    for (size_t i = 0; i < x->view->topics_n && !more; i++) {
+    size_t start = api_page_start(x->view, 0, x->view->topics_n, topic_name_at, cursor, prefix);
+    for (size_t i = start; i < x->view->topics_n && !more; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (t->deleted || (cursor.p && slice_cmp(t->name, cursor) <= 0) ||
-            !slice_starts(t->name, prefix) ||
-            (team.p && !(t->contract && slice_eq(t->contract->team, team))) ||
+        if (!slice_starts(t->name, prefix))
+            break;
+        if (t->deleted || (team.p && !(t->contract && slice_eq(t->contract->team, team))) ||
             (mode.p && !slice_eq_str(mode, api_topic_mode(t))) ||
             (!all && !api_sees_topic(x, t->name)))
             continue;

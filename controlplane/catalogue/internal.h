@@ -147,8 +147,6 @@ const struct view_topic *view_topic_row(const struct view *v, struct slice name)
 void view_count_topics(struct view *v);
 /* Where this name stands among the topics, or would stand. */
 size_t view_topic_find(const struct view *v, struct slice name);
-/* How many documents of a kind there are, and where they begin. */
-size_t view_documents_of(const struct view *v, enum document_kind kind, size_t *from);
 void leaf_topic_free(struct leaf_topic *leaf);
 void leaf_topic_unref(const struct view_topic *t);
 void leaf_document_unref(const struct view_document *d);

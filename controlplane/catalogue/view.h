@@ -248,6 +248,8 @@ void view_unref(const struct view *v);
 /* The i-th topic by name, of topics_n; the i-th team, producer or policy, by kind and then name. */
 const struct view_topic *view_topic_at(const struct view *v, size_t i);
 const struct view_document *view_document_at(const struct view *v, size_t i);
+/* How many documents of a kind there are, and where they begin. */
+size_t view_documents_of(const struct view *v, enum document_kind kind, size_t *from);
 const struct view_topic *view_topic_by_name(const struct view *v, struct slice name);
 const struct view_topic *view_topic_by_id(const struct view *v, const struct topic_id *id);
 /* The deleted topic that had this name and can be brought back; NULL: there is none. */

@@ -6,6 +6,10 @@ static const struct cli_option elect_options[] = {
     {"accept", 0, "GUARD", "override the named guard: loses-records"},
     END_OF_OPTIONS,
 };
+static const struct cli_option status_options[] = {
+    {"check", 0, NULL, "exit with code 1 if there is an alarm, or a node is missing or not ready"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option scrub_options[] = {
     {"topic", 0, "TOPIC", "check only this topic"},
     {"no-wait", 0, NULL, "start the scrub and return"},
@@ -75,13 +79,16 @@ static const struct cli_command builtin[] = {
 };
 
 static const struct cli_command commands[] = {
-    {"status", "", 0, 0, NULL, true, true, cli_status, "show the state of every node",
+    {"status", "", 0, 0, status_options, true, true, cli_status, "show the state of every node",
      "Any node reports on the whole cluster and names the nodes that do not respond. DIGEST shows "
      "whether a node has the same catalogue as the others at its catalogue version. Use -o json or "
      "-o yaml for all details.\n\n"
      "With --data and no other option, the command asks the local node about itself through its "
      "Unix socket. This works even if the node's listeners cannot be reached.\n\n"
+     "Alarms do not affect the exit code unless you pass --check, which is meant for probes and "
+     "scripts. It always checks the whole cluster.\n\n"
      "  writ status\n"
+     "  writ status --check >/dev/null || echo unhealthy\n"
      "  writ status --data /var/lib/writ\n"},
     {"node list", "", 0, 0, NULL, true, true, cli_node_list, "list the nodes of the cluster",
      "  writ node list\n"},

@@ -197,6 +197,30 @@ bool cli_status_local(struct slice json)
     return true;
 }
 
+static int count_of(const cJSON *object, const char *name)
+{
+    return cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(object, name));
+}
+
+/* Why --check fails; NULL: it passes. */
+static const char *check_failure(const cJSON *status)
+{
+    const cJSON *node;
+    bool alarm = count_of(status, "cluster_alarms") > 0 ||
+                 cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree"));
+    bool ready = count_of(status, "nodes") > 0;
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(status, "nodes"))
+    {
+        alarm |= count_of(node, "alarms") > 0;
+        ready &= cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(node, "ready"));
+    }
+    if (alarm)
+        return "there is an alarm";
+    if (count_of(status, "missing") > 0)
+        return "a node does not respond";
+    return ready ? NULL : "a node is not ready";
+}
+
 int cli_status(struct cli *c)
 {
     struct answer a;
@@ -205,6 +229,11 @@ int cli_status(struct cli *c)
         tell_cluster(a.json);
     else if (rc == 0)
         rc = output_value(c, bytes_slice(&a.body));
+    const char *failure = rc == 0 && cli_flag(c, "check") ? check_failure(a.json) : NULL;
+    if (failure != NULL) {
+        (void)fflush(stdout);
+        rc = cli_fail(CLI_REFUSED, "the check failed: %s", failure);
+    }
     answer_free(&a);
     return rc;
 }

@@ -63,9 +63,14 @@ void registry_list_contexts(struct registry_ctx *x)
     json_begin_array(&w);
     if (slice_starts(SLICE_LIT("."), prefix) && registry_page_take(&page))
         json_put_cstr(&w, ".");
-    for (size_t i = 0, n = view_subjects_n(x->view); i < n; i++) {
+    for (size_t i = 0, n = view_subjects_n(x->view); i < n && page.left; i++) {
         const struct view_subject *s = view_subject_at(x->view, i);
-        if (slice_eq(s->context, last) || !registry_sees(x, s))
+        if (slice_eq(s->context, last)) { /* on to the next context: no name is above this one */
+            size_t next = view_subject_find(x->view, s->context, SLICE_LIT("\xff"));
+            i = next > i ? next - 1 : i;
+            continue;
+        }
+        if (!registry_sees(x, s))
             continue;
         last = s->context;
         struct slice name = slice_str(arena_printf(x->arena, ".%.*s", SLICE_FMT(s->context)));

@@ -27,7 +27,15 @@ static void with_groups(void *arg, enum control_group_error error, struct slice 
 
 void answer_groups(struct ask *a)
 {
-    control_groups(a->control, with_groups, a);
+    const struct api_groups_page *page = a->question->groups;
+    struct control_groups_query query = {.after = page->after,
+                                         .prefix = page->prefix,
+                                         .state = page->state,
+                                         .protocol_type = page->protocol_type,
+                                         .limit = page->limit,
+                                         .sees = api_groups_page_sees,
+                                         .sees_arg = page};
+    control_groups(a->control, &query, with_groups, a);
 }
 
 void answer_group(struct ask *a)

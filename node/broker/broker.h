@@ -266,18 +266,19 @@ struct broker_walk {
 bool broker_groups_walk(struct broker *b, struct broker_walk *w, size_t rows,
                         void (*group)(void *arg, const struct group_fact *g),
                         void (*offset)(void *arg, const struct group_offset_fact *o), void *arg);
-/* All groups of the next coordinator, without their offsets. False: through. */
-bool broker_groups_next(struct broker *b, struct broker_walk *w,
-                        void (*group)(void *arg, const struct group_fact *g), void *arg);
+/* The groups here in the order of their ids, from one id on, until visit returns false. */
+void broker_groups_in_order(const struct broker *b, struct slice from, bool inclusive,
+                            bool (*visit)(void *arg, const struct group_fact *g), void *arg);
 /* Id and leader (-1: none) of a partition by this node's view. False: there is none. */
 bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partition,
                       uint8_t topic_id[16], int32_t *leader);
 struct broker_lag {
     bool known;         /* this node leads it, and knows how far it is */
-    int64_t start, end; /* of what consumers can read: log start, high watermark (or `first`, when
-                         * no record is left below that) */
-    int64_t first;      /* the first offset that is not read: `offset`, or the start */
-    int64_t time_ms;    /* of that record (plog_time_at); -1: not known, or nothing is left */
+    int64_t start, end; /* of what consumers can read: log start, and high watermark or first retry
+                         * that is not due (or `first`, when no record is left below that) */
+    int64_t first;   /* the first offset that is not read: `offset`, or the start; -1: time_ms may
+                      * still change, and is not to be remembered */
+    int64_t time_ms; /* since when the next record waits; -1: not known, or nothing is left */
 };
 /* A group stands at `offset`; -1: nobody knows where. The time is not looked up for time_of, whose
  * time the caller has, and where may_look is false. True: it was looked up (may read the disk). */

@@ -293,10 +293,6 @@ void cleaner_lead(struct broker *b, struct partition *p)
 
 /* ---- metrics ---- */
 
-struct cleaner_gauges {
-    uint64_t dirty_bytes, due, failing, late_ms;
-};
-
 static void gauges_add(const struct broker *b, const struct partition *p, struct cleaner_gauges *g)
 {
     struct clean_rules rules = partition_rules(b, p);
@@ -304,12 +300,14 @@ static void gauges_add(const struct broker *b, const struct partition *p, struct
     g->dirty_bytes += need.dirty_bytes;
     g->due += need.supersedes || need.purges;
     g->failing += p->clean_again_ms != 0;
-    g->late_ms = (uint64_t)need.late_ms > g->late_ms ? (uint64_t)need.late_ms : g->late_ms;
+    if ((uint64_t)need.late_ms > g->late_ms) {
+        g->late_ms = (uint64_t)need.late_ms;
+        g->latest = view_topic_name(p->topic->view);
+    }
 }
 
-void cleaner_metrics(const struct broker *b, struct bytes *out)
+struct cleaner_gauges cleaner_gauges(const struct broker *b)
 {
-    const struct cleaner *c = b->cleaner;
     struct cleaner_gauges g = {0};
     struct map_iter it = {0};
     while (map_next(&b->topics_by_id, &it)) {
@@ -318,6 +316,13 @@ void cleaner_metrics(const struct broker *b, struct bytes *out)
             if (t->partition[i])
                 gauges_add(b, t->partition[i], &g);
     }
+    return g;
+}
+
+void cleaner_metrics(const struct broker *b, struct bytes *out)
+{
+    const struct cleaner *c = b->cleaner;
+    struct cleaner_gauges g = cleaner_gauges(b);
     const struct {
         const char *name, *type, *help;
         uint64_t value;

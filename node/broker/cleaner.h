@@ -18,6 +18,11 @@ void cleaner_worked(struct broker *b, struct work *work);
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
 void cleaner_lead(struct broker *b, struct partition *p);
 
+struct cleaner_gauges {
+    uint64_t dirty_bytes, due, failing, late_ms;
+    struct slice latest; /* the topic of late_ms; borrowed from the view */
+};
+struct cleaner_gauges cleaner_gauges(const struct broker *b);
 void cleaner_metrics(const struct broker *b, struct bytes *out);
 
 #endif

@@ -1,8 +1,9 @@
 /* What is told of groups and of how far they are behind: steps of a walk over those that are
  * coordinated here, and how far the partitions are that are led here. */
 #include "broker/groups.h"
+#include "broker/ladder.h"
 #include "broker/quarantine.h"
-#include "broker/stable.h"
+#include "broker/unread.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -38,15 +39,33 @@ bool broker_groups_walk(struct broker *b, struct broker_walk *w, size_t rows,
     return true;
 }
 
-bool broker_groups_next(struct broker *b, struct broker_walk *w,
-                        void (*group)(void *arg, const struct group_fact *g), void *arg)
+/* The next group of one coordinator. */
+struct head {
+    const struct group_shard *shard;
+    struct group_fact fact;
+};
+
+void broker_groups_in_order(const struct broker *b, struct slice from, bool inclusive,
+                            bool (*visit)(void *arg, const struct group_fact *g), void *arg)
 {
-    const struct coordinator *c = next_coordinator(b, w->partition);
-    if (!c)
-        return false;
-    w->partition = c->partition->index + 1;
-    group_each(c->shard, group, arg);
-    return true;
+    struct head *head = NULL;
+    size_t n = 0, cap = 0;
+    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
+        MEM_ROOM(head, n, cap, 16);
+        head[n].shard = c->shard;
+        n += c->state == COORDINATOR_SERVES &&
+             group_next_fact(c->shard, from, inclusive, &head[n].fact);
+    }
+    while (n > 0) {
+        struct head *least = head;
+        for (size_t i = 1; i < n; i++)
+            least = slice_cmp(head[i].fact.id, least->fact.id) < 0 ? &head[i] : least;
+        if (!visit(arg, &least->fact))
+            break;
+        if (!group_next_fact(least->shard, least->fact.id, false, &least->fact))
+            *least = head[--n];
+    }
+    mem_free(head);
 }
 
 bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partition,
@@ -60,46 +79,19 @@ bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partit
     return true;
 }
 
-/* ---- offsets without a record ---- */
-
-/* So many batches without any are passed over; behind them nothing is known. */
-enum { EMPTY_MAX = 10000 };
-
-struct lag_search {
-    struct broker *b;
-    const struct partition *p;
-    int64_t from;
-    uint32_t passed;
-    bool found;
-};
-
-static bool lag_visit(void *arg, int64_t base_offset, struct slice bytes)
+/* A retry has been waiting for its consumer since it became due. */
+static int64_t waiting_since_ms(struct broker *b, struct partition *p, int64_t offset)
 {
-    struct lag_search *s = arg;
-    struct wire_batch batch;
-    struct admit_cursor c;
-    s->found = wire_batch_parse(bytes, &batch, NULL) != 0 || ++s->passed > EMPTY_MAX;
-    if (!s->found && batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
-        (batch.attributes & WIRE_BATCH_CONTROL ||
-         partition_is_aborted(s->p, batch.producer_id, base_offset)))
-        return true;
-    s->found = s->found || wire_batch_offsets(&batch) == batch.records_count;
-    if (s->found || batch.records_count == 0)
-        return !s->found;
-    s->found = !admit_cursor_open(&c, broker_scratch(s->b), 0, bytes);
-    while (!s->found && wire_record_next(&c.it, &c.record, NULL) == 1)
-        s->found = wire_record_offset(&c.batch, &c.record) >= s->from;
-    return !s->found;
+    int64_t time_ms;
+    if (plog_time_at(b->store, p->log, offset, &time_ms, NULL))
+        return -1;
+    return time_ms + view_ladder_delay_ms(p->topic->view);
 }
 
-/* Where refused records went to the quarantine, or transactions have left markers and aborted
- * records, nothing may be left to read below the end; many clients commit the place behind the last
- * record that they got. */
-static bool lag_is_none(struct broker *b, struct partition *p, int64_t from)
+/* Without a committed offset no result is remembered, so only such partitions are searched. */
+static bool may_have_no_record(struct broker *b, const struct partition *p)
 {
-    struct lag_search s = {.b = b, .p = p, .from = from};
-    return (p->outcomes || quarantine_exists(b, p->topic)) &&
-           plog_scan(b->store, p->log, from, lag_visit, &s, NULL) == 0 && !s.found;
+    return p->outcomes || quarantine_exists(b, p->topic);
 }
 
 bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t partition,
@@ -108,22 +100,25 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     const struct topic_row *t = topic_by_id(b, topic_id);
     struct partition *p =
         t && partition >= 0 && partition < t->partitions_n ? t->partition[partition] : NULL;
-    struct err err = {0};
     *out = (struct broker_lag){.time_ms = -1};
     /* A new leader does not know at first how far its predecessor was (KIP-207). */
     if (!p || !p->lead || p->high_watermark < replica_leader_epoch_start(p->lead))
         return false;
     out->known = true;
     out->start = plog_start_offset(p->log);
-    out->end = p->high_watermark;
+    out->end = ladder_bound(b, p, NULL, p->high_watermark);
     out->first = offset > out->start ? offset : out->start;
-    if (offset < 0 || out->first >= out->end || out->first == time_of || !may_look)
-        return false;
-    if (plog_time_at(b->store, p->log, out->first, &out->time_ms, &err))
-        out->time_ms = -1;
-    if (lag_is_none(b, p, out->first)) {
+    if (unread_is_known_empty(p, out->first, out->end))
         out->end = out->first;
-        out->time_ms = -1;
-    }
+    if (out->first >= out->end || out->first == time_of || !may_look ||
+        (offset < 0 && !may_have_no_record(b, p)))
+        return false;
+    struct unread unread = unread_first(b, p, out->first, out->end);
+    if (unread.offset >= out->end)
+        out->end = out->first;
+    else if (offset >= 0)
+        out->time_ms = waiting_since_ms(b, p, unread.offset);
+    if (!unread.settled)
+        out->first = -1;
     return true;
 }

@@ -181,6 +181,8 @@ enum once_result once_check(struct broker *b, struct produce_part *part, const c
     mem_free(f.offset);
     if (result == ONCE_PUT_OFF)
         ++*(*why == no_room ? &b->once.full : &b->once.undecided);
+    if (result == ONCE_PUT_OFF && *why == no_room)
+        once_memory_note_full(b, p->topic);
     return result;
 }
 

@@ -31,7 +31,7 @@ static void memory_leave_line(struct broker *b, struct once_memory *m)
 static void memory_begin_anew(struct broker *b, struct once_memory *m)
 {
     txn_once_free(m->ids);
-    m->ids = txn_once_new(&b->once.budget, broker_random(b));
+    m->ids = txn_once_new(&b->once.budget, &m->partition->topic->once_bytes, broker_random(b));
     m->known_to = -1;
     m->led_epoch = -1;
     m->stuck = false;
@@ -119,6 +119,40 @@ void once_memory_reload(struct broker *b)
         memory_begin_anew(b, m);
 }
 
+/* ---- when there is no room ---- */
+
+const struct topic_row *once_memory_largest_topic(const struct broker *b)
+{
+    const struct topic_row *largest = NULL;
+    for (const struct once_memory *m = b->once.all; m; m = m->next)
+        if (!largest || m->partition->topic->once_bytes > largest->once_bytes)
+            largest = m->partition->topic;
+    return largest;
+}
+
+const struct topic_row *once_memory_full_topic(const struct broker *b, int64_t since_ms)
+{
+    for (const struct once_memory *m = b->once.all; m; m = m->next) {
+        const struct topic_row *t = m->partition->topic;
+        if (t->once_full_ms && t->once_full_ms >= since_ms)
+            return t;
+    }
+    return NULL;
+}
+
+void once_memory_note_full(struct broker *b, struct topic_row *t)
+{
+    t->once_full_ms = b->now_ms;
+    if (t->once_logged_ms && b->now_ms - t->once_logged_ms < BROKER_ONCE_COMPLAIN_MS)
+        return;
+    t->once_logged_ms = b->now_ms;
+    log_event(LOG_WARN, "broker", "once-memory is full", LOG_S("topic", t->name),
+              LOG_I("topic_bytes", t->once_bytes), LOG_I("used_bytes", b->once.budget.bytes),
+              LOG_I("limit_bytes", b->once.budget.max_bytes),
+              LOG_S("largest_topic", once_memory_largest_topic(b)->name),
+              LOG_T("do", "raise once-memory or shorten once.window"));
+}
+
 /* ---- reading the log ---- */
 
 static int64_t memory_since_ms(const struct broker *b, const struct once_memory *m)
@@ -172,6 +206,17 @@ static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *i
         txn_once_add(r->m->ids, id->bytes, r->base_offset + offset_delta, r->stored_ms);
 }
 
+/* A leader that enforces the contract must know what it has stored, whatever its topic's share. */
+static int reading_reserve(struct memory_reading *r, size_t n)
+{
+    struct partition *p = r->m->partition;
+    bool enforces = p->lead && p->topic->view->contract->mode != MODE_SHADOW;
+    if (enforces ? txn_once_reserve_stored(r->m->ids, n) : txn_once_reserve(r->m->ids, n))
+        return 0;
+    once_memory_note_full(r->b, p->topic);
+    return err_set(&r->err, ERR_LIMIT, "once-memory is used up");
+}
+
 static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct memory_reading *r = arg;
@@ -180,11 +225,12 @@ static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
     int code = wire_batch_parse(bytes, &batch, &r->err);
     r->base_offset = base_offset;
     r->stored_ms = code ? 0 : batch_stored_ms(r->b, &batch);
-    if (!code && r->stored_ms >= memory_since_ms(r->b, m))
-        code = txn_once_reserve(m->ids, (size_t)batch.records_count)
-                   ? admit_ids(&batch, m->partition->topic->view->contract, broker_scratch(r->b),
-                               reading_id, r, &r->err)
-                   : err_set(&r->err, ERR_LIMIT, "once-memory is used up");
+    bool counts = !code && r->stored_ms >= memory_since_ms(r->b, m);
+    if (counts)
+        code = reading_reserve(r, (size_t)batch.records_count);
+    if (counts && !code)
+        code = admit_ids(&batch, m->partition->topic->view->contract, broker_scratch(r->b),
+                         reading_id, r, &r->err);
     if (code) {
         txn_once_truncate(m->ids, m->known_to);
         m->stuck = true;
@@ -277,6 +323,23 @@ int64_t once_memory_deadline_ms(const struct broker *b)
     return waits ? b->once.expire_at_ms : INT64_MAX;
 }
 
+static void topics_metrics(const struct broker *b, struct bytes *out)
+{
+    static const char name[] = "writ_once_topic_memory_bytes";
+    struct bytes label = {0};
+    struct map_iter it = {0};
+    metric_head(out, name, "gauge", "The part of once-memory that a topic uses.");
+    while (map_next(&b->topics_by_name, &it)) {
+        const struct topic_row *t = it.value;
+        if (!t->once_bytes)
+            continue;
+        bytes_clear(&label);
+        metric_label(&label, "topic", t->name);
+        metric_line(out, name, bytes_cstr(&label), t->once_bytes);
+    }
+    bytes_free(&label);
+}
+
 void once_memory_metrics(const struct broker *b, struct bytes *out)
 {
     uint64_t unread = 0;
@@ -290,6 +353,7 @@ void once_memory_metrics(const struct broker *b, struct bytes *out)
     metric_one(out, "writ_once_memory_bytes", "gauge", "Their memory.", b->once.budget.bytes);
     metric_one(out, "writ_once_memory_limit_bytes", "gauge", "Its bound.",
                b->once.budget.max_bytes);
+    topics_metrics(b, out);
     metric_one(out, "writ_once_unread_records", "gauge",
                "Records in the log whose ids are not known yet.", unread);
     metric_one(out, "writ_once_full_total", "counter",

@@ -41,6 +41,12 @@ enum once_knows {
 enum once_knows once_memory_knows(struct broker *b, struct partition *p);
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id);
 
+/* The topic, which has `once`, found no room: logged, at most once a minute. */
+void once_memory_note_full(struct broker *b, struct topic_row *t);
+/* Among the topics with `once`; NULL: there is none. */
+const struct topic_row *once_memory_full_topic(const struct broker *b, int64_t since_ms);
+const struct topic_row *once_memory_largest_topic(const struct broker *b);
+
 void once_memory_step(struct broker *b);
 int64_t once_memory_deadline_ms(const struct broker *b);
 void once_memory_metrics(const struct broker *b, struct bytes *out);

@@ -15,7 +15,9 @@ struct topic_row {
     int64_t spared_from_ms; /* the minute for which spared_told counts (BROKER_SPARED_A_MINUTE) */
     uint32_t spared_told;
     int64_t record_limit_bytes; /* of its contract, when that was last compared with the node's */
-    uint64_t described_in;      /* row that describes it already: named twice, answered once */
+    uint64_t once_bytes;        /* of once-memory, for its replicas here */
+    int64_t once_full_ms, once_logged_ms; /* when it last found no room there; 0: never */
+    uint64_t described_in; /* row that describes it already: named twice, answered once */
 };
 
 struct produce_queue {
@@ -61,6 +63,12 @@ struct partition_repair {
     uint32_t attempts;
     bool rechecked;    /* in this attempt */
     bool no_overwrite; /* writing over the damage has failed */
+};
+
+/* Offsets [from, to) in which unread.c has found no record for consumers. */
+struct partition_gap {
+    int64_t from, to;
+    int32_t epoch;
 };
 
 struct partition {
@@ -120,6 +128,7 @@ struct partition {
     struct produce_queue ack;       /* acks=all: appended, or duplicates of what is */
     struct produce_queue ack_local; /* acks=1: the same */
     struct partition_waiting waiting;
+    struct partition_gap gap;
     struct fetch_part *waiters;
     struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
     struct coordinator *coordinator; /* of groups: of the internal topic, when it leads */

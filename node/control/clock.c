@@ -11,19 +11,32 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CLOCK_FILE "clock"
+#define CLOCK_FILE   "clock"
+#define BOOT_ID_FILE "/proc/sys/kernel/random/boot_id"
+#define NO_BOOT_ID   "-"
 
 enum {
     ASK_MS = 5000, /* between two questions to the voters */
     ASK_SOON_MS = 500,
     CALL_MS = 2000,
+    NOTE_AGAIN_MS = 10000,   /* after the note could not be written */
+    NOTE_UPTIME_MS = 600000, /* without a boot id, the uptime is noted this often */
 };
 
 enum { MUTE_MAX = 8 };
 
+/* The clock's state in the data directory. The first three are those of struct clock. */
+struct note {
+    int64_t own_ms, jumped_ms, jumped_to_ms; /* jumped_ms 0: it has not jumped */
+    int64_t uptime_ms;                       /* when the note was written */
+};
+
 struct telling {
-    int64_t ask_ms;         /* when the voters are asked for theirs again */
-    int64_t noted_ms;       /* the jump that the folder knows of; 0: none */
+    int64_t ask_ms; /* when the voters are asked for theirs again */
+    char boot_id[40];
+    bool has_note;
+    struct note note;
+    int64_t note_again_ms;  /* 0: the last write succeeded */
     int32_t mute[MUTE_MAX]; /* nodes that cannot tell: of an older release */
 };
 
@@ -111,68 +124,126 @@ void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
 
 /* ---- over a restart ---- */
 
-/* A node alone that is restarted while its clock is in doubt would begin by believing it. So what
- * it knows stands in its folder meanwhile, and counts until the machine itself is started again. */
-static bool boot_id(char out[40])
+/* A node that has no other voter to ask would begin by trusting its clock. Its data directory
+ * therefore records how the clock relates to the machine's uptime, and any jump that is in doubt.
+ * That is valid until the machine reboots. */
+static void read_boot_id(struct telling *t)
 {
-    FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-    bool ok = f && fscanf(f, "%39s", out) == 1;
+    FILE *f = fopen(BOOT_ID_FILE, "re");
+    bool ok = f && fscanf(f, "%39s", t->boot_id) == 1;
     if (f)
         fclose(f);
-    return ok;
+    if (ok)
+        return;
+    strcpy(t->boot_id, NO_BOOT_ID);
+    log_event(LOG_WARN, "main", "the boot id cannot be read, which weakens the clock guard",
+              LOG_T("file", BOOT_ID_FILE),
+              LOG_T("then", "a reboot can be mistaken for a jump of the clock, after which nothing "
+                            "is deleted by time for an hour"),
+              LOG_T("do", "remove ProcSubset=pid from the systemd unit, or mount all of /proc"));
 }
 
-static void note(struct control *c)
+static bool knows_boot(const struct telling *t)
+{
+    return strcmp(t->boot_id, NO_BOOT_ID) != 0;
+}
+
+enum control_clock_guard clock_guard(const struct control *c)
+{
+    if (c->telling->note_again_ms)
+        return CONTROL_GUARD_NOT_WRITTEN;
+    return knows_boot(c->telling) ? CONTROL_GUARD_WORKS : CONTROL_GUARD_NO_BOOT_ID;
+}
+
+static bool is_current(const struct telling *t, const struct note *now)
+{
+    return t->has_note && t->note.jumped_ms == now->jumped_ms &&
+           llabs(t->note.own_ms - now->own_ms) < CLOCK_JUMP_MS / 2 &&
+           (knows_boot(t) || now->uptime_ms - t->note.uptime_ms < NOTE_UPTIME_MS);
+}
+
+static void write_note(struct control *c, const struct note *now)
+{
+    struct telling *t = c->telling;
+    char text[160];
+    struct err err;
+    int n = snprintf(text, sizeof text, "%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n",
+                     t->boot_id, now->own_ms, now->jumped_ms, now->jumped_to_ms, now->uptime_ms);
+    if (!small_file_store(c->config.dir_fd, CLOCK_FILE, 0640, slice_of(text, (size_t)n), &err)) {
+        t->has_note = true;
+        t->note = *now;
+        t->note_again_ms = 0;
+        return;
+    }
+    if (!t->note_again_ms)
+        log_event(LOG_WARN, "main", "the clock's jump is not noted", LOG_T("why", err.msg));
+    t->note_again_ms = now->uptime_ms + NOTE_AGAIN_MS;
+}
+
+static void note(struct control *c, int64_t now_ms)
 {
     const struct clock *k = &c->clock;
-    char id[40], text[160];
-    struct err err;
-    bool wanted = k->jumped && !k->sure;
-    int64_t noted_ms = wanted ? k->jumped_ms : 0;
-    if (noted_ms == c->telling->noted_ms)
-        return;
-    c->telling->noted_ms = noted_ms;
-    if (!wanted) {
-        unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
-    } else if (boot_id(id)) {
-        int n = snprintf(text, sizeof text, "%s %" PRId64 " %" PRId64 " %" PRId64 "\n", id,
-                         k->own_ms, k->jumped_ms, k->jumped_to_ms);
-        if (small_file_store(c->config.dir_fd, CLOCK_FILE, 0640, slice_of(text, (size_t)n), &err))
-            log_event(LOG_WARN, "main", "the clock's jump is not noted", LOG_T("why", err.msg));
+    struct telling *t = c->telling;
+    bool doubted = k->jumped && !k->sure;
+    struct note now = {k->own_ms, doubted ? k->jumped_ms : 0, k->jumped_to_ms, now_ms};
+    if (!doubted && others(c) > 0) {
+        t->note_again_ms = 0;
+        if (t->has_note && member_view(c->member)->version) {
+            unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
+            t->has_note = false;
+        }
+    } else if (is_current(t, &now)) {
+        t->note_again_ms = 0;
+    } else if (now_ms >= t->note_again_ms) {
+        write_note(c, &now);
     }
 }
 
-/* "<boot id> <number> <number> <number>" */
-static bool read_note(const char *text, const char *id, int64_t out[3])
+/* False: it is not a note, or the machine has rebooted since. Without a boot id on either side,
+ * only a lower uptime proves a reboot. Release 0.2.0 wrote no uptime. */
+static bool read_note(const struct telling *t, const char *text, int64_t now_ms, struct note *out)
 {
-    size_t n = strlen(id);
-    if (strncmp(text, id, n) != 0)
-        return false;
-    for (int i = 0; i < 3; i++) {
+    int64_t *number[] = {&out->own_ms, &out->jumped_ms, &out->jumped_to_ms, &out->uptime_ms};
+    struct slice id = slice_of(text, strcspn(text, " "));
+    const char *at = text + id.n;
+    for (size_t i = 0; i < 4; i++) {
         char *end;
-        out[i] = strtoll(text + n, &end, 10);
-        if (end == text + n)
+        *number[i] = strtoll(at, &end, 10);
+        if ((end == at && i < 3) || *number[i] > INT64_MAX / 4 || *number[i] < INT64_MIN / 4)
             return false;
-        n = (size_t)(end - text);
+        at = end;
     }
-    return true;
+    if (knows_boot(t) && !slice_eq_str(id, NO_BOOT_ID))
+        return slice_eq_str(id, t->boot_id);
+    return now_ms >= out->uptime_ms && now_ms >= out->jumped_ms;
 }
 
-static void resume(struct control *c)
+/* A jump while the process was not running counts like one that it has seen. */
+static void resume(struct control *c, int64_t now_ms)
 {
+    struct telling *t = c->telling;
     struct bytes text = {0};
     struct err err;
-    char id[40];
-    int64_t noted[3];
+    struct note noted;
     bool found = false;
-    if (!small_file_load(c->config.dir_fd, CLOCK_FILE, &text, &found, &err) && found &&
-        boot_id(id) && read_note(bytes_cstr(&text), id, noted)) {
-        clock_resume(&c->clock, noted[0], noted[1], noted[2]);
-        c->telling->noted_ms = noted[1];
-    } else if (found) {
-        unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
+    if (small_file_load(c->config.dir_fd, CLOCK_FILE, &text, &found, &err) || !found ||
+        !read_note(t, bytes_cstr(&text), now_ms, &noted)) {
+        if (found)
+            unlinkat(c->config.dir_fd, CLOCK_FILE, 0);
+        bytes_free(&text);
+        return;
     }
     bytes_free(&text);
+    t->has_note = true;
+    t->note = noted;
+    int64_t by_ms = c->clock.wall_ms - noted.own_ms;
+    if (noted.jumped_ms) {
+        clock_resume(&c->clock, noted.own_ms, noted.jumped_ms, noted.jumped_to_ms);
+    } else if (llabs(by_ms) > CLOCK_JUMP_MS) {
+        clock_resume(&c->clock, noted.own_ms, now_ms, c->clock.wall_ms);
+        log_event(LOG_WARN, "main", "the clock has jumped", LOG_I("by_s", by_ms / 1000),
+                  LOG_T("when", "while the node was stopped"));
+    }
 }
 
 /* ---- telling ---- */
@@ -207,7 +278,8 @@ void clock_open(struct control *c)
 {
     c->telling = MEM_NEW(struct telling);
     clock_begin(&c->clock, thread_boot_ms(), thread_wall_ms(), *c->config.peer_listen != 0);
-    resume(c);
+    read_boot_id(c->telling);
+    resume(c, thread_boot_ms());
     tell_threads(c);
 }
 
@@ -219,7 +291,7 @@ void clock_tick(struct control *c, int64_t now_ms)
     clock_look(&c->clock, now_ms, thread_wall_ms(), others(c), here ? -1 : controller);
     tell_threads(c);
     tell_people(&before, &c->clock);
-    note(c);
+    note(c, now_ms);
     if (!c->link || c->stopping || now_ms < c->telling->ask_ms)
         return;
     c->telling->ask_ms = now_ms + (c->clock.sure ? ASK_MS : ASK_SOON_MS);

@@ -171,9 +171,17 @@ enum control_group_error {
 };
 typedef void (*control_group_done)(void *arg, enum control_group_error error, struct slice json);
 void control_group(struct control *c, struct slice group_id, control_group_done done, void *arg);
-/* All groups that this node coordinates, as a JSON array; how far they are behind as of the last
- * look. */
-void control_groups(struct control *c, control_group_done done, void *arg);
+/* Borrowed until done() is called. Slices with a NULL pointer do not filter. */
+struct control_groups_query {
+    struct slice after, prefix, state, protocol_type;
+    size_t limit;
+    bool (*sees)(const void *arg, struct slice id); /* called on the control thread */
+    const void *sees_arg;
+};
+/* The first matching groups that this node coordinates, in the order of their ids, as a JSON array;
+ * how far they are behind as of the last look. */
+void control_groups(struct control *c, const struct control_groups_query *query,
+                    control_group_done done, void *arg);
 /* Of all groups, as of the last look, as Prometheus text. From any thread. */
 void control_lag_metrics(struct control *c, struct bytes *out);
 
@@ -187,11 +195,19 @@ enum control_phase {
     CONTROL_REGISTERED, /* the data thread starts, or the node is fenced */
     CONTROL_SERVES,
 };
+/* Whether a wrong clock would be recognized after a restart of the process. */
+enum control_clock_guard {
+    CONTROL_GUARD_WORKS,
+    CONTROL_GUARD_NO_BOOT_ID,
+    CONTROL_GUARD_NOT_WRITTEN
+};
 struct control_facts {
     enum control_phase phase;
-    char waits_for[160]; /* why it does not serve, or has no controller; else "" */
-    bool ready;          /* this node is the controller and may decide */
-    int32_t controller;  /* -1: none known */
+    char waits_for[160];            /* why it does not serve, or has no controller; else "" */
+    bool ready;                     /* this node is the controller and may decide */
+    int32_t controller;             /* -1: none known */
+    int64_t no_controller_since_ms; /* thread_boot_ms; 0: there is one */
+    bool majority_lost;             /* this node is a voter and is connected to no majority */
     bool voter;
     uint64_t version, enforced_version;
     uint8_t digest[32];
@@ -203,6 +219,7 @@ struct control_facts {
         bool sure, wrong, jumped;    /* placement/clock.h */
         int64_t off_ms;              /* the machine's clock less the time that is used */
         int64_t doubted_ms, left_ms; /* for how long; until it is believed with nobody to ask */
+        enum control_clock_guard guard;
     } clock;
     uint64_t audit_seq;
     bool audit_damaged;  /* the file does not continue the catalogue's chain */

@@ -70,6 +70,7 @@ static void show_clock(const struct control *c, struct control_facts *f)
 {
     const struct clock *k = &c->clock;
     int64_t now_ms = thread_boot_ms();
+    f->clock.guard = clock_guard(c);
     f->clock.sure = k->sure;
     f->clock.wrong = k->wrong;
     f->clock.jumped = k->jumped;
@@ -87,8 +88,15 @@ static void show_raft(struct control *c, struct control_facts *f)
         raft_node_metrics(c->raft, &f->raft);
         f->members_n = raft_node_members(c->raft, f->member, RAFT_NODE_MEMBERS_MAX);
     }
-    for (size_t i = 0; i < f->members_n; i++)
-        f->member_node[i] = member_node_of(c->member, f->member[i].id, f->member[i].address);
+    size_t voters = 0, reached = 0;
+    for (size_t i = 0; i < f->members_n; i++) {
+        const struct raft_node_member *m = &f->member[i];
+        f->member_node[i] = member_node_of(c->member, m->id, m->address);
+        voters += m->role == RAFT_NODE_VOTER;
+        reached += m->role == RAFT_NODE_VOTER &&
+                   (m->self || (c->link && link_connected(c->link, f->member_node[i])));
+    }
+    f->majority_lost = f->voter && reached <= voters / 2;
 }
 
 void control_show(struct control *c)
@@ -101,6 +109,10 @@ void control_show(struct control *c)
     struct control_facts *f = &c->shown;
     f->phase = phase_of(c, &m, f->waits_for);
     f->controller = member_controller(c->member);
+    if (f->controller >= 0)
+        f->no_controller_since_ms = 0;
+    else if (!f->no_controller_since_ms)
+        f->no_controller_since_ms = thread_boot_ms();
     f->version = catalogue_version(catalogue);
     f->enforced_version = m.enforced;
     memcpy(f->digest, m.digest, sizeof f->digest);

@@ -1,6 +1,6 @@
-/* The groups that this node coordinates, for GET /v1/groups: collected on the data thread, one
- * coordinator in each turn; on the control thread joined with how far they were behind at the last
- * look. */
+/* A page of the groups that this node coordinates, for GET /v1/groups. The data thread collects
+ * candidates in the order of their ids. The control thread keeps those that the caller may see,
+ * adds their lag as of the last look, and asks for more until the page is full. */
 #include "broker/broker.h"
 #include "control/internal.h"
 
@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "control/lag.h"
 
-enum { LIST_MAX_BYTES = 64 << 20 };
+enum { STEP_GROUPS_MAX = 2048 }; /* examined in one turn of the data thread */
 
 struct listed {
     struct slice id, protocol_type, protocol;
@@ -19,10 +19,17 @@ struct listed {
 
 struct list {
     struct control *control;
-    struct broker_walk walk;
+    struct control_groups_query query;
+    /* One step: */
     struct arena arena;
     struct listed *group; /* owned */
-    size_t n, cap;
+    size_t n, cap, wanted, examined;
+    bool more;          /* the step has stopped before the last group */
+    struct bytes after; /* the id at which it has */
+    /* The page: */
+    struct bytes text;
+    struct json_writer writer;
+    size_t written;
     control_group_done done;
     void *arg;
 };
@@ -31,12 +38,13 @@ static void list_free(struct list *l)
 {
     arena_free(&l->arena);
     mem_free(l->group);
+    bytes_free(&l->after);
+    bytes_free(&l->text);
     mem_free(l);
 }
 
-static void list_group(void *arg, const struct group_fact *g)
+static void add_candidate(struct list *l, const struct group_fact *g)
 {
-    struct list *l = arg;
     MEM_ROOM(l->group, l->n, l->cap, 64);
     l->group[l->n++] = (struct listed){.id = arena_copy(&l->arena, g->id),
                                        .protocol_type = arena_copy(&l->arena, g->protocol_type),
@@ -46,6 +54,27 @@ static void list_group(void *arg, const struct group_fact *g)
                                        .generation = g->generation,
                                        .members_n = g->members_n,
                                        .offsets_n = g->offsets_n};
+}
+
+static bool matches(struct slice value, struct slice wanted)
+{
+    return !wanted.p || slice_eq_nocase(value, wanted);
+}
+
+static bool examine(void *arg, const struct group_fact *g)
+{
+    struct list *l = arg;
+    if (!slice_starts(g->id, l->query.prefix))
+        return false;
+    if (matches(slice_str(g->state), l->query.state) &&
+        matches(g->protocol_type, l->query.protocol_type))
+        add_candidate(l, g);
+    l->more = ++l->examined == STEP_GROUPS_MAX || l->n == l->wanted;
+    if (l->more) {
+        bytes_clear(&l->after);
+        bytes_add_slice(&l->after, g->id);
+    }
+    return !l->more;
 }
 
 static void put_group(struct json_writer *w, const struct listed *g, int32_t node,
@@ -72,36 +101,45 @@ static void put_group(struct json_writer *w, const struct listed *g, int32_t nod
     json_end_object(w);
 }
 
+static void list_step(void *arg, struct broker *b);
+
 static void listed(struct control *c, void *arg)
 {
     struct list *l = arg;
-    struct bytes text = {0};
-    struct json_writer w;
-    struct map sums;
-    map_init(&sums, 0);
-    struct lag_sums *sum = lag_last_sums(c, &sums);
-    json_writer_init(&w, &text);
-    json_begin_array(&w);
-    for (size_t i = 0; i < l->n && text.n < LIST_MAX_BYTES; i++)
-        put_group(&w, &l->group[i], control_self(c), map_get(&sums, l->group[i].id));
-    json_end_array(&w);
-    l->done(l->arg, c->stopping ? CONTROL_GROUP_STARTS : CONTROL_GROUP_FOUND, bytes_slice(&text));
-    bytes_free(&text);
-    map_free(&sums);
-    mem_free(sum);
+    for (size_t i = 0; i < l->n && l->written < l->query.limit; i++) {
+        const struct listed *g = &l->group[i];
+        struct lag_sums sums;
+        if (!l->query.sees(l->query.sees_arg, g->id))
+            continue;
+        put_group(&l->writer, g, control_self(c), lag_last_sums(c, g->id, &sums) ? &sums : NULL);
+        l->written++;
+    }
+    if (l->more && l->written < l->query.limit && !c->stopping) {
+        l->wanted = l->wanted < STEP_GROUPS_MAX ? 2 * l->wanted : l->wanted;
+        c->config.hooks.with_broker(c->config.hooks.arg, list_step, l);
+        return;
+    }
+    json_end_array(&l->writer);
+    l->done(l->arg, c->stopping ? CONTROL_GROUP_STARTS : CONTROL_GROUP_FOUND,
+            bytes_slice(&l->text));
     list_free(l);
 }
 
 static void list_step(void *arg, struct broker *b)
 {
     struct list *l = arg;
-    struct control *c = l->control;
-    if (!b)
+    if (!b) {
         list_free(l);
-    else if (broker_groups_next(b, &l->walk, list_group, l))
-        c->config.hooks.with_broker(c->config.hooks.arg, list_step, l);
-    else
-        control_task(c, listed, l);
+        return;
+    }
+    struct slice from = l->more ? bytes_slice(&l->after) : l->query.after;
+    bool at_prefix = !l->more && (!from.p || slice_cmp(from, l->query.prefix) < 0);
+    arena_free(&l->arena);
+    arena_init(&l->arena, 0);
+    l->n = l->examined = 0;
+    l->more = false;
+    broker_groups_in_order(b, at_prefix ? l->query.prefix : from, at_prefix, examine, l);
+    control_task(l->control, listed, l);
 }
 
 static void list_begin(struct control *c, void *arg)
@@ -115,10 +153,14 @@ static void list_begin(struct control *c, void *arg)
     list_free(l);
 }
 
-void control_groups(struct control *c, control_group_done done, void *arg)
+void control_groups(struct control *c, const struct control_groups_query *query,
+                    control_group_done done, void *arg)
 {
     struct list *l = MEM_NEW(struct list);
-    *l = (struct list){.control = c, .done = done, .arg = arg};
+    *l = (struct list){
+        .control = c, .query = *query, .wanted = query->limit, .done = done, .arg = arg};
     arena_init(&l->arena, 0);
+    json_writer_init(&l->writer, &l->text);
+    json_begin_array(&l->writer);
     control_task(c, list_begin, l);
 }

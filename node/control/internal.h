@@ -194,10 +194,9 @@ void lagging_open(struct control *c);
 void lag_asked(struct control *c, struct slice body, struct link_answer *to);
 void lag_tick(struct control *c, int64_t now_ms);
 void lagging_free(struct control *c);
-/* Of all groups at the last look: entered into the map by their ids, which live until the next one.
- * Owned by the caller; NULL: none. */
+/* Of one group at the last look. False: it was not measured. */
 struct lag_sums;
-struct lag_sums *lag_last_sums(struct control *c, struct map *by_group);
+bool lag_last_sums(struct control *c, struct slice group_id, struct lag_sums *out);
 
 /* join.c */
 void join_begin(struct control *c, struct slice body, control_done done, void *arg);
@@ -221,6 +220,7 @@ void audit_check_end(struct control *c);
 /* clock.c */
 void clock_open(struct control *c);
 void clock_free(struct control *c);
+enum control_clock_guard clock_guard(const struct control *c);
 void clock_tick(struct control *c, int64_t now_ms);
 void clock_asked(struct control *c, struct link_answer *to);
 /* The controller's time, as its answer to a heartbeat has it. */

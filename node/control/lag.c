@@ -19,6 +19,7 @@ struct lag *lag_new(void)
 {
     struct lag *l = MEM_NEW(struct lag);
     arena_init(&l->arena, 0);
+    map_init(&l->groups, 0);
     map_init(&l->topics, 0);
     return l;
 }
@@ -28,6 +29,7 @@ void lag_free(struct lag *l)
     if (!l)
         return;
     arena_free(&l->arena);
+    map_free(&l->groups);
     map_free(&l->topics);
     mem_free(l->group);
     mem_free(l->topic);
@@ -51,7 +53,14 @@ bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, c
                            .state = state,
                            .members = (uint32_t)members,
                            .first_row = (uint32_t)l->rows_n};
+    map_put(&l->groups, id, (void *)(uintptr_t)l->groups_n);
     return true;
+}
+
+const struct lag_group *lag_find_group(const struct lag *l, struct slice id)
+{
+    uintptr_t at = (uintptr_t)map_get(&l->groups, id);
+    return at ? &l->group[at - 1] : NULL;
 }
 
 uint32_t lag_add_topic(struct lag *l, struct slice name, const uint8_t id[16])

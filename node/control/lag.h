@@ -47,6 +47,7 @@ struct lag {
     struct lag_row *row;
     size_t groups_n, groups_cap, topics_n, topics_cap, rows_n, rows_cap;
     uint64_t groups_left_out, rows_left_out; /* by the limits above */
+    struct map groups;                       /* id -> index + 1 */
     struct map topics;                       /* name -> index + 1 */
 };
 struct lag *lag_new(void);
@@ -55,6 +56,7 @@ void lag_free(struct lag *l); /* NULL allowed */
 /* Texts are copied. A group comes before its rows. False: beyond the limit, left out. */
 bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, const char *state,
                    size_t members);
+const struct lag_group *lag_find_group(const struct lag *l, struct slice id); /* NULL: none */
 /* The index of a topic, or of a new one with this id. */
 uint32_t lag_add_topic(struct lag *l, struct slice name, const uint8_t id[16]);
 bool lag_add_row(struct lag *l, uint32_t topic, int32_t partition, int32_t leader, int64_t offset,

@@ -312,6 +312,7 @@ static struct round *round_new(struct control *c)
     struct round *r = MEM_NEW(struct round);
     r->control = c;
     r->lag = lag_new();
+    map_init(&r->lag->groups, thread_clock_ns()); /* clients choose these keys */
     r->began_ms = thread_boot_ms();
     return r;
 }
@@ -359,17 +360,13 @@ void control_group(struct control *c, struct slice group_id, control_group_done 
     control_task(c, begin_one, o);
 }
 
-struct lag_sums *lag_last_sums(struct control *c, struct map *by_group)
+bool lag_last_sums(struct control *c, struct slice group_id, struct lag_sums *out)
 {
     const struct lag *l = c->lagging->last;
-    if (!l || !l->groups_n)
-        return NULL;
-    struct lag_sums *sums = mem_zalloc(l->groups_n, sizeof *sums);
-    for (size_t i = 0; i < l->groups_n; i++) {
-        sums[i] = lag_sum(l, &l->group[i], thread_time_ms());
-        map_put(by_group, l->group[i].id, &sums[i]);
-    }
-    return sums;
+    const struct lag_group *g = l ? lag_find_group(l, group_id) : NULL;
+    if (g)
+        *out = lag_sum(l, g, thread_time_ms());
+    return g != NULL;
 }
 
 void control_lag_metrics(struct control *c, struct bytes *out)

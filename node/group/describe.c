@@ -93,6 +93,15 @@ bool group_find_fact(const struct group_shard *s, struct slice group_id, struct 
     return g != NULL;
 }
 
+bool group_next_fact(const struct group_shard *s, struct slice from, bool inclusive,
+                     struct group_fact *out)
+{
+    const struct group *g = group_order_next(s, from, inclusive);
+    if (g)
+        *out = group_fact_of(g);
+    return g != NULL;
+}
+
 void group_each(const struct group_shard *s, void (*visit)(void *arg, const struct group_fact *g),
                 void *arg)
 {

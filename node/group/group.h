@@ -285,6 +285,9 @@ struct group_fact {
 /* Facts are valid during the call. */
 void group_each(const struct group_shard *s, void (*visit)(void *arg, const struct group_fact *g),
                 void *arg);
+/* The group with the smallest id after `from`, or at it. False: there is none. */
+bool group_next_fact(const struct group_shard *s, struct slice from, bool inclusive,
+                     struct group_fact *out);
 struct group_offset_fact {
     struct slice group, topic;
     int32_t partition;

@@ -27,6 +27,7 @@ struct group *group_add(struct group_shard *s, struct slice id)
     map_init(&g->topic_rows, s->groups.seed ^ 2);
     members_init(g);
     map_put(&s->groups, g->id, g);
+    group_order_add(g);
     g->prev = s->last;
     *(g->prev ? &g->prev->next : &s->first) = g;
     s->last = g;
@@ -46,6 +47,7 @@ void group_free(struct group *g)
     map_free(&g->topic_rows);
     group_set_record(g, SLICE_NULL, 0, 0);
     map_remove(&s->groups, g->id);
+    group_order_remove(g);
     *(g->prev ? &g->prev->next : &s->first) = g->next;
     *(g->next ? &g->next->prev : &s->last) = g->prev;
     ASSERT(s->bytes >= g->bytes);

@@ -142,13 +142,15 @@ struct group {
     struct map topic_rows; /* by name */
     struct topic_row *first_topic, *last_topic;
     struct offset_row *first_row, *last_row;
-    size_t live_n;             /* rows whose last record is no tombstone */
-    bool in_log;               /* its own last record, written or waiting, is no tombstone */
-    uint64_t record_seq;       /* of that record; 0: it was read from the log */
-    struct slice record;       /* owned: the record's value; a rewrite repeats it */
-    uint32_t record_bytes;     /* of it in a batch */
-    size_t pending_n;          /* records and waiters that are not committed: the group stays */
-    struct group *prev, *next; /* in the order of ids' arrival */
+    size_t live_n;                /* rows whose last record is no tombstone */
+    bool in_log;                  /* its own last record, written or waiting, is no tombstone */
+    uint64_t record_seq;          /* of that record; 0: it was read from the log */
+    struct slice record;          /* owned: the record's value; a rewrite repeats it */
+    uint32_t record_bytes;        /* of it in a batch */
+    size_t pending_n;             /* records and waiters that are not committed: the group stays */
+    struct group *prev, *next;    /* in the order of ids' arrival */
+    struct group *lower, *higher; /* order.c */
+    uint64_t priority;
 };
 
 struct group_shard {
@@ -158,7 +160,8 @@ struct group_shard {
     int64_t now_ms;
     struct map groups; /* by id */
     struct group *first, *last;
-    uint64_t bytes; /* of memory */
+    struct group *ordered; /* the root of order.c */
+    uint64_t bytes;        /* of memory */
     uint64_t rng;
     struct deadlines sessions, pendings, rebalances, overdue;
     struct group_stats stats;
@@ -426,6 +429,12 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
  * that a coordinator could take over. Slices point into the group. */
 void members_encode(const struct group *g, struct arena *a, struct wire_group_metadata_value *out);
 void members_check_invariants(const struct group *g);
+
+/* ---- order.c ---- */
+void group_order_add(struct group *g);
+void group_order_remove(struct group *g);
+const struct group *group_order_next(const struct group_shard *s, struct slice from,
+                                     bool inclusive);
 
 /* ---- groups.c ---- */
 struct group *group_find(const struct group_shard *s, struct slice id);

@@ -5,6 +5,7 @@
 #include "main/issuer.h"
 #include "main/node.h"
 #include "main/status_backup.h"
+#include "main/status_health.h"
 
 #include "base/codec.h"
 #include "base/json.h"
@@ -273,8 +274,9 @@ static void alarm_clock(struct json_writer *w, const struct control_facts *f, in
 {
     char text[400] = "", whose[80] = "the other nodes";
     int64_t off_ms = f->clock.off_ms, apart_ms = f->clock_ahead_ms;
-    bool apart = apart_ms >= CLOCK_ALARM_MS || apart_ms <= -CLOCK_ALARM_MS;
-    if (apart && f->controller >= 0 && f->controller != node)
+    bool apart =
+        f->controller != node && (apart_ms >= CLOCK_ALARM_MS || apart_ms <= -CLOCK_ALARM_MS);
+    if (apart && f->controller >= 0)
         snprintf(whose, sizeof whose, "that of the controller, node %d", f->controller);
     if (f->clock.sure && (f->clock.wrong || f->clock.jumped))
         snprintf(text, sizeof text,
@@ -389,6 +391,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
 {
     json_name(w, "alarms");
     json_begin_array(w);
+    status_health_alarms(n, f, free_bytes(n), w);
     alarm_partitions(w, "without a leader", c->leaderless, &c->first_leaderless,
                      "start the nodes that hold them; if their disks are lost: writ topic elect "
                      "--unclean");
@@ -647,6 +650,7 @@ void status_metrics(struct node *n, struct bytes *out)
     control_facts(n->control, &f);
     ledger_facts(n->ledger, &ledger);
     process_metrics(n, out);
+    status_health_metrics(n, &f, out);
     doors_metrics(n, out);
     gauge(out, "writ_catalogue_version", "Version of the catalogue.", (double)f.version);
     gauge(out, "writ_catalogue_enforced_version", "Version that every data thread enforces.",

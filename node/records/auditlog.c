@@ -415,27 +415,6 @@ static bool look_at(struct found *f, struct slice line)
     return true;
 }
 
-int auditlog_find(int dir_fd, const struct auditlog_query *q, struct bytes *out, int64_t *next,
-                  struct err *err)
-{
-    uint64_t size;
-    int fd = open_reader(dir_fd, &size, err);
-    if (fd < 0)
-        return err->code;
-    struct found f = {.q = q, .out = out};
-    struct backward b = {.fd = fd, .start = size};
-    struct forward w = {.fd = fd, .size = size};
-    struct slice line;
-    bool more = false;
-    while (!more && (q->ascending ? line_after(&w, &line) : line_before(&b, &line)))
-        more = !look_at(&f, line);
-    *next = more ? (int64_t)f.last : -1;
-    bytes_free(&b.hand);
-    bytes_free(&w.hand);
-    close(fd);
-    return 0;
-}
-
 /* An offset at which a line starts whose number is at most `from`, by bisection. */
 static uint64_t start_of(int fd, uint64_t size, uint64_t from)
 {
@@ -454,6 +433,44 @@ static uint64_t start_of(int fd, uint64_t size, uint64_t from)
             high = middle;
     }
     return low;
+}
+
+/* Where the first line with at least this number starts, or the file ends. */
+static uint64_t place_of(int fd, uint64_t size, uint64_t wanted)
+{
+    uint64_t at = start_of(fd, size, wanted), seq;
+    struct forward w = {.fd = fd, .offset = at, .size = size};
+    struct slice line;
+    bool found = false;
+    while (!found && line_after(&w, &line)) {
+        found = line_seq(line, &seq) && seq >= wanted;
+        at += found ? 0 : line.n + 1;
+    }
+    bytes_free(&w.hand);
+    return found ? at : size;
+}
+
+int auditlog_find(int dir_fd, const struct auditlog_query *q, struct bytes *out, int64_t *next,
+                  struct err *err)
+{
+    uint64_t size;
+    int fd = open_reader(dir_fd, &size, err);
+    if (fd < 0)
+        return err->code;
+    struct found f = {.q = q, .out = out};
+    struct backward b = {.fd = fd, .start = size};
+    struct forward w = {.fd = fd, .size = size};
+    struct slice line;
+    bool more = false;
+    if (q->after >= 0)
+        b.start = w.offset = place_of(fd, size, (uint64_t)q->after);
+    while (!more && (q->ascending ? line_after(&w, &line) : line_before(&b, &line)))
+        more = !look_at(&f, line);
+    *next = more ? (int64_t)f.last : -1;
+    bytes_free(&b.hand);
+    bytes_free(&w.hand);
+    close(fd);
+    return 0;
 }
 
 int auditlog_range(int dir_fd, uint64_t from, size_t max_bytes, struct bytes *out, struct err *err)

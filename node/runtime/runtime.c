@@ -449,6 +449,13 @@ void runtime_damage(struct runtime *rt, struct damage_summary *out)
     pthread_mutex_unlock(&rt->damage_lock);
 }
 
+void runtime_broker_health(struct runtime *rt, struct broker_health *out)
+{
+    pthread_mutex_lock(&rt->damage_lock);
+    *out = rt->broker_health;
+    pthread_mutex_unlock(&rt->damage_lock);
+}
+
 void runtime_ask_report(struct runtime *rt, void (*call)(void *arg, const struct report *r),
                         void *arg)
 {

@@ -14,6 +14,7 @@
 
 #include "broker/broker.h"
 #include "broker/damage.h"
+#include "broker/health.h"
 #include "runtime/files.h"
 
 struct runtime;
@@ -91,7 +92,8 @@ void runtime_health(const struct runtime *rt, uint32_t *data_age_ms, uint32_t *d
 /* What retention takes later, after an upgrade (broker_spared), as found at the last look at the
  * health; records are not told. */
 void runtime_spared(const struct runtime *rt, struct store_spared *out);
-void runtime_damage(struct runtime *rt, struct damage_summary *out); /* likewise */
+void runtime_damage(struct runtime *rt, struct damage_summary *out);       /* likewise */
+void runtime_broker_health(struct runtime *rt, struct broker_health *out); /* likewise */
 /* Runs `call` on the data thread with the broker's facts, which are valid during the call. */
 void runtime_ask_report(struct runtime *rt, void (*call)(void *arg, const struct report *r),
                         void *arg);

@@ -116,6 +116,7 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->spared_until_ms, spared.until_ms);
     pthread_mutex_lock(&rt->damage_lock);
     broker_damage(rt->broker, &rt->damage);
+    broker_health(rt->broker, &rt->broker_health);
     pthread_mutex_unlock(&rt->damage_lock);
     atomic_store(&rt->full, broker_is_full(rt->broker));
 }

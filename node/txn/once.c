@@ -17,11 +17,13 @@ struct entry {
 enum {
     ONCE_FIRST = 64,
     ONCE_MOST = 1 << 30,
+    SHARE_TO_FREE = 8, /* a topic may use this many times what remains free */
     PLACE_BYTES = sizeof(struct entry) + sizeof(uint32_t)
 };
 
 struct txn_once {
     struct txn_once_budget *budget;
+    uint64_t *topic_bytes;
     uint64_t seed;
     struct entry *ring; /* owned, as is: */
     uint32_t *bucket;   /* cap of them; each the number of its newest entry */
@@ -29,10 +31,11 @@ struct txn_once {
     uint32_t first; /* number of the entry at head */
 };
 
-struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t seed)
+struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_bytes, uint64_t seed)
 {
     struct txn_once *m = MEM_NEW(struct txn_once);
     m->budget = budget;
+    m->topic_bytes = topic_bytes;
     m->seed = seed;
     return m;
 }
@@ -42,6 +45,7 @@ void txn_once_free(struct txn_once *m)
     if (!m)
         return;
     m->budget->bytes -= (uint64_t)m->cap * PLACE_BYTES;
+    *m->topic_bytes -= (uint64_t)m->cap * PLACE_BYTES;
     m->budget->entries -= m->n;
     mem_free(m->ring);
     mem_free(m->bucket);
@@ -73,35 +77,55 @@ static void push(struct txn_once *m, const struct entry *e)
 
 static void resize(struct txn_once *m, uint32_t cap)
 {
-    struct txn_once next = {.budget = m->budget, .seed = m->seed, .cap = cap, .first = 1};
+    struct txn_once next = {.budget = m->budget,
+                            .topic_bytes = m->topic_bytes,
+                            .seed = m->seed,
+                            .cap = cap,
+                            .first = 1};
     if (cap) {
         next.ring = mem_alloc((size_t)cap * sizeof *next.ring);
         next.bucket = mem_zalloc(cap, sizeof *next.bucket);
     }
     for (uint32_t i = 0; cap && i < m->n; i++)
         push(&next, entry_at(m, i));
-    m->budget->bytes += (uint64_t)cap * PLACE_BYTES;
-    m->budget->bytes -= (uint64_t)m->cap * PLACE_BYTES;
+    uint64_t change = ((uint64_t)cap - m->cap) * PLACE_BYTES; /* wraps around when it shrinks */
+    m->budget->bytes += change;
+    *m->topic_bytes += change;
     mem_free(m->ring);
     mem_free(m->bucket);
     *m = next;
 }
 
-/* Grows by half, and near the end of the budget by half of what is left: other partitions need
+/* Grows by `step`, and near the end by half of the places that are left: other partitions need
  * room too. */
-bool txn_once_reserve(struct txn_once *m, size_t n)
+static bool grow(struct txn_once *m, size_t n, uint64_t step, uint64_t left)
 {
     uint64_t need = (uint64_t)m->n + n;
-    if (need <= m->cap)
-        return true;
-    uint64_t left = (m->budget->max_bytes - m->budget->bytes) / PLACE_BYTES;
     if (need > m->cap + left || need > ONCE_MOST)
         return false;
-    uint64_t more = m->cap / 2 > ONCE_FIRST ? m->cap / 2 : ONCE_FIRST;
-    uint64_t cap = m->cap + (more < left / 2 ? more : left / 2);
+    uint64_t cap = m->cap + (step < left / 2 ? step : left / 2);
     cap = cap < ONCE_MOST ? cap : ONCE_MOST;
     resize(m, (uint32_t)(cap > need ? cap : need));
     return true;
+}
+
+static uint64_t free_places(const struct txn_once *m)
+{
+    return (m->budget->max_bytes - m->budget->bytes) / PLACE_BYTES;
+}
+
+bool txn_once_reserve(struct txn_once *m, size_t n)
+{
+    if ((uint64_t)m->n + n <= m->cap)
+        return true;
+    uint64_t used = *m->topic_bytes / PLACE_BYTES, most = SHARE_TO_FREE * free_places(m);
+    uint64_t left = most > used ? (most - used) / (SHARE_TO_FREE + 1) : 0;
+    return grow(m, n, m->cap / 2 > ONCE_FIRST ? m->cap / 2 : ONCE_FIRST, left);
+}
+
+bool txn_once_reserve_stored(struct txn_once *m, size_t n)
+{
+    return txn_once_reserve(m, n) || grow(m, n, m->cap / 64, free_places(m));
 }
 
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms)

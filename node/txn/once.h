@@ -2,8 +2,10 @@
  * the order of their offsets: the oldest expire, the newest go when the log is truncated. An id is
  * 128 bits of a hash, because two that were taken for one would cost a record.
  *
- * All memories of a node share one budget. Nothing is forgotten to make room: txn_once_reserve
- * fails. An id may be added again (its first copy was aborted); the newest entry is found. */
+ * All memories of a node share one budget. Those of one topic grow only while they leave an eighth
+ * of their size free, so that no topic takes all of it. Nothing is forgotten to make room:
+ * txn_once_reserve fails. An id may be added again (its first copy was aborted); the newest entry
+ * is found. */
 #ifndef TXN_ONCE_H
 #define TXN_ONCE_H
 
@@ -17,12 +19,14 @@ struct txn_once_budget {
 
 struct txn_once;
 
-/* The budget is borrowed while the memory lives. */
-struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t seed);
+/* The budget and the sum of the topic's memories are borrowed while the memory lives. */
+struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_bytes, uint64_t seed);
 void txn_once_free(struct txn_once *m); /* NULL is allowed */
 
-/* Makes room for n more. False: the budget has none. */
+/* Makes room for n more. False: the topic's share of the budget has none. */
 bool txn_once_reserve(struct txn_once *m, size_t n);
+/* The same beyond the topic's share, for ids that are stored already. */
+bool txn_once_reserve_stored(struct txn_once *m, size_t n);
 /* Into room that was reserved, with an offset above all others. */
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms);
 /* Its offset; -1: it was not stored at since_ms or later. Times are rounded up to seconds. */

@@ -2,7 +2,8 @@
  * that has them as eight bytes and may change. And it
  * makes the next syncs or writes of files whose path holds a word fail, once a trigger file exists.
  * FAULT_TRIGGER names it; its text is "<call> <word> <errno>", for example "fdatasync journal 5".
- * FAULT_SYNC_US: by how much each fdatasync takes longer. */
+ * FAULT_SYNC_US: by how much each fdatasync takes longer. FAULT_HIDDEN: a path that fopen does not
+ * find. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -105,4 +106,16 @@ ssize_t pwritev(int fd, const struct iovec *iov, int n, off_t offset)
         return real(fd, iov, n, offset);
     errno = code;
     return -1;
+}
+
+FILE *fopen(const char *path, const char *mode)
+{
+    static FILE *(*real)(const char *, const char *);
+    const char *hidden = getenv("FAULT_HIDDEN");
+    if (!real)
+        *(void **)&real = dlsym(RTLD_NEXT, "fopen");
+    if (!hidden || strcmp(path, hidden))
+        return real(path, mode);
+    errno = ENOENT;
+    return NULL;
 }

@@ -462,6 +462,30 @@ static void test_who_redrives_may_no_more(void **state)
     world_free(s.w);
 }
 
+static struct broker_lag lag_at(struct shop *s, int64_t committed)
+{
+    struct broker_lag at;
+    broker_lag_look(world_broker(s->w), topic_of(s, RUNG_1)->id.bytes, 0, committed, -1, true, &at);
+    return at;
+}
+
+static void test_a_retry_is_lag_only_when_it_is_due(void **state)
+{
+    (void)state;
+    struct shop s = open_ladder();
+    int64_t began_ms = world_now_ms(s.w);
+    assert_int_equal(hand_back(&s, RUNG_1, signed_record(&s, GOOD)), 0);
+    world_sleep_ms(s.w, 8000);
+    assert_int_equal(hand_back(&s, RUNG_1, signed_record(&s, GOOD)), 0);
+    assert_int_equal(lag_at(&s, 0).end, 0);
+    assert_int_equal(lag_at(&s, -1).end, 0);
+    world_sleep_ms(s.w, 4000);
+    assert_int_equal(lag_at(&s, 0).end, 1);
+    assert_in_range(lag_at(&s, 0).time_ms - began_ms, 10000, 10050);
+    assert_int_equal(lag_at(&s, 1).end, 1);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -473,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_a_group_begins_at_the_start_of_its_rungs),
         cmocka_unit_test(test_who_may),
         cmocka_unit_test(test_redrive),
+        cmocka_unit_test(test_a_retry_is_lag_only_when_it_is_due),
         cmocka_unit_test(test_who_redrives_may_no_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

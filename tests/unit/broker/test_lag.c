@@ -196,12 +196,48 @@ static void test_nobody_coordinates(void **state)
     world_free(w);
 }
 
+static bool tell_name(void *arg, const struct group_fact *g)
+{
+    bytes_printf(arg, "%.*s ", SLICE_FMT(g->id));
+    return true;
+}
+
+static void test_groups_in_order(void **state)
+{
+    (void)state;
+    enum { GROUPS = 500 };
+    uint64_t c;
+    struct world *w = open_world(4, &c);
+    struct bytes told = {0}, wanted = {0};
+    char name[16];
+    for (int i = 0; i < GROUPS; i++) {
+        snprintf(name, sizeof name, "g%03d", i * 173 % GROUPS);
+        commit(w, c, name, 0, i);
+    }
+    for (int i = 0; i < GROUPS; i++) {
+        snprintf(name, sizeof name, "g%03d", i);
+        if (i % 3 == 0)
+            assert_int_equal(world_delete_group(w, name), 0);
+        else if (i >= 100)
+            bytes_printf(&wanted, "%s ", name);
+    }
+    broker_groups_in_order(world_broker(w), SLICE_LIT("g100"), true, tell_name, &told);
+    assert_string_equal(bytes_cstr(&told), bytes_cstr(&wanted));
+    bytes_clear(&told);
+    broker_groups_in_order(world_broker(w), SLICE_LIT("g100"), false, tell_name, &told);
+    assert_string_equal(bytes_cstr(&told), bytes_cstr(&wanted) + strlen("g100 "));
+    bytes_free(&told);
+    bytes_free(&wanted);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_walk),
         cmocka_unit_test(test_look),
         cmocka_unit_test(test_delete),
+        cmocka_unit_test(test_groups_in_order),
         cmocka_unit_test(test_nobody_coordinates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,8 @@
  * capital has the id of its small letter but breaks the contract. */
 #include "governed.h"
 
+#include "broker/health.h"
+
 #include <ctype.h>
 
 #define PAID   "shop.paid"
@@ -190,13 +192,17 @@ static void test_full(void **state)
 {
     (void)state;
     struct shop s = paid_open(12, BY_KEY);
-    world_set_replay_memory(s.w, 36 * 8);
+    world_set_replay_memory(s.w, 36 * 9);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "abcdefg"), 0);
     assert_int_equal(send_to(&s, 0, "hi"), -WIRE_E_NOT_ENOUGH_REPLICAS);
     assert_int_equal(send_to(&s, 0, "h"), 7);
     assert_int_equal(send_to(&s, 0, "a"), 0);
     assert_true(metric_is(&s, "writ_once_full_total 1\n"));
+    /* What it has stored is loaded beyond its share. */
+    world_set_replay_memory(s.w, 36 * 8);
+    restart(&s);
+    assert_int_equal(send_to(&s, 0, "h"), 7);
     /* With less memory than its ids need it does not guess. */
     world_set_replay_memory(s.w, 36 * 7);
     restart(&s);
@@ -392,6 +398,70 @@ static void test_signatures_of_transactions(void **state)
     world_free(s.w);
 }
 
+static bool has_alarm(struct shop *s, const char *text)
+{
+    struct broker_health h = {0};
+    broker_health(world_broker(s->w), &h);
+    return h.alarms_n == 1 && strstr(h.alarm[0], text);
+}
+
+static void test_a_full_topic_leaves_room_and_raises_an_alarm(void **state)
+{
+    (void)state;
+    static const char alarm[] = "no room for new ids of " PAID;
+    struct shop s = paid_open(31, BY_KEY);
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct wire_record_header h = {SLICE_LIT("key"), SLICE_LIT("id")};
+    struct client_record r = {.value = SLICE_LIT("v"), .header = &h, .headers_n = 1};
+    char letter[2] = "a";
+    world_set_replay_memory(s.w, 36 * 20);
+    restart(&s);
+    assert_false(has_alarm(&s, alarm));
+    while (letter[0] < 'z' && send_to(&s, letter[0] % 3, letter) >= 0)
+        letter[0]++;
+    assert_true(has_alarm(&s, alarm));
+    shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.other\",\"team\":\"orders\","
+                   "\"value\":{\"format\":\"bytes\"}," BY_KEY "}");
+    assert_int_equal(client_produce(s.w, s.conn, "shop.other", 0, &none, &r, 1).error, 0);
+    assert_true(metric_is(&s, "writ_once_topic_memory_bytes{topic=\"shop.other\"} 36\n"));
+    world_sleep_ms(s.w, 60000);
+    assert_false(has_alarm(&s, alarm));
+    world_free(s.w);
+}
+
+static struct broker_lag lag_at(struct shop *s, int64_t committed, bool may_look)
+{
+    struct broker_lag at;
+    uint8_t id[16];
+    int32_t leader;
+    assert_true(broker_lag_place(world_broker(s->w), SLICE_LIT(PAID), 0, id, &leader));
+    broker_lag_look(world_broker(s->w), id, 0, committed, -1, may_look, &at);
+    return at;
+}
+
+static void test_repeats_are_no_lag(void **state)
+{
+    (void)state;
+    struct shop s = paid_open(32, BY_KEY);
+    struct client_producer p = client_init_producer(s.w, s.conn);
+    assert_int_equal(send_as(&s, &p, 0, "ab", 0), 0);
+    assert_true(send_as(&s, &p, 0, "ca", 0) >= 0 && send_as(&s, &p, 0, "a", 0) >= 0);
+    expect(&s, 0, "abc..");
+    assert_int_equal(lag_at(&s, 2, true).end, 5);
+    assert_int_equal(lag_at(&s, 3, true).end, 3);
+    assert_int_equal(lag_at(&s, 4, false).end, 4); /* other groups need no search */
+    paid_apply(&s, "\"description\":\"once is gone, its gaps are not\"");
+    restart(&s);
+    assert_int_equal(lag_at(&s, 3, true).end, 3);
+    /* The age is that of the next record, not of the gap before it. */
+    world_sleep_ms(s.w, 600000);
+    int64_t stored_ms = world_now_ms(s.w);
+    assert_int_equal(send_to(&s, 0, "d"), 5);
+    assert_int_equal(lag_at(&s, 3, true).end, 6);
+    assert_int_equal(lag_at(&s, 3, true).time_ms, stored_ms);
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +474,8 @@ int main(void)
         cmocka_unit_test(test_whole_topic),
         cmocka_unit_test(test_signed_ids),
         cmocka_unit_test(test_ids_of_transactions),
+        cmocka_unit_test(test_a_full_topic_leaves_room_and_raises_an_alarm),
+        cmocka_unit_test(test_repeats_are_no_lag),
         cmocka_unit_test(test_signatures_of_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -499,6 +499,28 @@ static void test_not_beside_an_older_node(void **state)
     world_free(w);
 }
 
+/* The coordinator passes back the offset whose time it remembers. */
+static void test_lag_ends_when_the_transaction_aborts(void **state)
+{
+    (void)state;
+    struct world *w = open_world(16);
+    struct app a = producer(w, "a");
+    struct broker_lag open, ended;
+    uint8_t id[16];
+    int32_t leader;
+    write_to(&a, 0, "x");
+    assert_true(broker_lag_place(world_broker(w), SLICE_LIT(T), 0, id, &leader));
+    broker_lag_look(world_broker(w), id, 0, 0, -1, true, &open);
+    assert_true(open.end == 1 && open.time_ms > 0);
+    assert_int_equal(end(&a, false), 0);
+    assert_string_equal(seen(w, T, 0), "");
+    broker_lag_look(world_broker(w), id, 0, 0, open.first, true, &ended);
+    assert_int_equal(ended.end, 0);
+    broker_lag_look(world_broker(w), id, 0, -1, -1, true, &ended); /* nothing is committed */
+    assert_int_equal(ended.end, 0);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -521,6 +543,7 @@ int main(void)
         cmocka_unit_test(test_an_operator_aborts),
         cmocka_unit_test(test_list_by_pattern),
         cmocka_unit_test(test_markers_and_aborted_records_are_no_lag),
+        cmocka_unit_test(test_lag_ends_when_the_transaction_aborts),
         cmocka_unit_test(test_not_beside_an_older_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,8 @@ static void test_against_a_list(void **state)
         int64_t stored_ms;
     } list[STEPS]; /* by offset */
     struct txn_once_budget budget = {.max_bytes = 1 << 20};
-    struct txn_once *m = txn_once_new(&budget, 1);
+    uint64_t topic = 0;
+    struct txn_once *m = txn_once_new(&budget, &topic, 1);
     uint8_t id[TXN_ONCE_ID_BYTES];
     uint64_t rng = 5, found = 0;
     int64_t now_ms = 1700000000000, end = 0;
@@ -63,12 +64,13 @@ static void test_full_forgets_nothing(void **state)
 {
     (void)state;
     struct txn_once_budget budget = {.max_bytes = 36000};
-    struct txn_once *m[2] = {txn_once_new(&budget, 1), txn_once_new(&budget, 2)};
+    uint64_t topic = 0;
+    struct txn_once *m[2] = {txn_once_new(&budget, &topic, 1), txn_once_new(&budget, &topic, 2)};
     uint8_t id[TXN_ONCE_ID_BYTES];
     int64_t n = 0;
     for (; txn_once_reserve(m[n % 2], 1); n++)
         txn_once_add(m[n % 2], id_of((uint64_t)n, id), n, 1500);
-    assert_in_range(n, 800, 1000);
+    assert_in_range(n, 800, 888);
     assert_true(budget.bytes <= budget.max_bytes);
     txn_once_expire(m[0], 1500);
     for (int64_t i = 0; i < n; i++)
@@ -76,13 +78,36 @@ static void test_full_forgets_nothing(void **state)
     txn_once_free(m[0]);
     assert_true(txn_once_reserve(m[1], 400));
     txn_once_free(m[1]);
-    assert_int_equal(budget.bytes + budget.entries, 0);
+    assert_int_equal(budget.bytes + budget.entries + topic, 0);
+}
+
+/* Each topic that fills its share leaves room for the next one. */
+static void test_no_topic_takes_all(void **state)
+{
+    (void)state;
+    static const int64_t least[] = {8800, 950, 100, 10};
+    struct txn_once_budget budget = {.max_bytes = 360000};
+    struct txn_once *m[4];
+    uint64_t topic[4] = {0};
+    uint8_t id[TXN_ONCE_ID_BYTES];
+    for (size_t k = 0; k < 4; k++) {
+        int64_t n = 0;
+        m[k] = txn_once_new(&budget, &topic[k], k);
+        for (; txn_once_reserve(m[k], 1); n++)
+            txn_once_add(m[k], id_of((uint64_t)n, id), n, 1500);
+        assert_true(n >= least[k]);
+    }
+    assert_true(txn_once_reserve_stored(m[0], 1));
+    assert_false(txn_once_reserve_stored(m[0], 10));
+    for (size_t k = 0; k < 4; k++)
+        txn_once_free(m[k]);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_against_a_list),
+        cmocka_unit_test(test_no_topic_takes_all),
         cmocka_unit_test(test_full_forgets_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,21 @@
+/* The broker's alarms for writ status, other than damage. Called on the broker's thread, between
+ * steps. */
+#ifndef BROKER_HEALTH_H
+#define BROKER_HEALTH_H
+
+#include "broker/broker.h"
+
+enum { BROKER_HEALTH_ALARMS_MAX = 4, BROKER_HEALTH_ALARM_BYTES = 800 };
+
+/* Zero-initialize it, and pass it again each time. */
+struct broker_health {
+    int64_t next_ms;
+    uint64_t replay_full;         /* the counter at the last look */
+    int64_t replay_full_until_ms; /* its alarm lasts until then */
+    size_t alarms_n;
+    char alarm[BROKER_HEALTH_ALARMS_MAX][BROKER_HEALTH_ALARM_BYTES];
+};
+/* Brings it up to date, at most once per second. */
+void broker_health(const struct broker *b, struct broker_health *h);
+
+#endif

@@ -1,0 +1,55 @@
+#include "main/status_health.h"
+
+#include "runtime/metrics.h"
+#include "runtime/thread.h"
+
+enum { ELECTION_MS = 3000 }; /* an ordinary change of the controller takes less */
+
+static void alarm_majority(const struct control_facts *f, struct json_writer *w)
+{
+    bool lasts =
+        f->no_controller_since_ms && thread_boot_ms() - f->no_controller_since_ms >= ELECTION_MS;
+    if (lasts || (f->controller < 0 && f->majority_lost))
+        json_put_cstr(w, "there is no controller, because no majority of the voters can be "
+                         "reached: nothing can be changed, no leader is replaced, and topics with "
+                         "a contract reject writes; start the missing voters or check the network, "
+                         "and if they are lost, see writ recover --help");
+}
+
+static void alarm_clock_guard(enum control_clock_guard guard, struct json_writer *w)
+{
+    if (guard == CONTROL_GUARD_NO_BOOT_ID)
+        json_put_cstr(w, "the guard against a wrong clock cannot read the machine's boot id "
+                         "(/proc/sys/kernel/random/boot_id), so a reboot can suspend deletion by "
+                         "time for an hour: remove ProcSubset=pid from the systemd unit");
+    else if (guard == CONTROL_GUARD_NOT_WRITTEN)
+        json_put_cstr(w, "the guard against a wrong clock cannot write the file \"clock\" in the "
+                         "data directory: see the log, and check the clock before you restart "
+                         "this node");
+}
+
+void status_health_alarms(const struct node *n, const struct control_facts *f, uint64_t free_bytes,
+                          struct json_writer *w)
+{
+    struct broker_health health = {0};
+    alarm_majority(f, w);
+    alarm_clock_guard(f->clock.guard, w);
+    if (free_bytes / 2 < (uint64_t)n->config.free_space_min_bytes &&
+        free_bytes >= (uint64_t)n->config.free_space_min_bytes) /* below that, it is not ready */
+        json_put_cstr(w, "the disk is nearly full, with less than twice free-space-min free: add "
+                         "space or shorten retention");
+    if (n->runtime)
+        runtime_broker_health(n->runtime, &health);
+    for (size_t i = 0; i < health.alarms_n; i++)
+        json_put_cstr(w, health.alarm[i]);
+}
+
+void status_health_metrics(const struct node *n, const struct control_facts *f, struct bytes *out)
+{
+    metrics_value(out, "gauge", "writ_disk_free_min_bytes",
+                  "Free space below which writes are rejected (free-space-min).",
+                  (double)n->config.free_space_min_bytes);
+    metrics_value(out, "gauge", "writ_clock_guard_impaired",
+                  "1 while the guard against a wrong clock lacks the boot id or its file.",
+                  f->clock.guard != CONTROL_GUARD_WORKS);
+}

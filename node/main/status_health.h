@@ -1,0 +1,13 @@
+/* Alarms and metrics for conditions that stop or endanger a node's work: no majority, a weakened
+ * clock guard, little disk space, and what the broker reports (broker/health.h). */
+#ifndef MAIN_STATUS_HEALTH_H
+#define MAIN_STATUS_HEALTH_H
+
+#include "base/json.h"
+#include "main/node.h"
+
+void status_health_alarms(const struct node *n, const struct control_facts *f, uint64_t free_bytes,
+                          struct json_writer *w);
+void status_health_metrics(const struct node *n, const struct control_facts *f, struct bytes *out);
+
+#endif

@@ -1,0 +1,70 @@
+"""A single node that is restarted with a wrong clock deletes nothing."""
+import sys
+from pathlib import Path
+
+from faults import DAY, Clocks, alarms
+
+import node
+
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+SENT = [f"line-{i}" for i in range(100)]
+
+
+def restart_ahead(n: Clocks, jump_while_running: bool) -> None:
+    """Records are kept for 7 days."""
+    if jump_while_running:
+        n.set(8 * DAY, 1)
+        node.wait(lambda: n.metric("writ_clock_doubted") == 1)
+    n.call("term" if jump_while_running else "kill", "1")
+    n.set(8 * DAY, 1)
+    n.start()
+    assert n.metric("writ_clock_doubted") == 1
+    started = n.http("GET", "/v1/status")[1]["uptime_s"]
+    node.wait(lambda: n.http("GET", "/v1/status")[1]["uptime_s"] > started + 1)  # retention runs each second
+    assert n.consume("t") == SENT
+    n.set(0, 1)
+    node.wait(lambda: n.metric("writ_clock_doubted") == 0)
+
+
+def test_the_unit_shows_the_boot_id() -> None:
+    """tests/packages runs the unit itself."""
+    lines = Path(node.ROOT, "deploy/writ.service").read_text("utf-8").splitlines()
+    assert not [x for x in lines if x.startswith(("ProcSubset=", "InaccessiblePaths=", "TemporaryFileSystem="))]
+
+
+def test_a_jump_while_stopped_and_a_reboot() -> None:
+    with Clocks() as n:
+        n.produce("t", SENT)
+        restart_ahead(n, jump_while_running=False)
+        assert not alarms(n), alarms(n)
+        n.call("term", "1")
+        note = Path(n.data, "clock")
+        note.write_text(note.read_text("utf-8").replace(Path(BOOT_ID).read_text("utf-8").strip(), "earlier"), "utf-8")
+        n.set(8 * DAY, 1)
+        n.start()
+        node.wait(lambda: n.consume("t") == [])  # the machine was off for 8 days
+
+
+def test_without_the_boot_id() -> None:
+    n = Clocks()
+    n.env["DEV_CLUSTER_WRAP"] += f" FAULT_HIDDEN={BOOT_ID}"
+    with n:
+        assert "the boot id cannot be read" in n.log()
+        assert ["ProcSubset=pid" in a for a in alarms(n)] == [True]
+        n.produce("t", SENT)
+        restart_ahead(n, jump_while_running=True)
+        restart_ahead(n, jump_while_running=False)
+
+
+def test_a_jump_that_cannot_be_written_down() -> None:
+    with Clocks() as n:
+        n.produce("t", SENT)
+        Path(n.data, "clock.new").mkdir()
+        n.set(8 * DAY, 1)
+        node.wait(lambda: any('cannot write the file "clock"' in a for a in alarms(n)))
+        restart_ahead(n, jump_while_running=True)
+        node.wait(lambda: not alarms(n))
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

@@ -1,0 +1,74 @@
+"""What probes and the package's scripts run: writ status --check, and the restart after an upgrade."""
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from cluster import Cluster
+from deleting import writ
+
+import node
+
+
+def test_check_and_a_lost_majority() -> None:
+    with Cluster("--governance", "off") as c:
+        def code(*more: str) -> int:
+            return int(c.writ("status", "--check", *more, at=survivor, check=False).returncode)
+
+        def alarm() -> bool:
+            return "no majority of the voters" in str(c.at(survivor, "GET", "/v1/status?scope=node")[1]["alarms"])
+
+        survivor = c.status["controller"]
+        others = [str(i) for i in (1, 2, 3) if i != survivor]
+        node.wait(lambda: code() == 0 and not alarm())
+        c.call("kill", others[0])
+        assert code() == 1
+        c.call("stop", others[1])  # its connections stay open
+        node.wait(alarm)
+        c.call("kill", others[1])
+        done = c.writ("status", "--check", "-o", "json", at=survivor, check=False)
+        assert done.returncode == 1 and "there is an alarm" in done.stderr, done
+        assert "no majority" in json.loads(done.stdout)["alarms"][0]
+        assert f"ALARM on node {survivor}: there is no controller" in c.writ("status", "-o", "table", at=survivor).stdout
+        c.call("start", "all", "--wait")
+        node.wait(lambda: code() == 0)
+        c.call("kill", "all")
+        assert code() == 3
+
+
+def test_check_with_a_nearly_full_disk() -> None:
+    room = os.statvfs(tempfile.gettempdir())
+    with node.Node("--set", f"free-space-min={room.f_bavail * room.f_frsize * 7 // 10}") as n:
+        assert "the disk is nearly full" in writ(n, "status")
+        assert "the check failed" in writ(n, "status", "--check", code=1)
+
+
+def test_the_restart_finds_the_data_directory() -> None:
+    """The package's script with another configuration file, and a systemctl that only prints its arguments."""
+    with node.Node() as n:
+        base = Path(n.base)
+        data, conf, programs = base / "my data #1", base / "writ.conf", base / "bin"
+        data.symlink_to(n.data)
+        programs.mkdir()
+        (programs / "writ").symlink_to(node.BINARY)
+        (programs / "systemctl").symlink_to("/bin/echo")
+        script = Path(node.ROOT, "deploy/debian/restart-in-turn").read_text("utf-8").replace("/etc/writ/writ.conf", str(conf))
+        subprocess.run([node.BINARY, "init", "--hosts", "127.0.0.1", "--data", data, "--out", base / "made"],
+                       check=True, capture_output=True)
+
+        def restarts(text: str) -> bool:
+            conf.write_text(text, "utf-8")
+            done = subprocess.run(["sh", "-c", script], capture_output=True, text=True, timeout=120, check=False,
+                                  env={"PATH": f"{programs}:/usr/bin:/bin"})
+            return done.returncode == 0 and "try-restart writ.service" in done.stdout
+
+        assert restarts((base / "made/node-1.conf").read_text("utf-8"))
+        for text in f"data: '{data}'\r\n", f"data: {n.data}  # a comment\n", f'"data":\n  {n.data}\n':
+            assert restarts(text), text
+        assert not restarts(f"data: {n.data}\nno-such-key: 1\n")  # the node would not start again
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
