@@ -11,6 +11,10 @@ set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(confluent_cases # need confluent-kafka from PyPI
     "^new_groups[.]" "^pages_application[.]")
+set(prometheus_cases # need Prometheus, which tests/run does not install
+    "^alarms[.](a_healthy|disks)")
+set(soak_cases # too long for the gate
+    "^alarms[.](consumers|limits|clocks|faults|cluster)")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole
 
 function(matches_any result text)
@@ -23,7 +27,7 @@ function(matches_any result text)
 endfunction()
 
 function(add_case file case)
-  foreach(kind slow quick release confluent)
+  foreach(kind slow quick release confluent prometheus soak)
     matches_any(${kind} ${file}.${case} ${${kind}_cases})
   endforeach()
   set(name system_${file}.${case})
@@ -34,7 +38,9 @@ function(add_case file case)
   endif()
   add_test(NAME ${name} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =test_${case})
   set(labels system)
-  if(release OR confluent)
+  if(soak)
+    list(APPEND labels soak)
+  elseif(release OR confluent OR prometheus)
     list(APPEND labels ci)
   elseif(slow AND NOT quick)
     list(APPEND labels slow)

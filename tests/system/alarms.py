@@ -1,0 +1,399 @@
+"""Every rule of deploy/alarms.yaml in a real Prometheus: silent on a healthy cluster, and firing on its fault."""
+import contextlib
+import itertools
+import json
+import os
+import random
+import shutil
+import socket
+import sqlite3
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Any
+
+from cluster import Cluster
+from damage import LINES, change
+from deleting import apply, writ
+from faults import DAY, Clocks, Faulty
+from groups import Member
+from issuer import Issuer
+from kafka import KafkaConsumer, KafkaProducer, TopicPartition
+from kafka.structs import OffsetAndMetadata
+from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
+from raw_client import Client, Transactions, text
+from tls_door import Authority
+
+import node
+
+sys.path.insert(0, os.path.join(node.ROOT, "governance/clients/python"))
+from writ_sign import Signer
+
+HOUR_MS = 3600000
+REASON = ("-H", "writ-retry-reason=the bank is down")
+
+
+def settings(**values: object) -> list[str]:
+    values = {"group_initial_rebalance_delay": "0ms", "group_lag_interval": "200ms", "groups_partitions": 3, **values}
+    return [word for key, value in values.items() for word in ("--set", f"{key.replace('_', '-')}={value}")]
+
+
+def topic(name: str, **more: Any) -> dict[str, Any]:
+    return {"kind": "Topic", "name": name, "team": "shop", "value": {"format": "bytes"}, **more}
+
+
+def declare(n: node.Node, *documents: dict[str, Any]) -> Signer:
+    made = subprocess.run([node.BINARY, "key", "new", "--kid", "shop/main", "--out", f"{n.base}/key", "-o", "json"],
+                          check=True, capture_output=True, text=True)
+    keys = [{"id": "main", "public_key": json.loads(made.stdout)["public_key"]}]
+    apply(n, {"kind": "Team", "name": "shop"},
+          {"kind": "Producer", "name": "shop", "team": "shop", "topics": ["*"], "principals": ["anonymous"], "keys": keys},
+          *documents)
+    return Signer.from_file(f"{n.base}/key")
+
+
+def watch(*nodes: node.Node) -> Prometheus:
+    return Prometheus(*(one["admin"] for n in nodes for one in n.status["nodes"]))
+
+
+def commit(n: node.Node, group: str, offsets: dict[str, int]) -> None:
+    with contextlib.closing(KafkaConsumer(bootstrap_servers=n.kafka.split(","), group_id=group)) as consumer:
+        consumer.commit({TopicPartition(name, 0): OffsetAndMetadata(offset, "") for name, offset in offsets.items()})
+
+
+def send(n: node.Node, name: str, headers: list[list[tuple[str, bytes]]], time_ms: int | None = None) -> None:
+    """One record for each list of headers. The node may reject them."""
+    with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka.split(","), acks="all", linger_ms=20)) as producer:
+        for some in headers:
+            producer.send(name, b"v", headers=some, timestamp_ms=time_ms)
+        producer.flush()
+
+
+def tls_settings(directory: str, days: int) -> tuple[str, dict[str, str]]:
+    file = Authority(directory).issue("node", "127.0.0.1", ends_in_s=days * DAY)
+    return file, {"listener": "tls=127.0.0.1:0 tls=on", "tls_certificate": file, "tls_key": file}
+
+
+def test_every_rule_has_a_fault() -> None:
+    shipped = [rule["alert"] for group in rule_groups() for rule in group["rules"]]
+    assert sorted(shipped) == sorted(TESTED), set(shipped) ^ set(TESTED)
+
+
+def use_every_feature(c: Cluster) -> None:
+    """Each group has read all that it can, and has committed the offset after its last record."""
+    compacted = {"retention": {"cleanup": "compact"}, "compaction": {"max_lag": "1s"}, "key": {"format": "string"}}
+    checked = {"format": "json", "schema": {"type": "object"}}
+    signer = declare(
+        c, topic("retried", retry=["1h"]), topic("once", once={"header": "id"}), topic("compacted", **compacted),
+        topic("both", once={"header": "id"}, **compacted), topic("transactions"), topic("live"), topic("assigned"),
+        topic("quarantined", value=checked, mode="quarantine"), topic("shadowed", value=checked, mode="shadow"),
+        topic("enforced", value=checked), topic("signed", signing={"required": True}), topic("deleted"),
+        {"kind": "Quota", "name": "all", "client_id": "rdkafka", "produce": "10MiB"})
+    c.produce("retried", ["v"])
+    c.produce("retried.retry-1.g", ["waits"], *REASON)
+    c.produce("retried.dead.g", ["is redriven"], *REASON)
+    writ(c, "redrive", "retried", "--group", "g")
+    for _ in range(2):
+        c.produce("once", ["v"], "-H", "id=1", "-X", "enable.idempotence=true")
+    c.produce("compacted", ["k:1", "k:2", "gone:1", "gone:"], "-K:", "-Z")
+    c.produce("both", ["k:1"], "-K:", "-H", "id=1")
+    c.produce("transactions", ["v"], "-X", "transactional.id=t")
+    for name in "quarantined", "shadowed", "enforced":
+        c.produce(name, ["{}"])
+        c.produce(name, ["no JSON"], check=name != "enforced")
+    send(c, "signed", [[("x-jws-signature", signer.sign("signed", None, b"v"))]])
+    assert c.consume("signed") == ["v"]
+    c.produce("deleted", ["v"])
+    commit(c, "g", {"retried": 1, "retried.retry-1.g": 0, "once": 1, "compacted": 4, "both": 1, "transactions": 1,
+                    "quarantined": 1, "shadowed": 2, "enforced": 1, "signed": 1, "deleted": 1})
+    writ(c, "delete", "topic", "deleted", "--accept", "loses-records")
+    writ(c, "backup", f"{c.base}/backup")
+    writ(c, "scrub")
+    writ(c, "node", "add")  # a join token that nobody has used yet
+    assert c.http("PUT", "/v1/users/ann", {"password": "a long password"})[0] == 200
+
+
+def test_a_healthy_cluster_is_silent() -> None:
+    with contextlib.ExitStack() as stack:
+        directory = stack.enter_context(tempfile.TemporaryDirectory())
+        issuer = stack.enter_context(Issuer())
+        c = stack.enter_context(Cluster(*settings(
+            liveness_timeout="20s", catalogue_lease="40s", election_timeout="3s", oauth_issuer=issuer.url,
+            oauth_audience="writ", **tls_settings(directory, 90)[1])))
+        p = stack.enter_context(watch(c))
+        use_every_feature(c)
+        stack.callback(Member(c, "members", "live").end)
+        assigned = stack.enter_context(contextlib.closing(KafkaConsumer(bootstrap_servers=c.kafka.split(","), group_id="flink")))
+        offsets = itertools.count()
+
+        def keep_up() -> None:
+            """Like Flink: no member, and always a little behind."""
+            c.produce("live", ["v"])
+            c.produce("assigned", ["v"])
+            assigned.commit({TopicPartition("assigned", 0): OffsetAndMetadata(next(offsets), "")})
+
+        def silent() -> bool:
+            keep_up()
+            p.scrape()
+            return not p.alarms()
+
+        node.wait(silent, 120, p.alarms)
+        assert p.value('count(writ_group_lag_records{group="g"})') == 10
+        assert p.value('writ_group_lag_records{group="flink"}') > 0
+        assert p.value("sum(writ_retry_waiting_records)") == 2 and p.value("sum(writ_topic_repeated_records_total)") == 1
+        writ(c, "status", "--check")
+
+
+@fires("GroupFallsBehind", "GroupHasNobody", "GroupNeverCatchesUp", "GroupNeverCommits", "GroupRebalances",
+       "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
+def test_consumers() -> set[str]:
+    with node.Node(*settings()) as n, watch(n) as p, Client(n) as client, Client(n) as joiner:
+        declare(n, topic("old"), topic("busy"), topic("retried", retry=["1h"]),
+                topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
+        commit(n, "g", {"old": 0, "busy": 0})
+        n.produce("retried.retry-1.g", ["creates the group's topics"], *REASON)
+        transactions = Transactions(client, "t")
+        transactions.produce("compacted", b"v")
+        transactions.end()
+        p.scrape()
+        p.fire("GroupFallsBehind", "GroupHasNobody", by=lambda: send(n, "old", [[]], int(time.time() * 1000) - HOUR_MS))
+        member = Member(n, "stuck", "busy", "-X", "enable.auto.commit=false")
+        try:
+            p.fire("GroupNeverCatchesUp", "GroupNeverCommits", by=lambda: n.produce("busy", ["v"] * 200), repeat=True)
+        finally:
+            member.end()
+        join = text("slow") + struct.pack(">i", 600000) + text("") + text("consumer") + struct.pack(">i", 1) + text("range")
+        p.fire("GroupRebalances", by=lambda: joiner.call(11, 0, join + struct.pack(">i", 0), 0))  # it never syncs
+        p.fire("GroupHasDeadLetters", by=lambda: n.produce("retried.dead.g", ["v"], *REASON))
+        writ(n, "redrive", "retried", "--group", "g")
+        p.fire("WritTransactionHoldsReaders", "WritCompactionLate", by=lambda: transactions.produce("compacted", b"v"))
+        transactions.end(commit=False)
+        p.end("GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
+        return p.fired
+
+
+@fires("WritOnceMemoryFull", "WritOnceMemoryNearlyFull", "WritReplayMemoryFull", "WritCatalogueNearlyFull", "WritMemoryUsedUp",
+       "WritHeavyRequests", "WritRefusalsNotWritten")
+def test_limits() -> set[str]:
+    with node.Node(*settings(once_memory="64KiB", replay_memory="1MiB", memory="8MiB", request_max="4MiB")) as n, watch(n) as p:
+        signer = declare(n, topic("large", once={"header": "id"}), topic("small", once={"header": "id"}),
+                         topic("signed", signing={"required": True, "window": "1h"}, partitions=4))
+        p.scrape()
+        ids = (str(i).encode() for i in itertools.count())
+        p.fire("WritOnceMemoryFull", "WritOnceMemoryNearlyFull",
+               by=lambda: send(n, "large", [[("id", next(ids))] for _ in range(100)]), repeat=True)
+        n.produce("small", ["still fits"], "-H", "id=1")
+        assert '"once-memory is full"' in n.log()
+        node.wait(lambda: "no room for new ids of large" in writ(n, "status"))
+        p.fire("WritReplayMemoryFull", repeat=True,
+               by=lambda: send(n, "signed", [[("x-jws-signature", signer.sign("signed", None, b"v"))] for _ in range(2000)]))
+        node.wait(lambda: "replay-memory is full" in writ(n, "status"))
+
+        n.produce("small", ["has no id"], check=False)
+        node.wait(lambda: n.http("GET", "/v1/rejections")[1]["items"])
+        with contextlib.closing(sqlite3.connect(f"{n.data}/ledger.db")) as ledger:
+            ledger.execute("BEGIN EXCLUSIVE")
+            p.fire("WritRefusalsNotWritten", by=lambda: n.produce("small", ["has no id"], check=False))
+
+        schemas = [{"format": "json", "schema": {"description": random.Random(i).randbytes(200000).hex()}} for i in range(12)]
+        p.fire("WritCatalogueNearlyFull", by=lambda: [apply(n, topic(f"t{i}", value=s)) for i, s in enumerate(schemas)])
+
+        with Client(n) as client:
+            names = struct.pack(">i", 50000) + b"".join(text(f"no-such-topic-{i}") for i in range(50000))
+            p.fire("WritHeavyRequests", by=lambda: client.send(3, 4, names + b"\0"), repeat=True)
+
+        with contextlib.ExitStack() as stack:
+            def begin_a_large_request() -> None:
+                s = stack.enter_context(Client(n)).socket
+                s.settimeout(0.5)
+                with contextlib.suppress(OSError):
+                    s.sendall(struct.pack(">ihh", 4 << 20, 0, 3) + bytes(3 << 20))
+
+            p.fire("WritMemoryUsedUp", by=begin_a_large_request, repeat=True)
+        return p.fired
+
+
+def restart(n: node.Node, **values: object) -> None:
+    """Without waiting until it is ready."""
+    n.call("term", "1")
+    n.env["DEV_CLUSTER_TIMEOUT"] = "2"
+    n.call("up", *settings(**values), check=False)
+    n.env["DEV_CLUSTER_TIMEOUT"] = "120"
+
+
+@fires("WritDamagedRecords", "WritDamageLost", "WritAuditDamaged", "WritCompactionFails", "WritDiskSlow", "WritDiskNearlyFull",
+       "WritWritesRefused", "WritNodeDown", "WritRestoreOpen")
+def test_disks() -> set[str]:
+    with Faulty(*settings(journal_direct="off", scrub_rate=0)) as n, watch(n) as p:
+        declare(n, topic("t"), topic("slow"), topic("compacted", retention={"cleanup": "compact"}, compaction={"max_lag": "1s"}))
+        n.produce("t", LINES[:100])
+        p.scrape()
+        node.wait(lambda: p.value("writ_journal_used_bytes") == 0)
+        p.fire("WritDamagedRecords", "WritDamageLost", by=lambda: (change(n.data, 50), writ(n, "scrub", code=1)))
+
+        audit = Path(n.data, "audit/audit.log")
+        p.fire("WritAuditDamaged", by=lambda: (audit.write_bytes(audit.read_bytes().replace(b"done", b"gone", 1)),
+                                               writ(n, "audit", "verify", code=1)))
+
+        n.fault("pwritev 0-c 28")
+        p.fire("WritCompactionFails", by=lambda: n.produce("compacted", ["k:1", "k:2"], "-K:"))
+        node.wait(lambda: "compaction fails" in writ(n, "status"))
+        n.heal()
+        p.fire("WritRestoreOpen", by=lambda: n.http("POST", "/v1/restore", {"backup": "b", "clients_stay": True}))
+        assert n.http("DELETE", "/v1/restore")[0] == 204
+
+        p.fire("WritNodeDown", by=n.kill)
+        fast = n.env["DEV_CLUSTER_WRAP"]
+        n.env["DEV_CLUSTER_WRAP"] += " FAULT_SYNC_US=300000"
+        n.start()
+        p.fire("WritDiskSlow", by=lambda: n.produce("slow", ["v"]), repeat=True)
+        n.env["DEV_CLUSTER_WRAP"] = fast
+        free = shutil.disk_usage(n.data).free
+        p.fire("WritDiskNearlyFull", by=lambda: restart(n, free_space_min=free * 7 // 10))
+        p.fire("WritWritesRefused", by=lambda: restart(n, free_space_min=free * 10))
+        return p.fired
+
+
+@fires("WritBackupOld", "WritClockDoubted", "WritClockOff", "WritClockUnguarded", "WritCertificateEnds", "WritAuthorityEnds",
+       "WritClientCertificateEnds", "WritTlsReloadFailed", "WritIssuerUnreachable")
+def test_clocks_and_certificates() -> set[str]:
+    with tempfile.TemporaryDirectory() as directory:
+        file, tls = tls_settings(directory, 90)
+        with Clocks(*settings(**tls)) as n, watch(n) as p:
+            writ(n, "backup", f"{n.base}/backup")
+            p.scrape()
+            Path(n.data, "clock.new").mkdir()
+            p.fire("WritBackupOld", "WritClockDoubted", "WritClockOff", "WritClockUnguarded", by=lambda: n.set(2 * DAY, 1))
+            n.set(0, 1)
+            p.end("WritBackupOld", "WritClockDoubted", "WritClockOff", "WritClockUnguarded")
+            p.fire("WritClientCertificateEnds", by=lambda: os.replace(Authority(directory).issue("node", ends_in_s=600), file))
+            p.fire("WritTlsReloadFailed", by=lambda: Path(file).write_text("no certificate", "utf-8"))
+            tls = tls_settings(directory, 90)[1]
+            nobody = f"http://127.0.0.1:{node.port_stem()}1"
+            p.fire("WritIssuerUnreachable", by=lambda: restart(n, oauth_issuer=nobody, oauth_audience="writ", **tls))
+
+            def found_long_ago() -> None:
+                n.kill()
+                n.set(-(20 * 365 - 30) * DAY, 1)
+                n.call("wipe", "1")
+                n.env |= {"LD_PRELOAD": os.environ["FAULT_IO"], "FAULT_CLOCK": f"{n.base}/clock-1"}  # for writ init
+                n.start()
+
+            p.fire("WritCertificateEnds", "WritAuthorityEnds", by=found_long_ago)
+            return p.fired
+
+
+@fires("WritCataloguesDiffer", "WritRulesBehind")
+def test_faults_that_need_a_bug() -> set[str]:
+    """No action of a test causes these, so one value of a real node's metrics is replaced."""
+    with node.Node() as n, Altered(n) as altered, Prometheus(altered.url) as p:
+        p.scrape()
+        p.fire("WritCataloguesDiffer", by=lambda: altered.values.update(writ_catalogue_digests_differ=1))
+        p.fire("WritRulesBehind", by=lambda: altered.values.update(writ_catalogue_enforced_version=1))
+        return p.fired
+
+
+def others(number: int) -> list[int]:
+    return [i for i in (1, 2, 3) if i != number]
+
+
+def coordinator(c: Cluster, group: str) -> int:
+    return int(c.http("GET", f"/v1/groups/{group}")[1]["coordinator"])
+
+
+@fires("WritNodeFenced", "WritNodeNotReachable", "WritPartitionsUnderReplicated", "WritPartitionsUnderMinIsr",
+       "WritPartitionsOffline", "GroupLagUnknown", "WritNoController", "WritRulesNotConfirmed", "WritStrangersKnock",
+       "WritControllerChanges", "WritOtherDataFolder")
+def test_cluster_loses_nodes() -> set[str]:
+    with Cluster(*settings(liveness_timeout="2s", catalogue_lease="4s")) as c, watch(c) as p:
+        declare(c, topic("all", replicas=3, min_insync_replicas=3), topic("one", replicas=1))
+        commit(c, "g", {"one": 0})
+        p.scrape()
+
+        def knock() -> None:
+            host, port = c.node(1)["peer"].split(":")
+            with socket.create_connection((host, int(port)), 60) as s, contextlib.suppress(OSError):
+                s.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                s.recv(100)
+
+        p.fire("WritStrangersKnock", by=knock, repeat=True)
+        lost = c.partition("one")["leader"]
+        p.fire("WritNodeFenced", "WritNodeNotReachable", "WritPartitionsUnderReplicated", "WritPartitionsUnderMinIsr",
+               "WritPartitionsOffline", "GroupLagUnknown", by=lambda: c.call("kill", str(lost)))
+        p.fire("WritNoController", "WritRulesNotConfirmed", by=lambda: c.call("kill", str(others(lost)[0])))
+        c.call("start", "all", "--wait")
+        p.end(*p.fired - {"WritStrangersKnock", "WritRulesNotConfirmed"})
+
+        def freeze_the_controller() -> None:
+            controller = int(p.value("max(writ_controller)"))
+            c.call("stop", str(controller))
+            node.wait(lambda: c.at(others(controller)[0], "GET", "/v1/status?scope=node")[1]["controller"] in others(controller))
+            c.call("cont", str(controller))
+            p.scrape()
+
+        p.fire("WritControllerChanges", by=freeze_the_controller, repeat=True)
+
+        def start_with_another_directory() -> None:
+            c.call("kill", "3")
+            marker = Path(c.node(3)["data"], "node.json")
+            known = json.loads(marker.read_text("utf-8"))
+            marker.write_text(json.dumps(known | {"incarnation": known["incarnation"][::-1]}), "utf-8")
+            c.call("start", "3", check=False)
+
+        p.fire("WritOtherDataFolder", by=start_with_another_directory)
+        return p.fired
+
+
+@fires("WritFollowerAtTheEdge")
+def test_cluster_has_a_slow_follower() -> set[str]:
+    with Cluster(*settings(liveness_timeout="20s", catalogue_lease="40s", replica_lag_time="500ms")) as c, watch(c) as p:
+        declare(c, topic("t", replicas=3, min_insync_replicas=1))
+        leader = c.partition("t")["leader"]
+        slow = next(i for i in others(leader) if i != c.status["controller"])
+        p.scrape()
+
+        def fall_behind() -> None:
+            c.call("stop", str(slow))
+            c.kcat("-P", "-b", c.node(leader)["kafka"], "-t", "t", "-X", "acks=all", stdin="v\n")
+            c.call("cont", str(slow))
+            node.wait(lambda: len(c.partition("t", at=leader)["isr"]) == 3)
+
+        p.fire("WritFollowerAtTheEdge", by=fall_behind, repeat=True)
+        return p.fired
+
+
+@fires("WritDamageNotRepaired", "WritAcknowledgedRecordsTakenBack")
+def test_cluster_loses_records() -> set[str]:
+    with Cluster(*settings(scrub_rate=0, liveness_timeout="2s", catalogue_lease="4s")) as c, watch(c) as p:
+        declare(c, topic("t", replicas=2, min_insync_replicas=1))
+        c.produce("t", LINES[:100])
+        leader = c.partition("t")["leader"]
+        [follower] = set(c.partition("t")["replicas"]) - {leader}
+        [third] = set(others(leader)) - {follower}
+        p.scrape()
+        node.wait(lambda: p.value("max(writ_journal_used_bytes)") == 0)
+        c.call("kill", str(follower))
+        p.fire("WritDamageNotRepaired", by=lambda: (change(c.node(leader)["data"], 50), c.writ("scrub", check=False)))
+        c.call("start", str(follower), "--wait")
+        p.end("WritDamageNotRepaired")
+
+        def elect_a_replica_that_is_behind() -> None:
+            first = c.partition("t")["leader"]
+            second = leader + follower - first
+            c.call("kill", str(second))
+            c.produce("t", ["acknowledged"])
+            c.call("stop", str(first))
+            c.call("start", str(second))
+            node.wait(lambda: c.at(third, "POST", "/v1/topics/t/partitions/0/elect?unclean=true&accept=loses-records")[0] == 200
+                      and c.partition("t", at=third)["leader"] == second)
+            c.call("cont", str(first))
+
+        p.fire("WritAcknowledgedRecordsTakenBack", by=elect_a_replica_that_is_behind)
+        return p.fired
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
