@@ -93,12 +93,13 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
         set_target(out, "Group", api_group_name(x));
     else if (r->handle == api_registry)
         set_target(out, "Subject", api_registry_subject(x));
+    else if (is_under(r, "/v1/users/"))
+        set_target(out, "User", api_user_name(x));
     else if (is_under(r, "/v1/proposals/"))
         target_proposal(x, out);
     else
         set_target(out,
                    is_under(r, "/v1/changes/")       ? "Change"
-                   : is_under(r, "/v1/users/")       ? "User"
                    : is_under(r, "/v1/nodes/")       ? "Node"
                    : is_under(r, "/v1/join-tokens/") ? "JoinToken"
                                                      : resource_name(r->need.resource),

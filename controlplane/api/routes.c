@@ -77,9 +77,9 @@ static const struct api_route routes[] = {
     {"GET", "/v1/access/preview", api_preview_access, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_GRANT}, "previewAccess", "access", "List operations of the last 24 hours that the permissions would deny", "scope", NULL, "AccessPreview", 200, false, API_HERE},
 
     {"GET", "/v1/users", api_list_users, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SECRET}, "listUsers", "users", "List users with passwords", LIST_QUERY, NULL, "UserList", 200, false, API_HERE},
-    {"GET", "/v1/users/{name}", api_get_user, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SECRET}, "getUser", "users", "One user", NULL, NULL, "User", 200, false, API_HERE},
-    {"PUT", "/v1/users/{name}", api_put_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "putUser", "users", "Add a user or change a password; connections that used the old password are closed", NULL, "UserRequest", "User", 200, false, API_CONTROLLER},
-    {"DELETE", "/v1/users/{name}", api_delete_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "deleteUser", "users", "Remove a user and close the user's connections", "accept", NULL, NULL, 204, false, API_CONTROLLER},
+    {"GET", "/v1/users/{name}", api_get_user, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_SECRET}, "getUser", "users", "One user", "user", NULL, "User", 200, false, API_HERE},
+    {"PUT", "/v1/users/{name}", api_put_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "putUser", "users", "Add a user or change a password; connections that used the old password are closed", "user", "UserRequest", "User", 200, false, API_CONTROLLER},
+    {"DELETE", "/v1/users/{name}", api_delete_user, API_TOKEN, {ACCESS_ALTER, ACCESS_SECRET}, "deleteUser", "users", "Remove a user and close the user's connections", "accept user", NULL, NULL, 204, false, API_CONTROLLER},
 
     {"POST", "/v1/plan", api_plan, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "planChange", "changes", "Preview the effect of applying documents", NULL, "ChangeRequest", "Plan", 200, false, API_CONTROLLER},
     {"POST", "/v1/apply", api_apply, API_TOKEN, {ACCESS_DESCRIBE, ACCESS_CLUSTER}, "applyChange", "changes", "Apply documents atomically", NULL, "ChangeRequest", "Plan", 200, true, API_CONTROLLER},

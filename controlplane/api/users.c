@@ -57,6 +57,23 @@ static size_t find_user(const struct view *v, struct slice name, bool *found)
     return from;
 }
 
+struct slice api_user_name(struct api_ctx *x)
+{
+    struct slice name = api_query(x, "user"); /* one that no path can hold: "." or ".." */
+    return name.p ? name : percent_decode(x->param[0], false, x->arena);
+}
+
+/* Releases before 0.3.0 stored the name as http_path_clean leaves it, with "%2F", "%5C" and "%25".
+ * Such a user is still found by the name it was added with, unless that name exists too. */
+static struct slice existing_name(struct api_ctx *x)
+{
+    struct slice name = api_user_name(x);
+    bool found, encoded;
+    find_user(x->view, name, &found);
+    find_user(x->view, x->param[0], &encoded);
+    return !found && encoded && !api_query(x, "user").p ? x->param[0] : name;
+}
+
 void api_list_users(struct api_ctx *x)
 {
     int32_t limit;
@@ -101,7 +118,7 @@ static void answer_user(struct api_ctx *x, struct slice name, int status)
 
 void api_get_user(struct api_ctx *x)
 {
-    answer_user(x, x->param[0], 200);
+    answer_user(x, existing_name(x), 200);
 }
 
 static void on_set(struct api_ctx *x, struct api_pending *p, const struct result *r)
@@ -128,18 +145,18 @@ static void on_removed(struct api_ctx *x, struct api_pending *p, const struct re
 static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
 {
     struct api_pending *p = api_pending_new(x);
-    p->name = arena_copy(&p->arena, x->param[0]);
+    p->name = arena_copy(&p->arena, r->credential[0].user);
     p->on_result = on_result;
     api_ask_catalogue(x, r, p);
 }
 
 /* Both hashes of the one password: clients take what they know. */
-static void set_password(struct api_ctx *x, struct request *r, struct slice password,
-                         int64_t iterations)
+static void set_password(struct api_ctx *x, struct request *r, struct slice name,
+                         struct slice password, int64_t iterations)
 {
     struct request_credential *k = arena_zalloc(&r->arena, 2, sizeof *k);
     for (int i = 0; i < 2; i++) {
-        k[i].user = arena_copy(&r->arena, x->param[0]);
+        k[i].user = arena_copy(&r->arena, name);
         k[i].keys.hash = i ? SCRAM_SHA_512 : SCRAM_SHA_256;
         k[i].keys.iterations = (int32_t)iterations;
         k[i].keys.salt_n = SCRAM_NEW_SALT_BYTES;
@@ -151,11 +168,12 @@ static void set_password(struct api_ctx *x, struct request *r, struct slice pass
     r->credentials_n = 2;
 }
 
-static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct slice name,
+                     struct request *r)
 {
     uint32_t i = json_get(doc, 0, "new");
     bool found;
-    size_t at = find_user(x->view, x->param[0], &found);
+    size_t at = find_user(x->view, name, &found);
     if (i == JSON_NONE)
         return true;
     if (json_type(doc, i) != JSON_TRUE && json_type(doc, i) != JSON_FALSE) {
@@ -169,7 +187,7 @@ static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct reque
         return true;
     }
     if (!found) {
-        answer_user(x, x->param[0], 200); /* 404 */
+        answer_user(x, name, 200); /* 404 */
         return false;
     }
     r->if_resource_version = view_credential_at(x->view, at)->rev;
@@ -185,6 +203,8 @@ void api_put_user(struct api_ctx *x)
         int64_t iterations = SCRAM_ITERATIONS_MIN;
         struct slice password =
             json_type(&doc, text) == JSON_STRING ? json_string(&doc, text, x->arena) : SLICE_NULL;
+        bool must_exist = json_type(&doc, json_get(&doc, 0, "new")) == JSON_FALSE;
+        struct slice name = must_exist ? existing_name(x) : api_user_name(x);
         struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
         size_t n = utf8_length(password);
         if (n < PASSWORD_LEAST || n > PASSWORD_MOST || memchr(password.p, 0, password.n)) {
@@ -198,10 +218,10 @@ void api_put_user(struct api_ctx *x)
             api_problem(x, 422, "iterations.invalid",
                         "the number of iterations must be from 4096 to 16384");
             request_free(r);
-        } else if (!take_new(x, &doc, r)) {
+        } else if (!take_new(x, &doc, name, r)) {
             request_free(r);
         } else {
-            set_password(x, r, password, iterations);
+            set_password(x, r, name, password, iterations);
             ask(x, r, on_set);
         }
     }
@@ -210,15 +230,16 @@ void api_put_user(struct api_ctx *x)
 
 void api_delete_user(struct api_ctx *x)
 {
+    struct slice name = existing_name(x);
     bool found;
-    find_user(x->view, x->param[0], &found);
+    find_user(x->view, name, &found);
     if (!found) {
-        answer_user(x, x->param[0], 200); /* 404 */
+        answer_user(x, name, 200); /* 404 */
         return;
     }
     struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
     struct request_credential *k = arena_zalloc(&r->arena, 1, sizeof *k);
-    k->user = arena_copy(&r->arena, x->param[0]);
+    k->user = arena_copy(&r->arena, name);
     k->remove = true;
     r->credential = k;
     r->credentials_n = 1;

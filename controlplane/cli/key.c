@@ -2,6 +2,7 @@
 #include "cli/record.h"
 
 #include "base/codec.h"
+#include "cli/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +21,7 @@ int key_file_read(const char *path, struct key_file *k, struct err *err)
     struct bytes text = {0};
     uint8_t seed[32];
     *k = (struct key_file){0};
-    int rc = file_read(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
+    int rc = text_read_secret(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
     if (rc != 0) {
         bytes_free(&text);
         return rc;

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "cli/internal.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -161,6 +162,20 @@ uint32_t *text_lines_of(const struct json_doc *doc, size_t first_line)
         line[i] = now;
     }
     return line;
+}
+
+int text_decode_secret(const char *name, struct bytes *text, struct err *err)
+{
+    struct slice s = bytes_slice(text);
+    bool marked = slice_starts(s, SLICE_LIT("\xEF\xBB\xBF")) ||
+                  slice_starts(s, SLICE_LIT("\xFF\xFE")) || slice_starts(s, SLICE_LIT("\xFE\xFF"));
+    return marked ? text_decode(name, text, err) : 0;
+}
+
+int text_read_secret(const char *path, size_t most, struct bytes *out, struct err *err)
+{
+    int rc = file_read(path, most, out, err);
+    return rc != 0 ? rc : text_decode_secret(path, out, err);
 }
 
 /* What stands at the place that JSON does not allow. */

@@ -11,6 +11,11 @@
  * probably is. Messages begin with name, or name:line. */
 int text_decode(const char *name, struct bytes *text, struct err *err);
 
+/* file_read for a password or token. A byte order mark is removed, and UTF-16 that begins with one
+ * is converted. Other contents remain as they are. */
+int text_read_secret(const char *path, size_t most, struct bytes *out, struct err *err);
+int text_decode_secret(const char *name, struct bytes *text, struct err *err); /* after reading */
+
 /* The line of a byte, from 1: \n, \r\n and \r end one. */
 size_t text_line(struct slice text, size_t offset);
 

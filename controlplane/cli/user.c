@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "cli/text.h"
 
 #include <sodium.h>
 
@@ -57,7 +58,7 @@ static int take_password(struct cli *c, struct bytes *password, bool *made)
         base64url_add(password, slice_of(random, sizeof random));
         return 0;
     }
-    if (file_read(path, PASSWORD_FILE_MAX, password, &err) != 0)
+    if (text_read_secret(path, PASSWORD_FILE_MAX, password, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     while (password->n &&
            (password->p[password->n - 1] == '\n' || password->p[password->n - 1] == '\r'))
@@ -72,6 +73,15 @@ static void wipe(struct bytes *b)
     if (b->n)
         sodium_memzero(b->p, b->cap);
     bytes_free(b);
+}
+
+/* No path can have the segments "." and "..". */
+static void add_user_path(struct bytes *path, const char *name)
+{
+    bool dots = strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+    bytes_add_str(path, "/v1/users");
+    path_add(path, dots ? "-" : name);
+    query_add(path, "user", dots ? name : NULL);
 }
 
 static int put_password(struct cli *c, bool is_new)
@@ -96,9 +106,14 @@ static int put_password(struct cli *c, bool is_new)
             json_put_raw(&w, slice_str(iterations));
         }
         json_end_object(&w);
-        bytes_add_str(&path, "/v1/users");
-        path_add(&path, c->argument[0]);
+        add_user_path(&path, c->argument[0]);
         rc = answer_get(c, "PUT", bytes_cstr(&path), &body, &a);
+        const char *stored = answer_text(a.json, "name");
+        if (rc == 0 && stored[0] != '\0' && strcmp(stored, c->argument[0]) != 0)
+            (void)fprintf(stderr,
+                          "warning: an earlier release stored this user as %s, which is its name "
+                          "for logins; after the upgrade, remove it and add it again\n",
+                          stored);
         answer_free(&a);
     }
     if (rc == 0 && made) /* alone on standard output, so that a script can keep it */
@@ -126,8 +141,7 @@ int cli_user_remove(struct cli *c)
 {
     struct bytes path = {0};
     struct answer a = {0};
-    bytes_add_str(&path, "/v1/users");
-    path_add(&path, c->argument[0]);
+    add_user_path(&path, c->argument[0]);
     query_add(&path, "accept", cli_value(c, "accept"));
     int rc = answer_get(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0)

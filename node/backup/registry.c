@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "cli/text.h"
 
 #include <stdlib.h>
 
@@ -392,7 +393,7 @@ static int add_credentials(struct import *m)
     bytes_add_str(&m->fields, "Accept: application/json\r\n");
     if (file == NULL)
         return 0;
-    if (file_read(file, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
+    if (text_read_secret(file, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
         text.n--;

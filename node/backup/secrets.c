@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "cli/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +47,15 @@ static int ask(const char *question, char out[PASSPHRASE_BYTES])
     return 0;
 }
 
-static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES])
+static void first_line(struct bytes *text, char out[PASSPHRASE_BYTES])
+{
+    const char *line = bytes_cstr(text);
+    (void)snprintf(out, PASSPHRASE_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);
+}
+
+/* undecoded: the line of a file as releases before 0.3.0 took it, with its byte order mark. */
+static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES],
+                      char undecoded[PASSPHRASE_BYTES])
 {
     const char *path = cli_value(c, "passphrase-file");
     char again[PASSPHRASE_BYTES] = "";
@@ -54,11 +63,12 @@ static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES
     struct err err;
     int rc = 0;
     if (path != NULL) {
-        if (file_read(path, PASSPHRASE_BYTES - 1, &text, &err) != 0)
+        rc = file_read(path, PASSPHRASE_BYTES - 1, &text, &err);
+        if (undecoded != NULL)
+            first_line(&text, undecoded);
+        if (rc != 0 || text_decode_secret(path, &text, &err) != 0)
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
-        else
-            (void)snprintf(out, PASSPHRASE_BYTES, "%.*s", (int)strcspn(bytes_cstr(&text), "\r\n"),
-                           (const char *)text.p);
+        first_line(&text, out);
         if (text.p != NULL)
             sodium_memzero(text.p, text.n);
         bytes_free(&text);
@@ -128,7 +138,7 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     if (strchr(token, ':') != NULL || strncmp(token, "writ_", 5) == 0)
         return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
                                    "that token; use --data DIR");
-    int rc = passphrase(c, true, text);
+    int rc = passphrase(c, true, text, NULL);
     randombytes_buf(s.salt, sizeof s.salt);
     randombytes_buf(s.nonce, sizeof s.nonce);
     s.box_n = strlen(token) + crypto_secretbox_MACBYTES;
@@ -183,25 +193,36 @@ static int write_token(const char *path, const char *token)
     return 0;
 }
 
+static bool unseal(const struct sealed *s, const uint8_t *key, char *token)
+{
+    return crypto_secretbox_open_easy((uint8_t *)token, s->box, s->box_n, s->nonce, key) == 0;
+}
+
 int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c)
 {
     struct sealed s;
     uint8_t key[crypto_secretbox_KEYBYTES];
-    char text[PASSPHRASE_BYTES], token[TOKEN_BYTES + 1] = "";
+    char text[PASSPHRASE_BYTES], undecoded[PASSPHRASE_BYTES] = "", token[TOKEN_BYTES + 1] = "";
     if (m->secrets.name[0] == '\0')
         return cli_fail(CLI_REFUSED,
                         "this backup has no secrets: they are saved only with --secrets");
     int rc = read_sealed(p, m, &s);
     if (rc == 0)
-        rc = passphrase(c, false, text);
+        rc = passphrase(c, false, text, undecoded);
     if (rc == 0)
         rc = derive(text, s.salt, key);
-    if (rc == 0 && crypto_secretbox_open_easy((uint8_t *)token, s.box, s.box_n, s.nonce, key) != 0)
+    bool opened = rc == 0 && unseal(&s, key, token);
+    if (rc == 0 && !opened && undecoded[0] != '\0' && strcmp(undecoded, text) != 0) {
+        rc = derive(undecoded, s.salt, key);
+        opened = rc == 0 && unseal(&s, key, token);
+    }
+    if (rc == 0 && !opened)
         rc = cli_fail(CLI_REFUSED, "the passphrase is wrong for this backup");
     if (rc == 0)
         rc = write_token(cli_value(c, "token-out"), token);
     sodium_memzero(key, sizeof key);
     sodium_memzero(text, sizeof text);
+    sodium_memzero(undecoded, sizeof undecoded);
     sodium_memzero(token, sizeof token);
     return rc;
 }
