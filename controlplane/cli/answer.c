@@ -85,7 +85,8 @@ int answer_tell(const struct answer *a)
                         detail[0] != '\0' ? detail : "a token is required");
     if (a->json == NULL || detail[0] == '\0')
         return cli_fail(a->status >= 500 ? CLI_UNREACHABLE : CLI_REFUSED,
-                        "the node returned status %d without details", a->status);
+                        "the node returned status %d without details%s", a->status,
+                        client_proxy_hint(a->status));
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, code);
     const cJSON *e;
     cJSON_ArrayForEach(e, cJSON_GetObjectItemCaseSensitive(a->json, "errors"))

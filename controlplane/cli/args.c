@@ -17,7 +17,7 @@ const struct cli_option cli_remote_options[] = {
      "trusted certificate authorities for HTTPS (default: WRIT_CA or the system's)"},
     {"client-certificate", 0, "FILE",
      "client certificate and key for HTTPS, in PEM or PKCS#12 (default: WRIT_CLIENT_CERTIFICATE)"},
-    {"data", 0, "DIR", "read the address and token from the data directory of a local node"},
+    {"data", 0, "DIR", "use the socket and the token in the data directory of a local node"},
     {NULL, 0, NULL, NULL},
 };
 const struct cli_option cli_format_options[] = {

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/version.h"
+#include "web/response.h"
 #include "web/url.h"
 
 #include <errno.h>
@@ -86,17 +87,26 @@ static void add_authorization(const struct client_target *t, struct bytes *out)
     bytes_add_str(out, "\r\n");
 }
 
+static bool uses_socket(const struct client_target *t)
+{
+    char url[400];
+    return t->socket[0] != '\0' && strcmp(where(t, url), t->socket_for) == 0;
+}
+
 static int unreachable(const struct client_target *t, const char *why, struct err *err)
 {
     char name[400];
-    return err_set(err, ERR_UNAVAILABLE, "cannot reach %s: %s", where(t, name), why);
+    return err_set(err, ERR_UNAVAILABLE, "cannot reach %s: %s",
+                   uses_socket(t) ? t->socket : where(t, name), why);
 }
 
 static int connect_to(const struct client_target *t, struct stream **out, struct err *err)
 {
-    struct stream_to to = {.host = t->host,
+    bool local = uses_socket(t);
+    struct stream_to to = {.host = local ? t->socket : t->host,
                            .port = t->port,
-                           .tls = t->tls,
+                           .tls = t->tls && !local,
+                           .more_authorities = t->authorities[0] == '\0' ? t->node_chain : NULL,
                            .name = t->name,
                            .authorities = t->authorities,
                            .certificate = t->certificate,
@@ -106,7 +116,34 @@ static int connect_to(const struct client_target *t, struct stream **out, struct
                            .arg = t->arg};
     char name[400];
     int rc = stream_open(&to, out, err);
-    return rc != 0 ? err_wrap(err, "cannot reach %s", where(t, name)) : 0;
+    if (rc == ERR_DENIED && t->authorities[0] == '\0') {
+        struct err why = *err;
+        (void)err_set(err, ERR_DENIED, "%s; for a private authority, set WRIT_CA or --ca", why.msg);
+    }
+    return rc != 0 ? err_wrap(err, "cannot reach %s", local ? t->socket : where(t, name)) : 0;
+}
+
+bool client_target_use_socket(struct client_target *t, const char *directory)
+{
+    struct stream *s;
+    struct err err;
+    (void)snprintf(t->socket, sizeof t->socket, "%s/admin.sock", directory);
+    (void)where(t, t->socket_for);
+    if (connect_to(t, &s, &err) != 0)
+        t->socket[0] = '\0';
+    stream_close(s);
+    return t->socket[0] != '\0';
+}
+
+const char *client_proxy_hint(int status)
+{
+    if (status == 426)
+        return "; a proxy must use HTTP/1.1 and pass on the headers Upgrade and Connection";
+    if (status == 413)
+        return "; a proxy may limit the size of requests (nginx: client_max_body_size)";
+    if (status == 502 || status == 504)
+        return "; a proxy cannot reach the node, or has not waited for its response";
+    return status / 100 == 3 ? "; redirects are not followed: check the scheme and the port" : "";
 }
 
 static int send_all(const struct client_target *t, struct stream *s, struct slice text,
@@ -148,41 +185,19 @@ static int receive_all(const struct client_target *t, struct stream *s, int64_t 
     return rc;
 }
 
-/* A head field's value (name in lower case, with its colon), or NULL. */
-static const char *field(const char *head, const char *name)
-{
-    size_t n = strlen(name);
-    for (const char *p = strstr(head, "\r\n"); p != NULL; p = strstr(p, "\r\n")) {
-        p += 2;
-        if (strncasecmp(p, name, n) == 0)
-            return p + n + strspn(p + n, " ");
-    }
-    return NULL;
-}
-
 /* The whole answer in raw -> its status and body. */
-static int take_answer(const struct client_target *t, struct bytes *raw, int *status,
+static int take_answer(const struct client_target *t, const struct bytes *raw, int *status,
                        struct bytes *answer, struct err *err)
 {
     char name[400];
-    const char *text = bytes_cstr(raw);
-    char *end = strstr(text, "\r\n\r\n");
     if (raw->n == 0)
         return unreachable(t, "the server closed the connection without a response", err);
-    if (end == NULL || strncmp(text, "HTTP/1.1 ", 9) != 0 || field(text, "transfer-encoding:"))
+    enum response_state state = response_decode(bytes_slice(raw), true, status, answer);
+    if (state == RESPONSE_MALFORMED)
         return err_set(err, ERR_CORRUPT,
                        "%s does not respond like a Writ node; check that this is the admin address",
                        where(t, name));
-    size_t head_n = (size_t)(end - text) + 4;
-    *end = '\0';
-    *status = atoi(text + 9);
-    const char *length = field(text, "content-length:");
-    size_t body_n = length != NULL ? (size_t)strtoull(length, NULL, 10) : 0;
-    if (body_n != raw->n - head_n)
-        return unreachable(t, "the response was truncated", err);
-    bytes_clear(answer);
-    bytes_add(answer, raw->p + head_n, body_n);
-    return 0;
+    return state == RESPONSE_TRUNCATED ? unreachable(t, "the response was truncated", err) : 0;
 }
 
 /* The kernel takes connections for a stopped process, too: the server must say that it lives. With
@@ -192,7 +207,7 @@ static int connect_living(const struct client_target *t, struct stream **out, st
     static const char question[] = "GET /healthz HTTP/1.1\r\nHost: w\r\nConnection: close\r\n\r\n";
     char byte;
     int rc = connect_to(t, out, err);
-    if (rc != 0 || t->tls)
+    if (rc != 0 || (t->tls && !uses_socket(t)))
         return rc;
     int64_t deadline_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
     errno = 0;
@@ -294,31 +309,49 @@ static int receive_head(const struct client_target *t, struct stream *s, struct 
     return 0;
 }
 
-/* The body behind the head of a refusal says which right lacks. */
-static int why_denied(struct stream *s, struct bytes *head, struct err *err)
+/* The "detail" of the problem document that follows the head in *raw; "" if there is none. */
+static void receive_detail(struct stream *s, struct bytes *raw, char *out, size_t size)
 {
-    char body[2048];
-    const char *length = field(bytes_cstr(head), "content-length:");
-    size_t n = length != NULL ? (size_t)strtoull(length, NULL, 10) : 0, got = 0;
+    struct bytes body = {0};
     int64_t deadline_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
-    while (got < n && n <= sizeof body) {
-        ssize_t more = stream_read(s, body + got, n - got, deadline_ms);
-        if (more <= 0)
-            break;
-        got += (size_t)more;
+    int status;
+    for (ssize_t n = 1;
+         response_decode(bytes_slice(raw), n <= 0, &status, &body) == RESPONSE_TRUNCATED && n > 0 &&
+         raw->n < 2 * CLI_ANSWER_HEAD_MAX_BYTES;) {
+        bytes_reserve(raw, 4096);
+        n = stream_read(s, raw->p + raw->n, 4096, deadline_ms);
+        raw->n += n > 0 ? (size_t)n : 0;
     }
-    cJSON *json = cJSON_ParseWithLength(body, got);
-    const char *why = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "detail"));
-    int rc = err_set(err, ERR_DENIED, "%s", why != NULL ? why : "permission denied");
+    cJSON *json = cJSON_ParseWithLength((const char *)body.p, body.n);
+    const char *detail = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "detail"));
+    (void)snprintf(out, size, "%s", detail != NULL ? detail : "");
     cJSON_Delete(json);
-    return rc;
+    bytes_free(&body);
+}
+
+/* The server has responded to a request for an upgrade with this head, and not with 101. */
+static int not_upgraded(const struct client_target *t, const char *path, struct stream *s,
+                        struct bytes *raw, int status, struct err *err)
+{
+    char name[400], detail[sizeof err->msg] = "";
+    if (status == 404)
+        return err_set(err, ERR_UNSUPPORTED, "%s runs an older release: upgrade it first",
+                       where(t, name));
+    if (status == 401 || status == 403) {
+        receive_detail(s, raw, detail, sizeof detail);
+        return err_set(err, ERR_DENIED, "%s", detail[0] != '\0' ? detail : "permission denied");
+    }
+    /* A proxy responds with 502 or 504 while the node restarts. */
+    return err_set(err, status >= 502 && status <= 504 ? ERR_UNAVAILABLE : ERR_DENIED,
+                   "%s returned status %d for %s%s", where(t, name), status, path,
+                   client_proxy_hint(status));
 }
 
 int client_upgrade(const struct client_target *t, const char *path, const char *protocol,
                    struct stream **out, struct err *err)
 {
     struct bytes head = {0}, answer = {0};
-    char host[400], name[400];
+    char host[400];
     struct stream *s;
     *out = NULL;
     int rc = connect_living(t, &s, err);
@@ -335,14 +368,8 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
     if (rc == 0)
         rc = receive_head(t, s, &answer, err);
     int status = rc == 0 && answer.n > 12 ? atoi(bytes_cstr(&answer) + 9) : 0;
-    if (rc == 0 && status == 404)
-        rc = err_set(err, ERR_UNSUPPORTED, "%s runs an older release: upgrade it first",
-                     where(t, name));
-    else if (rc == 0 && (status == 401 || status == 403))
-        rc = why_denied(s, &answer, err);
-    else if (rc == 0 && status != 101)
-        rc = err_set(err, status == 503 ? ERR_UNAVAILABLE : ERR_DENIED,
-                     "%s returned status %d for %s", where(t, name), status, path);
+    if (rc == 0 && status != 101)
+        rc = not_upgraded(t, path, s, &answer, status, err);
     if (rc == 0)
         *out = s;
     else

@@ -15,7 +15,10 @@ struct client_target {
      * the system's; a certificate with its key to show, "" none. Each for all servers. */
     char name[256], authorities[1024], certificate[1024];
     char password_file[1024]; /* of the certificate's key; "": none */
-    char token[4096];         /* bearer token, "user:password", or "" */
+    char node_chain[1024];    /* the local node's certificates, trusted for other nodes; or "" */
+    /* The server with the URL `socket_for` is reached through this Unix socket; "": none is. */
+    char socket[1040], socket_for[400];
+    char token[4096];  /* bearer token, "user:password", or "" */
     char others[1024]; /* further servers, with commas: tried when the first does not answer */
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
@@ -42,6 +45,13 @@ int client_call(struct client_target *t, const char *method, const char *path,
  * which is the caller's from then on. */
 int client_upgrade(const struct client_target *t, const char *path, const char *protocol,
                    struct stream **out, struct err *err);
+
+/* Reaches the first server through the admin socket in its data directory from now on. False: there
+ * is none, as with releases before 0.3.0. */
+bool client_target_use_socket(struct client_target *t, const char *directory);
+
+/* What a status without a problem document suggests about a proxy in between; "" if nothing. */
+const char *client_proxy_hint(int status);
 
 /* What a node tells through the status socket in its data folder: one JSON object, then the end. */
 int client_status(const char *folder, struct bytes *answer, struct err *err);

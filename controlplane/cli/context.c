@@ -1,10 +1,15 @@
 #include "cli/context.h"
+#include "cli/text.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 static int token_take(struct client_target *t, const char *text, size_t n, const char *whence)
 {
+    if (slice_starts(slice_of(text, n), SLICE_LIT("\xEF\xBB\xBF"))) { /* as from $(cat FILE) */
+        text += 3;
+        n -= 3;
+    }
     while (n > 0 && (text[n - 1] == '\n' || text[n - 1] == '\r' || text[n - 1] == ' '))
         n--;
     if (n == 0 || n >= sizeof t->token)
@@ -24,7 +29,7 @@ static int token_read(struct client_target *t, const char *path)
     struct bytes text = {0};
     struct err err;
     int rc;
-    if (file_read(path, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
+    if (text_read_secret(path, CLI_KEY_FILE_MAX_BYTES, &text, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else
         rc = token_take(t, bytes_cstr(&text), text.n, path);
@@ -81,7 +86,7 @@ static int context_file(struct client_target *t, bool want_server, bool want_tok
         (void)snprintf(path, sizeof path, "%s/.config/writ/context.json", home ? home : "");
     if (access(path, F_OK) != 0)
         return 0;
-    if (file_read(path, CLI_FILE_MAX_BYTES, &text, &err) != 0)
+    if (text_read_secret(path, CLI_FILE_MAX_BYTES, &text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
     int rc = 0;
     cJSON *json = cJSON_ParseWithLengthOpts(bytes_cstr(&text), text.n + 1, NULL, 1);
@@ -128,10 +133,12 @@ static int data_folder(struct client_target *t, const char *folder)
     int rc = admin != NULL
                  ? server_take(t, admin)
                  : cli_fail(CLI_UNREACHABLE, "the node on %s did not report its address", folder);
-    /* Its certificate is of the name that others are told. */
+    /* Without the socket, its certificate must be of the name that others are told. */
     struct client_target others = {0};
-    if (rc == 0 && t->tls && told != NULL && client_target_parse(&others, told, &err) == 0)
+    if (rc == 0 && !client_target_use_socket(t, folder) && t->tls && told != NULL &&
+        client_target_parse(&others, told, &err) == 0)
         memcpy(t->name, others.host, sizeof t->name);
+    (void)snprintf(t->node_chain, sizeof t->node_chain, "%s", answer_text(json, "tls_certificate"));
     (void)snprintf(path, sizeof path, "%s/token", folder);
     if (rc == 0)
         rc = token_read(t, path);

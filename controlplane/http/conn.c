@@ -5,6 +5,7 @@
 #include "base/mem.h"
 
 #include <fcntl.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -186,12 +187,24 @@ static void write_out(struct http_conn *c)
         http_conn_close(c);
 }
 
+/* RFC 9110, 6.6.1. The program never sets a locale, so the names are English. */
+static void add_date(struct bytes *out)
+{
+    char line[64];
+    struct tm utc;
+    time_t now = time(NULL);
+    if (gmtime_r(&now, &utc))
+        bytes_add(out, line, strftime(line, sizeof line, "Date: %a, %d %b %Y %T GMT\r\n", &utc));
+}
+
 void http_conn_answer(struct http_conn *c, struct http_response *r)
 {
-    if (c->server->stopping)
+    if (c->server->stopping || c->identifying)
         c->close_after = true;
+    c->identifying = false;
     bool bodyless = r->status == 204 || r->status == 304;
     bytes_printf(&c->out, "HTTP/1.1 %d %s\r\n", r->status, status_phrase(r->status));
+    add_date(&c->out);
     if (r->content_type && !bodyless)
         bytes_printf(&c->out, "Content-Type: %s\r\n", r->content_type);
     for (size_t i = 0; i < r->fields_n; i++)
@@ -249,7 +262,8 @@ static void answer_error(struct http_conn *c, int status, const char *why)
 
 /* ---- input ---- */
 
-static void dispatch(struct http_conn *c)
+/* Reading pauses until the handler responds. */
+static void hand_over(struct http_conn *c, http_handler handler, bool body_dropped)
 {
     struct http_server *s = c->server;
     size_t path_n;
@@ -269,20 +283,19 @@ static void dispatch(struct http_conn *c)
         .field = c->parser.field,
         .fields_n = c->parser.fields_n,
         .body = bytes_slice(&c->body),
+        .body_dropped = body_dropped,
         .peer = slice_str(c->peer),
         .principal = *c->principal ? slice_str(c->principal) : SLICE_NULL,
         .received_ms = (int64_t)uv_now(s->loop),
     };
-    s->handler(s->arg, &req);
+    handler(s->arg, &req);
 }
 
 /* May it send a body of so many bytes? */
-static bool may_send(struct http_conn *c, uint64_t n)
+static bool may_send(const struct http_conn *c, uint64_t n)
 {
     const struct http_limits *l = &c->server->limits;
-    struct http_request head = {
-        .method = c->parser.method, .field = c->parser.field, .fields_n = c->parser.fields_n};
-    if (n <= l->strange_body_bytes || !l->knows || l->knows(c->server->arg, &head))
+    if (n <= l->strange_body_bytes || !l->identify || c->known)
         return true;
     return n <= l->strange_large_bytes &&
            c->server->bodies_bytes - c->body.n + n <= l->max_bodies_bytes / 4;
@@ -292,24 +305,17 @@ static void dispatch_without_body(struct http_conn *c)
 {
     drop_body(c);
     c->close_after = true;
-    dispatch(c);
+    hand_over(c, c->server->handler, true);
 }
 
-static void on_head(struct http_conn *c)
+static void begin_body(struct http_conn *c)
 {
-    const struct http_limits *l = &c->server->limits;
-    c->close_after = !c->parser.keep_alive;
-    c->head_method = slice_eq_str(c->parser.method, "HEAD");
-    if (c->parser.has_length && c->parser.length > l->max_body_bytes) {
-        answer_error(c, 413, "the body exceeds this server's size limit");
-        return;
-    }
     if (c->parser.has_length && !may_send(c, c->parser.length)) {
         dispatch_without_body(c);
         return;
     }
     c->state = HTTP_CONN_BODY;
-    c->deadline_ms = uv_now(c->server->loop) + l->head_timeout_ms;
+    c->deadline_ms = uv_now(c->server->loop) + c->server->limits.head_timeout_ms;
     if (c->parser.expect_continue && (c->parser.chunked || c->parser.length)) {
         static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
         uv_buf_t buf = uv_buf_init((char *)go_on, sizeof go_on - 1);
@@ -317,6 +323,30 @@ static void on_head(struct http_conn *c)
         if (uv_try_write((uv_stream_t *)&c->tcp, &buf, 1) != (int)(sizeof go_on - 1))
             http_conn_close(c);
     }
+}
+
+void http_conn_read_body(struct http_conn *c, bool known)
+{
+    c->identifying = false;
+    c->known = known;
+    begin_body(c);
+    if (c->state == HTTP_CONN_BODY)
+        start_input(c);
+}
+
+static void on_head(struct http_conn *c)
+{
+    const struct http_limits *l = &c->server->limits;
+    c->close_after = !c->parser.keep_alive;
+    c->head_method = slice_eq_str(c->parser.method, "HEAD");
+    c->known = false;
+    c->identifying = l->identify && (c->parser.chunked || c->parser.length > l->strange_body_bytes);
+    if (c->parser.has_length && c->parser.length > l->max_body_bytes)
+        answer_error(c, 413, "the body exceeds this server's size limit");
+    else if (c->identifying)
+        hand_over(c, l->identify, false);
+    else
+        begin_body(c);
 }
 
 static void add_body(struct http_conn *c)
@@ -366,7 +396,7 @@ static void take_input(struct http_conn *c, struct slice in)
             add_body(c);
             break;
         case HTTP_PARSE_DONE:
-            dispatch(c);
+            hand_over(c, c->server->handler, false);
             break;
         case HTTP_PARSE_FAIL:
             answer_error(c, c->parser.fail_status, c->parser.fail_reason);

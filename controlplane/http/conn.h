@@ -27,6 +27,8 @@ struct http_conn {
     uint32_t generation;
     enum http_conn_state state;
     bool reading, close_after, head_method;
+    bool identifying; /* http_limits.identify has the head, and the body is unread */
+    bool known;       /* its result for the current request */
     struct http_parser parser;
     struct bytes body;
     struct bytes pending; /* input read but not parsed: the next pipelined request */
@@ -68,6 +70,7 @@ void http_conn_accept(struct http_server *s, uv_stream_t *listener);
 /* http_server_take */
 void http_conn_adopt(struct http_server *s, int fd, struct slice peer, struct slice principal);
 void http_conn_answer(struct http_conn *c, struct http_response *r);
+void http_conn_read_body(struct http_conn *c, bool known);
 int http_conn_take(struct http_conn *c, const char *protocol); /* http_take */
 void http_conn_close(struct http_conn *c);
 /* Called every sweep with the loop's time. */

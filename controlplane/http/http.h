@@ -26,6 +26,7 @@ struct http_request {
     const struct http_field *field;
     size_t fields_n;
     struct slice body;
+    bool body_dropped;      /* it was too large for a stranger (http_limits) */
     struct slice peer;      /* "127.0.0.1:5000" */
     struct slice principal; /* that the client's certificate stands for; SLICE_NULL: none */
     int64_t received_ms;
@@ -45,11 +46,12 @@ typedef void (*http_handler)(void *arg, const struct http_request *req);
 struct http_limits {
     size_t max_body_bytes;   /* of one request */
     size_t max_bodies_bytes; /* of all connections together */
-    /* Does the head show who may send a large body? Of others no more than strange_body_bytes are
-     * read: the request is handled without its body, and the connection ends with the answer.
-     * NULL: all may. Up to strange_large_bytes while all bodies together take less than a quarter
-     * of what they may: strangers do not keep others out. */
-    bool (*knows)(void *arg, const struct http_request *head);
+    /* Asked with the head of a request whose body may exceed strange_body_bytes: is the sender
+     * known? It calls either http_read_body or http_answer, now or later. Of a stranger no more
+     * than strange_body_bytes are read, or strange_large_bytes while all bodies together take less
+     * than a quarter of their limit. Beyond that, the request is handled without its body, and the
+     * connection ends with the response. NULL: all are known. */
+    http_handler identify;
     size_t strange_body_bytes, strange_large_bytes;
     unsigned max_connections;
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;
@@ -66,6 +68,8 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
 void http_server_take(struct http_server *s, int fd, struct slice peer, struct slice principal);
 int http_server_port(const struct http_server *s);
 void http_answer(struct http_server *s, uint64_t request_id, struct http_response *resp);
+/* The result of http_limits.identify. */
+void http_read_body(struct http_server *s, uint64_t request_id, bool known);
 /* Instead of an answer: 101, and the connection goes on with another protocol elsewhere. Its
  * socket, the caller's from now on; -1: the client has gone, or has not waited, and the request is
  * to be answered. */

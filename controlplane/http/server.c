@@ -147,6 +147,13 @@ int http_take(struct http_server *s, uint64_t request_id, const char *protocol)
     return c ? http_conn_take(c, protocol) : -1;
 }
 
+void http_read_body(struct http_server *s, uint64_t request_id, bool known)
+{
+    struct http_conn *c = find(s, request_id);
+    if (c && c->identifying)
+        http_conn_read_body(c, known);
+}
+
 void http_answer(struct http_server *s, uint64_t request_id, struct http_response *resp)
 {
     struct http_conn *c = find(s, request_id);

@@ -373,13 +373,18 @@ int keyfile_present(SSL_CTX *ctx, STACK_OF(X509) * certificates, EVP_PKEY *key, 
 
 void keyfile_trust(X509_STORE *store, const struct keyfile *f)
 {
+    bool has_chain = false;
     for (int i = 0; i < sk_X509_num(f->certificates); i++) {
         X509 *one = sk_X509_value(f->certificates, i);
-        if (X509_self_signed(one, 0) != 1 && !X509_get0_trust_objects(one) &&
-            find_issuer(f->certificates, one) < 0)
+        bool is_root = X509_self_signed(one, 0) == 1;
+        bool has_issuer = !is_root && find_issuer(f->certificates, one) >= 0;
+        if (!is_root && !has_issuer && !X509_get0_trust_objects(one))
             (void)X509_add1_trust_object(one, OBJ_nid2obj(NID_anyExtendedKeyUsage));
+        has_chain |= has_issuer;
         (void)X509_STORE_add_cert(store, one);
     }
+    if (!has_chain) /* the peer's own certificate can then be an anchor too */
+        (void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     for (int i = 0; i < sk_X509_CRL_num(f->lists); i++)
         (void)X509_STORE_add_crl(store, sk_X509_CRL_value(f->lists, i));
     ERR_clear_error();

@@ -4,6 +4,7 @@
 #include "web/keyfile.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -121,9 +122,15 @@ static bool again(struct stream *s, int rc, int64_t deadline_ms)
 
 /* ---- TLS ---- */
 
-static int trust(SSL_CTX *ctx, const char *path, struct err *err)
+static int trust(SSL_CTX *ctx, const struct stream_to *to, struct err *err)
 {
-    struct keyfile authorities;
+    const char *path = to->authorities;
+    struct keyfile authorities = {0};
+    struct err ignored;
+    if (to->more_authorities != NULL && *to->more_authorities != '\0' &&
+        keyfile_read(to->more_authorities, KEYFILE_CERTIFICATES, NULL, &authorities, &ignored) == 0)
+        keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
+    keyfile_free(&authorities);
     if (path == NULL || *path == '\0')
         return SSL_CTX_set_default_verify_paths(ctx) == 1
                    ? 0
@@ -163,7 +170,7 @@ static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     if (ctx == NULL || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1) {
         (void)err_set(err, ERR_IO, "OpenSSL cannot be set up");
-    } else if (trust(ctx, to->authorities, err) == 0 && present(ctx, to, err) == 0) {
+    } else if (trust(ctx, to, err) == 0 && present(ctx, to, err) == 0) {
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
         /* Many servers end a connection without saying so; lengths tell what is whole. */
         SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
@@ -234,15 +241,24 @@ static bool dial(struct stream *s, int family, const struct sockaddr *a, socklen
     return false;
 }
 
+/* A socket's address has room for 108 bytes, so a longer path goes through a descriptor. */
 static int dial_path(struct stream *s, const struct stream_to *to, struct err *err)
 {
     struct sockaddr_un a = {.sun_family = AF_UNIX};
-    if (strlen(to->host) >= sizeof a.sun_path)
-        return err_set(err, ERR_INVALID, "the path is too long for a Unix socket");
-    memcpy(a.sun_path, to->host, strlen(to->host) + 1);
-    return dial(s, AF_UNIX, (const struct sockaddr *)&a, sizeof a, stream_now_ms() + to->timeout_ms)
-               ? 0
-               : err_set(err, ERR_UNAVAILABLE, "%s", strerror(errno));
+    int fd = -1;
+    if (strlen(to->host) < sizeof a.sun_path)
+        memcpy(a.sun_path, to->host, strlen(to->host) + 1);
+    else if ((fd = open(to->host, O_PATH | O_CLOEXEC)) >= 0)
+        (void)snprintf(a.sun_path, sizeof a.sun_path, "/proc/self/fd/%d", fd);
+    else
+        return err_set(err, ERR_UNAVAILABLE, "%s", strerror(errno));
+    int rc =
+        dial(s, AF_UNIX, (const struct sockaddr *)&a, sizeof a, stream_now_ms() + to->timeout_ms)
+            ? 0
+            : err_set(err, ERR_UNAVAILABLE, "%s", strerror(errno));
+    if (fd >= 0)
+        (void)close(fd);
+    return rc;
 }
 
 static int dial_any(struct stream *s, const struct stream_to *to, struct err *err)

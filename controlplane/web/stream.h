@@ -18,8 +18,9 @@ struct stream_to {
     const char *name;        /* that the certificate must be of; NULL or "": `host` */
     const char *authorities; /* a file (keyfile.h); NULL or "": the system's, or SSL_CERT_FILE's */
     const char *certificate; /* a file with the caller's own and its key; NULL or "": none */
-    const char *password_file; /* of that file; NULL or "": none */
-    int timeout_ms;            /* for each address, handshake included */
+    const char *password_file;    /* of that file; NULL or "": none */
+    const char *more_authorities; /* trusted in addition, if it can be read; NULL or "": none */
+    int timeout_ms;               /* for each address, handshake included */
     /* Asked five times a second while somebody waits; true ends it. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;

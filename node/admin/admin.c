@@ -123,10 +123,23 @@ static void keep_deletion(struct admin *a, const struct flight *f, const struct 
     control_ask(a->control, told, on_deletion_kept, NULL);
 }
 
+static bool has_challenge(const struct api_response *r)
+{
+    for (size_t i = 0; i < r->fields_n; i++)
+        if (strcmp(r->field[i].name, "WWW-Authenticate") == 0)
+            return true;
+    return false;
+}
+
 static void answer(struct admin *a, const struct flight *f, struct api_response *r)
 {
-    struct http_field field[8];
+    struct http_field field[sizeof r->field / sizeof *r->field + 2];
     size_t n = 0;
+    if (f->body_dropped && (r->status == 400 || r->status == 422)) {
+        api_response_free(r);
+        api_refuse(413, "body.too-large",
+                   "a body of this size is read only with a token, a password or a certificate", r);
+    }
     keep_refusal(a, f, r);
     keep_deletion(a, f, r);
     api_shape(slice_str(f->path), r);
@@ -134,6 +147,9 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
         if (strcmp(r->field[i].name, "X-Request-Id") != 0)
             field[n++] =
                 (struct http_field){slice_str(r->field[i].name), slice_str(r->field[i].value)};
+    if (r->status == 401 && !has_challenge(r)) /* RFC 9110, 15.5.2 */
+        field[n++] = (struct http_field){SLICE_LIT("WWW-Authenticate"),
+                                         slice_str(f->challenge ? f->challenge : "Bearer")};
     field[n++] = (struct http_field){SLICE_LIT("x-request-id"), slice_str(f->correlation_id)};
     struct http_response resp = {.status = r->status,
                                  .content_type = r->content_type,
@@ -208,6 +224,14 @@ static void receive_guest(struct admin *a, struct guest *g)
     else
         close(g->fd);
     mem_free(g);
+}
+
+/* A client of admin.sock counts as one on the loopback address. */
+static void on_local(void *arg, int fd)
+{
+    struct guest *g = MEM_NEW(struct guest);
+    *g = (struct guest){.fd = fd, .peer = "127.0.0.1:0"};
+    receive_guest(arg, g);
 }
 
 /* By which tokens to join name the cluster, and whom the node trusts. */
@@ -365,37 +389,58 @@ static void take_bearer(const struct admin *a, const struct http_request *req, s
     a->config.hooks.bearer(a->config.hooks.arg, slice_of(field.p + from, field.n - from), c);
 }
 
-static bool knows_token(void *arg, const struct http_request *head)
+/* The flight of a request, and its call. The caller frees call->field. */
+static struct flight *receive_request(struct admin *a, const struct http_request *req,
+                                      struct api_call *call)
+{
+    struct flight *f = flight_new(a, req->method, req->path);
+    *call = (struct api_call){.method = req->method,
+                              .path = req->path,
+                              .query = req->query,
+                              .body = req->body,
+                              .field = fields_of(req),
+                              .fields_n = req->fields_n};
+    f->http_id = req->id;
+    f->body_dropped = req->body_dropped;
+    proxies_set_address(&a->proxies, req, &call->caller);
+    if (req->principal.n)
+        (void)caller_enter(&call->caller, CALLER_CERTIFICATE, req->principal);
+    take_bearer(a, req, &call->caller);
+    copy_text(f->reason, sizeof f->reason, http_field_get(req, "x-writ-reason"));
+    set_correlation(f, req);
+    return f;
+}
+
+void flight_read_body(struct flight *f, bool known)
+{
+    struct admin *a = f->admin;
+    uint64_t http_id = f->http_id;
+    a->flights--;
+    mem_free(f);
+    if (a->http)
+        http_read_body(a->http, http_id, known);
+}
+
+/* A large body is read only after its sender has been authenticated. */
+static void on_head(void *arg, const struct http_request *head)
 {
     struct admin *a = arg;
-    struct api_field *field = fields_of(head);
-    struct api_call call = {.field = field, .fields_n = head->fields_n};
-    take_bearer(a, head, &call.caller);
+    struct api_call call;
+    struct flight *f = receive_request(a, head, &call);
     const struct view *v = admin_view(a);
-    bool known = api_knows_caller(a->api, v, &call);
+    f->head_only = true;
+    call.now_ms = thread_time_ms();
+    if (!a->running || !basic_check(f, &call, v))
+        flight_read_body(f, api_knows_caller(a->api, v, &call));
     view_unref(v);
-    mem_free(field);
-    return known;
+    mem_free((void *)(uintptr_t)call.field);
 }
 
 static void on_request(void *arg, const struct http_request *req)
 {
     struct admin *a = arg;
-    struct flight *f = flight_new(a, req->method, req->path);
-    struct api_field *field = fields_of(req);
-    struct api_call call = {.method = req->method,
-                            .path = req->path,
-                            .query = req->query,
-                            .body = req->body,
-                            .field = field,
-                            .fields_n = req->fields_n};
-    f->http_id = req->id;
-    caller_set_address(&call.caller, req->peer);
-    if (req->principal.n)
-        (void)caller_enter(&call.caller, CALLER_CERTIFICATE, req->principal);
-    take_bearer(a, req, &call.caller);
-    copy_text(f->reason, sizeof f->reason, http_field_get(req, "x-writ-reason"));
-    set_correlation(f, req);
+    struct api_call call;
+    struct flight *f = receive_request(a, req, &call);
     if (!admin_may_answer(a, req->path)) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
@@ -411,7 +456,7 @@ static void on_request(void *arg, const struct http_request *req)
         api_refuse(503, "busy", "too many calls are under way", &busy);
         flight_finish(f, &busy);
     }
-    mem_free(field);
+    mem_free((void *)(uintptr_t)call.field);
 }
 
 /* ---- Life ---- */
@@ -420,7 +465,7 @@ static int listen_http(struct admin *a, struct err *err)
 {
     struct http_limits limits = {.max_body_bytes = BODY_MAX_BYTES,
                                  .max_bodies_bytes = BODIES_MAX_BYTES,
-                                 .knows = knows_token,
+                                 .identify = on_head,
                                  .strange_body_bytes = STRANGE_BODY_BYTES,
                                  .strange_large_bytes = STRANGE_LARGE_BYTES,
                                  .max_connections = CONNECTIONS_MAX,
@@ -456,7 +501,11 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     a->api = api_new(&api);
     a->basic = basic_new();
     set_authorities(a, config->ca_cert_pem, config->cert_pem);
-    int rc = listen_http(a, err);
+    int rc = proxies_parse(config->trusted_proxies, &a->proxies, err);
+    if (!rc)
+        rc = listen_http(a, err);
+    if (!rc)
+        rc = sock_open_admin(&a->admin_sock, &a->loop, folder->dir_fd, on_local, a, err);
     if (!rc)
         rc = sock_open(&a->sock, &a->loop, folder->dir_fd, config->hooks.status, config->hooks.arg,
                        err);
@@ -507,6 +556,8 @@ void admin_free(struct admin *a)
         http_server_stop(a->http, 0, on_http_stopped, a);
     if (a->sock)
         sock_close(a->sock);
+    if (a->admin_sock)
+        sock_close(a->admin_sock);
     while (a->http)
         uv_run(&a->loop, UV_RUN_DEFAULT);
     a->ended = true;

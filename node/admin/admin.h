@@ -28,7 +28,8 @@ struct admin_hooks {
 
 /* All borrowed for the API thread's life. */
 struct admin_config {
-    const char *listen; /* "host:port"; NULL: it serves who is handed to it */
+    const char *listen;          /* "host:port"; NULL: it serves who is handed to it */
+    const char *trusted_proxies; /* admin/proxies.h; NULL: none */
     const struct folder *folder;
     const char *ca_cert_pem, *cert_pem;
     struct runtime *runtime;

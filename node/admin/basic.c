@@ -142,6 +142,7 @@ static void refuse(struct flight *f, const struct caller *c, int status, const c
 {
     struct api_response r;
     api_refuse(status, code, detail, &r);
+    f->challenge = "Basic realm=\"writ\", charset=\"UTF-8\"";
     f->caller = *c;
     f->caller.via = CALLER_LISTENER;
     flight_finish(f, &r);
@@ -157,7 +158,10 @@ static void on_checked(uv_work_t *work, int status)
                 k->right);
     if (!status && k->right && !a->stopping) {
         b->user[b->next++ % REMEMBERED_MAX] = k->user;
-        go_on(k);
+        if (k->flight->head_only)
+            flight_read_body(k->flight, true);
+        else
+            go_on(k);
     } else {
         refuse(k->flight, &k->caller, 401, "password.wrong",
                "there is no such user, or the password is wrong");

@@ -5,6 +5,7 @@
 #include "admin/admin.h"
 
 #include "admin/ask.h"
+#include "admin/proxies.h"
 #include "admin/sock.h"
 #include "api/api.h"
 #include "http/http.h"
@@ -33,6 +34,9 @@ enum { AUDIT_REASON_MAX = 400 };
 struct flight {
     struct admin *admin;
     uint64_t http_id;
+    bool head_only;        /* only its password is checked; the call itself follows with the body */
+    const char *challenge; /* for WWW-Authenticate, if the response has none; NULL: Bearer */
+    bool body_dropped;     /* http_request.body_dropped */
     struct link_answer *to;
     struct gather *gather;
     size_t part;
@@ -67,7 +71,8 @@ struct admin {
     bool running, stopping, ended;
     struct http_server *http;
     int port;
-    struct sock *sock;
+    struct sock *sock, *admin_sock;
+    struct proxies proxies;
     struct api *api;          /* the worker's; the API thread only reads what is set from outside */
     pthread_mutex_t api_lock; /* held to set that, and by a step of a probe */
     struct worker *worker;    /* NULL: it does not run */
@@ -99,6 +104,8 @@ enum admin_message {
 bool admin_may_answer(struct admin *a, struct slice path);
 /* Answers, and frees the flight; takes the response. */
 void flight_finish(struct flight *f, struct api_response *r);
+/* Ends a flight that is head_only, and lets the HTTP server read the body. */
+void flight_read_body(struct flight *f, bool known);
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path);
 void flight_correlate(struct flight *f, struct slice id); /* one of our own if it is no id */
 

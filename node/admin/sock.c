@@ -1,4 +1,3 @@
-/* The status socket. */
 #include "admin/sock.h"
 
 #include "base/mem.h"
@@ -12,13 +11,14 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { BACKLOG = 16, ASK_TIMEOUT_S = 5, ANSWER_MAX_BYTES = 1 << 20 };
+enum { BACKLOG = 128, ASK_TIMEOUT_S = 5, ANSWER_MAX_BYTES = 1 << 20 };
 
-static const char name[] = "status.sock";
+static const char status_name[] = "status.sock";
 
 struct sock {
     uv_pipe_t pipe;
-    void (*write)(void *arg, struct bytes *out);
+    void (*write)(void *arg, struct bytes *out); /* either this, */
+    void (*serve)(void *arg, int fd);            /* or this */
     void *arg;
 };
 
@@ -54,6 +54,14 @@ static void on_connection(uv_stream_t *server, int status)
         uv_close((uv_handle_t *)&a->pipe, on_answer_closed);
         return;
     }
+    if (s->serve) {
+        uv_os_fd_t fd;
+        int own = uv_fileno((uv_handle_t *)&a->pipe, &fd) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
+        uv_close((uv_handle_t *)&a->pipe, on_answer_closed);
+        if (own >= 0)
+            s->serve(s->arg, own);
+        return;
+    }
     s->write(s->arg, &a->text);
     bytes_add_u8(&a->text, '\n');
     uv_buf_t buf = uv_buf_init((char *)a->text.p, (unsigned)a->text.n);
@@ -68,22 +76,20 @@ static void on_closed(uv_handle_t *h)
 
 /* A socket's path has 108 bytes at most, a data folder's may be longer: go through the descriptor.
  */
-static void short_path(int dir_fd, char out[64])
+static void short_path(int dir_fd, const char *name, char out[64])
 {
     snprintf(out, 64, "/proc/self/fd/%d/%s", dir_fd, name);
 }
 
-int sock_open(struct sock **out, uv_loop_t *loop, int dir_fd,
-              void (*write)(void *arg, struct bytes *out), void *arg, struct err *err)
+/* Takes s. */
+static int listen_at(struct sock *s, uv_loop_t *loop, int dir_fd, const char *name, mode_t mode,
+                     struct sock **out, struct err *err)
 {
-    struct sock *s = MEM_NEW(struct sock);
     char path[64];
-    s->write = write;
-    s->arg = arg;
     uv_pipe_init(loop, &s->pipe, 0);
     s->pipe.data = s;
     unlinkat(dir_fd, name, 0); /* of an earlier process: the folder's lock is ours */
-    short_path(dir_fd, path);
+    short_path(dir_fd, name, path);
     int rc = uv_pipe_bind(&s->pipe, path);
     if (!rc)
         rc = uv_listen((uv_stream_t *)&s->pipe, BACKLOG, on_connection);
@@ -92,9 +98,25 @@ int sock_open(struct sock **out, uv_loop_t *loop, int dir_fd,
         return err_set(err, ERR_IO, "cannot open the socket %s in the data directory: %s", name,
                        uv_strerror(rc));
     }
-    fchmodat(dir_fd, name, 0660, 0);
+    fchmodat(dir_fd, name, mode, 0);
     *out = s;
     return 0;
+}
+
+int sock_open(struct sock **out, uv_loop_t *loop, int dir_fd,
+              void (*write)(void *arg, struct bytes *out), void *arg, struct err *err)
+{
+    struct sock *s = MEM_NEW(struct sock);
+    *s = (struct sock){.write = write, .arg = arg};
+    return listen_at(s, loop, dir_fd, status_name, 0660, out, err);
+}
+
+int sock_open_admin(struct sock **out, uv_loop_t *loop, int dir_fd,
+                    void (*serve)(void *arg, int fd), void *arg, struct err *err)
+{
+    struct sock *s = MEM_NEW(struct sock);
+    *s = (struct sock){.serve = serve, .arg = arg};
+    return listen_at(s, loop, dir_fd, "admin.sock", 0600, out, err); /* as the token's file */
 }
 
 void sock_close(struct sock *s)
@@ -108,7 +130,7 @@ int sock_ask(const char *data, struct bytes *out, struct err *err)
     if (dir_fd < 0)
         return err_set(err, ERR_NOT_FOUND, "data directory %s: %s", data, strerror(errno));
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
-    short_path(dir_fd, sa.sun_path);
+    short_path(dir_fd, status_name, sa.sun_path);
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct timeval limit = {.tv_sec = ASK_TIMEOUT_S};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);

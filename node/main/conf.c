@@ -1,6 +1,7 @@
 #include "main/conf.h"
 
 #include "address/address.h"
+#include "admin/proxies.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "main/conf_key.h"
@@ -440,6 +441,12 @@ static int check_admin(const struct config *c, struct err *err)
     return 0;
 }
 
+static int check_proxies(const struct config *c, struct err *err)
+{
+    struct proxies proxies;
+    return proxies_parse(c->trusted_proxies, &proxies, err);
+}
+
 static int check_peer(const struct config *c, struct err *err)
 {
     return check_told("peer", c->peer_listen, c->peer_advertise, err);
@@ -465,6 +472,7 @@ static const struct {
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
     {check_oauth, "oauth-issuer oauth-audience oauth-jwks listener"},
     {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},
+    {check_proxies, "trusted-proxies"},
     {check_peer, "peer-listen peer-advertise"},
     {check_replica, "replica-listen replica-advertise"},
     {check_join, "join join-token bundle new-cluster peer-listen peer-advertise"},

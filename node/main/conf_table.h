@@ -110,6 +110,9 @@ KEY("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,        
     "are verified against tls-client-ca. The value required needs admin-tls: on.")                 \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
     "Admin address advertised to other nodes and tools. Empty: admin-listen.")                     \
+KEY("trusted-proxies", trusted_proxies, LIST, "", 0, 1000, "10.0.0.0/24",                          \
+    "Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For header the admin API "  \
+    "accepts. Separate them by commas, or give a list.")                                           \
 KEY("peer-listen", peer_listen, ADDRESS, "", 0, 255, "10.0.0.1:9292",                              \
     "Address for control plane traffic from other nodes. Empty: the address in the bundle; "       \
     "without a bundle there is no peer listener, and no node can join.")                           \

@@ -8,6 +8,7 @@
 #include "main/node.h"
 #include "runtime/thread.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -107,6 +108,16 @@ static size_t add_kafka(struct node *n, struct front_door door[], size_t of[])
     return count;
 }
 
+/* Symbolic links are not resolved: they often point to the current version of a certificate. */
+static char *absolute(const char *path)
+{
+    char here[PATH_MAX], whole[PATH_MAX + CONFIG_TEXT_MAX];
+    if (*path == '/' || !getcwd(here, sizeof here))
+        return mem_strdup(path);
+    (void)snprintf(whole, sizeof whole, "%s/%s", here, path);
+    return mem_strdup(whole);
+}
+
 static int start_front(struct node *n, const struct runtime_config *config, struct err *err)
 {
     const struct config *c = &n->config;
@@ -132,8 +143,10 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
     int rc = front_start(&d->front, &front, err);
     for (size_t i = 0; i < d->kafka_n && !rc; i++)
         d->port[of[i]] = front_port(d->front, i);
-    if (admin && !rc)
+    if (admin && !rc) {
         d->admin_port = front_port(d->front, d->kafka_n);
+        d->certificate_path = absolute(c->tls_certificate);
+    }
     return rc;
 }
 
@@ -157,8 +170,10 @@ void doors_stop(struct node *n)
 
 void doors_free(struct node *n)
 {
-    if (n->doors)
+    if (n->doors) {
         front_free(n->doors->front);
+        mem_free(n->doors->certificate_path);
+    }
     mem_free(n->doors);
 }
 
@@ -246,6 +261,10 @@ void doors_status(const struct node *n, struct json_writer *w)
 {
     const struct doors *d = n->doors;
     char address[300];
+    if (d->certificate_path) /* commands with --data trust its authorities for the other nodes */
+        json_member_cstr(w, "tls_certificate", d->certificate_path);
+    if (!d->n)
+        return;
     json_name(w, "listeners");
     json_begin_array(w);
     for (size_t i = 0; i < d->n; i++) {

@@ -21,6 +21,7 @@ struct doors {
     struct front *front; /* owned; NULL: nobody speaks TLS here */
     size_t kafka_n;      /* of the front's doors, the first ones; one more may be the admin API's */
     int admin_port;      /* of that one; 0: there is none */
+    char *certificate_path; /* owned; of tls-certificate, if the admin API uses it; else NULL */
     struct tls_door entrance[CONF_LISTENERS_MAX];
     struct conf_listener set[CONF_LISTENERS_MAX];
     struct runtime_listener listen[CONF_LISTENERS_MAX]; /* those without TLS */

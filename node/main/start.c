@@ -554,6 +554,7 @@ static int find_identity(struct node *n, struct err *err)
 static int start_admin(struct node *n, struct err *err)
 {
     struct admin_config config = {.listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
+                                  .trusted_proxies = n->config.trusted_proxies,
                                   .folder = &n->folder,
                                   .ca_cert_pem = n->bundle->identity.ca_cert_pem,
                                   .cert_pem = n->bundle->identity.cert_pem,

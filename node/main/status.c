@@ -462,8 +462,7 @@ void status_write(struct node *n, struct bytes *out)
     json_member_cstr(&w, "role", f.voter ? "voter" : "observer");
     json_member_known(&w, "controller", f.controller);
     json_member_cstr(&w, "kafka", n->kafka_address);
-    if (n->doors->n)
-        doors_status(n, &w);
+    doors_status(n, &w);
     json_member_cstr(&w, "admin", n->admin_url);
     json_member_cstr(&w, "admin_local", n->admin_local);
     json_name(&w, "peer");

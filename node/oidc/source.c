@@ -143,7 +143,9 @@ static int discover(const struct source *s, char keys[URL_MAX], struct err *err)
     if (!rc) {
         uint32_t own = json_get(&d, 0, "issuer"), at = json_get(&d, 0, "jwks_uri");
         if (json_type(&d, own) != JSON_STRING || !json_string_is(&d, own, slice_str(issuer)))
-            rc = err_set(err, ERR_DENIED, "%s names a different issuer than oauth-issuer", url);
+            rc = err_set(err, ERR_DENIED,
+                         "%s names a different issuer than oauth-issuer: \"%.100s\"", url,
+                         json_type(&d, own) == JSON_STRING ? json_cstr(&d, own, &a) : "");
         else if (json_type(&d, at) != JSON_STRING || d.node[at].length >= URL_MAX)
             rc = err_set(err, ERR_INVALID, "%s does not give the location of the keys: jwks_uri",
                          url);

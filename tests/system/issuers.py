@@ -50,6 +50,9 @@ def test_kubernetes() -> None:
             wait(lambda: not n.status()["alarms"], seen=n.log)
             assert logs_in(n.listener(), issuer.token("system:serviceaccount:shop:orders", aud=["writ"]))
             assert "second" not in n.log()
+        issuer.url += "/other"
+        with Served(**settings, oauth_jwks_token_file="token") as n:
+            wait(lambda: f'different issuer than oauth-issuer: "{issuer.url}"' in str(n.status()["alarms"]), seen=n.log)
         server.shutdown()
 
 

@@ -89,6 +89,7 @@ def test_an_intermediate_authority_alone() -> None:
                 return {name for name in ("alice", "bare", "carol", "deep", "stranger", "direct", "late") if gets_in(at, name)}
 
         assert accepted(tls_client_ca="two.crt") == {"alice", "bare", "carol", "deep"}
+        assert accepted(tls_client_ca="alice.crt") == {"alice", "bare"}  # a trust store with the client's own certificate
         revoke("ours", "carol")
         revoke("root")
         shell("cat ours.crl root.crl >all.crl")

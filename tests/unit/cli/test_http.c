@@ -204,8 +204,14 @@ static void test_broken_answers(void **state)
     one("SSH-2.0-x\r\n\r\n", "status", 3, "", "admin address");
     one("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}", "status", 3, "", "truncated");
     one("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n{}", "status", 3, "", "truncated");
-    one("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "status", 3,
-        "", "admin address");
+#define CHUNKED "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+    one("HTTP/1.1 103 Early Hints\r\n\r\n" CHUNKED
+        "5;x=y\r\n{\"a\":\r\nA\r\n123456789}\r\n0\r\nTrailer: x\r\n\r\n",
+        "status -o json", 0, "{\"a\":123456789}", "");
+    one("HTTP/1.0 200 OK\r\n\r\n{\"a\":1}", "status -o json", 0, "{\"a\":1}", "");
+    one(CHUNKED "2\r\n{}\r\n", "status", 3, "", "truncated");
+    one(CHUNKED "ffffffffffffffffff\r\n{}\r\n0\r\n\r\n", "status", 3, "", "truncated");
+    one(CHUNKED "1\r\n{}\r\n0\r\n\r\n", "status", 3, "", "admin address");
     one("HTTP/1.1 200 OK\r\nContent-Length: 99999999999999999999\r\n\r\n{}", "status", 3, "",
         "truncated");
     /* Nobody listens where the last server was. */

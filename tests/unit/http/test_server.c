@@ -70,10 +70,10 @@ static void *run_loop(void *arg)
     return NULL;
 }
 
-static bool knows(void *arg, const struct http_request *head)
+static void identify(void *arg, const struct http_request *head)
 {
-    (void)arg;
-    return http_field_get(head, "authorization").n > 0;
+    struct fixture *f = arg;
+    http_read_body(f->server, head->id, http_field_get(head, "authorization").n > 0);
 }
 
 static int setup(void **state)
@@ -82,7 +82,7 @@ static int setup(void **state)
     struct err err = {0};
     struct http_limits limits = {.max_body_bytes = BODY_MAX,
                                  .max_bodies_bytes = 4 * BODY_MAX,
-                                 .knows = knows,
+                                 .identify = identify,
                                  .strange_body_bytes = 1000,
                                  .strange_large_bytes = 2000,
                                  .max_connections = 8,
