@@ -358,6 +358,7 @@ void api_revoke_key(struct api_ctx *x);
 void api_plan(struct api_ctx *x);
 void api_apply(struct api_ctx *x);
 void api_validate_schema(struct api_ctx *x);
+void api_list_adoptions(struct api_ctx *x);
 void api_list_proposals(struct api_ctx *x);
 void api_get_proposal(struct api_ctx *x);
 void api_accept_proposal(struct api_ctx *x);

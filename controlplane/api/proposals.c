@@ -6,7 +6,6 @@
 #include "base/mem.h"
 #include "catalogue/subjects.h"
 #include "registry/registry.h"
-#include "schema/bundle.h"
 
 static const struct view_proposal *asked_for(struct api_ctx *x)
 {
@@ -129,16 +128,7 @@ static void put_contract(const struct document *d, bool is_key, struct slice sch
 struct slice api_whole_schema(struct api_ctx *x, enum schema_format format, struct slice text,
                               const struct view_reference *refs, size_t refs_n)
 {
-    struct schema_reference *of = NULL;
-    struct bytes whole = {0};
-    size_t n = 0, missing = 0;
-    if (!view_references(x->view, SLICE_LIT(""), refs, refs_n, x->arena, &of, &n, &missing))
-        return text;
-    schema_make_readable(format, &text, of, n, x->arena);
-    if (n && schema_bundle(format, text, of, n, &whole))
-        text = arena_copy(x->arena, bytes_slice(&whole));
-    bytes_free(&whole);
-    return text;
+    return view_schema_whole(x->view, format, text, refs, refs_n, x->arena);
 }
 
 bool api_put_schema(struct api_ctx *x, struct request *r, const struct document *d, bool is_key,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/adoption.h"
 #include "registry/registry.h"
 
 static const char *const types[] = {REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE,
@@ -15,6 +16,8 @@ struct api_registry_wait {
     struct request_subject change; /* texts in the pending call's arena */
     struct slice done;
     const char *type;
+    struct slice adopts; /* the topic to which a policy may give a contract afterwards */
+    int64_t now_ms;
 };
 
 /* /contexts/dev/subjects is /subjects in the context "dev". */
@@ -181,7 +184,8 @@ static struct request *change_request(struct api_ctx *x, const struct registry_a
     copy_change(&r->arena, answer->change, r->subject);
     /* These may be asked twice as they are. The catalogue remembers few results, and who has no
      * token must not push those of others out. */
-    if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
+    if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE ||
+        r->subject->change == SUBJECT_CONTRACT)
         r->idempotency_key = SLICE_NULL;
     request_prepare(r); /* here, and not on the thread that has heartbeats to answer */
     return r;
@@ -192,14 +196,17 @@ static struct request *change_request(struct api_ctx *x, const struct registry_a
 static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answer)
 {
     struct document_errors errors = {0};
-    const struct document *d = view_topic_document(answer->accept, x->arena);
+    struct document d = *view_topic_document(answer->accept, x->arena);
     struct request *r = api_request_new(x, REQUEST_APPLY);
     r->principal = SLICE_LIT("policy");
     r->owner_checked = false; /* its team has agreed to such schemas by the policy */
+    r->keeps_versions = true; /* nobody has decided to stop the running producers */
+    if (d.topic.value.accept == ACCEPT_LATEST)
+        d.topic.value.accept = ACCEPT_COMPATIBLE;
     const struct request_subject *of = answer->change;
     struct slice schema =
         api_whole_schema(x, of->format, of->text, of->reference, of->references_n);
-    bool good = d && api_put_schema(x, r, d, answer->is_key, schema, &errors);
+    bool good = api_put_schema(x, r, &d, answer->is_key, schema, &errors);
     document_errors_free(&errors);
     if (!good) {
         request_free(r);
@@ -211,6 +218,45 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
     return true;
 }
 
+/* ---- Contracts that a policy makes from registered schemas ---- */
+
+/* The topic of the subject that the call registers a schema for, if a policy adopts it. */
+static struct slice adopted_topic(struct api_ctx *x)
+{
+    struct slice name;
+    bool is_key;
+    bool named = x->registry_row == REGISTRY_add_version &&
+                 adoption_topic_of(SLICE_NULL, api_registry_subject(x), &name, &is_key);
+    return named && view_adopting(x->view, name) ? name : SLICE_NULL;
+}
+
+static struct request_subject *contract_change(struct api_ctx *x)
+{
+    struct request_subject *change = arena_zalloc(x->arena, 1, sizeof *change);
+    *change = (struct request_subject){.change = SUBJECT_CONTRACT,
+                                       .context = SLICE_LIT(""),
+                                       .subject = api_registry_subject(x),
+                                       .level = -1};
+    return change;
+}
+
+/* The client gets its schema id only when the topic accepts records that carry it. */
+static void on_registered(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct api_registry_wait *wait = p->registry;
+    struct registry_answer answer;
+    registry_result(x->view, &wait->change, wait->done, r, x->arena, &answer);
+    if (r->code || !adoption_is_due(x->view, wait->adopts, wait->now_ms)) {
+        respond(x, wait->type, &answer);
+        return;
+    }
+    wait->done = keep(&p->arena, bytes_slice(&answer.body));
+    bytes_free(&answer.body);
+    p->next = p->otherwise;
+    p->otherwise = NULL;
+    p->on_result = on_result;
+}
+
 /* The catalogue decides, where the controller is: there the call is judged anew. */
 static void ask(struct api_ctx *x, const struct registry_answer *answer)
 {
@@ -220,7 +266,15 @@ static void ask(struct api_ctx *x, const struct registry_answer *answer)
     }
     if (answer->accept && accept_at_once(x, answer))
         return;
-    api_ask_catalogue(x, change_request(x, answer), wait_for(x, answer, on_result));
+    struct slice adopts =
+        answer->change->change == SUBJECT_REGISTER ? adopted_topic(x) : SLICE_NULL;
+    struct api_pending *p = wait_for(x, answer, adopts.n ? on_registered : on_result);
+    if (adopts.n) {
+        p->registry->adopts = keep(&p->arena, adopts);
+        p->registry->now_ms = x->call->now_ms;
+        p->otherwise = change_request(x, &(struct registry_answer){.change = contract_change(x)});
+    }
+    api_ask_catalogue(x, change_request(x, answer), p);
 }
 
 void api_registry(struct api_ctx *x)
@@ -230,6 +284,12 @@ void api_registry(struct api_ctx *x)
         return;
     struct registry_call call = call_of(x);
     registry_call(x->view, &call, x->arena, &answer);
+    struct slice adopts = !answer.change && answer.status == 200 ? adopted_topic(x) : SLICE_NULL;
+    if (adopts.n && adoption_is_due(x->view, adopts, x->call->now_ms)) { /* a known schema */
+        answer.change = contract_change(x);
+        answer.done = keep(x->arena, bytes_slice(&answer.body));
+        bytes_free(&answer.body);
+    }
     if (answer.change)
         ask(x, &answer);
     else

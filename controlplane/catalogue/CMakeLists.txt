@@ -1,5 +1,6 @@
 writ_room(NAME catalogue PURE
           SOURCES archive.c archive_pieces.c archive_trial.c archive_units.c meta.c restoring.c restoring_topic.c saved.c view_caller.c view_restore.c
+                  adoption.c decide_adoption.c
                   apply.c assign.c build.c catalogue.c check.c check_subject.c config.c contract.c
                   decide.c decide_access.c decide_cluster.c decide_damage.c decide_delete.c decide_groups.c decide_documents.c decide_files.c decide_import.c
                   decide_join.c decide_kafka.c decide_key.c decide_level.c decide_node.c decide_once.c decide_partition.c

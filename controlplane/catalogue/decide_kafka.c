@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "catalogue/assign.h"
 #include "catalogue/config.h"
+#include "catalogue/decide_adoption.h"
 #include "catalogue/placing.h"
 #include "catalogue/plan_compaction.h"
 #include "catalogue/plan_consent.h"
@@ -35,7 +36,7 @@ static const struct view_topic *ungoverned(struct plan *p, const char *instead)
 }
 
 /* The request's settings as they are kept, in the plan's arena; NULL with the reason set. */
-static const struct view_config *read_configs(struct plan *p)
+static struct view_config *read_configs(struct plan *p)
 {
     const struct request *r = p->r;
     if (r->config_n > CONFIG_NAMES_MAX) {
@@ -43,7 +44,8 @@ static const struct view_config *read_configs(struct plan *p)
                     CONFIG_NAMES_MAX);
         return NULL;
     }
-    struct view_config *list = arena_zalloc(&p->arena, r->config_n + 1, sizeof *list);
+    struct view_config *list =
+        arena_zalloc(&p->arena, r->config_n + ADOPTION_CONFIGS, sizeof *list);
     for (size_t i = 0; i < r->config_n; i++) {
         struct err err = {0};
         if (config_read(&r->config[i], &p->arena, &list[i], &err) != 0) {
@@ -144,11 +146,10 @@ static bool check_new_topic(struct plan *p)
                     SLICE_FMT(other));
         return false;
     }
-    if (!view_name_ungoverned(p->v, r->name) && !quarantine_returns(p->v, r->name)) {
-        outcome_set(out, ERR_DENIED, "topic.governed",
-                    "%.*s is in a governed namespace: write a contract (kind: Topic) and register "
-                    "it with `writ apply -f FILE`",
-                    SLICE_FMT(r->name));
+    if (!view_name_ungoverned(p->v, r->name) && !view_adopting(p->v, r->name) &&
+        !quarantine_returns(p->v, r->name)) {
+        outcome_set(out, ERR_DENIED, "topic.governed", "%.*s is in a governed namespace: %s",
+                    SLICE_FMT(r->name), policy_advice(r->name));
         return false;
     }
     if (r->partitions < 1 || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
@@ -206,10 +207,12 @@ void decide_topic_create(struct plan *p)
     p->action = "topic.create";
     if (decide_ladder(p))
         return;
-    const struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
-    if (!config || !check_min_insync(p, config, 1, p->r->replicas))
+    struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
+    size_t config_n = p->r->config_n;
+    if (!config || !check_min_insync(p, config, 1, p->r->replicas) ||
+        adoption_at_creation(p, config, &config_n))
         return;
-    put_new_topic(p, p->r->name, p->r->replicas, config, p->r->config_n);
+    put_new_topic(p, p->r->name, p->r->replicas, config, config_n);
     struct view_config mark = compaction_mark(p, NULL, config);
     if (mark.name.p)
         put_config(p, arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16)), &mark);

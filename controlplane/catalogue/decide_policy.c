@@ -1,5 +1,6 @@
 /* Teams, policies, grants and quotas. */
 #include "base/check.h"
+#include "catalogue/decide_adoption.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
 #include "policy/host.h"
@@ -58,7 +59,8 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
     if (!t->contract) {
         if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t) && !view_is_ladder(t))
             plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
-                        "has no contract: writes to it are rejected until it has one");
+                        "has no contract: writes to it are rejected until it has one (writ adopt "
+                        "prints one)");
         return;
     }
     if (t->governed && now == GOVERNANCE_OFF)
@@ -110,6 +112,8 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         return;
     plan_owner(p, index, SLICE_NULL);
     p->policies_moved = true;
+    if (d->policy.adopt.team.n)
+        adoption_check_policy(p, index, &d->policy);
     if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)
         plan_violation(p, index, "limit.policies", "", "more than %d policies",
                        CATALOGUE_POLICIES_MAX);

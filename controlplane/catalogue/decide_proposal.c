@@ -129,8 +129,40 @@ void subject_refuse(struct plan *p)
     answer(p, v->id);
 }
 
+static const struct view_topic *changed_by_policy(struct plan *p)
+{
+    return p->r->keeps_versions ? view_topic_live(p->v, p->r->documents[0].document->name) : NULL;
+}
+
+int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32_t since)
+{
+    const struct view_topic *t = changed_by_policy(p);
+    const struct view_version *now = t ? view_contract_version(s) : NULL;
+    if (!now)
+        return since;
+    return t->contract->value.accept == ACCEPT_LATEST ? now->version : now->since;
+}
+
+/* The contract goes from `accept: latest` to `compatible`, for keys and values alike. That must not
+ * bring back retired versions of the one whose schema stays. */
+static void keep_retired(struct plan *p, const struct view_topic *t)
+{
+    bool key_stays = !contract_key_changes(t->contract, &p->r->documents[0].document->topic);
+    const struct view_version *now = view_contract_version(view_topic_subject(p->v, t, key_stays));
+    if (!now || now->since == now->version)
+        return;
+    struct subject_edit s = subject_open(p, SLICE_NULL, now->subject->name);
+    struct row row = version_row(&s, now);
+    row.cell[VERSION_SINCE].i = now->version;
+    facts_put_any(&p->facts, &row);
+    subject_close(p, &s, s.is->versions_n);
+}
+
 void proposal_accepted(struct plan *p)
 {
+    const struct view_topic *t = changed_by_policy(p);
+    if (t && t->contract && t->contract->value.accept == ACCEPT_LATEST)
+        keep_retired(p, t);
     const struct view_proposal *v = p->r->proposal ? asked(p, p->r->proposal) : NULL;
     if (!v)
         return;

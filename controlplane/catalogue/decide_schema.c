@@ -292,8 +292,9 @@ static void tell_users(const struct change *of)
     const struct schema *now = of->now, *known = of->was.schema;
     char more[32];
     bool framed = framing_of(of) != FRAMING_NONE;
-    bool producers = !framed && breaks(schema_takes, now, known, &c, more);
-    if (framed)
+    bool kept = p->r->keeps_versions;
+    bool producers = !framed && !kept && breaks(schema_takes, now, known, &c, more);
+    if (framed && !kept)
         tell_senders(of);
     if (producers)
         plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
@@ -332,8 +333,9 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     struct schema *known = NULL;
     if (old && (of->is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
         of->was.schema = known;
+        /* As the registry and rejections number it. */
         snprintf(of->was.name, sizeof of->was.name, "version %llu",
-                 (unsigned long long)old->version);
+                 (unsigned long long)(v ? (uint64_t)v->version : old->version));
     } else if (!old && v) {
         of->was.schema = version_compiled(of->p, v, of->k);
         snprintf(of->was.name, sizeof of->was.name, "the registry's version %d", v->version);

@@ -1,5 +1,6 @@
 /* Changes of the schema registry: versions come (decide_register.c), and go; settings. */
 #include "catalogue/decide_level.h"
+#include "catalogue/decide_adoption.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/subject_plan.h"
 
@@ -242,6 +243,7 @@ void decide_subject(struct plan *p)
         [SUBJECT_RESTORE] = {"subject.restore", subjects_import},
         [SUBJECT_ADOPT] = {"subject.adopt", subjects_adopt},
         [SUBJECT_RESERVE] = {"subject.reserve", subjects_reserve},
+        [SUBJECT_CONTRACT] = {"topic.adopt", adoption_at_registration},
     };
     const struct request_subject *r = p->r->subject;
     if (!r) { /* as a node sent it on: these come as HTTP calls only */

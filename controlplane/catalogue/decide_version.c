@@ -244,6 +244,7 @@ static void add_version(struct plan *p, struct subject_edit *s, const struct con
     if (given > *last) /* somebody has registered under such a name before */
         *last = given;
     int32_t version = (int32_t)*last + 1;
+    since = proposal_keeps_since(p, s->is, since);
     contract_version_put(p, s, of, since ? since : version, time_ms);
     contract_files_add(p, files, version, time_ms);
 }

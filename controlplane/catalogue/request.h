@@ -143,7 +143,9 @@ struct request {
     uint64_t made_of;
     int32_t proposal; /* APPLY: accepts this one (subjects.h), which goes with the same entry; 0:
                          none */
-    bool prune;       /* with scope: names the prefix that is pruned */
+    /* With made_of: a policy accepts the schema, so the versions that are accepted now stay so. */
+    bool keeps_versions;
+    bool prune; /* with scope: names the prefix that is pruned */
     struct slice prune_scope;
     struct name_list accept; /* guards overridden by name: "loses-records", ... */
 

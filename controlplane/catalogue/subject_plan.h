@@ -76,6 +76,8 @@ void subjects_adopt(struct plan *p);
 void subjects_import(struct plan *p);
 void subject_propose(struct plan *p);
 void subject_refuse(struct plan *p);
+/* `since` of the subject's next version: as given, unless the request keeps the accepted ones. */
+int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32_t since);
 /* What was proposed is the contract's now (identity), or its topic is gone (NULL). */
 void proposals_settle(struct plan *p, struct slice topic, bool is_key, const uint8_t *identity);
 

@@ -156,8 +156,9 @@ static void tell_retired(const struct view_judging *j, bool is_key, const struct
     }
     (void)snprintf(
         out->detail, sizeof out->detail,
-        "the %sschema %s is an older version; the contract accepts %s: send with version %d%s",
-        is_key ? "key's " : "", name,
+        "the %sschema %s is an older version (version %d of its subject); the contract accepts %s: "
+        "send with version %d%s",
+        is_key ? "key's " : "", name, version_with(subject, s->id)->version,
         all ? "those since the last incompatible change" : "the latest only",
         latest ? latest->version : 0, all ? "" : ", or set value.accept: compatible");
 }

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalogue/subject.h"
+#include "schema/bundle.h"
 
 #include <stdatomic.h>
 
@@ -307,4 +308,19 @@ struct schema *view_schema_compile(const struct view *v, const struct view_schem
     if (!made)
         tell_broken(leaf, &err);
     return made;
+}
+
+struct slice view_schema_whole(const struct view *v, enum schema_format format, struct slice text,
+                               const struct view_reference *refs, size_t refs_n, struct arena *a)
+{
+    struct schema_reference *of = NULL;
+    struct bytes whole = {0};
+    size_t n = 0, missing = 0;
+    if (!view_references(v, SLICE_LIT(""), refs, refs_n, a, &of, &n, &missing))
+        return text;
+    schema_make_readable(format, &text, of, n, a);
+    if (n && schema_bundle(format, text, of, n, &whole))
+        text = arena_copy(a, bytes_slice(&whole));
+    bytes_free(&whole);
+    return text;
 }

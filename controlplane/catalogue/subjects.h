@@ -127,6 +127,11 @@ bool view_references(const struct view *v, struct slice context, const struct vi
                      size_t refs_n, struct arena *a, struct schema_reference **out, size_t *out_n,
                      size_t *missing);
 
+/* The schema with its references embedded, as a contract has it, in the arena; unchanged where that
+ * is not possible. */
+struct slice view_schema_whole(const struct view *v, enum schema_format format, struct slice text,
+                               const struct view_reference *refs, size_t refs_n, struct arena *a);
+
 /* May a value (or key) of the topic have this schema? *out has it compiled, also when it is
  * retired. */
 enum view_taken { VIEW_TAKEN, VIEW_UNKNOWN, VIEW_OTHER_SUBJECT, VIEW_RETIRED, VIEW_BROKEN };
@@ -163,6 +168,7 @@ enum subject_change {
     SUBJECT_RESTORE,  /* text: subjects, numbers and proposals as the catalogue's export has them */
     SUBJECT_ADOPT,    /* the controller's: contracts from before the registry get their versions */
     SUBJECT_RESERVE,  /* no new schema of the context gets a number up to `id` */
+    SUBJECT_CONTRACT, /* a policy gives the subject's topic a contract (adoption.h) */
 };
 
 struct request_prepared;

@@ -312,6 +312,8 @@ bool view_name_internal(struct slice topic_name);
 enum governance view_governance(const struct view *v, struct slice topic_name);
 /* May a topic of this name exist without a contract? */
 bool view_name_ungoverned(const struct view *v, struct slice topic_name);
+/* The policy under which applications may create this topic (adoption.h); NULL: none. */
+const struct policy *view_adopting(const struct view *v, struct slice name);
 
 /* ---- topics that an open restore has added to a cluster in use (view_restore.c) ---- */
 

@@ -75,6 +75,11 @@ static const struct cli_option registry_import_options[] = {
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source registry"},
     END_OF_OPTIONS,
 };
+static const struct cli_option adopt_options[] = {
+    {"team", 0, "TEAM", "owner of the topics (default: adopt.team of their policy)"},
+    {"mode", 0, "MODE", "mode of the contracts (default: adopt.mode of their policy, or enforce)"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option proposal_list_options[] = {
     {"topic", 0, "TOPIC", "only proposals for this topic"},
     END_OF_OPTIONS,
@@ -113,6 +118,15 @@ static const struct cli_command commands[] = {
      "count as differences too: topics and producers of the teams in the input, and policies if "
      "the input contains any.\n\n"
      "  writ diff -f contracts/ || echo 'the cluster differs'\n"},
+    {"adopt", "TOPIC|PREFIX", 1, 1, adopt_options, true, true, cli_adopt,
+     "print contracts for topics that have none",
+     "Prints a contract for the topic, or for each topic with the prefix. The schemas are the "
+     "latest versions of the subjects TOPIC-value and TOPIC-key. Partitions, replicas, retention "
+     "and compaction are the topic's own. A topic that has a subject but does not exist yet is "
+     "included. Nothing is changed.\n\n"
+     "The argument is a prefix if it ends with * or if no topic has that name.\n\n"
+     "  writ adopt cdc.shop. --team data --mode quarantine > cdc.yaml\n"
+     "  writ plan -f cdc.yaml --sample 1000\n"},
     {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
      "list objects of one kind, or show one",
      "KIND is topics, teams, producers, policies, grants, quotas, nodes or groups (consumer "

@@ -164,6 +164,7 @@ int ledger_path(const struct cli *c, const char *list, struct bytes *path);
 int ledger_none(struct cli *c);
 
 /* The commands. */
+int cli_adopt(struct cli *c);
 int cli_proposal_list(struct cli *c);
 int cli_proposal_show(struct cli *c);
 int cli_proposal_accept(struct cli *c);

@@ -244,6 +244,7 @@ static const char *const actions[] = {"apply",
                                       "token.revoke",
                                       "token.rotate",
                                       "token.end-old",
+                                      "topic.adopt",
                                       "topic.create",
                                       "topic.delete",
                                       "topic.expire",
@@ -315,12 +316,30 @@ static int take_page(struct cli *c, const struct ledger *l, struct pages *p, str
     return rc;
 }
 
+static void tell_neighbours(const cJSON *items)
+{
+    const cJSON *item;
+    double n = 0;
+    cJSON_ArrayForEach(item, items)
+    {
+        const cJSON *member = cJSON_GetObjectItemCaseSensitive(item, "neighbours");
+        n += cJSON_IsNumber(member) ? member->valuedouble : 0;
+    }
+    (void)fflush(stdout);
+    if (n > 0)
+        (void)fprintf(stderr,
+                      "Other records rejected because they shared a batch with these: %.0f. With "
+                      "mode: quarantine they are stored.\n",
+                      n);
+}
+
 static void print_found(const struct ledger *l, const struct pages *p)
 {
     struct bytes text = {0};
     bytes_printf(&text, "[%.*s]", SLICE_FMT(bytes_slice(&p->items)));
     cJSON *items = cJSON_ParseWithLength((const char *)text.p, text.n);
     output_table(items, l->columns, l->columns_n);
+    tell_neighbours(items);
     if (p->next.n > 0)
         (void)fprintf(stderr, "There are more entries. Use --limit to show more, or --since and "
                               "--until to narrow the range.\n");

@@ -62,6 +62,27 @@ static void tell_alarms(const cJSON *nodes, const cJSON *node)
     bytes_free(&id);
 }
 
+/* Every node that was asked reports a topic: the first report is enough. */
+static void tell_waiting(const cJSON *nodes)
+{
+    cJSON *told = cJSON_CreateObject();
+    const cJSON *node, *item;
+    cJSON_ArrayForEach(node, nodes)
+    {
+        cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(node, "waiting_topics"))
+        {
+            const char *topic = text_of(item, "topic");
+            if (cJSON_GetObjectItemCaseSensitive(told, topic))
+                continue;
+            cJSON_AddTrueToObject(told, topic);
+            table_note("Client %s has been waiting for the topic %s since %s: %s",
+                       text_of(item, "client_id"), topic, text_of(item, "since"),
+                       text_of(item, "detail"));
+        }
+    }
+    cJSON_Delete(told);
+}
+
 /* Its digest against those of the others at the same version of the catalogue. */
 static const char *compare_digest(const cJSON *nodes, const cJSON *node)
 {
@@ -117,6 +138,7 @@ static void tell_cluster(const cJSON *status)
         (void)printf("%.0f contracts are idle: governance is off for their names (writ get topics "
                      "shows them)\n",
                      cJSON_GetNumberValue(idle));
+    tell_waiting(nodes);
     cJSON_ArrayForEach(node, nodes)
     {
         tell_alarms(nodes, node);
@@ -173,6 +195,7 @@ static void tell_node(const cJSON *nodes, const cJSON *node)
     table_fact("Admin", answer_text(node, "admin"));
     table_fact("Peer", answer_text(node, "peer"));
     tell_alarms(nodes, node);
+    tell_waiting(nodes);
     print_section("", node, own, sizeof own / sizeof own[0]);
     print_section("Catalogue\n", node, catalogue, sizeof catalogue / sizeof catalogue[0]);
     print_section("Partitions\n", output_member(node, "partitions"), partitions,

@@ -96,7 +96,9 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
     put_names(doc, field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
     if (limit.p && size_parse(limit, &most) && most > 0)
         bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
-    if (slice_starts(cleanup, SLICE_LIT("compact")))
+    struct slice tombstones = text_of(doc, field(doc, k, "value", "tombstones"), a);
+    if (tombstones.n ? slice_eq_str(tombstones, "allow")
+                     : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
 }
 

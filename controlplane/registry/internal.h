@@ -186,6 +186,10 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
 
 /* ---- proposal.c ---- */
 void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id);
+/* Would the contract no longer check something that it describes now? Such a schema is compatible,
+ * as `{}` is with every JSON Schema, but only the team may decide on it. */
+bool registry_drops_validation(struct registry_ctx *x, const struct view_subject *s,
+                               const struct schema *newer);
 /* Answered: the same was proposed a moment ago. */
 bool registry_proposed(struct registry_ctx *x, struct registry_name name,
                        const struct registration *r);

@@ -35,3 +35,13 @@ bool registry_proposed(struct registry_ctx *x, struct registry_name name,
     }
     return false;
 }
+
+bool registry_drops_validation(struct registry_ctx *x, const struct view_subject *s,
+                               const struct schema *newer)
+{
+    const struct view_version *now = view_contract_version(s);
+    struct schema *older = now ? view_schema_compile(x->view, now->schema) : NULL;
+    bool drops = older && schema_drops_validation(newer, older);
+    schema_unref(older);
+    return drops;
+}

@@ -196,7 +196,8 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
         view_subject_topic(x->view, name.context, name.name, &x->out->is_key);
     struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
     bool accept = rules.proposals == PROPOSALS_COMPATIBLE &&
-                  registry_compatible(x, name, s, NULL, newer, &reasons, NULL);
+                  registry_compatible(x, name, s, NULL, newer, &reasons, NULL) &&
+                  !registry_drops_validation(x, s, newer);
     if (accept || !registry_proposed(x, name, r)) {
         registry_change(x, SUBJECT_PROPOSE, name, s, r);
         x->out->accept = accept ? t : NULL;

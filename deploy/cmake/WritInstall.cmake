@@ -42,7 +42,7 @@ install(FILES ${made}/writ.service DESTINATION ${WRIT_SYSTEMD_DIR} COMPONENT ser
 install(FILES CHANGELOG.md deploy/alarms.yaml deploy/writ.conf.sample DESTINATION ${docs} COMPONENT server)
 install(DIRECTORY docs/ DESTINATION ${docs} COMPONENT server
         PATTERN internals EXCLUDE PATTERN decisions EXCLUDE)
-install(DIRECTORY deploy/samples/contracts DESTINATION ${docs}/examples COMPONENT server)
+install(DIRECTORY deploy/samples/contracts deploy/samples/frameworks DESTINATION ${docs}/examples COMPONENT server)
 
 # The packages' program: all libraries linked in but libc and OpenSSL, whose repairs come from the
 # system. From the same objects; `deploy/package` makes it. cJSON has no static library in Debian:

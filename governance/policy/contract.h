@@ -25,6 +25,8 @@ enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
 enum contract_mode { MODE_ENFORCE, MODE_QUARANTINE, MODE_SHADOW, MODE_OFF };
 /* Of a schema's versions. Each accepts what the one before it accepts. */
 enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE, ACCEPT_RESOLVABLE };
+/* Unset: null values are allowed if the topic is compacted. */
+enum contract_tombstones { TOMBSTONES_UNSET, TOMBSTONES_ALLOW, TOMBSTONES_REFUSE };
 enum contract_cleanup { CLEANUP_DELETE, CLEANUP_COMPACT, CLEANUP_COMPACT_DELETE };
 /* The later ones have a schema, as values have. */
 enum contract_key_format {
@@ -80,6 +82,7 @@ struct contract {
         enum contract_unknown unknown_fields;
         enum framing framing;
         enum contract_accept accept;
+        enum contract_tombstones tombstones;
         /* Other subjects' schemas: what the schema calls them, and "subject@version". The API puts
          * them into schema_text: a stored contract has none. */
         struct name_list reference_names, references;
@@ -169,6 +172,9 @@ struct policy {
     int32_t signing_required; /* -1 unset, 0, 1 */
     struct name_list modes_allowed;
     int64_t record_limit_max_bytes;
+    struct { /* the terms of contracts that are made from registered schemas (policy_adopting) */
+        struct slice team, compatibility, mode, accept;
+    } adopt;
     enum proposals proposals;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
@@ -272,6 +278,12 @@ enum { CONTRACT_ONCE_SLACK_MS = 60000 };
 /* Ids and signatures are read from the log after a start: so long after the time in its header a
  * batch is needed for that. */
 int64_t contract_remembers_ms(const struct contract *c);
+
+static inline bool contract_allows_tombstones(const struct contract *c)
+{
+    return c->value.tombstones == TOMBSTONES_UNSET ? c->retention.cleanup != CLEANUP_DELETE
+                                                   : c->value.tombstones == TOMBSTONES_ALLOW;
+}
 
 /* The format of a key's schema; SCHEMA_BYTES: keys have none. */
 enum schema_format contract_key_schema(const struct contract *c);

@@ -58,6 +58,12 @@ static const struct field_choice accepts[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice tombstones[] = {
+    {"allow", TOMBSTONES_ALLOW, true, "a null value is stored"},
+    {"refuse", TOMBSTONES_REFUSE, true, "a null value is rejected"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice compatibilities[] = {
     {"NONE", 0, true, "a new schema version may differ in any way"},
     {"BACKWARD", 0, true, "it accepts everything that was valid under the previous version"},
@@ -177,6 +183,10 @@ static const struct field topic_fields[] = {
               "Examples are JSON for every format."},
     {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = accepts,
      .standard = "latest", .later = true, .about = "Which schema versions a value or key may use."},
+    {"value.tombstones", FIELD_CHOICE, AT(contract, value.tombstones), .choices = tombstones,
+     .standard = "null", .later = true,
+     .about = "Whether a record may have a null value, as Debezium sends after a delete. Default: "
+              "`allow` if `retention.cleanup` includes compaction, otherwise `refuse`."},
     {"value.references", FIELD_TAGS, AT(contract, value.reference_names),
      AT2(contract, value.references), .most = POLICY_HEADERS_MAX,
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
@@ -333,6 +343,12 @@ static const struct field_choice proposals[] = {
     {"compatible", PROPOSALS_COMPATIBLE, true, "a compatible schema is applied immediately"},
     END_OF_CHOICES,
 };
+static const struct field_choice adopted_modes[] = {
+    {"enforce", 0, true, "invalid records are rejected"},
+    {"shadow", 0, true, "they are stored and counted"},
+    {"quarantine", 0, true, "they go to the quarantine"},
+    END_OF_CHOICES,
+};
 static const struct field policy_fields[] = {
     {"name", FIELD_NAME, AT(policy, name), .least = 1, .most = POLICY_NAME_MAX,
      .about = "The policy's name."},
@@ -374,6 +390,19 @@ static const struct field policy_fields[] = {
     {"limits.record", FIELD_SIZE, AT(policy, record_limit_max_bytes), .least = 1,
      .most = POLICY_RECORD_MAX_BYTES, .standard = "null",
      .about = "Maximum `limits.record` that a contract may set."},
+    {"adopt.team", FIELD_NAME, AT(policy, adopt.team), .least = 1, .most = POLICY_NAME_MAX,
+     .standard = "null", .later = true,
+     .about = "If set, applications may create topics with this prefix, and each gets a contract "
+              "of this team from its registered schemas ([adopting "
+              "topics](../how-to/adopt-topics.md))."},
+    {"adopt.compatibility", FIELD_CHOICE_TEXT, AT(policy, adopt.compatibility),
+     .choices = compatibilities, .standard = "null", .later = true,
+     .about = "`value.compatibility` of these contracts. Default: the subject's level."},
+    {"adopt.mode", FIELD_CHOICE_TEXT, AT(policy, adopt.mode), .choices = adopted_modes,
+     .standard = "null", .later = true, .about = "`mode` of these contracts. Default: `enforce`."},
+    {"adopt.accept", FIELD_CHOICE_TEXT, AT(policy, adopt.accept), .choices = accepts,
+     .standard = "null", .later = true,
+     .about = "`value.accept` of these contracts. Default: `compatible`."},
     {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
      .later = true,
      .about = "What happens when a serializer registers a new schema for a topic with a contract. "

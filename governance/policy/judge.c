@@ -118,12 +118,15 @@ static enum outcome rule_time(struct judge *j)
 
 static enum outcome rule_tombstone(struct judge *j)
 {
-    if (j->rec->value.p != NULL)
+    const struct contract *c = j->ctx->contract;
+    if (j->rec->value.p != NULL || contract_allows_tombstones(c))
         return PASS;
-    if (j->ctx->contract->retention.cleanup != CLEANUP_DELETE)
-        return PASS;
+    if (c->value.tombstones == TOMBSTONES_REFUSE)
+        return fail(j, VERDICT_TOMBSTONE_FORBIDDEN, "value.tombstones", SLICE_NULL,
+                    "null values (tombstones) are allowed only with value.tombstones: allow");
     return fail(j, VERDICT_TOMBSTONE_FORBIDDEN, "retention.cleanup", SLICE_NULL,
-                "null values (tombstones) are allowed only if cleanup is compact");
+                "null values (tombstones) are allowed only if cleanup is compact, or with "
+                "value.tombstones: allow");
 }
 
 /* ---- a value or key under a schema ---- */

@@ -72,6 +72,21 @@ enum governance policy_governance(const struct policy *const *policies, size_t n
     return of != NULL ? of->governance : cluster;
 }
 
+const struct policy *policy_adopting(const struct policy *const *policies, size_t n,
+                                     struct slice topic, enum governance cluster)
+{
+    const struct policy *of = NULL;
+    for (size_t i = 0; i < n; i++) {
+        const struct policy *p = policies[i];
+        if ((p->adopt.team.n || p->governance != GOVERNANCE_UNSET) &&
+            slice_starts(topic, p->prefix) && better(p, of))
+            of = p;
+    }
+    bool adopts = of != NULL && of->adopt.team.n > 0 &&
+                  policy_governance(policies, n, topic, cluster) != GOVERNANCE_OFF;
+    return adopts ? of : NULL;
+}
+
 static bool empty_value(const struct json_doc *doc, uint32_t i)
 {
     switch (json_type(doc, i)) {

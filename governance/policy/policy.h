@@ -10,6 +10,13 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
 /* What holds for this name. cluster: where no policy says anything; never UNSET. */
 enum governance policy_governance(const struct policy *const *policies, size_t n,
                                   struct slice topic, enum governance cluster);
+/* The policy under which applications create this topic and its contract is made from its schemas;
+ * NULL: none. A longer prefix that sets `governance` is exempt, and so is governance off. */
+const struct policy *policy_adopting(const struct policy *const *policies, size_t n,
+                                     struct slice topic, enum governance cluster);
+/* What to do about a topic that needs a contract and has none, as a clause for a message. Static.
+ */
+const char *policy_advice(struct slice topic);
 /* Adds a violation ("policy.naming", "policy.retention-max", ...) for each rule broken. document is
  * the contract's full JSON text, for required_fields. */
 void policy_check(const struct policy *resolved, const struct contract *c,

@@ -11,7 +11,7 @@
     X(TOPIC_UNKNOWN, "topic.unknown", "No such topic.", "Register it: writ apply -f FILE.")        \
     X(TOPIC_UNGOVERNED, "topic.ungoverned",                                                        \
       "The topic has no contract, and its namespace requires one.",                                \
-      "Register a contract: writ apply -f FILE.")                                                  \
+      "Register a contract: writ apply -f FILE. For the topics of a framework, apply a Policy.")   \
     X(TOPIC_DELETED, "topic.deleted", "The topic was deleted.", "Use its successor.")              \
     X(WRITE_NOT_GRANTED, "write.not-granted",                                                      \
       "The connection's principal does not belong to a producer that is granted this topic.",      \
@@ -66,7 +66,7 @@
       "The record was altered after signing, or signed with another key.")                         \
     X(TOMBSTONE_FORBIDDEN, "tombstone.forbidden",                                                  \
       "The value is null, and the topic does not accept tombstones.",                              \
-      "Send a value, or choose cleanup: compact.")                                                 \
+      "Send a value, or set value.tombstones: allow in the contract.")                             \
     X(RATE_EXCEEDED, "rate.exceeded", "The producer has exceeded its rate limit.", "Slow down.")   \
     X(CATALOGUE_STALE, "catalogue.stale",                                                          \
       "This node's copy of the catalogue is too old to validate records.",                         \

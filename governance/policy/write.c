@@ -163,6 +163,7 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(int, base, f->offset) == 0;
     case FIELD_INT:
         return GET(int32_t, base, f->offset) == -1;
+    case FIELD_NAME:
     case FIELD_TEXT:
     case FIELD_SOURCE:
     case FIELD_CHOICE_TEXT:

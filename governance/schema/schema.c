@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "msgpack/msgpack.h"
+#include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
 #include "json/program.h"
 
@@ -204,6 +205,67 @@ bool schema_same_values(const struct schema *a, const struct schema *b)
 {
     return a->room == b->room && a->room && a->room->same_values &&
            a->room->same_values(a->compiled, b->compiled);
+}
+
+enum { LOOSENED_MAX = 128, ANY_TYPE_MIN = 3 };
+
+/* The conflict is a way in which the new JSON Schema allows more than the old one. Does it say
+ * nothing at all where the old one said what a value is? Allowing one more type, such as null by
+ * anyOf, is not that: the message lists the additional types. */
+static bool leaves_open(const struct schema_conflict *c)
+{
+    static const char *const keywords[] = {"enum", "const", "anyOf", "oneOf"};
+    size_t types = 0;
+    if (c->other_text[0])
+        return false;
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
+        if (strcmp(c->rule, keywords[i]) == 0)
+            return true;
+    for (const char *at = c->message; (at = strchr(at, ',')) != NULL; at++)
+        types++;
+    return strcmp(c->rule, "type") == 0 && types >= ANY_TYPE_MIN;
+}
+
+static bool leaves_any_open(const struct json_program *newer, const struct json_program *older)
+{
+    struct schema_conflicts found = {.item = mem_zalloc(LOOSENED_MAX, sizeof *found.item),
+                                     .cap = LOOSENED_MAX};
+    bool open = !json_program_takes(older, newer, true, &found) && found.n > found.cap;
+    for (size_t i = 0; i < found.n && i < found.cap; i++)
+        open |= leaves_open(&found.item[i]);
+    mem_free(found.item);
+    return open;
+}
+
+static bool is_json_schema(const struct schema *s)
+{
+    return s->format == SCHEMA_JSON || s->format == SCHEMA_MSGPACK;
+}
+
+/* Is it an Avro or Protobuf schema whose values cannot hold any data? */
+static bool is_empty(const struct schema *s)
+{
+    if (s->format == SCHEMA_PROTOBUF) {
+        struct proto_outline field;
+        struct arena a;
+        arena_init(&a, 0);
+        bool empty = !s->compiled || !proto_outline(s->compiled, 0, &a, &field);
+        arena_free(&a);
+        return empty;
+    }
+    struct schema_scratch *scratch = schema_scratch_new();
+    struct schema_problem problem;
+    bool empty = s->format == SCHEMA_AVRO &&
+                 schema_validate(s, SLICE_LIT(""), scratch, &problem) == SCHEMA_VALID;
+    schema_scratch_free(scratch);
+    return empty;
+}
+
+bool schema_drops_validation(const struct schema *newer, const struct schema *older)
+{
+    if (is_json_schema(newer) && is_json_schema(older))
+        return leaves_any_open(newer->compiled, older->compiled);
+    return is_empty(newer) && !is_empty(older);
 }
 
 size_t schema_memory_bytes(const struct schema *s)

@@ -71,6 +71,9 @@ bool schema_takes(const struct schema *newer, const struct schema *older,
 /* Are the very same values valid? For JSON Schema, whose files can be made one text in many ways;
  * false where the format cannot tell. */
 bool schema_same_values(const struct schema *a, const struct schema *b);
+/* Does `newer` allow anything at all in a place that `older` describes (JSON Schema), or has it no
+ * fields left (Avro, Protobuf)? */
+bool schema_drops_validation(const struct schema *newer, const struct schema *older);
 size_t schema_memory_bytes(const struct schema *s);
 
 /* Reusable working memory of one thread. */

@@ -179,9 +179,11 @@ struct rejection {
     uint64_t contract_version;
     uint8_t digest[32]; /* SHA-256 of the value */
     uint32_t count;     /* 1; more when like ones of a batch are folded */
-    bool login;    /* no record: a login that failed. principal, client_id; detail: why; path: from
-                    * which address; rule: by which mechanism */
-    int16_t error; /* with `request`: what the client was answered */
+    uint32_t
+        neighbours; /* other records rejected with its batch; in the first entry of the batch */
+    bool login;     /* no record: a login that failed. principal, client_id; detail: why; path: from
+                     * which address; rule: by which mechanism */
+    int16_t error;  /* with `request`: what the client was answered */
     const char *request; /* static. No record: a change by this request was refused. As a login, and
                           * topic: what it was about, "Topic/shop.orders". With error 0 an anonymous
                           * client has made the change, and this is its action in the audit log */

@@ -7,6 +7,8 @@
 
 #include <stdio.h>
 
+enum { NAMED_RECORDS_MAX = 20000 }; /* in the response to one batch */
+
 /* Is something of its transaction refused for good? Not a batch that is only too large: clients
  * split that. */
 static bool dooms(const struct produce_part *part)
@@ -91,10 +93,12 @@ static struct rejection record_rejection(struct broker *b, const struct produce_
 }
 
 static void part_reject_record(struct broker *b, const struct produce_part *part,
-                               const struct admit_refusal *r)
+                               const struct admit_refusal *r, uint32_t neighbours)
 {
+    struct rejection j = record_rejection(b, part, r);
+    j.neighbours = neighbours;
     part->partition->topic->counters.verdict[r->verdict.code]++;
-    broker_effect(b, EFFECT_REJECTION)->rejection = record_rejection(b, part, r);
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
 static bool spared_may_be_told(struct broker *b, struct topic_row *t)
@@ -191,13 +195,57 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
         part_rejection(b, part, part->partition->topic->view, part->partition->index);
     j.code = code;
     j.detail = slice_str(verdict_cause(code));
+    const char *remedy = verdict_remedy(code);
+    if (code == VERDICT_TOPIC_UNGOVERNED) {
+        remedy = view_adopting(b->view, j.topic)
+                     ? "A policy gives it one when a serializer registers the schema of its values."
+                     : arena_printf(&b->fx->arena, "To fix this: %s.", policy_advice(j.topic));
+        j.detail = slice_str(arena_printf(&b->fx->arena, "%s %s", verdict_cause(code), remedy));
+    }
     j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;
     part->partition->topic->counters.verdict[code] += j.count;
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
-    char message[256];
+    char message[384];
     snprintf(message, sizeof message, "%s: %s %s", verdict_code_name(code), verdict_cause(code),
-             verdict_remedy(code));
+             remedy);
     produce_refuse(b, part, error, message);
+}
+
+/* Kafka Streams, Kafka Connect and Flink, by the client ids that they give their producers. */
+static bool is_framework(struct slice client_id)
+{
+    static const char *const parts[] = {"-StreamThread-", "connector-producer-", "flink"};
+    for (size_t i = 0; client_id.n && i < sizeof parts / sizeof *parts; i++)
+        if (memmem(client_id.p, client_id.n, parts[i], strlen(parts[i])))
+            return true;
+    return false;
+}
+
+/* For a record that the response does not list, Java's producer reports a fixed text without the
+ * verdict. Applications rely on that to send the record again. Frameworks never do, and show only
+ * the error of the batch's first record: for them, the other records are listed without a message
+ * of their own, so that they get the response's. */
+static void name_neighbours(struct produce_part *part, int32_t records_n)
+{
+    struct arena *a = &part->row->arena;
+    struct wire_produce_response_record_error *all =
+        arena_alloc(a, (size_t)records_n * sizeof *all);
+    const struct wire_produce_response_record_error *first = &part->record_error[0];
+    for (int32_t i = 0; i < records_n; i++) {
+        all[i] = wire_produce_response_record_error_default;
+        all[i].batch_index = i;
+        all[i].batch_index_error_message = SLICE_NULL;
+    }
+    for (int32_t i = 0; i < part->record_errors_n; i++) {
+        if (part->record_error[i].batch_index >= records_n)
+            return; /* records that were already stored have been left out of the batch */
+        all[part->record_error[i].batch_index] = part->record_error[i];
+    }
+    part->error_message = arena_printf(
+        a, "not stored, because another of the %d records in its batch is invalid: %.*s", records_n,
+        SLICE_FMT(first->batch_index_error_message));
+    part->record_error = all;
+    part->record_errors_n = records_n;
 }
 
 /* Refuses the batch and names each refused record. */
@@ -206,6 +254,8 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
 {
     struct arena *a = &part->row->arena;
     const struct view_topic *t = part->partition->topic->view;
+    int32_t records_n = part->batch.records_count;
+    uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;
     for (size_t i = 0; i < n; i++) {
@@ -215,7 +265,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
         part->record_error[i].batch_index = refusal[i].batch_index;
         part->record_error[i].batch_index_error_message = arena_copy(a, slice_str(text));
         if (t->governed || view_is_ladder(t)) /* else Kafka's rule of compacted topics */
-            part_reject_record(b, part, &refusal[i]);
+            part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
     }
     struct slice first = part->record_error[0].batch_index_error_message;
     if (n == 1)
@@ -223,6 +273,8 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     else
         part->error_message =
             arena_printf(a, "%zu records refused; the first: %.*s", n, SLICE_FMT(first));
+    if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->row->header.client_id))
+        name_neighbours(part, records_n);
     produce_answer(b, part, error);
 }
 

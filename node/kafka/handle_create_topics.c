@@ -59,8 +59,7 @@ static int16_t create_check(const struct broker *b, const struct request_row *ro
         *message = arena_printf(a, "topic %.*s exists", SLICE_FMT(t->name));
         return WIRE_E_TOPIC_ALREADY_EXISTS;
     }
-    if (topic_admin_refused(b, t->name, "write a file of kind Topic and run: writ apply -f FILE", a,
-                            message))
+    if (topic_admin_refused(b, t->name, policy_advice(t->name), a, message))
         return WIRE_E_POLICY_VIOLATION;
     if (t->assignments_n > 0)
         return create_check_assignment(b, t, a, message);

@@ -160,6 +160,8 @@ static void metadata_created(struct broker *b, struct request_row *row, uint32_t
     if (r->code == ERR_LIMIT || slice_eq_str(slice_str(r->reason), "replicas.too-many"))
         log_limit("broker", "topics that are created on first use", r->message,
                   LOG_S("topic", req->topics[part].name), LOG_S("client", row->header.client_id));
+    else if (work->error[part] == WIRE_E_POLICY_VIOLATION)
+        vain_not_created(b, row, req->topics[part].name, catalogue_message(r, &row->arena));
     if (--row->left == 0)
         metadata_answer(b, row);
 }
@@ -177,7 +179,7 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
                access_may_hand_back(b, row, name);
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
-           view_name_ungoverned(b->view, name) && !metadata_refused(b, row, name);
+           topic_may_be_created(b, name) && !metadata_refused(b, row, name);
 }
 
 static struct request *metadata_create_request(const struct broker *b, struct slice name)

@@ -3,6 +3,11 @@
 
 #include "policy/policy.h"
 
+bool topic_may_be_created(const struct broker *b, struct slice name)
+{
+    return view_name_ungoverned(b->view, name) || view_adopting(b->view, name);
+}
+
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,
                          struct arena *a, const char **message)
 {
@@ -15,7 +20,7 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
         *message = arena_printf(a, "topic %.*s has a contract: %s", SLICE_FMT(name), verb);
         return true;
     }
-    if (view_name_ungoverned(b->view, name) || view_ladder_is_wanted(b->view, name) ||
+    if (topic_may_be_created(b, name) || view_ladder_is_wanted(b->view, name) ||
         view_ladder_returns(b->view, name))
         return false;
     *message = arena_printf(a, "topics named like %.*s need a contract: %s", SLICE_FMT(name), verb);

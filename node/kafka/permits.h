@@ -4,6 +4,8 @@
 
 #include "broker/state.h"
 
+/* May a client create a topic of this name: without a contract, or for a policy to adopt? */
+bool topic_may_be_created(const struct broker *b, struct slice name);
 /* Is the topic governed, or is its name in a governed name space? Then Kafka's admin writes are
  * answered 44 with the `writ` command that does it; *message is in the arena. */
 bool topic_admin_refused(const struct broker *b, struct slice name, const char *verb,

@@ -28,16 +28,9 @@ static bool vain_is_due(struct broker *b, struct slice name)
     return free != NULL;
 }
 
-void vain_tell(struct broker *b, const struct request_row *row, struct slice name)
+static void tell(struct broker *b, const struct request_row *row, struct slice name,
+                 const struct view_topic *deleted, const char *why)
 {
-    const struct view_topic *t = view_topic_kept(b->view, name);
-    bool deleted = t != NULL;
-    if (!topic_name_valid(name) || view_name_internal(name) ||
-        (!deleted && view_name_ungoverned(b->view, name)) || !vain_is_due(b, name))
-        return;
-    if (!t)
-        t = view_topic_by_name(b->view, name);
-    deleted |= t && t->deleted;
     const struct conn *c = idmap_get(&b->conns, row->conn_id);
     struct arena *a = &b->fx->arena;
     struct rejection j = {
@@ -46,18 +39,48 @@ void vain_tell(struct broker *b, const struct request_row *row, struct slice nam
         .partition = -1,
         .batch_index = -1,
         .code = deleted ? VERDICT_TOPIC_DELETED : VERDICT_TOPIC_UNKNOWN,
+        .detail = arena_copy(a, slice_str(why)),
         .principal = arena_copy(a, conn_principal(c)),
         .client_id = arena_copy(a, row->header.client_id),
-        .contract_version = t ? t->version : 0,
+        .contract_version = deleted ? deleted->version : 0,
         .count = 1,
     };
-    j.detail = deleted ? slice_str(verdict_cause(j.code))
-                       : SLICE_LIT("a client requested it; topics in a governed namespace are not "
-                                   "created on first use and need a contract");
     log_event(LOG_WARN, "broker", "a client asks for a topic that is not there",
               LOG_S("topic", name), LOG_S("client", row->header.client_id),
-              LOG_S("principal", j.principal));
+              LOG_S("principal", j.principal), LOG_T("why", why));
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void vain_tell(struct broker *b, const struct request_row *row, struct slice name)
+{
+    const struct view_topic *t = view_topic_kept(b->view, name);
+    bool adopted = view_adopting(b->view, name) != NULL;
+    bool allowed = view_name_ungoverned(b->view, name) || (adopted && b->config.auto_create_topics);
+    if (!topic_name_valid(name) || view_name_internal(name) || (!t && allowed) ||
+        !vain_is_due(b, name))
+        return;
+    const struct view_topic *named = view_topic_by_name(b->view, name);
+    if (!t && named && named->deleted)
+        t = named;
+    if (t)
+        tell(b, row, name, t, verdict_cause(VERDICT_TOPIC_DELETED));
+    else if (adopted)
+        tell(
+            b, row, name, NULL,
+            "a client requested it, but auto-create-topics is off: the application must create it");
+    else
+        tell(b, row, name, NULL,
+             arena_printf(&b->fx->arena,
+                          "a client requested it; topics in a governed namespace are not created "
+                          "on first use and need a contract: %s",
+                          policy_advice(name)));
+}
+
+void vain_not_created(struct broker *b, const struct request_row *row, struct slice name,
+                      const char *why)
+{
+    if (view_adopting(b->view, name) && vain_is_due(b, name))
+        tell(b, row, name, NULL, why);
 }
 
 void vain_refused(struct broker *b, const struct request_row *row, enum access_resource resource,

@@ -156,8 +156,8 @@ KEY("log-level", log_level, TEXT, "info", 1, 8, NULL,                           
     "Log level: debug, info, warn or error.")                                                      \
 SECTION("Topics")                                                                                  \
 KEY("auto-create-topics", auto_create_topics, BOOL, "on", 0, 0, NULL,                             \
-    "Create topics automatically on first use where governance is off. Never applies to a "        \
-    "governed namespace.")                                                                         \
+    "Create topics automatically on first use where they need no contract, and where a policy "    \
+    "with `adopt` gives them one.")                                                                \
 KEY("default-partitions", default_partitions, NUMBER, "1", 1, 1000, NULL,                          \
     "Default number of partitions for a new topic.")                                               \
 KEY("default-replicas", default_replicas, NUMBER, "0", 0, 100, NULL,                               \

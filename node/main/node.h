@@ -6,6 +6,7 @@
 #include "control/control.h"
 #include "identity/identity.h"
 #include "main/conf.h"
+#include "main/status_waiting.h"
 #include "records/ledger.h"
 #include "runtime/folder.h"
 #include "runtime/runtime.h"
@@ -38,6 +39,7 @@ struct node {
     struct runtime *runtime;
     struct control *control;
     struct ledger *ledger;
+    struct waiting_topics waiting;
     struct admin *admin;
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */
     struct doors *doors; /* owned */

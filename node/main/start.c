@@ -61,6 +61,7 @@ static void on_rejection(void *arg, const struct rejection *r)
     struct node *n = arg;
     if (!r->login && !r->request) {
         ledger_add(n->ledger, r);
+        status_waiting_note(&n->waiting, r);
         return;
     }
     const char *code = r->login ? "login.failed" : r->error ? wire_error_name(r->error) : "";
@@ -419,6 +420,7 @@ static int start_ledger(struct node *n, struct err *err)
                                    .node_id = n->folder.node_id,
                                    .rows_max = n->config.ledger_rows,
                                    .age_max_ms = n->config.ledger_ms};
+    pthread_mutex_init(&n->waiting.lock, NULL);
     return ledger_start(&n->ledger, &config, err);
 }
 

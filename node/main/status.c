@@ -456,6 +456,7 @@ void status_write(struct node *n, struct bytes *out)
     json_end_array(&w);
     put_clock(&w, &f);
     put_alarms(&w, n, &f, &partitions, view);
+    status_waiting_write(&n->waiting, view, thread_wall_ms(), &w);
     status_note(n, note);
     if (*note)
         json_member_cstr(&w, "note", note);

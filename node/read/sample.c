@@ -38,6 +38,7 @@ static const char *const fields[] = {
     "/value/unknown_fields",
     "/value/framing",
     "/value/accept",
+    "/value/tombstones",
     "/key/format",
     "/key/required",
     "/key/schema",

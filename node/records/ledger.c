@@ -96,15 +96,18 @@ static int try_open(struct ledger *l, struct err *err)
                        "ALTER TABLE rejection ADD COLUMN outcome TEXT NOT NULL DEFAULT 'refused'",
                        NULL, NULL, NULL);
     (void)sqlite3_exec(l->db,
+                       "ALTER TABLE rejection ADD COLUMN neighbours INTEGER NOT NULL DEFAULT 0",
+                       NULL, NULL, NULL);
+    (void)sqlite3_exec(l->db,
                        "ALTER TABLE rejection ADD COLUMN trace_id TEXT NOT NULL DEFAULT '';"
                        "CREATE INDEX by_trace ON rejection(trace_id, id) WHERE trace_id <> ''",
                        NULL, NULL, NULL);
-    if (sqlite3_prepare_v2(
-            l->db,
-            "INSERT INTO rejection(time_ms,partition,batch_index,code,"
-            "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
-            "client_id,correlation_id,trace_id,outcome) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
-            -1, &l->insert, NULL) != SQLITE_OK)
+    if (sqlite3_prepare_v2(l->db,
+                           "INSERT INTO rejection(time_ms,partition,batch_index,code,"
+                           "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
+                           "client_id,correlation_id,trace_id,outcome,neighbours) "
+                           "VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
+                           -1, &l->insert, NULL) != SQLITE_OK)
         return fail(l, "prepare", err);
     return 0;
 }
@@ -170,6 +173,7 @@ static void insert_row(struct ledger *l, struct rejection *r)
         sqlite3_bind_text(s, 8 + i, t->n ? (const char *)t->p : "", (int)t->n, SQLITE_STATIC);
     }
     sqlite3_bind_text(s, 8 + TEXTS, outcomes[r->outcome], -1, SQLITE_STATIC);
+    sqlite3_bind_int64(s, 9 + TEXTS, r->neighbours);
     if (sqlite3_step(s) == SQLITE_DONE)
         l->written++;
     else
@@ -376,8 +380,8 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
     struct bytes sql = {0};
     bytes_add_str(&sql,
                   "SELECT id,time_ms,partition,batch_index,code,contract_version,digest,count,"
-                  "topic,path,rule,detail,key_id,principal,client_id,correlation_id,outcome"
-                  " FROM rejection WHERE time_ms >= ? AND time_ms < ?");
+                  "topic,path,rule,detail,key_id,principal,client_id,correlation_id,outcome,"
+                  "neighbours FROM rejection WHERE time_ms >= ? AND time_ms < ?");
     bytes_printf(&sql, " AND id %s ?", q->ascending ? ">" : "<");
     for (size_t i = 0; i < sizeof column / sizeof *column; i++)
         add_filter(&sql, column[i], value[i]);
@@ -412,7 +416,11 @@ static void put_row(struct ledger *l, sqlite3_stmt *s, struct bytes *out)
     static const struct {
         const char *name;
         int column;
-    } number[] = {{"partition", 2}, {"batch_index", 3}, {"contract_version", 5}, {"count", 7}},
+    } number[] = {{"partition", 2},
+                  {"batch_index", 3},
+                  {"contract_version", 5},
+                  {"count", 7},
+                  {"neighbours", 17}},
       text[] = {{"code", 4},       {"topic", 8},      {"path", 9},
                 {"rule", 10},      {"detail", 11},    {"key_id", 12},
                 {"principal", 13}, {"client_id", 14}, {"correlation_id", 15},

@@ -96,8 +96,11 @@ static int16_t init_decide(struct txn_coordinator *c, const struct txn_call *cal
     struct txn_id *t = map_get(&c->ids, call->id);
     c->now = call->now;
     if (init->timeout_ms > c->config.timeout_max_ms)
-        log_limit("txn", "transaction-max-timeout", "the transaction timeout is too long",
-                  LOG_S("transactional_id", call->id), LOG_I("most", c->config.timeout_max_ms));
+        log_limit("txn", "transaction-max-timeout",
+                  "the transaction timeout is too long: lower the producer's "
+                  "transaction.timeout.ms, or raise this setting",
+                  LOG_S("transactional_id", call->id), LOG_I("timeout_ms", init->timeout_ms),
+                  LOG_I("most", c->config.timeout_max_ms));
     if (init->timeout_ms <= 0 || init->timeout_ms > c->config.timeout_max_ms)
         return WIRE_E_INVALID_TRANSACTION_TIMEOUT;
     if (!t) {

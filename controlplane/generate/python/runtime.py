@@ -458,7 +458,7 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         if size > topic.most_bytes:
             raise Invalid("record.too-large", "", f"is {size} bytes; at most {topic.most_bytes}")
         if data is None and not topic.deletes:
-            raise Invalid("tombstone.forbidden", "", "null values delete by key only where cleanup is compact")
+            raise Invalid("tombstone.forbidden", "", "null values need cleanup: compact or value.tombstones: allow")
         if key is None and topic.key_required:
             raise Invalid("key.required", "", "the contract requires a key")
         for name in topic.headers:

@@ -1,0 +1,273 @@
+#include "catalogue/adoption.h"
+
+#include "base/codec.h"
+#include "catalogue/config.h"
+#include "catalogue/placing.h"
+#include "policy/limits.h"
+#include "policy/quarantine.h"
+#include "schema/bundle.h"
+
+enum {
+    /* Serializers register the schemas of a record's key and value together, in either order. A
+     * key schema that comes later than this would invalidate the keys of running producers. */
+    KEY_FOLLOWS_MS = 60 * 1000,
+    INLINE_DEPTH_MAX = 32, /* a deeper schema is printed as text */
+    DURATION_MIN_MS = 1000,
+    RECORD_DEFAULT_BYTES = 1 << 20,
+    REPLICAS_DEFAULT = 3,
+};
+
+const struct policy *view_adopting(const struct view *v, struct slice name)
+{
+    const struct policy *policy = policy_adopting(v->policy, v->policies_n, name, v->governance);
+    struct ladder_name ladder;
+    struct slice origin;
+    if (!policy || view_name_internal(name) || quarantine_name(name, &origin) ||
+        view_ladder_origin(v, name, &ladder))
+        return NULL;
+    return policy;
+}
+
+const struct view_version *adoption_version(const struct view *v, struct slice name, bool is_key)
+{
+    const struct view_subject *s =
+        view_topic_subject(v, &(struct view_topic){.name = name}, is_key);
+    for (size_t i = s ? s->versions_n : 0; i-- > 0;)
+        if (!s->version[i].deleted)
+            return &s->version[i];
+    return NULL;
+}
+
+bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name, bool *is_key)
+{
+    for (int key = 0; key < 2 && !context.n; key++) {
+        struct slice end = key ? SLICE_LIT("-key") : SLICE_LIT("-value");
+        if (subject.n <= end.n || !slice_eq(slice_of(subject.p + subject.n - end.n, end.n), end))
+            continue;
+        *name = slice_of(subject.p, subject.n - end.n);
+        *is_key = key;
+        return true;
+    }
+    return false;
+}
+
+static bool list_has(struct name_list list, const char *text)
+{
+    for (size_t i = 0; i < list.n; i++)
+        if (slice_eq_str(list.item[i], text))
+            return true;
+    return false;
+}
+
+bool adoption_made(const struct view_topic *t)
+{
+    return t->contract && list_has(t->contract->tag_names, ADOPTION_TAG);
+}
+
+bool adoption_is_due(const struct view *v, struct slice name, int64_t now_ms)
+{
+    const struct view_topic *t = view_topic_by_name(v, name);
+    const struct view_version *value = adoption_version(v, name, false);
+    if (!t || t->deleted || !value || !view_adopting(v, name))
+        return false;
+    if (!t->contract)
+        return true;
+    const struct view_version *first = value->subject->version;
+    while (first->deleted)
+        first++;
+    return t->contract->key.format == KEY_ANY && adoption_made(t) &&
+           now_ms - first->time_ms < KEY_FOLLOWS_MS && adoption_version(v, name, true);
+}
+
+void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out)
+{
+    struct policy rules = policy_resolve(v->policy, v->policies_n, name);
+    *out = (struct view_topic){0};
+    config_defaults(out);
+    out->name = name;
+    if (rules.retention_max_ms >= 0 && out->retention_ms > rules.retention_max_ms)
+        out->retention_ms = rules.retention_max_ms;
+    if (out->retention_ms < rules.retention_min_ms)
+        out->retention_ms = rules.retention_min_ms;
+    if (out->min_insync_replicas < rules.min_insync_min)
+        out->min_insync_replicas = rules.min_insync_min;
+}
+
+struct adoption adoption_of(const struct view *v, struct slice name, struct arena *a)
+{
+    const struct view_topic *t = view_topic_by_name(v, name);
+    if (t && !t->deleted)
+        return (struct adoption){.settings = t,
+                                 .partitions = t->partitions_n,
+                                 .replicas = placing_replicas(&t->partition[0])};
+    struct view_topic *settings = arena_alloc(a, sizeof *settings);
+    int32_t nodes = 0;
+    adoption_defaults(v, name, settings);
+    for (size_t i = 0; i < v->nodes_n && nodes < REPLICAS_DEFAULT; i++)
+        nodes += !view_node_is_gone(&v->node[i]);
+    return (struct adoption){.settings = settings, .partitions = 1, .replicas = nodes};
+}
+
+struct slice adoption_schema(const struct view *v, const struct view_version *of, struct arena *a)
+{
+    const struct view_schema *s = of->schema;
+    return view_schema_whole(v, s->format, view_schema_text(s, a), s->reference, s->references_n,
+                             a);
+}
+
+/* --- the document --- */
+
+static void put_schema(const struct view *v, const struct view_version *of, bool as_text,
+                       struct arena *a, struct json_writer *w)
+{
+    static const struct json_limits limits = {.max_depth = INLINE_DEPTH_MAX};
+    struct slice text = adoption_schema(v, of, a);
+    struct json_doc doc = {0};
+    json_member_cstr(w, "format", schema_format_name(of->schema->format));
+    json_member_cstr(w, "framing", "confluent");
+    json_name(w, "schema");
+    if (!as_text && json_parse(&doc, text, &limits, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT)
+        json_put_raw(w, text);
+    else
+        json_put_string(w, text);
+    json_free(&doc);
+}
+
+static void put_word(struct json_writer *w, const char *name, struct slice word,
+                     const char *otherwise)
+{
+    json_name(w, name);
+    json_put_string(w, word.n ? word : slice_str(otherwise));
+}
+
+static void put_value(const struct view *v, const struct adoption *of, const struct policy *policy,
+                      struct arena *a, struct json_writer *w)
+{
+    const struct view_version *value = adoption_version(v, of->settings->name, false);
+    json_name(w, "value");
+    json_begin_object(w);
+    if (of->settings->cleanup == CLEANUP_DELETE && v->level >= VIEW_LEVEL_THIRD)
+        json_member_cstr(w, "tombstones", "allow");
+    if (value) {
+        int32_t level = view_subject_level(v, value->subject->context, value->subject->name);
+        put_word(w, "compatibility", policy->adopt.compatibility,
+                 schema_level_name(level < 0 ? LEVEL_BACKWARD : (enum schema_level)level));
+        put_word(w, "accept", policy->adopt.accept, "compatible");
+        put_schema(v, value, of->by_policy, a, w);
+    } else {
+        json_member_cstr(w, "format", "bytes");
+    }
+    json_end_object(w);
+}
+
+static void put_duration(struct json_writer *w, const char *name, int64_t ms, int64_t least_ms)
+{
+    char text[TIME_TEXT_SIZE];
+    duration_text(ms >= 0 && ms < least_ms ? least_ms : ms, text);
+    json_member_cstr(w, name, text);
+}
+
+static void put_size(struct json_writer *w, const char *name, int64_t bytes)
+{
+    char text[TIME_TEXT_SIZE];
+    size_text(bytes ? bytes : 1, text);
+    json_member_cstr(w, name, text);
+}
+
+static void put_compaction(const struct view_topic *t, const struct view_topic *standard,
+                           struct json_writer *w)
+{
+    json_name(w, "compaction");
+    json_begin_object(w);
+    put_duration(w, "min_lag", t->compaction.min_lag_ms, 0);
+    if (t->compaction.max_lag_ms != standard->compaction.max_lag_ms)
+        put_duration(w, "max_lag", t->compaction.max_lag_ms, DURATION_MIN_MS);
+    put_duration(w, "delete_retention", t->compaction.delete_retention_ms, 0);
+    json_member_int(w, "dirty_percent", (int64_t)(t->compaction.dirty_ratio * 100 + 0.5));
+    json_end_object(w);
+}
+
+static void put_settings(const struct adoption *of, const struct policy *rules,
+                         struct json_writer *w)
+{
+    static const char *const cleanups[] = {[CLEANUP_DELETE] = "delete",
+                                           [CLEANUP_COMPACT] = "compact",
+                                           [CLEANUP_COMPACT_DELETE] = "compact,delete"};
+    const struct view_topic *t = of->settings;
+    struct view_topic standard = {0};
+    config_defaults(&standard);
+    json_member_int(w, "partitions", of->partitions);
+    json_member_int(w, "replicas", of->replicas);
+    json_member_int(w, "min_insync_replicas",
+                    t->min_insync_wanted ? t->min_insync_wanted : t->min_insync_replicas);
+    json_name(w, "retention");
+    json_begin_object(w);
+    put_duration(w, "time", t->retention_ms, DURATION_MIN_MS);
+    put_size(w, "bytes", t->retention_bytes);
+    json_member_cstr(w, "cleanup", cleanups[t->cleanup]);
+    json_end_object(w);
+    if (t->cleanup != CLEANUP_DELETE)
+        put_compaction(t, &standard, w);
+    if (t->log_append_time) {
+        json_name(w, "timestamp");
+        json_put_raw(w, SLICE_LIT("{\"source\":\"append\"}"));
+    }
+    int64_t most =
+        rules->record_limit_max_bytes > 0 ? rules->record_limit_max_bytes : POLICY_RECORD_MAX_BYTES;
+    int64_t record = t->max_message_bytes == standard.max_message_bytes ? RECORD_DEFAULT_BYTES
+                                                                        : t->max_message_bytes;
+    json_name(w, "limits");
+    json_begin_object(w);
+    put_size(w, "record", record < most ? record : most);
+    json_end_object(w);
+}
+
+/* Only where a policy requires it. In a Protobuf contract it selects a message, which the registry
+ * does not know. */
+static void put_type(const struct view *v, struct slice name, struct arena *a,
+                     struct json_writer *w)
+{
+    const struct view_version *value = adoption_version(v, name, false);
+    struct bytes type = {0};
+    if (value && value->schema->format == SCHEMA_PROTOBUF)
+        return;
+    bool named = value && value->schema->format == SCHEMA_AVRO &&
+                 avro_type_name(view_schema_text(value->schema, a), &type);
+    json_name(w, "type");
+    json_put_string(w, named ? bytes_slice(&type) : name);
+    bytes_free(&type);
+}
+
+void adoption_write(const struct view *v, const struct adoption *of, struct arena *a,
+                    struct json_writer *w)
+{
+    static const struct policy none;
+    struct slice name = of->settings->name;
+    const struct policy *policy = view_adopting(v, name);
+    const struct view_version *key = adoption_version(v, name, true);
+    struct policy rules = policy_resolve(v->policy, v->policies_n, name);
+    policy = policy ? policy : &none;
+    json_begin_object(w);
+    json_member_cstr(w, "kind", "Topic");
+    put_word(w, "name", name, "");
+    put_word(w, "team", of->team.n ? of->team : policy->adopt.team, "");
+    json_member_cstr(w, "description", "Adopted from the topic's schemas and settings.");
+    if (list_has(rules.required_fields, "/type"))
+        put_type(v, name, a, w);
+    put_word(w, "mode", of->mode.n ? of->mode : policy->adopt.mode, "enforce");
+    put_settings(of, &rules, w);
+    if (of->by_policy) {
+        json_name(w, "tags");
+        json_begin_object(w);
+        put_word(w, ADOPTION_TAG, policy->name, "");
+        json_end_object(w);
+    }
+    if (key) {
+        json_name(w, "key");
+        json_begin_object(w);
+        put_schema(v, key, of->by_policy, a, w);
+        json_end_object(w);
+    }
+    put_value(v, of, policy, a, w);
+    json_end_object(w);
+}

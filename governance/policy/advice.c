@@ -1,0 +1,42 @@
+/* Frameworks create topics for their own state, in formats of their own. These need a Policy and
+ * not a contract, and most can be recognized by name. */
+#include "policy/policy.h"
+
+#include <string.h>
+
+#define OWN_TOPIC(framework)                                                                       \
+    "this looks like an internal topic of " framework ", which needs no contract: apply a Policy " \
+    "with the prefix of these topics and governance: off (writ apply -f FILE)"
+
+static const struct {
+    const char *contains, *ends, *advice;
+} known[] = {
+    {"", "-changelog", OWN_TOPIC("Kafka Streams")},
+    {"", "-repartition", OWN_TOPIC("Kafka Streams")},
+    {"-subscription-", "-topic", OWN_TOPIC("Kafka Streams")},
+    {"-SUBSCRIPTION-", "-topic", OWN_TOPIC("Kafka Streams")},
+    {"mm2-", ".internal", OWN_TOPIC("MirrorMaker")},
+    {"", ".checkpoints.internal", OWN_TOPIC("MirrorMaker")},
+    {"connect", "offset", OWN_TOPIC("Kafka Connect")},
+    {"connect", "offsets", OWN_TOPIC("Kafka Connect")},
+    {"connect", "config", OWN_TOPIC("Kafka Connect")},
+    {"connect", "configs", OWN_TOPIC("Kafka Connect")},
+    {"connect", "status", OWN_TOPIC("Kafka Connect")},
+    {"connect", "statuses", OWN_TOPIC("Kafka Connect")},
+    {"__debezium-heartbeat", "", OWN_TOPIC("Debezium")},
+    {"schema-changes", "", OWN_TOPIC("Debezium")},
+    {"schema-history", "", OWN_TOPIC("Debezium")},
+    {"schemahistory", "", OWN_TOPIC("Debezium")},
+};
+
+const char *policy_advice(struct slice topic)
+{
+    for (size_t i = 0; topic.n && i < sizeof known / sizeof *known; i++) {
+        struct slice end = slice_str(known[i].ends);
+        if (topic.n >= end.n && memcmp(topic.p + topic.n - end.n, end.p, end.n) == 0 &&
+            memmem(topic.p, topic.n, known[i].contains, strlen(known[i].contains)))
+            return known[i].advice;
+    }
+    return "write a file of kind Topic and run: writ apply -f FILE; if an application creates its "
+           "own topics, apply a Policy for their prefix with adopt.team or with governance: off";
+}

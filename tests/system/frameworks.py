@@ -1,0 +1,389 @@
+"""What Debezium, Kafka Streams and Flink need of a governed cluster, without a JVM. tests/clients/frameworks runs the
+real programs."""
+import json
+import os
+import pathlib
+import struct
+import subprocess
+import sys
+from typing import Any
+
+import cluster
+import raw_client
+
+import node
+
+SAMPLES = os.path.join(node.ROOT, "deploy", "samples", "frameworks")
+GOVERNED = ("--governance", "on")
+TEAM = {"kind": "Team", "name": "data"}
+PRODUCER = {"kind": "Producer", "name": "all", "team": "data", "topics": ["*"], "principals": ["anonymous"]}
+CREATE_TOPICS = 19
+NOT_LEADER, NOT_ENOUGH_REPLICAS, NOT_AUTHORIZED, POLICY_VIOLATION = 6, 19, 29, 44
+INVALID_TRANSACTION_TIMEOUT, INVALID_RECORD = 50, 87
+ID = {"name": "id", "type": "int"}
+NOTE = {"name": "note", "type": "string", "default": ""}
+SIZE = {"name": "size", "type": "int", "default": 0}
+
+
+def record(*fields: object, name: str = "Row") -> dict[str, Any]:
+    return {"type": "record", "name": name, "fields": list(fields)}
+
+
+def writ(n: node.Node, *words: str, stdin: str = "", code: int = 0) -> "subprocess.CompletedProcess[str]":
+    env = {**os.environ, "WRIT_SERVER": n.me["admin"], "WRIT_TOKEN": n.status["token"]}
+    done = subprocess.run([node.BINARY, *words], input=stdin, env=env, capture_output=True, text=True, timeout=120,
+                          check=False)
+    assert done.returncode == code, (words, done.returncode, done.stdout, done.stderr)
+    return done
+
+
+def apply(n: node.Node, *documents: object) -> str:
+    """The impacts."""
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, *documents]})
+    assert status == 200, (status, body)
+    return json.dumps(body["impact"])
+
+
+def contract(name: str, schema: object, **value: object) -> dict[str, Any]:
+    return {"kind": "Topic", "name": name, "team": "data",
+            "value": {"format": "avro", "schema": schema, "framing": "confluent", **value}}
+
+
+def policy(prefix: str, **fields: object) -> dict[str, Any]:
+    return {"kind": "Policy", "name": "for-" + prefix, "prefix": prefix, **fields}
+
+
+def offer(n: node.Node, subject: str, schema: object, **more: object) -> tuple[int, Any]:
+    text = schema if isinstance(schema, str) else json.dumps(schema)
+    return n.http("POST", f"/subjects/{subject}/versions", {"schema": text, **more}, token=False)[:2]
+
+
+def register(n: node.Node, subject: str, schema: object, **more: object) -> bytes:
+    """The prefix of values under this schema."""
+    status, body = offer(n, subject, schema, **more)
+    assert status == 200, (status, body)
+    return b"\0" + struct.pack(">i", body["id"])
+
+
+def document(n: node.Node, name: str) -> Any:
+    status, body, _ = n.http("GET", f"/v1/topics/{name}")
+    assert status == 200, (status, body)
+    return body["document"]
+
+
+class Response:
+    def __init__(self, data: bytes) -> None:
+        self.data, self.at = data, 0
+
+    def take(self, form: str) -> Any:
+        self.at += struct.calcsize(">" + form)
+        return struct.unpack_from(">" + form, self.data, self.at - struct.calcsize(">" + form))[0]
+
+    def text(self) -> str | None:
+        size = self.take("h")
+        return None if size < 0 else str(self.take(f"{size}s").decode())
+
+
+def produce(n: node.Node, topic: str, *records: tuple[bytes | None, bytes | None],
+            client: str = "test") -> tuple[int, str | None, dict[int, str | None]]:
+    """The error code, the message and the errors of single records."""
+    request = struct.pack(">hhi", raw_client.PRODUCE, 8, 1) + raw_client.text(client) + \
+        raw_client.produce_request(None, topic, 0, raw_client.batch(list(records)))
+    responses: list[tuple[int, Response]] = []
+
+    def settled() -> bool:
+        with raw_client.Client(n) as c:
+            c.socket.sendall(struct.pack(">i", len(request)) + request)
+            r = Response(c.responses.read(struct.unpack(">i", c.responses.read(4))[0])[8:])
+        r.text()
+        r.take("8s")
+        responses.append((r.take("h"), r))
+        return responses[-1][0] not in (NOT_LEADER, NOT_ENOUGH_REPLICAS)  # the node is starting, or opening the log
+
+    node.wait(settled)
+    code, r = responses[-1]
+    r.take("24s")
+    errors = {r.take("i"): r.text() for _ in range(r.take("i"))}
+    return code, r.text(), errors
+
+
+def send(n: node.Node, topic: str, value: bytes | None, key: bytes | None = None) -> str:
+    """Why the record is rejected, or an empty text."""
+    code, message, _ = produce(n, topic, (key, value))
+    return "" if code == 0 else message or f"error {code}"
+
+
+def create(n: node.Node, name: str, partitions: int = 1, **configs: object) -> tuple[int, str | None]:
+    settings = b"".join(raw_client.text(k.replace("_", ".")) + raw_client.text(str(v)) for k, v in configs.items())
+    body = struct.pack(">i", 1) + raw_client.text(name) + struct.pack(">ihii", partitions, 1, 0, len(configs)) + settings
+    with raw_client.Client(n) as c:
+        r = Response(c.send(CREATE_TOPICS, 2, body + struct.pack(">i?", 60000, False))[8:])
+    r.text()
+    return r.take("h"), r.text()
+
+
+def ask_for(n: node.Node, name: str) -> None:
+    n.kcat("-L", "-t", name, "-X", "allow.auto.create.topics=true", "-X", "client.id=connector-producer-shop-0")
+
+
+def test_tombstones() -> None:
+    with node.Node(*GOVERNED) as n:
+        compacted = {"retention": {"cleanup": "compact"}}
+        apply(n, contract("rows", record(ID)), {**contract("table", record(ID)), **compacted})
+        assert "tombstone.forbidden" in (why := send(n, "rows", None, b"k")) and "value.tombstones: allow" in why, why
+        assert send(n, "table", None, b"k") == ""
+        assert "tombstones" not in document(n, "rows")["value"]
+        apply(n, contract("rows", record(ID), tombstones="allow"))
+        assert send(n, "rows", None, b"k") == ""
+        assert "schema.missing" in send(n, "rows", b"", b"k")
+        writ(n, "generate", "python", os.path.join(n.base, "events"), "--topic", "rows")
+        assert any("deletes=True" in module.read_text() for module in pathlib.Path(n.base, "events").rglob("rows.py"))
+        n.kill()
+        n.start()
+        assert send(n, "rows", None, b"k") == ""
+        assert "tombstones.refused" in apply(n, contract("rows", record(ID)))
+        assert "tombstones.refused" in apply(n, {**contract("table", record(ID), tombstones="refuse"), **compacted})
+        assert "value.tombstones: allow" in send(n, "table", None, b"k")
+
+
+def test_schema_before_topic() -> None:
+    """The order of Kafka Connect."""
+    with node.Node(*GOVERNED) as n:
+        writ(n, "apply", "-f", SAMPLES)
+        key = register(n, "cdc.a-key", record(ID, name="Key"))
+        value = register(n, "cdc.a-value", record(ID))
+        assert n.http("GET", "/v1/topics/cdc.a")[0] == 404
+        assert create(n, "cdc.a", 3, cleanup_policy="compact", min_compaction_lag_ms=60000)[0] == 0
+        made = document(n, "cdc.a")
+        assert (made["team"], made["mode"], made["partitions"]) == ("data", "quarantine", 3), made
+        assert (made["retention"]["cleanup"], made["compaction"]["min_lag"]) == ("compact", "1m"), made
+        assert (made["value"]["compatibility"], made["key"]["format"]) == ("BACKWARD", "avro"), made
+        assert n.http("GET", "/subjects/cdc.a-value/versions")[1] == [1]
+        assert produce(n, "cdc.a", (key + b"\2", value + b"\2"), (key + b"\4", b"bad"), (key + b"\2", None))[0] == 0
+        assert len(n.kcat("-C", "-t", "cdc.a.quarantine", "-e", "-q", "-f", "%s\n").stdout.split()) == 1
+        entry, = n.http("GET", "/v1/audit?action=topic.adopt")[1]["items"]
+        assert (entry["target"], entry["detail"]["policy"]) == ("Topic/cdc.a", "cdc"), entry
+
+        register(n, "cdc.b-value", 'syntax = "proto3"; message B { int32 id = 1; }', schemaType="PROTOBUF")
+        register(n, "money", record(ID, name="Money"))
+        refers = register(n, "cdc.c-value", record({"name": "m", "type": "Money"}),
+                          references=[{"name": "Money", "subject": "money", "version": 1}])
+        for name, form in (("cdc.b", "protobuf"), ("cdc.c", "avro")):
+            ask_for(n, name)
+            assert document(n, name)["value"]["format"] == form
+        assert send(n, "cdc.c", refers + b"\2") == "" and send(n, "cdc.c", None) == ""
+        assert n.consume("cdc.c.quarantine") == []
+        for name in ("connect-offsets", "__debezium-heartbeat.cdc", "totals-sums-changelog"):
+            assert create(n, name)[0] == 0 and send(n, name, b"anything") == ""
+
+
+def test_topic_before_schema() -> None:
+    """The order of Kafka Streams. The schema goes to each node in turn, so also to those that forward it."""
+    with cluster.Cluster(*GOVERNED) as c:
+        apply(c, policy("app.", adopt={"team": "data"}, retention={"max": "1d"}, required=["/type", "/description"]))
+        for number in (1, 2, 3):
+            name = f"app.t{number}"
+            ask_for(c, name)
+            node.wait(lambda name=name, number=number: c.at(number, "GET", f"/v1/topics/{name}")[0] == 200)
+            for subject, schema in ((name + "-value", record(ID)), (name + "-key", "\"int\"")):
+                text = schema if isinstance(schema, str) else json.dumps(schema)
+                got = c.at(number, "POST", f"/subjects/{subject}/versions", {"schema": text})
+                assert got[0] == 200 and got[1]["id"], got
+            made = c.at(number, "GET", f"/v1/topics/{name}")[1]["document"]
+            assert (made["retention"]["time"], made["type"], made["mode"]) == ("1d", "Row", "enforce"), made
+            assert (made["key"]["format"], made["value"]["accept"]) == ("avro", "compatible"), made
+
+
+def test_limits_of_adoption() -> None:
+    with node.Node(*GOVERNED) as n:
+        for bad, told in (({"team": "nobody"}, "reference.team-unknown"), ({"mode": "shadow"}, "/adopt/team")):
+            status, body, _ = n.http("POST", "/v1/apply", {"documents": [policy("x.", adopt=bad)]})
+            assert status == 422 and told in json.dumps(body), body
+        apply(n, policy("app.", adopt={"team": "data"}, formats=["avro"], naming={"pattern": "[a-z.]+"}),
+              policy("app.secret.", governance="on"),
+              policy("try.", governance="optional", adopt={"team": "data"}, formats=["avro"]))
+        assert create(n, "app.secret.x")[0] == POLICY_VIOLATION
+        assert create(n, "app.a.quarantine")[0] == POLICY_VIOLATION
+        code, why = create(n, "app.X")
+        assert code == POLICY_VIOLATION and "policy.naming" in str(why), why
+        ask_for(n, "app.Y")
+        node.wait(lambda: "policy.naming" in writ(n, "status").stdout)
+
+        assert create(n, "app.a")[0] == 0
+        assert "registers the schema" in send(n, "app.a", b"early")
+        status, body = offer(n, "app.a-value", {"type": "object"}, schemaType="JSON")
+        assert status == 422 and "policy.format" in body["message"], (status, body)
+        assert n.http("DELETE", "/subjects/app.a-value")[0] == 200
+        value = register(n, "app.a-value", record(ID))
+        assert send(n, "app.a", value + b"\2") == "" and "payload" in send(n, "app.a", value)
+        assert offer(n, "app.a-value", record(ID, NOTE))[0] == 422  # later schemas are proposals
+
+        writ(n, "delete", "topic", "app.a", "--accept", "loses-records")
+        assert create(n, "app.a")[0] == 0
+        assert send(n, "app.a", register(n, "app.a-value", record(NOTE)) + b"\0") == ""
+
+        assert create(n, "try.a")[0] == 0 and send(n, "try.a", b"anything") == ""
+        register(n, "try.a-value", {"type": "object"}, schemaType="JSON")
+        assert document(n, "try.a") is None
+        node.wait(lambda: "cannot give a topic a contract" in n.log())
+
+
+def test_adoption_with_permissions() -> None:
+    """The application needs the permissions to create and write, and is no member of the team."""
+    with node.Node(*GOVERNED) as n:
+        grant = {"kind": "Grant", "name": "app", "principals": ["anonymous"], "operations": ["create", "write"],
+                 "topics": ["app.own.*"]}
+        apply(n, policy("app.", adopt={"team": "data", "mode": "quarantine"}), grant)
+        assert n.http("PUT", "/v1/producers/all", {**PRODUCER, "topics": ["app.own.*"]})[0] == 200
+        writ(n, "access", "on", "--accept", "no-administrator")
+        register(n, "app.own.a-value", record(ID))
+        assert create(n, "app.own.a")[0] == 0 and create(n, "app.own.b")[0] == 0
+        register(n, "app.own.b-value", record(ID))
+        assert document(n, "app.own.a")["team"] == document(n, "app.own.b")["team"] == "data"
+        assert create(n, "app.foreign")[0] == NOT_AUTHORIZED
+        assert offer(n, "app.foreign-value", record(ID))[0] in (401, 403)
+
+
+def test_adopt_command() -> None:
+    with node.Node("--governance", "optional") as n:
+        apply(n)
+        assert create(n, "old.a", 2, retention_ms=3600000, max_message_bytes=2 << 20)[0] == 0
+        assert create(n, "old.a.b", cleanup_policy="compact", message_timestamp_type="LogAppendTime")[0] == 0
+        assert create(n, "old.raw")[0] == 0
+        first, second = register(n, "old.a-value", record(ID)), register(n, "old.a-value", record(ID, NOTE))
+        key = register(n, "old.a-key", "\"int\"")
+        number = {"type": "object", "properties": {"on": {"enum": ["no", "1.0", None]}}}
+        as_json = register(n, "old.a.b-value", number, schemaType="JSON")
+        register(n, "old.waits-value", 'syntax = "proto3";\nmessage W { int32 id = 1; }\n', schemaType="PROTOBUF")
+        for i in range(110):  # more than a page
+            register(n, f"many.{i}-value", record(ID))
+        assert send(n, "old.a", first + b"\2", key + b"\2") == ""
+
+        assert "--team" in writ(n, "adopt", "old.", code=2).stderr
+        assert "no topic" in writ(n, "adopt", "none.", "--team", "data", code=1).stderr
+        assert writ(n, "adopt", "old.a", "--team", "data").stdout.count("kind: Topic") == 1
+        assert len(json.loads(writ(n, "adopt", "many.*", "--team", "data", "-o", "json").stdout)["documents"]) == 110
+        printed = writ(n, "adopt", "old.", "--team", "data")
+        assert "old.raw has no registered" in printed.stderr and "old.waits has a schema" in printed.stderr
+        assert document(n, "old.a") is None
+        writ(n, "apply", "-f", "-", stdin=printed.stdout)
+        made = document(n, "old.a")
+        assert (made["partitions"], made["retention"]["time"], made["limits"]["record"]) == (2, "1h", "2MiB"), made
+        assert document(n, "old.a.b")["timestamp"]["source"] == "append"
+        assert document(n, "old.waits")["value"]["format"] == "protobuf"
+        for value in (first + b"\2", second + b"\2\0", None):
+            assert send(n, "old.a", value, key + b"\2") == ""
+        assert send(n, "old.a.b", as_json + b'{"on":"no"}', b"k") == ""
+        assert "payload.invalid" in send(n, "old.a.b", as_json + b'{"on":false}', b"k")
+        assert n.http("GET", "/subjects/old.a.b-value/versions")[1] == [1]
+        assert "already has a contract" in writ(n, "adopt", "old.a", "--team", "data", code=1).stderr
+
+
+def test_topics_of_frameworks() -> None:
+    with node.Node(*GOVERNED) as n:
+        for name, of in (("app-sums-changelog", "Kafka Streams"), ("app-by-key-repartition", "Kafka Streams"),
+                         ("my_connect_offsets", "Kafka Connect"), ("__debezium-heartbeat.shop", "Debezium")):
+            code, why = create(n, name)
+            assert code == POLICY_VIOLATION and of in str(why) and "governance: off" in str(why), why
+        assert "adopt.team" in str(create(n, "shop.orders")[1])
+        assert "waiting" not in writ(n, "status").stdout
+        ask_for(n, "shop.orders")
+        ask_for(n, "__debezium-heartbeat.shop")
+        node.wait(lambda: len(n.http("GET", "/v1/status")[1]["waiting_topics"]) == 2)
+        told = writ(n, "status").stdout
+        assert "connector-producer-shop-0 has been waiting for the topic shop.orders" in told and "Debezium" in told, told
+        apply(n, contract("shop.orders", record(ID)), policy("__debezium-heartbeat.", governance="off"))
+        assert n.http("GET", "/v1/status")[1]["waiting_topics"] == []
+
+
+def test_policy_keeps_running_producers() -> None:
+    with node.Node(*GOVERNED) as n:
+        def keyed(key: object, value: object) -> dict[str, Any]:
+            return {**contract("rows", value), "key": {"format": "avro", "schema": key, "framing": "confluent"}}
+
+        apply(n, policy("", proposals="compatible"), keyed(record(ID, name="K"), record(ID)))
+        old_key, retired = register(n, "rows-key", record(ID, name="K")), register(n, "rows-value", record(ID))
+        apply(n, keyed(record(ID, SIZE, name="K"), record(ID, NOTE)))
+        key = register(n, "rows-key", record(ID, SIZE, name="K")) + b"\2\0"
+        in_use = [register(n, "rows-value", record(ID, NOTE)) + b"\2\0"]
+        in_use.append(register(n, "rows-value", record(ID, NOTE, SIZE)) + b"\2\0\0")
+        # It reads the version before it, but not the one before that.
+        in_use.append(register(n, "rows-value", record(ID, {"name": "size", "type": "int"})) + b"\2\0")
+        for value in in_use:
+            assert send(n, "rows", value, key) == ""
+        assert "schema.retired" in send(n, "rows", retired + b"\2", key)
+        assert "schema.retired" in send(n, "rows", in_use[0], old_key + b"\2")
+
+        apply(n, contract("forward", record(ID), compatibility="FORWARD"), contract("plain", record(ID), framing="none"))
+        before = register(n, "forward-value", record(ID))
+        register(n, "forward-value", record(ID, {"name": "must", "type": "int"}))
+        assert send(n, "forward", before + b"\2") == ""
+        register(n, "plain-value", record(ID, NOTE))
+        assert send(n, "plain", b"\2") == "" and send(n, "plain", b"\2\0") == ""
+
+
+def test_policy_does_not_drop_validation() -> None:
+    def row(**properties: object) -> dict[str, Any]:
+        return {"type": "object", "properties": properties, "required": ["id"]}
+
+    with node.Node(*GOVERNED) as n:
+        number, text = {"type": "integer"}, {"type": "string"}
+        whole = row(id=number, at=row(id=text))
+        proto = 'syntax = "proto3"; message M { %s }'
+        apply(n, policy("", proposals="compatible"), contract("json", whole, format="json"), contract("avro", record(ID)),
+              contract("proto", proto % "int32 id = 1;", format="protobuf"))
+        for schema in ({}, True, {"title": "x"}, {"type": "object"}, {"anyOf": [whole, {}]}, row(id=number),
+                       row(id={}, at=row(id=text)), row(id=number, at={"type": "object"})):
+            status, body = offer(n, "json-value", schema, schemaType="JSON")
+            assert status == 422 and "proposal" in body["message"], (schema, status, body)
+        assert offer(n, "avro-value", record())[0] == 422
+        assert offer(n, "proto-value", proto % "", schemaType="PROTOBUF")[0] == 422
+        register(n, "proto-value", proto % "int32 id = 1; int32 more = 2;", schemaType="PROTOBUF")
+        register(n, "json-value", row(id={"type": "number"}, at=row(id={"anyOf": [text, {"type": "null"}]})),
+                 schemaType="JSON")
+
+
+def test_neighbours() -> None:
+    with node.Node(*GOVERNED) as n:
+        apply(n, contract("rows", record(ID), framing="none"))
+        records = [(None, b"\2")] * 7 + [(None, b"")] + [(None, b"\2")] * 2
+        code, message, errors = produce(n, "rows", *records)
+        assert code == INVALID_RECORD and errors == {7: message}, errors
+        verdict = str(message)
+        for client in ("app-1f-StreamThread-1-producer", "connector-producer-shop-0", "producer-flink-job-0-1"):
+            code, message, errors = produce(n, "rows", *records, client=client)
+            assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
+            assert code == INVALID_RECORD and "another of the 10 records" in str(message) and verdict in str(message)
+        produce(n, "rows", *records, (None, b""))
+        node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 6)
+        entries = n.http("GET", "/v1/rejections?order=asc")[1]["items"]
+        assert [e["neighbours"] for e in entries] == [9, 9, 9, 9, 9, 0], entries
+        assert "shared a batch with these: 45" in writ(n, "rejections").stderr
+
+
+def test_version_numbers_agree() -> None:
+    with node.Node(*GOVERNED) as n:
+        for i in range(4):
+            apply(n, {**contract("rows", record(ID)), "description": str(i)})
+        first = register(n, "rows-value", record(ID))
+        assert offer(n, "rows-value", record(ID, NOTE))[0] == 422
+        assert "still send the schema of version 1 " in " ".join(writ(n, "proposal", "show", "1").stdout.split())
+        writ(n, "proposal", "accept", "1")
+        why = send(n, "rows", first + b"\2")
+        assert "(version 1 of its subject)" in why and "send with version 2" in why, why
+
+
+def test_transaction_timeout() -> None:
+    with node.Node() as n, raw_client.Client(n) as c:
+        c.find_coordinator()
+        c.new_producer("first")
+        for i in range(3):
+            response = c.send(raw_client.INIT_PRODUCER_ID, 0, raw_client.text(f"job-{i}") + struct.pack(">i", 3600000))
+            assert struct.unpack_from(">h", response, 4)[0] == INVALID_TRANSACTION_TIMEOUT
+        node.wait(lambda: "transaction-max-timeout" in n.log())
+        line, = [line for line in n.log().splitlines() if "transaction-max-timeout" in line]
+        assert "job-0" in line and "3600000" in line and "transaction.timeout.ms" in line, line
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
