@@ -18,6 +18,7 @@ struct api_registry_wait {
     const char *type;
     struct slice adopts; /* the topic to which a policy may give a contract afterwards */
     int64_t now_ms;
+    int32_t replaces; /* the version that a policy replaces with the schema */
 };
 
 /* /contexts/dev/subjects is /subjects in the context "dev". */
@@ -155,7 +156,18 @@ static struct api_pending *wait_for(struct api_ctx *x, const struct registry_ans
     return p;
 }
 
-/* The contract has it now: its latest version is the answer. Or it cannot be applied as it is, for
+/* The version that the request has made. Other clients may have added later ones by now. */
+static struct slice version_made(struct api_ctx *x, const struct api_registry_wait *wait)
+{
+    const struct view_subject *s =
+        view_subject_by_name(x->view, wait->change.context, wait->change.subject);
+    for (size_t i = 0; s && i < s->versions_n; i++)
+        if (s->version[i].version > wait->replaces && !s->version[i].deleted)
+            return slice_str(arena_printf(x->arena, "%d", s->version[i].version));
+    return SLICE_LIT("latest");
+}
+
+/* The contract has it now: its new version is the answer. Or it cannot be applied as it is, for
  * it breaks a newer policy: then its team decides. */
 static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -168,7 +180,7 @@ static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct r
     const struct request_subject *change = &p->registry->change;
     struct registry_call call = {.operation = REGISTRY_get_version,
                                  .context = change->context,
-                                 .param = {change->subject, SLICE_LIT("latest")}};
+                                 .param = {change->subject, version_made(x, p->registry)}};
     struct registry_answer answer;
     if (r->code)
         registry_result(x->view, change, SLICE_NULL, r, x->arena, &answer);
@@ -213,6 +225,9 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
         return false;
     }
     struct api_pending *p = wait_for(x, answer, on_accepted);
+    const struct view_version *now =
+        view_contract_version(view_topic_subject(x->view, answer->accept, answer->is_key));
+    p->registry->replaces = now ? now->version : INT32_MAX;
     p->otherwise = change_request(x, answer);
     api_ask_catalogue(x, r, p);
     return true;

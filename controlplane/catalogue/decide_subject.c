@@ -1,6 +1,6 @@
 /* Changes of the schema registry: versions come (decide_register.c), and go; settings. */
-#include "catalogue/decide_level.h"
 #include "catalogue/decide_adoption.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/subject_plan.h"
 

@@ -2,6 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/check.h"
+#include "catalogue/adoption.h"
 #include "policy/policy.h"
 
 void registry_find_schema(struct registry_ctx *x)
@@ -245,6 +246,18 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     bytes_free(&reasons);
 }
 
+/* An adopted contract follows its application, also back to a schema that it has retired, as when
+ * a column is changed and changed back. With the old id alone, every record would be rejected. */
+static bool returns_to(struct registry_ctx *x, struct registry_name name,
+                       const struct view_version *v)
+{
+    bool is_key;
+    struct schema *unused;
+    const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
+    return t && adoption_made(t) &&
+           view_topic_takes(x->view, t, is_key, v->schema, &unused) == VIEW_RETIRED;
+}
+
 void registry_add_version(struct registry_ctx *x)
 {
     struct registry_name name;
@@ -276,7 +289,9 @@ void registry_add_version(struct registry_ctx *x)
     const struct registry_search search = {.schema = &r, .compiled = newer, .registers = true};
     const struct view_version *same =
         s && !r.version && !r.id ? registry_known(x, s, &search) : NULL;
-    if (same)
+    if (same && returns_to(x, name, same))
+        propose(x, name, s, &r, newer);
+    else if (same)
         registry_put_version(x, same->subject, same);
     else if (registry_is_valid(x, name, s, &r))
         add_new(x, name, s, &r, newer);

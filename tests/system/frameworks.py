@@ -1,5 +1,6 @@
 """What Debezium, Kafka Streams and Flink need of a governed cluster, without a JVM. tests/clients/frameworks runs the
 real programs."""
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -320,6 +321,34 @@ def test_policy_keeps_running_producers() -> None:
         assert send(n, "forward", before + b"\2") == ""
         register(n, "plain-value", record(ID, NOTE))
         assert send(n, "plain", b"\2") == "" and send(n, "plain", b"\2\0") == ""
+
+
+def test_tasks_register_at_once() -> None:
+    """Each client gets the id of its own schema, while others adopt the topic or change its contract."""
+    with node.Node(*GOVERNED) as n, concurrent.futures.ThreadPoolExecutor(6) as pool:
+        apply(n, policy("app.", adopt={"team": "data"}, proposals="compatible"))
+        assert create(n, "app.a")[0] == 0
+        first, = set(pool.map(lambda _: register(n, "app.a-value", record(ID)), range(6)))
+        assert len(n.http("GET", "/v1/audit?action=topic.adopt")[1]["items"]) == 1
+        schemas = [record(ID, {**NOTE, "name": f"note{i}"}) for i in range(6)]
+        for schema, prefix in zip(schemas, pool.map(lambda s: register(n, "app.a-value", s), schemas), strict=True):
+            known = n.http("GET", f"/schemas/ids/{struct.unpack('>xi', prefix)[0]}")[1]
+            assert json.loads(known["schema"]) == schema and send(n, "app.a", prefix + b"\2\0") == ""
+        assert send(n, "app.a", first + b"\2") == ""
+
+
+def test_column_changed_back() -> None:
+    with node.Node(*GOVERNED) as n:
+        nullable, required = record({"name": "id", "type": ["null", "int"]}), record(ID)
+        apply(n, policy("app.", adopt={"team": "data"}, proposals="compatible"))
+        assert create(n, "app.a")[0] == 0
+        first = register(n, "app.a-value", nullable)
+        assert offer(n, "app.a-value", required)[0] == 422
+        writ(n, "proposal", "accept", "1", "--accept", "breaks-schema")
+        assert "schema.retired" in send(n, "app.a", first + b"\0")
+        for _ in range(2):
+            assert register(n, "app.a-value", nullable) == first and send(n, "app.a", first + b"\0") == ""
+        assert n.http("GET", "/subjects/app.a-value/versions")[1] == [1, 2, 3]
 
 
 def test_policy_does_not_drop_validation() -> None:
