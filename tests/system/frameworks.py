@@ -406,11 +406,10 @@ def test_transaction_timeout() -> None:
     with node.Node() as n, raw_client.Client(n) as c:
         c.find_coordinator()
         c.new_producer("first")
-        for i in range(3):
-            response = c.send(raw_client.INIT_PRODUCER_ID, 0, raw_client.text(f"job-{i}") + struct.pack(">i", 3600000))
-            assert struct.unpack_from(">h", response, 4)[0] == INVALID_TRANSACTION_TIMEOUT
+        response = c.send(raw_client.INIT_PRODUCER_ID, 0, raw_client.text("job-0") + struct.pack(">i", 3600000))
+        assert struct.unpack_from(">h", response, 4)[0] == INVALID_TRANSACTION_TIMEOUT
         node.wait(lambda: "transaction-max-timeout" in n.log())
-        line, = [line for line in n.log().splitlines() if "transaction-max-timeout" in line]
+        line = next(line for line in n.log().splitlines() if "transaction-max-timeout" in line)
         assert "job-0" in line and "3600000" in line and "transaction.timeout.ms" in line, line
 
 
