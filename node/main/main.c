@@ -71,7 +71,7 @@ static int print_config(const char *what)
     return print(&text);
 }
 
-static int print_data_directory(const char *path)
+static int print_path(const char *path, bool certificate)
 {
     struct config config;
     struct bytes text = {0};
@@ -79,8 +79,9 @@ static int print_data_directory(const char *path)
     conf_defaults(&config);
     if (conf_load(&config, path, &err))
         return complain("check-config", &err, EXIT_REFUSED);
-    if (*config.data)
-        bytes_printf(&text, "%s\n", config.data);
+    const char *value = certificate ? config.tls_certificate : config.data;
+    if (*value)
+        bytes_printf(&text, "%s\n", value);
     return text.n ? print(&text) : 0;
 }
 
@@ -90,14 +91,17 @@ static int run_check_config(int argc, char **argv)
     if (argc == 2 && !strcmp(argv[0], "--print"))
         return print_config(argv[1]);
     if (argc == 2 && !strcmp(argv[0], "--print-data"))
-        return print_data_directory(argv[1]);
+        return print_path(argv[1], false);
+    if (argc == 2 && !strcmp(argv[0], "--print-certificate"))
+        return print_path(argv[1], true);
     if (argc != 1 || wants_help(argc, argv)) {
         fprintf(stderr, "usage: writ check-config FILE\n"
                         "       writ check-config --print sample|markdown\n"
-                        "       writ check-config --print-data FILE\n"
+                        "       writ check-config --print-data|--print-certificate FILE\n"
                         "Lists all errors in a configuration file; the exit code is 1 if there "
                         "are any.\n"
-                        "--print-data prints the data directory that the file names.\n");
+                        "--print-data and --print-certificate print the settings data and "
+                        "tls-certificate.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);

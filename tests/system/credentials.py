@@ -22,7 +22,8 @@ NAMES = ["CORP\\billing", "team/app", "team%2Fapp", "top10%", "%25", "..", "a b?
 
 def logs_in(address: str, name: str) -> bool:
     done = subprocess.run(["kcat", "-C", "-t", "t", "-e", "-m", "60", "-b", address, "-X", "security.protocol=sasl_plaintext",
-                           "-X", "sasl.mechanism=SCRAM-SHA-512", "-X", f"sasl.username={name}", "-X", f"sasl.password={PASSWORD}"],
+                           "-X", "sasl.mechanism=SCRAM-SHA-512", "-X", f"sasl.username={name}", "-X", f"sasl.password={PASSWORD}",
+                           "-X", "fetch.wait.max.ms=10"],
                           capture_output=True, text=True, timeout=120, check=False)
     return done.returncode == 0
 

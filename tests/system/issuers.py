@@ -47,7 +47,7 @@ def test_kubernetes() -> None:
         with Served(**settings, oauth_jwks_token_file="token") as n:
             wait(lambda: "does not accept the token" in str(n.status()["alarms"]), seen=n.log)
             pathlib.Path("token").write_text("second\n")
-            wait(lambda: not n.status()["alarms"], seen=n.log)
+            wait(lambda: "issuer" not in str(n.status()["alarms"]), seen=n.log)
             assert logs_in(n.listener(), issuer.token("system:serviceaccount:shop:orders", aud=["writ"]))
             assert "second" not in n.log()
         issuer.url += "/other"

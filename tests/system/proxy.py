@@ -80,6 +80,25 @@ def test_commands_through_nginx() -> None:
             assert "a proxy cannot reach the node" in run("status", code=3, **env)
 
 
+def test_records_of_another_node_come_through_its_proxy() -> None:
+    stem, peers = port_stem() * 10, port_stem() * 10
+
+    def settings(i: int) -> dict[str, object]:
+        return {"admin_advertise": f"127.0.0.1:{stem + i}", "peer_listen": f"127.0.0.1:{peers + i}", "default_replicas": 1,
+                "default_partitions": 2, "liveness_timeout": "20s", "catalogue_lease": "60s"}
+
+    with company(), Served(**settings(1)) as first:
+        token = first.writ("node", "add").split()[0]
+        with Served(**settings(2), join=first.status()["admin_local"], join_token=token) as second, \
+                nginx({stem + 1: first.status()["admin_local"], stem + 2: second.status()["admin_local"]}):
+            for partition in "01":
+                subprocess.run(["kcat", "-P", "-t", "t", "-p", partition, "-b", second.status()["kafka"]],
+                               input=f"record-{partition}", text=True, timeout=120, check=True)
+            output = run("read", "t", WRIT_SERVER=f"https://127.0.0.1:{stem + 1}", WRIT_TOKEN=first.token(), WRIT_CA="root.crt")
+            assert "record-0" in output and "record-1" in output, output
+            assert '"path":"/v1/kafka","status":101' in second.log()
+
+
 def test_client_addresses() -> None:
     port = port_stem() * 10 + 1
     with company(), Served(trusted_proxies=f"{PROXY}, 10.1.0.0/16") as n, nginx({port: n.status()["admin"]}):
