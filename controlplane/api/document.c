@@ -35,12 +35,7 @@ bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_
     if (ok && out->document->kind == DOCUMENT_TOPIC &&
         out->document->topic.value.reference_names.n > 0)
         ok = api_put_references(x, out->document, errors);
-    if (ok) {
-        struct schema *key = NULL;
-        ok = document_compile(out->document, &out->schema, errors) == 0;
-        ok &= document_compile_key(out->document, &key, errors) == 0;
-        schema_unref(key);
-    }
+    ok = ok && document_compile_new(out->document, &out->schema, errors) == 0;
     add_prefix(errors, from, prefix);
     return ok;
 }

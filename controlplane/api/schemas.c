@@ -132,7 +132,8 @@ static void validate_body(struct api_ctx *x, const struct json_doc *doc)
                     "give the payload as \"payload_base64\" or \"payload\"");
         goto out;
     }
-    struct schema_options options = {.check_formats = json_type(doc, formats) == JSON_TRUE};
+    struct schema_options options = {.check_formats = json_type(doc, formats) == JSON_TRUE,
+                                     .bounded = true};
     struct schema_problem problem = {.path = ""};
     struct err err = {0};
     if (schema_compile(format, text, refs, refs_n, &options, &schema, &problem, &err))

@@ -231,7 +231,7 @@ static bool compile(struct registry_ctx *x, struct slice context, const struct r
         return false;
     }
     struct schema_options options = {
-        .brief = !x->call->trusted, .no_values = true, .lenient = lenient};
+        .brief = !x->call->trusted, .bounded = true, .no_values = true, .lenient = lenient};
     int rc = schema_compile(r->format, r->text, refs, refs_n, &options, out, &problem, &err);
     if (rc)
         registry_fail(x, rc == ERR_LIMIT ? SCHEMA_TOO_LARGE : SCHEMA_WRONG,

@@ -22,6 +22,10 @@ int avro_compile(struct slice text, const struct schema_reference *refs, size_t 
 /* The same, but accepts the invalid names and defaults that other registries hold. */
 int avro_compile_lenient(struct slice text, const struct schema_reference *refs, size_t refs_n,
                          struct avro_schema **out, struct schema_problem *problem, struct err *err);
+/* options may be NULL. */
+int avro_compile_with(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                      const struct schema_options *options, struct avro_schema **out,
+                      struct schema_problem *problem, struct err *err);
 void avro_free(struct avro_schema *s);
 
 /* The schema in Parsing Canonical Form; two schemas with equal forms read and write the same. */

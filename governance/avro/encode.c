@@ -26,6 +26,11 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
     return false;
 }
 
+static void charge_bytes(struct encoder *e, size_t n)
+{
+    e->steps -= e->counts_bytes ? (int64_t)n / 16 : 0;
+}
+
 static void put_long(struct bytes *out, int64_t v)
 {
     uint8_t text[10];
@@ -151,6 +156,7 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
         return fail(e, node, "record", "must be an object");
     e->steps -= (int64_t)t->n * e->doc->node[node].count / 16; /* what looking for members takes */
     for (uint32_t i = 0; i < t->n; i++) {
+        charge_bytes(e, t->field[i].name.n);
         uint32_t value = json_get_slice(e->doc, node, t->field[i].name);
         found += value != JSON_NONE;
         if (!(value != JSON_NONE ? encode_value(e, t->part[i], value)
@@ -163,6 +169,7 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
          i = json_sibling(e->doc, node, json_sibling(e->doc, node, i))) {
         struct slice name = json_string(e->doc, i, e->arena);
         bool known = false;
+        charge_bytes(e, name.n);
         for (uint32_t k = 0; k < t->n && !known; k++)
             known = slice_eq(name, t->field[k].name);
         if (!known)
@@ -182,6 +189,7 @@ static bool encode_items(struct encoder *e, const struct avro_type *t, uint32_t 
         put_long(e->out, count);
     for (; i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
         if (map) {
+            charge_bytes(e, e->doc->node[i].length);
             put_sized(e->out, json_string(e->doc, i, e->arena));
             i = json_sibling(e->doc, node, i);
         }
@@ -273,6 +281,8 @@ static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_
 
 bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
+    if (t->kind >= AVRO_INT && t->kind <= AVRO_DOUBLE)
+        charge_bytes(e, e->doc->node[node].length);
     if (--e->steps < 0)
         return fail(e, node, "limit", "exceeds the work limit");
     if (e->depth == AVRO_JSON_DEPTH_MAX)

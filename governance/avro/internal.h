@@ -101,7 +101,8 @@ struct encoder {
     const struct json_doc *doc;
     struct arena *arena;
     struct bytes *out;
-    bool is_default; /* a union's value then stands without the branch's name */
+    bool is_default;   /* a union's value then stands without the branch's name */
+    bool counts_bytes; /* long names and numbers cost steps, too: a default is used many times */
     uint32_t depth;
     int64_t steps;                  /* that are left */
     struct schema_problem *problem; /* NULL: only the verdict */

@@ -240,6 +240,9 @@ static bool parse_enum(struct parser *p, uint32_t node, struct avro_type *t, str
     t->symbol = arena_zalloc(p->arena, p->doc->node[symbols].count + 1, sizeof *t->symbol);
     struct map seen = {0};
     bool ok = true, found = standard == JSON_NONE || p->lenient;
+    struct slice wanted = json_type(p->doc, standard) == JSON_STRING
+                              ? json_string(p->doc, standard, p->arena)
+                              : SLICE_NULL;
     for (uint32_t i = json_first(p->doc, symbols); ok && i != JSON_NONE;
          i = json_sibling(p->doc, symbols, i)) {
         struct slice symbol =
@@ -247,7 +250,7 @@ static bool parse_enum(struct parser *p, uint32_t node, struct avro_type *t, str
         ok = accepts_name(p, symbol, avro_is_name(symbol))
                  ? unique(p, &seen, symbol, i, "the symbol")
                  : fail(p, ERR_INVALID, i, "symbols", "must be a name");
-        found = found || json_string_is(p->doc, standard, symbol);
+        found = found || (wanted.p != NULL && slice_eq(wanted, symbol));
         t->symbol[t->n++] = symbol;
     }
     map_free(&seen);
@@ -349,7 +352,7 @@ static const struct avro_type *parse_type(struct parser *p, uint32_t node, struc
 }
 
 /* Defaults are judged last, when all types are whole. */
-static bool check_defaults(struct parser *p)
+static bool check_defaults(struct parser *p, bool bounded)
 {
     struct map_iter it = {0};
     struct bytes out = {0};
@@ -359,6 +362,7 @@ static bool check_defaults(struct parser *p)
                         .arena = &arena,
                         .out = &out,
                         .is_default = true,
+                        .counts_bytes = bounded,
                         .steps = AVRO_ENCODE_STEPS,
                         .problem = &problem};
     bool ok = true;
@@ -397,11 +401,12 @@ static bool parse_document(struct parser *p, uint32_t i, struct slice text)
     return p->schema->root != NULL;
 }
 
-static int compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
-                   bool lenient, struct avro_schema **out, struct schema_problem *problem,
-                   struct err *err)
+int avro_compile_with(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                      const struct schema_options *options, struct avro_schema **out,
+                      struct schema_problem *problem, struct err *err)
 {
     struct avro_schema *s = MEM_NEW(struct avro_schema);
+    bool lenient = options && options->lenient;
     struct parser p = {
         .schema = s, .arena = &s->arena, .problem = problem, .err = err, .lenient = lenient};
     size_t size = text.n;
@@ -420,7 +425,8 @@ static int compile(struct slice text, const struct schema_reference *refs, size_
         s->names[i] = arena_copy(&s->arena, refs[i].name);
         ok = parse_document(&p, i, refs[i].text);
     }
-    ok = ok && parse_document(&p, s->documents_n - 1, text) && (lenient || check_defaults(&p));
+    ok = ok && parse_document(&p, s->documents_n - 1, text) &&
+         (lenient || check_defaults(&p, options && options->bounded));
     map_free(&p.types);
     bytes_free(&p.text);
     if (!ok) {
@@ -434,13 +440,14 @@ static int compile(struct slice text, const struct schema_reference *refs, size_
 int avro_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                  struct avro_schema **out, struct schema_problem *problem, struct err *err)
 {
-    return compile(text, refs, refs_n, false, out, problem, err);
+    return avro_compile_with(text, refs, refs_n, NULL, out, problem, err);
 }
 
 int avro_compile_lenient(struct slice text, const struct schema_reference *refs, size_t refs_n,
                          struct avro_schema **out, struct schema_problem *problem, struct err *err)
 {
-    return compile(text, refs, refs_n, true, out, problem, err);
+    return avro_compile_with(text, refs, refs_n, &(struct schema_options){.lenient = true}, out,
+                             problem, err);
 }
 
 void avro_free(struct avro_schema *s)

@@ -8,9 +8,7 @@ static int compile(struct slice text, const struct schema_reference *refs, size_
                    struct schema_problem *problem, struct err *err)
 {
     struct avro_schema *s = NULL;
-    int rc = options && options->lenient
-                 ? avro_compile_lenient(text, refs, refs_n, &s, problem, err)
-                 : avro_compile(text, refs, refs_n, &s, problem, err);
+    int rc = avro_compile_with(text, refs, refs_n, options, &s, problem, err);
     *compiled = s;
     return rc;
 }

@@ -21,8 +21,11 @@ struct schema_options {
     struct slice type;   /* the contract's: where a schema has several messages, it names one */
     bool unknown_fields; /* Protobuf: fields that the schema does not know are taken, not refused */
     bool brief;          /* nobody vouches for it: what would take long is refused (ERR_LIMIT) */
-    bool no_values;      /* it is only there for others: of Protobuf it needs no message */
-    bool lenient; /* Avro: accept the invalid names and defaults that other registries hold */
+    /* It is new: work that grows faster than the text is limited (ERR_LIMIT). Not for a stored
+     * schema, which an earlier release may have accepted without that limit. */
+    bool bounded;
+    bool no_values; /* it is only there for others: of Protobuf it needs no message */
+    bool lenient;   /* Avro: accept the invalid names and defaults that other registries hold */
 };
 
 /* Forms of a schema text that some registries' clients ask for. */

@@ -8,6 +8,7 @@ static int compile(struct slice text, const struct schema_reference *refs, size_
                    struct schema_problem *problem, struct err *err)
 {
     struct json_compile_options own = {.check_formats = options && options->check_formats,
+                                       .bounded = options && options->bounded,
                                        .brief = options && options->brief};
     struct json_program *program = NULL;
     int rc = json_program_compile(text, refs, refs_n, &own, &program, problem, err);

@@ -34,7 +34,7 @@ static bool judge_examples(const struct schema_part *part, const struct schema *
     return errors->n == before;
 }
 
-static int compile_part(const struct schema_part *part, const struct contract *c,
+static int compile_part(const struct schema_part *part, const struct contract *c, bool bounded,
                         struct schema **out, struct document_errors *errors)
 {
     bool is_key = part->examples == &c->key.examples;
@@ -42,6 +42,7 @@ static int compile_part(const struct schema_part *part, const struct contract *c
     struct schema_problem problem = {0};
     struct err err = {0};
     struct schema *schema = NULL;
+    options.bounded = bounded;
     *out = NULL;
     if (part->format == SCHEMA_BYTES)
         return 0;
@@ -59,14 +60,15 @@ static int compile_part(const struct schema_part *part, const struct contract *c
     return 0;
 }
 
-int document_compile(const struct document *d, struct schema **out, struct document_errors *errors)
+static int compile_value(const struct document *d, bool bounded, struct schema **out,
+                         struct document_errors *errors)
 {
     const struct contract *c = &d->topic;
     *out = NULL;
     if (d->kind != DOCUMENT_TOPIC)
         return 0;
     struct schema_part part = {c->value.format, c->value.schema_text, &c->value.examples, "/value"};
-    return compile_part(&part, c, out, errors);
+    return compile_part(&part, c, bounded, out, errors);
 }
 
 enum schema_format contract_key_schema(const struct contract *c)
@@ -85,8 +87,8 @@ enum schema_format contract_key_schema(const struct contract *c)
     }
 }
 
-int document_compile_key(const struct document *d, struct schema **out,
-                         struct document_errors *errors)
+static int compile_key(const struct document *d, bool bounded, struct schema **out,
+                       struct document_errors *errors)
 {
     const struct contract *c = &d->topic;
     *out = NULL;
@@ -94,5 +96,25 @@ int document_compile_key(const struct document *d, struct schema **out,
         return 0;
     struct schema_part part = {contract_key_schema(c), c->key.schema_text, &c->key.examples,
                                "/key"};
-    return compile_part(&part, c, out, errors);
+    return compile_part(&part, c, bounded, out, errors);
+}
+
+int document_compile(const struct document *d, struct schema **out, struct document_errors *errors)
+{
+    return compile_value(d, false, out, errors);
+}
+
+int document_compile_key(const struct document *d, struct schema **out,
+                         struct document_errors *errors)
+{
+    return compile_key(d, false, out, errors);
+}
+
+int document_compile_new(const struct document *d, struct schema **out,
+                         struct document_errors *errors)
+{
+    struct schema *key = NULL;
+    int rc = compile_value(d, true, out, errors), key_rc = compile_key(d, true, &key, errors);
+    schema_unref(key);
+    return rc != 0 ? rc : key_rc;
 }

@@ -1,6 +1,6 @@
 # libprotobuf is C++, and known to the .cc files only. Linked in whole: its shared library takes a
 # millisecond of each start.
-add_library(writ_protobuf_text STATIC edition.cc standard.c text.cc)
+add_library(writ_protobuf_text STATIC edition.cc standard.c text.cc weight.cc)
 target_link_libraries(writ_protobuf_text PUBLIC writ_base PRIVATE -l:libprotobuf.a z Threads::Threads)
 target_include_directories(writ_protobuf_text PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 set_property(GLOBAL APPEND PROPERTY WRIT_ROOMS writ_protobuf_text)

@@ -77,7 +77,8 @@ int proto_compile(struct slice text, const struct schema_reference *refs, size_t
                   const struct schema_options *options, struct proto_message **out,
                   struct schema_problem *problem, struct err *err)
 {
-    const struct proto_text t = {.text = text, .refs = refs, .refs_n = refs_n};
+    const struct proto_text t = {
+        .text = text, .refs = refs, .refs_n = refs_n, .bounded = options && options->bounded};
     struct proto_text_error why;
     struct bytes set = {0};
     bool ok = proto_text_read(&t, PROTO_TEXT_SET, &set, &why);

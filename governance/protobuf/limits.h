@@ -8,6 +8,7 @@ enum {
     PROTO_REFERENCES_MAX = 256,
     PROTO_PARTS_MAX = 20 * 1000, /* fields, symbols, types and options of one schema */
     PROTO_RANGES_MAX = 1000, /* reserved and extension ranges of a type: compared with each other */
+    PROTO_COMPILE_STEPS = 16 * 1000 * 1000, /* of a new schema: bytes of full names, and errors */
 
     PROTO_VALUE_DEPTH_MAX = 100, /* messages in one another, as Protobuf's own readers have it */
     PROTO_JSON_DEPTH_MAX = 256,  /* nesting of a value given as JSON */

@@ -9,6 +9,8 @@ extern "C" {
 
 #include "protobuf/edition.h"
 
+#include "protobuf/weight.h"
+
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/api.pb.h>
 #include <google/protobuf/compiler/parser.h>
@@ -71,6 +73,26 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     // Has it read something that release 0.2.0 rejects?
     bool is_newer() const { return newer_; }
 
+    // Counts what libprotobuf would do for a file beyond what is linear in its text, and refuses
+    // too much of it. False: the file has another fault, which reading it will tell if it is used.
+    bool weigh(const std::string &name, size_t *steps)
+    {
+        pb::FileDescriptorProto proto;
+        int edition = 0;
+        file_ = name;
+        try {
+            load(files_.at(name), &proto, &edition);
+        } catch (const Refused &) {
+            return false;
+        }
+        *steps += proto_weight(proto, proto.package().size());
+        if (*steps > PROTO_COMPILE_STEPS)
+            refuse("would take too long to compile: its names are too long for so many parts, or "
+                   "many of its numbers and ranges overlap",
+                   true);
+        return true;
+    }
+
     // The first error is the one that people can do something about.
     void AddError(int line, int column, const std::string &message) override
     {
@@ -131,24 +153,31 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         refuse(e.message, false, e.line, e.column);
     }
 
+    // Of file_, from its text or from base64, which has no places.
+    std::unique_ptr<Places> load(struct slice text, pb::FileDescriptorProto *proto, int *edition)
+    {
+        std::unique_ptr<Places> places;
+        struct bytes decoded = {};
+        bool packed = text.n > 0 && base64_get(trimmed(text), &decoded);
+        bool read = packed && proto->ParseFromArray(decoded.p, static_cast<int>(decoded.n));
+        bytes_free(&decoded);
+        if (packed && !read)
+            refuse("is base64, but not that of a FileDescriptorProto");
+        if (!packed)
+            places = parse(text, proto, edition);
+        proto->set_name(file_);
+        check_parts(*proto, 0);
+        return places;
+    }
+
     const pb::FileDescriptor *read_file(const std::string &name, struct slice text)
     {
         if (!open_.insert(name).second)
             refuse("imports itself, by way of " + file_);
         file_ = name;
         pb::FileDescriptorProto proto;
-        std::unique_ptr<Places> places;
         int edition = 0;
-        struct bytes decoded = {};
-        bool packed = text.n > 0 && base64_get(trimmed(text), &decoded);
-        bool read = packed && proto.ParseFromArray(decoded.p, static_cast<int>(decoded.n));
-        bytes_free(&decoded);
-        if (packed && !read)
-            refuse("is base64, but not that of a FileDescriptorProto");
-        if (!packed)
-            places = parse(text, &proto, &edition);
-        proto.set_name(name);
-        check_parts(proto, 0);
+        std::unique_ptr<Places> places = load(text, &proto, &edition);
         try {
             newer_ |= edition::lower(&proto, edition);
         } catch (const edition::Invalid &e) {
@@ -477,6 +506,10 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
         refuse_size(error);
         throw Refused();
     }
+    size_t steps = 0;
+    for (auto file = files.begin(); t->bounded && file != files.end(); ++file)
+        if (!Reader(files, true, error).weigh(file->first, &steps))
+            *error = {};
     Reader reader(files, normal, error);
     write(reader.read(own_name), form, out);
     bool newer = reader.is_newer();

@@ -14,7 +14,8 @@ struct proto_text {
     struct slice text;
     const struct schema_reference *refs;
     size_t refs_n;
-    bool *newer; /* set if it uses something that release 0.2.0 rejects; may be NULL */
+    bool bounded; /* as in schema_options */
+    bool *newer;  /* set if it uses something that release 0.2.0 rejects; may be NULL */
 };
 
 struct proto_text_error {
