@@ -225,4 +225,5 @@ def test_several_survivors():
         wait(lambda: "cluster.recover" in c.sh(1, "writ audit --action cluster.recover"))
 
 
-main(sys.modules[__name__])
+if __name__ == "__main__":
+    main(sys.modules[__name__])
