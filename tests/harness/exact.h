@@ -55,6 +55,7 @@ struct ledger { /* of one partition */
     struct fact *fact;
     int64_t n, cap;
     int64_t open_from; /* the first FACT_OPEN, or n */
+    int64_t committed; /* above n while damage keeps the ledger from following */
 };
 
 struct id_fate {               /* in one partition, or in the whole of EXACT_WIDE */

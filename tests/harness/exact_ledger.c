@@ -150,7 +150,9 @@ void ledger_follow(struct cluster *c, struct sim_node *n)
     for (int place = 0; place < EXACT_PLACES; place++) {
         const struct partition *p = exact_partition(n, place);
         struct following f = {c, place, p ? p->high_watermark : 0};
-        int64_t from = c->exact->ledger[place].n;
+        struct ledger *l = &c->exact->ledger[place];
+        int64_t from = l->n;
+        l->committed = f.below > l->committed ? f.below : l->committed;
         if (f.below > from && plog_scan(n->broker->store, p->log, from, follow_batch, &f, NULL) &&
             !damage_is_in(c, n, p->log))
             cluster_violation(c, "node %d cannot read its log", n->at + 1);

@@ -70,7 +70,9 @@ static void reader_heard(struct cluster *c, struct line *l, void *answer)
     const struct wire_fetch_response *resp = answer;
     const struct wire_fetch_response_partition *p = resp ? resp->responses[0].partitions : NULL;
     struct wire_batch b;
-    if (!p || p->error_code) {
+    const struct ledger *ledger = &c->exact->ledger[r->place];
+    bool behind = c->damage && ledger->n < ledger->committed; /* the response cannot be checked */
+    if (!p || p->error_code || behind) {
         line_pause(c, l);
         return;
     }
