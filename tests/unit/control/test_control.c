@@ -344,7 +344,13 @@ static void drain(struct node *n, bool enable)
  * under way at each moment. Each gets its own answer. */
 static void test_large_beside_others(void **state)
 {
+#ifdef __SANITIZE_THREAD__ /* with more, one slice of the work outlasts the election timeout */
+    enum { TOPICS = 1000, OTHERS = 16 };
+#else
     enum { TOPICS = 15000, OTHERS = 16 };
+#endif
+    char created[32];
+    (void)snprintf(created, sizeof created, "\"created\":%d", TOPICS + 1);
     struct asked a = {0}, other[OTHERS];
     size_t answered = 0;
     start_three(state);
@@ -381,7 +387,7 @@ static void test_large_beside_others(void **state)
             drain(n, drained = true);
     }
     assert_int_equal(a.result.code, ERR_OK);
-    if (!strstr(bytes_cstr(&a.result.body), "\"created\":15001"))
+    if (!strstr(bytes_cstr(&a.result.body), created))
         fail_msg("the folder got another answer: %.200s", bytes_cstr(&a.result.body));
     result_free(&a.result);
     drain(n, false);
