@@ -109,7 +109,8 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
         part->range.size_bytes = 0;
         return;
     }
-    if (plog_verify(b->store, p->log, &part->range, &err) == 0) {
+    plog_range_refresh(p->log, &part->range); /* it may have been checked ahead meanwhile */
+    if (part->range.verified || plog_verify(b->store, p->log, &part->range, &err) == 0) {
         part->range.verified = true;
         return;
     }

@@ -224,6 +224,11 @@ int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, str
  * the owner's, after the check has succeeded. */
 int plog_range_check(struct disk *disk, const struct plog_range *r, struct err *err);
 void plog_range_verified(struct plog *p, const struct plog_range *r);
+/* About so many bytes behind a range that was sent, and not verified yet. False: there are none
+ * within that distance. */
+bool plog_range_ahead(struct plog *p, const struct plog_range *sent, uint64_t bytes,
+                      struct plog_range *out);
+void plog_range_refresh(const struct plog *p, struct plog_range *r); /* r->verified, as of now */
 /* An offset before which no batch has a time >= ms, by headers alone; -1: none has. */
 int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                          struct err *err);

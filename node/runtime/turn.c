@@ -255,7 +255,11 @@ static void execute(struct runtime *rt, struct effect *fx)
         fx->request = NULL;
         break;
     case EFFECT_READ:
-        reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range, fx->read_first, 0);
+        if (fx->read_checks)
+            reader_check(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range,
+                         BROKER_READ_INTACT);
+        else
+            reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range, fx->read_first, 0);
         break;
     case EFFECT_REJECTION:
         hooks->rejection(hooks->arg, &fx->rejection);

@@ -1,7 +1,9 @@
 """Bytes change in the segment files of real nodes: what consumers, writ status, writ scrub and the audit log show."""
 import json
 import pathlib
+import subprocess
 import sys
+import tempfile
 from typing import Any
 
 from cluster import Cluster
@@ -91,6 +93,29 @@ def test_damage_heals_and_what_has_no_copy_is_skipped() -> None:
         assert skipped["principal"] != "node" and "all disks & more" in json.dumps(skipped), skipped
         c.writ("scrub")
         c.writ("audit", "verify")
+
+
+def test_a_reader_that_catches_up_is_not_served_damage() -> None:
+    """The ranges ahead of such a reader are verified on another thread."""
+    lines = [f"pay 100 to {i:04d} " + "x" * 1000 for i in range(9000)]
+    with node.Node("--governance", "off", "--set", "scrub-rate=0") as n, tempfile.TemporaryFile("w+") as out:
+        n.produce("t", lines, "-X", "batch.num.messages=10")
+        n.kill()  # nothing counts as verified after a start
+        n.start()
+        assert n.consume("t") == lines
+        node.wait(lambda: "\nwrit_journal_used_bytes 0\n" in n.http("GET", "/metrics")[1])
+        n.kill()
+        change(n.data, 7000)
+        n.start()
+        with subprocess.Popen(["kcat", "-b", n.kafka, "-C", "-t", "t", "-e", "-q", "-u"], stdout=out,
+                              stderr=subprocess.DEVNULL) as reader:
+            try:
+                node.wait(lambda: audited(n, "found") and out.tell() > 6990 * len(lines[0]))
+            finally:
+                reader.kill()
+        out.seek(0)
+        read = out.read().split("\n")[:-1]
+        assert len(read) <= 7000 and read == lines[:len(read)]
 
 
 if __name__ == "__main__":

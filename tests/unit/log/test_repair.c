@@ -329,6 +329,36 @@ static void test_a_batch_within_a_record_is_not_taken_for_one(void **state)
     unmake(&m);
 }
 
+static void test_ranges_ahead_of_a_reader(void **state)
+{
+    struct made m;
+    struct plog_range sent, ahead, next;
+    (void)state;
+    make(&m, false);
+    struct disk *d = sim_disk_disk(m.fx.sd);
+    m.fx.config.recheck_ms = 5000;
+    fx_close(&m.fx);
+    reopen(&m);
+    assert_int_equal(plog_read(m.fx.s, m.p, RECORDS, 1, INT64_MAX, &sent, NULL), 0);
+    assert_int_equal(plog_read(m.fx.s, m.p, sent.next_offset, 1, INT64_MAX, &next, NULL), 0);
+    assert_false(next.verified);
+    assert_true(plog_range_ahead(m.p, &sent, 1500, &ahead));
+    assert_true(ahead.first_offset <= sent.next_offset && ahead.size_bytes <= 2000);
+    flip(&m, 3, 90, 1);
+    assert_int_equal(plog_range_check(d, &ahead, NULL), ERR_CORRUPT);
+    flip(&m, 3, 90, 1);
+    assert_int_equal(plog_range_check(d, &ahead, NULL), 0);
+    plog_range_verified(m.p, &ahead);
+    plog_range_refresh(m.p, &next);
+    assert_true(next.verified);
+    assert_false(plog_range_ahead(m.p, &sent, 500, &ahead));
+    store_set_steady(m.fx.s, m.fx.now_ms + 6000);
+    plog_range_refresh(m.p, &next);
+    assert_false(next.verified);
+    assert_true(plog_range_ahead(m.p, &sent, 500, &ahead));
+    unmake(&m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +366,7 @@ int main(void)
         cmocka_unit_test(test_intact_batches_between_damaged_headers),
         cmocka_unit_test(test_intact_batches_in_a_range_survive_its_repair),
         cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
+        cmocka_unit_test(test_ranges_ahead_of_a_reader),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
         cmocka_unit_test(test_a_truncation_does_not_trust_a_damaged_header),
