@@ -2,7 +2,7 @@
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
     "^revocation[.]readers"
-    "^key_files[.]an_unreadable_key"
+    "^key_files[.]an_unreadable_key" "^rescue_faults[.]"
     "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"
