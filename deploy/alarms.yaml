@@ -221,7 +221,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} consumes more slowly than records are produced"}
       - alert: GroupHasNobody # Consumers that assign partitions themselves, like Flink's, are no members, but they advance.
-        expr: max by (job, group) (writ_group_size) == 0 and sum by (job, group) (writ_group_lag_records) > 0 unless sum by (job, group) (resets(writ_group_lag_seconds[5m])) > 0
+        expr: max by (job, group) (writ_group_size) == 0 and sum by (job, group) (writ_group_lag_records) > 0 unless (max by (job, group) (writ_group_lag_seconds) == 0 or sum by (job, group) (resets(writ_group_lag_seconds[5m])) > 0)
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} has unread records and no members"}

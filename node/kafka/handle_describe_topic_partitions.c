@@ -72,49 +72,69 @@ static int describe_order(const void *a, const void *b)
     return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-/* The names to describe, sorted: those asked for, or all. */
-static size_t describe_names(const struct broker *b, struct request_row *row, struct slice **out)
+/* Where the page begins in a topic; -1: the topic lies before the cursor. */
+static int32_t describe_from(const struct wire_describe_topic_partitions_request *req,
+                             struct slice name)
+{
+    int order = req->cursor ? slice_cmp(name, req->cursor->topic_name) : 1;
+    if (order != 0)
+        return order < 0 ? -1 : 0;
+    return req->cursor->partition_index > 0 ? req->cursor->partition_index : 0;
+}
+
+static void describe_named(const struct broker *b, struct request_row *row,
+                           struct describe_page *page)
 {
     const struct wire_describe_topic_partitions_request *req = row->request;
-    size_t n = 0;
-    if (req->topics_n > 0) {
-        *out = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof **out);
-        for (int32_t i = 0; i < req->topics_n; i++)
-            (*out)[n++] = req->topics[i].name;
-        qsort(*out, n, sizeof **out, describe_order);
-        return n;
+    size_t n = (size_t)req->topics_n;
+    struct slice *name = arena_alloc(&row->arena, n * sizeof *name);
+    for (size_t i = 0; i < n; i++)
+        name[i] = req->topics[i].name;
+    qsort(name, n, sizeof *name, describe_order);
+    page->resp.topics = arena_alloc(&row->arena, n * sizeof *page->resp.topics);
+    for (size_t i = 0; i < n; i++) {
+        int32_t from = describe_from(req, name[i]);
+        if (from >= 0 && !describe_topic(b, row, page, name[i], topic_by_name(b, name[i]), from))
+            break;
     }
-    *out = arena_alloc(&row->arena, (b->view->topics_n + 1) * sizeof **out);
-    for (size_t i = 0; i < b->view->topics_n; i++) {
+}
+
+/* The view's topics are sorted, so only those of the page are examined. */
+static void describe_all(const struct broker *b, struct request_row *row,
+                         struct describe_page *page)
+{
+    size_t i = 0, end = b->view->topics_n;
+    size_t most = (size_t)page->room + 2; /* the first and the last may bring no partition */
+    for (size_t to = end; i < to;) {
+        size_t middle = i + (to - i) / 2;
+        if (describe_from(row->request, view_topic_at(b->view, middle)->name) < 0)
+            i = middle + 1;
+        else
+            to = middle;
+    }
+    page->resp.topics = arena_alloc(&row->arena, most * sizeof *page->resp.topics);
+    for (; i < end; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
-        if (!t->deleted && !access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name))
-            (*out)[n++] = t->name;
+        if (t->deleted || access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name))
+            continue;
+        const struct topic_row *here = topic_by_name(b, t->name);
+        if (here &&
+            !describe_topic(b, row, page, t->name, here, describe_from(row->request, t->name)))
+            break;
     }
-    return n;
 }
 
 static void describe_topic_partitions_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_describe_topic_partitions_request *req = row->request;
     struct describe_page page = {.resp = wire_describe_topic_partitions_response_default};
-    struct slice *name;
-    size_t n = describe_names(b, row, &name);
     page.room = req->response_partition_limit;
     if (page.room <= 0 || page.room > BROKER_DESCRIBE_PARTITIONS_MAX)
         page.room = BROKER_DESCRIBE_PARTITIONS_MAX;
-    page.resp.topics = arena_alloc(&row->arena, (n + 1) * sizeof *page.resp.topics);
-    for (size_t i = 0; i < n; i++) {
-        int32_t from = 0;
-        if (req->cursor) {
-            int order = slice_cmp(name[i], req->cursor->topic_name);
-            if (order < 0)
-                continue;
-            if (order == 0)
-                from = req->cursor->partition_index > 0 ? req->cursor->partition_index : 0;
-        }
-        if (!describe_topic(b, row, &page, name[i], topic_by_name(b, name[i]), from))
-            break;
-    }
+    if (req->topics_n > 0)
+        describe_named(b, row, &page);
+    else
+        describe_all(b, row, &page);
     row_answer(b, row, &page.resp);
 }
 

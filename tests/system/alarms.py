@@ -347,6 +347,23 @@ def test_cluster_loses_nodes() -> set[str]:
         return p.fired
 
 
+def test_cluster_is_silent_after_maintenance() -> None:
+    """Nothing that an operator does by the manual leaves an alarm behind."""
+    with Cluster(*settings(liveness_timeout="20s", catalogue_lease="40s", election_timeout="2s")) as c, watch(c) as p:
+        declare(c, topic("t", partitions=3), topic("cut"))
+        c.produce("cut", ["nobody has read this"])
+        commit(c, "g", {"t": 0, "cut": 0})
+        c.writ("topic", "cut", "cut", "--before", "end", "--accept", "loses-records")
+        p.scrape()
+        for step in ("add", "--wait"), ("add", "--wait"), ("remove", "4", "--wait"), ("term", "2"), ("start", "2", "--wait"):
+            c.call(*step)
+        c.writ("rotate", "authority", timeout=120)
+        c.writ("node", "drain", "5", "--wait", timeout=120)
+        p.scrape()
+        node.wait(lambda: not p.alarms(), 120, p.alarms)
+        c.writ("status", "--check")
+
+
 @fires("WritFollowerAtTheEdge")
 def test_cluster_has_a_slow_follower() -> set[str]:
     with Cluster(*settings(liveness_timeout="20s", catalogue_lease="40s", replica_lag_time="500ms")) as c, watch(c) as p:

@@ -65,14 +65,15 @@ static void as_node(struct world *w, struct request *r)
 static void call(struct world *w, const char *method, const char *target, const char *body,
                  struct bytes *response)
 {
-    struct api_field field = {SLICE_LIT("authorization"), SLICE_LIT("Bearer token")};
+    struct api_field fields[] = {{SLICE_LIT("authorization"), SLICE_LIT("Bearer token")},
+                                 {SLICE_LIT("content-type"), SLICE_LIT("application/json")}};
     size_t path_n = strcspn(target, "?");
     struct api_call c = {.method = slice_str(method),
                          .path = slice_of(target, path_n),
                          .query = target[path_n] ? slice_str(target + path_n + 1) : SLICE_NULL,
                          .body = slice_str(body),
-                         .field = &field,
-                         .fields_n = 1,
+                         .field = fields,
+                         .fields_n = 2,
                          .now_ms = 1790000000000 + (int64_t)w->index,
                          .controller = 1};
     struct api_outcome out;
@@ -106,6 +107,27 @@ static void add_users(struct world *w, int from)
     r->credential = k;
     r->credentials_n = STEP;
     as_node(w, r);
+}
+
+/* Subjects without topics, which /v1/adoptions lists. "a0000-b-value" precedes "a0000-value". */
+static void add_subjects(struct world *w, int from)
+{
+    for (int i = from; i < from + STEP; i++) {
+        char path[64];
+        (void)snprintf(path, sizeof path, "/subjects/a%04d%s-value/versions", i / 3 * 3,
+                       (const char *[]){"", "-b", "-c"}[i % 3]);
+        call(w, "POST", path, "{\"schema\":\"\\\"int\\\"\"}", NULL);
+    }
+}
+
+static size_t adoptions_cost(struct world *w)
+{
+    struct bytes response = {0};
+    reads = 0;
+    call(w, "GET", "/v1/adoptions?limit=1&cursor=a0027-c", "", &response);
+    assert_non_null(strstr(bytes_cstr(&response), "\"next\":\"a0030\"}"));
+    bytes_free(&response);
+    return reads;
 }
 
 /* A topic with a schema brings a subject with it. */
@@ -169,7 +191,7 @@ static void measure(struct world *w, int size, size_t cost[PAGES + FIRST])
             bytes_printf(&target, "%04d", before);
         else if (i < PAGES)
             bytes_printf(&target, "%03d", before / 10);
-        (void)snprintf(wanted, sizeof wanted, "\"n%04d", i < PAGES ? before + 1 : 1);
+        (void)snprintf(wanted, sizeof wanted, "%04d", i < PAGES ? before + 1 : 3);
         reads = 0;
         call(w, "GET", bytes_cstr(&target), "", &response);
         cost[i] = reads;
@@ -185,7 +207,7 @@ static void test_ten_times_the_size(void **state)
     struct world w = {0};
     struct err err;
     struct api_config config = {.token_required = true, .node_id = 1};
-    size_t small[PAGES + FIRST], large[PAGES + FIRST];
+    size_t small[PAGES + FIRST], large[PAGES + FIRST], adoptions = 0;
     SHA256((const uint8_t *)"token", 5, config.token_sha256);
     assert_int_equal(catalogue_open(&w.catalogue, &err), 0);
     catalogue_allow_level(w.catalogue, NULL, 0);
@@ -205,14 +227,18 @@ static void test_ten_times_the_size(void **state)
     for (int size = 0; size < LARGE; size += STEP) {
         add_documents(&w, size);
         add_users(&w, size);
-        if (size + STEP == SMALL)
+        add_subjects(&w, size);
+        if (size + STEP == SMALL) {
             measure(&w, SMALL, small);
+            adoptions = adoptions_cost(&w);
+        }
     }
     measure(&w, LARGE, large);
     for (size_t i = 0; i < PAGES + FIRST; i++) /* a bisection takes a few steps more */
         if (small[i] == 0 || large[i] > small[i] + 10)
             fail_msg("%s: %zu reads, then %zu", i < PAGES ? pages[i] : first_pages[i - PAGES],
                      small[i], large[i]);
+    assert_in_range(adoptions_cost(&w), 1, adoptions + 10);
     api_free(w.api);
     catalogue_close(w.catalogue);
 }
