@@ -106,6 +106,12 @@ static void check_level(const struct change *of, enum schema_level level)
     size_t bytes = 0;
     if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
         return;
+    if (!s)
+        plan_impact(of->p, "schema.unchecked", DOCUMENT_TOPIC, of->k->name, -1,
+                    "%s is checked only against the previous %sschema, because the older versions "
+                    "are not known here and may still reject the change; writ check --against "
+                    "finds them in the output of writ export -o json",
+                    schema_level_name(level), of->is_key ? "key " : "");
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct view_version *v = &s->version[i];
         if (v->deleted || v->schema->id == of->was_id)

@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "base/check.h"
 #include "cli/documents.h"
+#include "main/check_history.h"
 #include "main/stand_in.h"
 
 #include <sodium.h>
@@ -53,6 +54,7 @@ static void begin(struct judge *j)
     catalogue_allow_access(j->catalogue, NULL, 0);
     catalogue_allow_level(j->catalogue, NULL, 0);
     begin_request(j, request_new(REQUEST_BOOTSTRAP));
+    begin_request(j, request_new(REQUEST_LEVEL));
     for (int32_t id = 1; id <= NODES; id++) {
         struct request *r = request_new(REQUEST_NODE_REGISTER);
         r->node = (struct view_node){.id = id,
@@ -190,11 +192,35 @@ static void leave_news_out(struct bytes *body)
     json_free(&doc);
 }
 
+/* The registry's subjects, if there are any. *r is the first response that is not a success. */
+static void put_history(struct judge *j, struct api_response *r)
+{
+    struct check_history history;
+    struct bytes body = {0};
+    if (check_history_open(&history, j->against)) {
+        catalogue_allow_subjects(j->catalogue, true);
+        /* A stand-in takes the place of the subject's latest version. */
+        j->before.n--;
+        bytes_add_str(&j->before, ",\"accept\":[\"breaks-schema\"]}");
+    }
+    while (r->status == 0 && check_history_next(&history, &body)) {
+        answer_call(j, "/v1/restore/registry", bytes_slice(&body), r);
+        if (r->status == 200) {
+            api_response_free(r);
+            *r = (struct api_response){0};
+        }
+    }
+    check_history_close(&history);
+    bytes_free(&body);
+}
+
 /* What is in force before the change: documents that are taken as they are. */
 static int put_before(struct judge *j)
 {
     struct api_response r = {0};
-    answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
+    put_history(j, &r);
+    if (r.status == 0)
+        answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
     int rc = r.status == 200 ? 0
                              : cli_fail(CLI_REFUSED, "%s is not a valid catalogue: %.*s",
                                         j->against, SLICE_FMT(bytes_slice(&r.body)));

@@ -2,6 +2,7 @@
 import json
 import os
 import struct
+import subprocess
 import sys
 from typing import Any, Self
 
@@ -172,6 +173,29 @@ def test_changes_that_stop_producers_are_impacts() -> None:
                              for top in ("", "message Trace { string id = 1; }"))
             n.apply(before)
             assert [v["code"] for v in n.http("POST", "/v1/plan", {"documents": [after]})[1]["violations"]] == violations
+
+
+def test_check_knows_older_versions() -> None:
+    with Cluster("--governance", "on") as n:
+        def writ(*words: str) -> subprocess.CompletedProcess[str]:
+            return subprocess.run([node.BINARY, *words], check=False, capture_output=True, text=True, cwd=n.base, timeout=120)
+
+        def save(name: str, text: str) -> None:
+            with open(os.path.join(n.base, name), "w", encoding="utf-8") as f:
+                f.write(text)
+        key = {"format": "avro", "schema": record(ID)}
+        for fields in [ID], [ID, NOTE]:
+            n.apply({**contract(record(*fields), compatibility="BACKWARD_TRANSITIVE"), "key": key}, contract(TAGGED % "A", "u"))
+        for form in "yaml", "json":
+            save(f"export.{form}", writ("export", "--data", n.data, "-o", form).stdout)
+        for note, code in ({"name": "note", "type": "string"}, 1), ({**NOTE, "default": "none"}, 0):
+            save("new.json", json.dumps([{**contract(record(ID, note), compatibility="BACKWARD_TRANSITIVE"), "key": key},
+                                         contract(TAGGED % "B", "u")]))
+            plan, check = writ("plan", "-f", "new.json", "--data", n.data), writ("check", "-f", "new.json", "--against", "export.json")
+            assert plan.returncode == check.returncode == code and plan.stderr == check.stderr, (plan, check)
+            assert [line for line in plan.stdout.splitlines() if line.startswith("impact")] == \
+                   [line for line in check.stdout.splitlines() if line.startswith("impact")], (plan, check)
+            assert "older versions are not known" in writ("check", "-f", "new.json", "--against", "export.yaml").stdout
 
 
 def test_plain_subjects() -> None:

@@ -1,0 +1,19 @@
+/* writ check: the older versions of schemas, which the output of `writ export -o json` contains. */
+#ifndef MAIN_CHECK_HISTORY_H
+#define MAIN_CHECK_HISTORY_H
+
+#include "base/json.h"
+
+struct check_history {
+    struct bytes text;
+    struct json_doc doc;
+    uint32_t list, next; /* the subjects, and the first that has not been returned */
+};
+
+/* False: the path is not such an export. check_history_close in any case. */
+bool check_history_open(struct check_history *h, const char *path);
+/* Sets *body to the next request for POST /v1/restore/registry. False: there are no more. */
+bool check_history_next(struct check_history *h, struct bytes *body);
+void check_history_close(struct check_history *h);
+
+#endif
