@@ -41,9 +41,13 @@ static void note_given(struct plan *p, int32_t id)
 
 void subjects_reserve(struct plan *p)
 {
-    int64_t next = plan_schema_number(p), id = p->r->subject->id;
-    p->next_schema_id = next > id ? 0 : id + 1; /* 0: nothing is written */
-    bytes_printf(&p->detail, ",\"max_id\":%d", p->r->subject->id);
+    const char *name = schema_numbers_name(p, p->schema_context);
+    int32_t id = p->r->subject->id;
+    struct row now, next = meta_row_named(name, (int64_t)id + 1, SLICE_LIT(""));
+    bool found = meta_get(p->c, name, &now);
+    if (!found || now.cell[META_NUMBER].i <= id)
+        facts_put(&p->facts, &next, found ? now.rev : 0);
+    bytes_printf(&p->detail, ",\"max_id\":%d", id);
     bytes_add_str(&p->body, "\"set\":true}");
 }
 

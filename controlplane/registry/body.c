@@ -187,6 +187,8 @@ static bool settle_references(struct registry_ctx *x, struct slice context,
         }
         if (!r->version)
             r->version = latest->version;
+        if (slice_eq(to.context, context))
+            r->subject = to.name; /* other registries state the context */
     }
     return true;
 }

@@ -36,10 +36,10 @@ static bool same_references(const struct registration *r, const struct view_sche
     return r->references_n == s->references_n;
 }
 
-/* What a client leaves out is not compared. */
+/* What a client leaves out is not compared. Generated Avro classes inline all references. */
 static bool is_candidate(const struct registration *r, const struct view_schema *s, bool contract)
 {
-    return s->format == r->format && (contract || same_references(r, s)) &&
+    return s->format == r->format && (contract || !r->references_n || same_references(r, s)) &&
            (!r->metadata.n || slice_eq(r->metadata, s->metadata)) &&
            (!r->rules.n || slice_eq(r->rules, s->rules));
 }

@@ -21,6 +21,7 @@ struct https {
     int64_t deadline_ms;   /* of the call under way; INT64_MAX: none */
     struct stream *stream; /* NULL: not connected */
     char etag[HTTPS_ETAG_BYTES];
+    int retry_after_s;
     struct bytes input; /* read and not used yet */
 };
 
@@ -119,6 +120,9 @@ static int read_head(struct https *h, struct head *out, struct err *err)
     size_t etag_n = etag != NULL ? strcspn(etag, "\r\n") : 0;
     (void)snprintf(h->etag, sizeof h->etag, "%.*s", etag_n < sizeof h->etag ? (int)etag_n : 0,
                    etag != NULL ? etag : "");
+    const char *retry = field(text, "retry-after:");
+    long retry_s = retry != NULL ? strtol(retry, NULL, 10) : 0;
+    h->retry_after_s = retry_s > 0 && retry_s <= INT32_MAX ? (int)retry_s : 0;
     out->has_length = length != NULL;
     out->length = length != NULL ? strtoull(length, NULL, 10) : 0;
     out->chunked = how != NULL && strncasecmp(how, "chunked", 7) == 0;
@@ -242,6 +246,11 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
 const char *https_etag(const struct https *h)
 {
     return h->etag;
+}
+
+int https_retry_after_s(const struct https *h)
+{
+    return h->retry_after_s;
 }
 
 const char *https_host(const struct https *h)

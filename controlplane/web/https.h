@@ -21,9 +21,10 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
 void https_patience(struct https *h, int call_ms, int step_ms);
 /* Asked five times a second while a call waits; true ends it. */
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
-void https_free(struct https *h);              /* NULL is allowed */
-const char *https_host(const struct https *h); /* as in the Host field */
-const char *https_etag(const struct https *h); /* of the last response; "": it had none */
+void https_free(struct https *h);               /* NULL is allowed */
+const char *https_host(const struct https *h);  /* as in the Host field */
+const char *https_etag(const struct https *h);  /* of the last response; "": it had none */
+int https_retry_after_s(const struct https *h); /* likewise; 0: it had none in seconds */
 
 /* fields: lines of the head, each with its end. The answer's body goes into *answer (cleared
  * first). ERR_UNAVAILABLE: no whole answer, perhaps after the server has done it; ERR_LIMIT: it is

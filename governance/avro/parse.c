@@ -331,7 +331,7 @@ static const struct avro_type *parse_union(struct parser *p, uint32_t node, stru
         t->part[t->n++] = branch;
     }
     map_free(&seen);
-    if (ok && t->n == 0)
+    if (ok && t->n == 0 && !p->lenient)
         ok = fail(p, ERR_INVALID, node, "type", "a union needs branches");
     return ok ? t : NULL;
 }

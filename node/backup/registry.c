@@ -1,15 +1,16 @@
-/* writ registry import: subjects, ids, levels and modes from another registry, by its own API. What
- * is there already is left as it is, so it can be repeated. */
+/* writ registry import: subjects, ids, settings and modes from another registry, by its own API.
+ * What is there already is left as it is, so it can be repeated. */
 #include "backup/backup.h"
-#include "web/https.h"
+#include "backup/registry_source.h"
 
 #include "base/codec.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "cli/text.h"
 
 #include <stdlib.h>
 
-enum { ANSWER_MOST = 64 << 20, VERSIONS_MAX = 1000000 };
+enum { VERSIONS_MAX = 1000000, VERSIONS_PAGE_LEAST = 20 };
 
 /* One version, as the other registry has it. */
 struct found {
@@ -22,10 +23,10 @@ struct found {
 
 struct import {
     struct cli *c;
-    struct https *from;
-    char base[512]; /* of its paths */
+    struct registry_source source;
     struct bytes fields;
     cJSON *subjects;
+    const char **name; /* of each */
     struct found *item;
     size_t n, cap;
     bool *skipped; /* for each subject: a contract's, which says itself what it has */
@@ -34,33 +35,16 @@ struct import {
 
 /* ---- the other registry ---- */
 
-/* NULL: nothing of this name (*status says so), or a failure that was told (*status 0). */
-static cJSON *ask(struct import *m, const char *path, int *status)
-{
-    struct bytes whole = {0}, answer = {0};
-    struct err err = {0};
-    bytes_printf(&whole, "%s%s", m->base, path);
-    int rc = https_call(m->from, "GET", bytes_cstr(&whole), bytes_slice(&m->fields), SLICE_NULL,
-                        ANSWER_MOST, status, &answer, &err);
-    cJSON *json =
-        rc == 0 && *status == 200 ? cJSON_ParseWithLength((const char *)answer.p, answer.n) : NULL;
-    if (rc != 0 || (*status != 404 && json == NULL)) {
-        if (rc != 0)
-            (void)cli_fail(CLI_UNREACHABLE, "%s", err.msg);
-        else
-            (void)cli_fail(CLI_UNREACHABLE, "%s answers %s with %d and no JSON of a registry",
-                           https_host(m->from), bytes_cstr(&whole), *status);
-        *status = 0;
-    }
-    bytes_free(&whole);
-    bytes_free(&answer);
-    return json;
-}
-
 static const char *subject_name(const struct import *m, size_t i)
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(m->subjects, (int)i));
-    return name ? name : "";
+    return m->name[i];
+}
+
+/* ":.dev:" of ":.dev:orders-value"; empty in the default context. */
+static struct slice context_of(const char *subject)
+{
+    const char *end = strncmp(subject, ":.", 2) == 0 ? strchr(subject + 2, ':') : NULL;
+    return slice_of(subject, end ? (size_t)(end + 1 - subject) : 0);
 }
 
 static int number_of(const cJSON *object, const char *member)
@@ -104,16 +88,17 @@ static int read_subject(struct import *m, size_t i)
     path_add(&path, subject_name(m, i));
     bytes_add_str(&path, "/versions");
     size_t base_n = path.n;
-    cJSON *living = ask(m, bytes_cstr(&path), &status);
+    cJSON *living = source_list(&m->source, bytes_cstr(&path), VERSIONS_PAGE_LEAST, &status);
     bytes_add_str(&path, "?deleted=true");
-    cJSON *all = status ? ask(m, bytes_cstr(&path), &status) : NULL;
+    cJSON *all =
+        status ? source_list(&m->source, bytes_cstr(&path), VERSIONS_PAGE_LEAST, &status) : NULL;
     const cJSON *v, *list = all ? all : living;
     cJSON_ArrayForEach(v, list)
     {
         bool deleted = !has_number(living, v->valueint);
         path.n = base_n;
         bytes_printf(&path, "/%d%s", v->valueint, deleted ? "?deleted=true" : "");
-        cJSON *schema = status ? ask(m, bytes_cstr(&path), &status) : NULL;
+        cJSON *schema = status ? source_get(&m->source, bytes_cstr(&path), &status) : NULL;
         if (schema == NULL && status == 0)
             break;
         if (schema != NULL && !keep(m, i, schema, deleted))
@@ -138,12 +123,17 @@ static int read_all(struct import *m)
 {
     int status = 0, rc = 0;
     struct progress progress;
-    m->subjects = ask(m, "/subjects?deleted=true", &status);
+    m->subjects = source_list(&m->source, "/subjects?deleted=true", 1, &status);
     if (!cJSON_IsArray(m->subjects))
-        return status ? cli_fail(CLI_UNREACHABLE, "%s is no schema registry", https_host(m->from))
+        return status ? cli_fail(CLI_UNREACHABLE, "%s is no schema registry",
+                                 https_host(m->source.server))
                       : CLI_UNREACHABLE;
     size_t n = (size_t)cJSON_GetArraySize(m->subjects);
     m->skipped = mem_zalloc(n + 1, sizeof *m->skipped);
+    m->name = mem_zalloc(n + 1, sizeof *m->name);
+    const cJSON *subject = m->subjects->child;
+    for (size_t i = 0; i < n; i++, subject = subject->next)
+        m->name[i] = cJSON_IsString(subject) ? subject->valuestring : "";
     progress_start(&progress, "Reading subjects");
     for (size_t i = 0; i < n && rc == 0; i++) {
         rc = read_subject(m, i);
@@ -184,6 +174,54 @@ static int must(int status, const struct answer *a, const char *what, const char
     if (status == 0)
         return CLI_UNREACHABLE;
     return cli_fail(CLI_REFUSED, "%s of %s: %s", what, name, answer_text(a->json, "message"));
+}
+
+/* The source's highest id in the context of `last`, its version with the highest id. The source may
+ * have given higher ones to schemas that it has deleted permanently. */
+static int highest_id(struct import *m, const struct found *last)
+{
+    struct bytes path = {0};
+    bytes_printf(&path, "/schemas/ids/%d?fetchMaxId=true", last->id);
+    query_add(&path, "subject", subject_name(m, last->subject));
+    cJSON *schema = source_get(&m->source, bytes_cstr(&path), NULL);
+    int id = number_of(schema, "maxId");
+    cJSON_Delete(schema);
+    bytes_free(&path);
+    return id > last->id && id < INT32_MAX ? id : last->id;
+}
+
+/* A node of an earlier release cannot do this, which does not prevent the import. */
+static int reserve_context(struct import *m, struct slice context, int id)
+{
+    struct answer a = {0};
+    char *name = mem_strndup((const char *)context.p, context.n);
+    cJSON *body = cJSON_CreateObject();
+    cJSON_AddNumberToObject(body, "maxId", id);
+    int status =
+        tell(m, "PUT", context.n ? "/contexts" : "", name, "/schemas/reserved-ids", body, &a);
+    if (status != 0 && status != 200)
+        (void)fprintf(stderr,
+                      "warning: the ids up to %d%s%s are not reserved, so a new schema may get one "
+                      "that is not imported: %s\n",
+                      id, context.n ? " of " : "", name, answer_text(a.json, "message"));
+    cJSON_Delete(body);
+    mem_free(name);
+    answer_free(&a);
+    return status ? 0 : CLI_UNREACHABLE;
+}
+
+/* Stored records name ids whether or not their versions can be imported. */
+static int reserve_ids(struct import *m)
+{
+    struct map seen = {0};
+    int rc = 0;
+    for (size_t i = m->n; i-- > 0 && rc == 0;) {
+        struct slice context = context_of(subject_name(m, m->item[i].subject));
+        if (m->item[i].id > 0 && map_put(&seen, context, m) == NULL)
+            rc = reserve_context(m, context, highest_id(m, &m->item[i]));
+    }
+    map_free(&seen);
+    return rc;
 }
 
 static int set_mode(struct import *m, size_t subject, const char *mode)
@@ -304,8 +342,27 @@ static int delete_versions(struct import *m)
     return rc;
 }
 
-/* The own level of a subject, a context (":.dev:") or all (""), where it has one. */
-static int copy_level(struct import *m, const char *name)
+/* sent: the source's settings; kept: those that are stored here now. */
+static void tell_settings(const char *name, const cJSON *sent, const cJSON *kept)
+{
+    static const char *const unused[] = {"compatibilityGroup", "compatibilityPolicy",
+                                         "defaultMetadata",    "overrideMetadata",
+                                         "defaultRuleSet",     "overrideRuleSet"};
+    for (const cJSON *v = sent->child; v != NULL; v = v->next) {
+        if (cJSON_IsNull(v) || cJSON_IsFalse(v))
+            continue;
+        if (!cJSON_GetObjectItemCaseSensitive(kept, v->string))
+            (void)fprintf(stderr, "left out: %s: the setting %s is not known\n", name, v->string);
+        for (size_t i = 0; i < sizeof unused / sizeof *unused; i++)
+            if (strcmp(v->string, unused[i]) == 0)
+                (void)fprintf(stderr,
+                              "warning: %s: %s is imported, but is not applied to new versions\n",
+                              name, v->string);
+    }
+}
+
+/* The own settings of a subject, a context (":.dev:") or all (""), where it has any. */
+static int copy_config(struct import *m, const char *name)
 {
     struct bytes path = {0};
     struct answer a = {0};
@@ -313,21 +370,43 @@ static int copy_level(struct import *m, const char *name)
     bytes_add_str(&path, "/config");
     if (name[0])
         path_add(&path, name);
-    cJSON *config = ask(m, bytes_cstr(&path), &status);
-    const char *level = answer_text(config, "compatibilityLevel");
+    cJSON *config = source_get(&m->source, bytes_cstr(&path), &status);
+    cJSON *level = cJSON_DetachItemFromObjectCaseSensitive(config, "compatibilityLevel");
     /* Every registry has a level for all; its default says nothing against one that is set here. */
-    bool is_default = !name[0] && strcmp(level, "BACKWARD") == 0;
-    if (config != NULL && level[0] != '\0' && !is_default) {
-        cJSON *body = cJSON_CreateObject();
-        cJSON_AddStringToObject(body, "compatibility", level);
-        rc = must(tell(m, "PUT", "/config", name, "", body, &a), &a, "the level",
-                  name[0] ? name : "all subjects");
-        cJSON_Delete(body);
+    if (cJSON_IsString(level) && (name[0] || strcmp(level->valuestring, "BACKWARD") != 0))
+        cJSON_AddStringToObject(config, "compatibility", level->valuestring);
+    if (cJSON_IsObject(config) && config->child != NULL) {
+        const char *whose = name[0] ? name : "all subjects";
+        rc = must(tell(m, "PUT", "/config", name, "", config, &a), &a, "the settings", whose);
+        if (rc == 0)
+            tell_settings(whose, config, a.json);
         answer_free(&a);
     }
+    cJSON_Delete(level);
     cJSON_Delete(config);
     bytes_free(&path);
     return status == 0 ? CLI_UNREACHABLE : rc;
+}
+
+/* An alias has no versions, so it is not among the subjects. Confluent's registry names it with the
+ * schemas of its target. */
+static int copy_aliases(struct import *m)
+{
+    cJSON *schemas = source_list(&m->source, "/schemas?aliases=true&latestOnly=true", 1, NULL);
+    const cJSON *schema, *alias;
+    int rc = 0;
+    cJSON_ArrayForEach(schema, schemas)
+    {
+        cJSON_ArrayForEach(alias, cJSON_GetObjectItemCaseSensitive(schema, "aliases"))
+        {
+            int its = cJSON_IsString(alias) && alias->valuestring[0] && rc != CLI_UNREACHABLE
+                          ? copy_config(m, alias->valuestring)
+                          : 0;
+            rc = its ? its : rc;
+        }
+    }
+    cJSON_Delete(schemas);
+    return rc;
 }
 
 /* From IMPORT to what the subject had there. */
@@ -337,7 +416,7 @@ static int copy_mode(struct import *m, size_t i)
     int status = 0;
     bytes_add_str(&path, "/mode");
     path_add(&path, subject_name(m, i));
-    cJSON *mode = ask(m, bytes_cstr(&path), &status);
+    cJSON *mode = source_get(&m->source, bytes_cstr(&path), &status);
     const char *word = answer_text(mode, "mode");
     bool own = word[0] != '\0' && strcmp(word, "READWRITE") != 0 && strcmp(word, "FORWARD") != 0;
     int rc = set_mode(m, i, own ? word : NULL);
@@ -347,23 +426,19 @@ static int copy_mode(struct import *m, size_t i)
 }
 
 /* Of all subjects, and of each context that a subject names: not every registry lists those. */
-static int copy_common_levels(struct import *m)
+static int copy_common_config(struct import *m)
 {
-    struct bytes context = {0};
-    const cJSON *subject;
-    int rc = copy_level(m, "");
-    cJSON_ArrayForEach(subject, m->subjects)
-    {
-        const char *name = cJSON_GetStringValue(subject);
-        const char *end = name && !strncmp(name, ":.", 2) ? strchr(name + 2, ':') : NULL;
-        struct slice its = end ? slice_of(name, (size_t)(end + 1 - name)) : SLICE_NULL;
-        if (rc || !end || slice_eq(its, bytes_slice(&context)))
+    struct map seen = {0};
+    int rc = copy_config(m, "");
+    for (size_t i = 0; m->name[i] != NULL && rc == 0; i++) {
+        struct slice context = context_of(m->name[i]);
+        if (context.n == 0 || map_put(&seen, context, m) != NULL)
             continue;
-        bytes_clear(&context);
-        bytes_add_slice(&context, its);
-        rc = copy_level(m, bytes_cstr(&context));
+        char *name = mem_strndup((const char *)context.p, context.n);
+        rc = copy_config(m, name);
+        mem_free(name);
     }
-    bytes_free(&context);
+    map_free(&seen);
     return rc;
 }
 
@@ -371,16 +446,16 @@ static int copy_settings(struct import *m)
 {
     struct progress progress;
     size_t n = (size_t)cJSON_GetArraySize(m->subjects);
-    int rc = copy_common_levels(m);
-    progress_start(&progress, "Copying levels and modes");
+    int rc = copy_common_config(m);
+    progress_start(&progress, "Copying settings and modes");
     for (size_t i = 0; i < n; i++) {
-        int level = m->skipped[i] ? 0 : copy_level(m, subject_name(m, i));
+        int level = m->skipped[i] ? 0 : copy_config(m, subject_name(m, i));
         int mode = m->skipped[i] ? 0 : copy_mode(m, i);
         rc = rc ? rc : level ? level : mode;
         progress_step(&progress, i + 1, n);
     }
     progress_end(&progress);
-    return rc;
+    return rc ? rc : copy_aliases(m);
 }
 
 /* ---- the command ---- */
@@ -413,13 +488,16 @@ static int open_source(struct import *m)
     host = host ? host + 3 : url;
     size_t n = (size_t)(host - url) + strcspn(host, "/");
     (void)snprintf(server, sizeof server, "%.*s", (int)n, url);
-    (void)snprintf(m->base, sizeof m->base, "%s", url + n);
-    size_t base_n = strlen(m->base);
-    while (base_n > 0 && m->base[base_n - 1] == '/')
-        m->base[--base_n] = '\0';
-    if (https_new(server, NULL, &m->from, &err) != 0)
+    (void)snprintf(m->source.base, sizeof m->source.base, "%s", url + n);
+    size_t base_n = strlen(m->source.base);
+    while (base_n > 0 && m->source.base[base_n - 1] == '/')
+        m->source.base[--base_n] = '\0';
+    if (https_new(server, NULL, &m->source.server, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
-    return add_credentials(m);
+    int rc = add_credentials(m);
+    m->source.fields = bytes_slice(&m->fields);
+    m->source.has_credentials = cli_value(m->c, "credentials-file") != NULL;
+    return rc;
 }
 
 int registry_import_run(struct cli *c)
@@ -428,6 +506,8 @@ int registry_import_run(struct cli *c)
     int rc = open_source(&m);
     if (rc == 0)
         rc = read_all(&m);
+    if (rc == 0)
+        rc = reserve_ids(&m);
     if (rc == 0) {
         rc = open_subjects(&m);
         rc = rc ? rc : write_versions(&m);
@@ -442,9 +522,10 @@ int registry_import_run(struct cli *c)
     for (size_t i = 0; i < m.n; i++)
         cJSON_Delete(m.item[i].schema);
     cJSON_Delete(m.subjects);
+    mem_free(m.name);
     mem_free(m.item);
     mem_free(m.skipped);
     bytes_free(&m.fields);
-    https_free(m.from);
+    https_free(m.source.server);
     return rc;
 }

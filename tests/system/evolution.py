@@ -210,7 +210,9 @@ def test_plain_subjects() -> None:
         order = n.register("Order", holds("Order", "s.Line", "s.Tax", "s.Price"), references=refer("Line", "Tax"))
         whole = json.loads(n.http("GET", f"/schemas/ids/{order['id']}?format=resolved")[1]["schema"])
         assert whole["fields"][0]["type"]["fields"][0]["type"]["fields"] == holds("Price", "long")["fields"]
-        assert "id" in n.register("whole", whole)
+        assert n.post("/subjects/Order", whole)["id"] == n.register("Order", whole)["id"] == order["id"]
+        assert "id" in n.register(":.dev:Price", holds("Price", "long"))
+        assert "id" in n.register(":.dev:Line", holds("Line", "s.Price"), references=[{**refer("Price")[0], "subject": ":.dev:Price"}])
         assert n.register("Price", USER % "")["error_code"] == 40901
         assert n.register("__GLOBAL", "int")["error_code"] == 42208
         for name, level in ("__GLOBAL", "FULL"), (":.__GLOBAL:", "NONE"):

@@ -183,6 +183,11 @@ static const struct {
      P3 "message M { B a = 1; } message A {} message B {}", "", "type"},
     {P3 "message M { message N {} }", P3 "message M {}", "", "message"},
     {P3 "message M { map<string, int32> m = 1; }", P3 "message M {}", "", ""},
+    {P3 "message M { repeated MEntry m = 1; message MEntry { option map_entry = true;"
+        "string key = 1; int32 value = 2; } }",
+     P3 "message M { map<string, int32> m = 1; }", "", ""},
+    {P3 "message M { oneof o { int32 a = 1; } int32 b = 2; }",
+     P3 "message M { oneof o { int32 a = 1; int32 b = 2; } }", "oneof", "oneof"},
     {P3 "message M {}", "syntax = 'proto3'; package t; message M {}", "", "package"},
     {"message M { required int32 a = 1; }", "message M { optional int32 b = 2; }", "", "required"},
     {KNOWN("timestamp") "message M { google.protobuf.Timestamp t = 1; }",
