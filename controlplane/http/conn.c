@@ -249,13 +249,16 @@ int http_conn_take(struct http_conn *c, const char *protocol)
     return own;
 }
 
-static void answer_error(struct http_conn *c, int status, const char *why)
+/* target: of the request, or NULL if its head is not complete and valid. */
+static void answer_error(struct http_conn *c, struct slice target, int status, const char *why)
 {
     struct http_response r = {.status = status, .content_type = "application/problem+json"};
     bytes_printf(&r.body,
                  "{\"type\":\"about:blank\",\"title\":\"%s\",\"status\":%d,\"detail\":\"%s\","
                  "\"code\":\"http.refused\"}",
                  status_phrase(status), status, why);
+    if (target.p && c->server->limits.shape_error)
+        c->server->limits.shape_error(target, &r);
     c->close_after = true;
     http_conn_answer(c, &r);
 }
@@ -269,7 +272,7 @@ static void hand_over(struct http_conn *c, http_handler handler, bool body_dropp
     size_t path_n;
     struct slice query;
     if (!http_path_clean(c->parser.target, c->path, sizeof c->path, &path_n, &query)) {
-        answer_error(c, 400, "the path is not valid");
+        answer_error(c, c->parser.target, 400, "the path is not valid");
         return;
     }
     c->state = HTTP_CONN_HANDLING;
@@ -342,7 +345,7 @@ static void on_head(struct http_conn *c)
     c->known = false;
     c->identifying = l->identify && (c->parser.chunked || c->parser.length > l->strange_body_bytes);
     if (c->parser.has_length && c->parser.length > l->max_body_bytes)
-        answer_error(c, 413, "the body exceeds this server's size limit");
+        answer_error(c, c->parser.target, 413, "the body exceeds this server's size limit");
     else if (c->identifying)
         hand_over(c, l->identify, false);
     else
@@ -354,7 +357,7 @@ static void add_body(struct http_conn *c)
     const struct http_limits *l = &c->server->limits;
     size_t n = c->body.n + c->parser.body.n;
     if (n > l->max_body_bytes) {
-        answer_error(c, 413, "the body exceeds this server's size limit");
+        answer_error(c, c->parser.target, 413, "the body exceeds this server's size limit");
         return;
     }
     if (!may_send(c, n)) {
@@ -362,7 +365,7 @@ static void add_body(struct http_conn *c)
         return;
     }
     if (c->server->bodies_bytes + c->parser.body.n > l->max_bodies_bytes) {
-        answer_error(c, 503, "too many request bodies at once; try again");
+        answer_error(c, c->parser.target, 503, "too many request bodies at once; try again");
         return;
     }
     set_body_bytes(c, n);
@@ -399,7 +402,7 @@ static void take_input(struct http_conn *c, struct slice in)
             hand_over(c, c->server->handler, false);
             break;
         case HTTP_PARSE_FAIL:
-            answer_error(c, c->parser.fail_status, c->parser.fail_reason);
+            answer_error(c, SLICE_NULL, c->parser.fail_status, c->parser.fail_reason);
             break;
         }
     }
@@ -553,7 +556,7 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
     if (c->state == HTTP_CONN_HANDLING || now_ms < c->deadline_ms)
         return;
     if (c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY)
-        answer_error(c, 408, "the request arrived too slowly");
+        answer_error(c, SLICE_NULL, 408, "the request arrived too slowly");
     else
         http_conn_close(c);
 }

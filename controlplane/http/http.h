@@ -52,6 +52,9 @@ struct http_limits {
      * than a quarter of their limit. Beyond that, the request is handled without its body, and the
      * connection ends with the response. NULL: all are known. */
     http_handler identify;
+    /* May rewrite the problem with which the server itself rejects a path or a body. May be NULL.
+     */
+    void (*shape_error)(struct slice target, struct http_response *r);
     size_t strange_body_bytes, strange_large_bytes;
     unsigned max_connections;
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;

@@ -461,11 +461,22 @@ static void on_request(void *arg, const struct http_request *req)
 
 /* ---- Life ---- */
 
+static void shape_error(struct slice target, struct http_response *r)
+{
+    const uint8_t *query = slice_find(target, '?');
+    struct api_response shaped = {
+        .status = r->status, .content_type = r->content_type, .body = r->body};
+    api_shape(slice_of(target.p, query ? (size_t)(query - target.p) : target.n), &shaped);
+    r->content_type = shaped.content_type;
+    r->body = shaped.body;
+}
+
 static int listen_http(struct admin *a, struct err *err)
 {
     struct http_limits limits = {.max_body_bytes = BODY_MAX_BYTES,
                                  .max_bodies_bytes = BODIES_MAX_BYTES,
                                  .identify = on_head,
+                                 .shape_error = shape_error,
                                  .strange_body_bytes = STRANGE_BODY_BYTES,
                                  .strange_large_bytes = STRANGE_LARGE_BYTES,
                                  .max_connections = CONNECTIONS_MAX,

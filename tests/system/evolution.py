@@ -221,8 +221,10 @@ def test_plain_subjects() -> None:
         assert n.register("Price", USER % "")["version"] == 2
         assert n.http("PUT", "/config/cost", {"alias": "Price"})[0] == 200
         assert n.latest("cost") == n.latest("Price")
-        for path in "/exporters", "/dek-registry/v1/keks":
-            assert n.http("GET", path, token=False)[1].get("error_code") == 404
+        for path, code in ("/exporters", 404), ("/dek-registry/v1/keks", 404), ("/subjects//versions", 400), ("/config/%zz?a", 400):
+            told = n.http("GET", path, token=False)[1]
+            assert list(told) == ["error_code", "message"] and told["error_code"] == code, told
+        assert n.http("GET", "/v1//topics")[1]["code"] == "http.refused"
 
 
 if __name__ == "__main__":
