@@ -179,6 +179,7 @@ struct request_subject {
     int32_t version; /* REGISTER: 0, or the one that it is to have (IMPORT) */
     int32_t id;      /* REGISTER: 0, or the number that it is to have (IMPORT) */
     bool permanent, remove, force;
+    bool would_resolve; /* PROPOSE: for the response; `accept: resolvable` would accept it */
     enum schema_format format;
     struct slice text; /* it compiles */
     bool lenient;      /* but only with schema_options.lenient */

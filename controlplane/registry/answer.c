@@ -24,6 +24,9 @@ void registry_fail(struct registry_ctx *x, enum registry_error code, const char 
     va_start(ap, fmt);
     bytes_vprintf(&message, fmt, ap);
     va_end(ap);
+    if (x->would_resolve && code == NOT_PERMITTED)
+        bytes_add_str(&message, ". The schema resolves to the contract's without loss, so "
+                                "value.accept: resolvable would accept it as it is");
     x->out->status = code < 1000 ? (int)code : (int)code / 100;
     bytes_clear(&x->out->body);
     registry_put_error(&x->out->body, (int)code, bytes_slice(&message));

@@ -54,6 +54,7 @@ struct registry_ctx {
     const struct registry_call *call;
     struct arena *arena;
     struct registry_answer *out;
+    bool would_resolve; /* an error then names the setting that would accept the schema */
 };
 
 /* A subject in its context; name "" is the context itself. */
@@ -176,7 +177,7 @@ struct registry_search {
  * the subject that view_topic_writers returns. */
 const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q);
-/* Does the contract accept the schema because it resolves to its own? */
+/* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 
 /* ---- register.c ---- */

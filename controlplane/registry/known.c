@@ -92,7 +92,8 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
         found = similar(x, s, q, t != NULL, least_likeness(x, t, q->registers));
     if (!found && !q->registers && q->schema->format == SCHEMA_PROTOBUF)
         found = registry_same(x, s, q->schema, q->deleted, true);
-    if (found || !t || !registry_resolves(t, is_key, q->compiled))
+    if (found || !t || t->contract->value.accept != ACCEPT_RESOLVABLE ||
+        !registry_resolves(t, is_key, q->compiled))
         return found;
     const struct view_subject *writers = view_topic_writers(x->view, t, is_key);
     return writers ? registry_known(x, writers, q) : NULL;
@@ -101,7 +102,6 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer)
 {
     struct schema *own = NULL;
-    return t->contract->value.accept == ACCEPT_RESOLVABLE &&
-           (is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) && own &&
+    return (is_key ? view_topic_key_schema(t, &own) : view_topic_schema(t, &own)) && own &&
            schema_resolves(own, writer);
 }

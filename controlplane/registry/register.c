@@ -154,6 +154,7 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
                                   .subject = name.name,
                                   .level = -1,
                                   .client = x->call->client,
+                                  .would_resolve = x->would_resolve,
                                   .judged = s ? s->rev : 0};
     if (r) {
         q->version = r->version;
@@ -223,9 +224,11 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     bool is_key, import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
     const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
     struct bytes reasons = {0};
-    if (t && registry_resolves(t, is_key, newer)) {
+    bool resolves = t && registry_resolves(t, is_key, newer);
+    if (resolves && t->contract->value.accept == ACCEPT_RESOLVABLE) {
         add_writer(x, name, r);
     } else if (t) {
+        x->would_resolve = resolves;
         propose(x, name, s, r, newer);
     } else if (may_register(x, name, r)) {
         if (!r->id) /* an imported version has what it had */

@@ -115,7 +115,8 @@ static void answer_proposed(struct registry_ctx *x, const struct request_subject
 void registry_result(const struct view *v, const struct request_subject *change, struct slice done,
                      const struct result *r, struct arena *a, struct registry_answer *out)
 {
-    struct registry_ctx x = {.view = v, .arena = a, .out = out};
+    struct registry_ctx x = {
+        .view = v, .arena = a, .out = out, .would_resolve = change->would_resolve};
     struct json_doc doc = {0};
     *out = (struct registry_answer){0};
     if (r->code) {

@@ -88,7 +88,8 @@ def test_writers_that_resolve() -> None:
     table = record({"name": "n", "type": "int"}, ID, name=FLINK)
     with Cluster("--governance", "on") as n:
         n.apply(contract(record(ID, count, NOTE), accept="compatible"))
-        assert n.register("o-value", table)["error_code"] == 42205
+        for _ in range(2):
+            assert "value.accept: resolvable would accept it" in n.register("o-value", table)["message"]
         n.apply(contract(record(ID, count, NOTE), accept="resolvable"))
         own, writer = n.latest(), n.register("o-value", table)["id"]
         assert n.latest() == own and writer != own["id"]
