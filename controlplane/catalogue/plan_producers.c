@@ -44,8 +44,11 @@ static void check_values(const struct tightening *t)
              arena_printf(&t->p->arena, "messages other than %.*s", SLICE_FMT(now->type)));
     if (was->value.unknown_fields == UNKNOWN_ACCEPT && now->value.unknown_fields != UNKNOWN_ACCEPT)
         tell(t, "value.unknown_fields", "records with a field that is not in the schema");
-    if (was->retention.cleanup != CLEANUP_DELETE && now->retention.cleanup == CLEANUP_DELETE)
-        tell(t, "retention.cleanup", "null values (tombstones)");
+    if (contract_allows_tombstones(was) && !contract_allows_tombstones(now))
+        tell(t,
+             was->value.tombstones != now->value.tombstones ? "value.tombstones"
+                                                            : "retention.cleanup",
+             "null values (tombstones)");
 }
 
 static bool needs_key(const struct contract *k)

@@ -164,6 +164,8 @@ def test_changes_that_stop_producers_are_impacts() -> None:
             status, told, _ = n.http("POST", "/v1/plan", {"documents": [changed], "accept": ["loses-records"]})
             assert any(i["code"] == "producers.rejected" and i["detail"].startswith(field) for i in told["impact"]), (field, status, told)
         assert "producers.rejected: mode" in n.plan({**base, "name": "s"})
+        n.apply(contract(record(ID), "d", tombstones="allow"))
+        assert "producers.rejected: value.tombstones" in n.plan(contract(record(ID), "d"))
         assert "key.moves" not in n.plan({**base, "name": "k", "key": key, "description": "Orders"})
         for other in {"schema": record({**ID, "doc": "d"})}, {"framing": "header"}:
             assert "key.moves" in n.plan({**base, "name": "k", "key": {**key, **other}})
