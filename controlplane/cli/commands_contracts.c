@@ -96,9 +96,11 @@ static const struct cli_command commands[] = {
      "writ plan. Use it in the CI job of a pull request.\n\n"
      "With --against, the change from the given catalogue is validated too, which finds "
      "incompatible schema changes. That catalogue must be complete. Without --against, every "
-     "document is treated as new, and teams that are defined elsewhere are assumed to exist.\n\n"
+     "document is treated as new, and teams that are defined elsewhere are assumed to exist. "
+     "A transitive compatibility level needs the older versions of schemas, which only the output "
+     "of writ export -o json contains.\n\n"
      "  writ check -f contracts/\n"
-     "  writ check -f contracts/ --against export.yaml\n"},
+     "  writ check -f contracts/ --against export.json\n"},
     {"plan", "", 0, 0, plan_options, true, true, cli_plan, "preview what writ apply would change",
      "Reads the documents (all .yaml files in a directory and its subdirectories) and shows what "
      "applying them would do. Nothing is changed. Errors name the file, the line and the field.\n\n"
@@ -202,7 +204,8 @@ static const struct cli_command commands[] = {
      "  writ proposal refuse 17\n"},
     {"registry import", "URL", 1, 1, registry_import_options, true, false, NULL,
      "import schemas from another registry",
-     "Imports subjects, schema ids, compatibility levels and modes. Ids are preserved, so existing "
+     "Imports subjects, schema ids, settings and modes. Ids are preserved and reserved, so "
+     "existing "
      "records remain readable. The command can be repeated: what was already imported is left "
      "unchanged. Subjects of topics that have a contract are skipped.\n\n"
      "  writ registry import http://old-registry:8081\n"
