@@ -3,8 +3,9 @@ import os
 import shutil
 import sys
 
-from node import BINARY, main, wait
 from rescue import Cluster, of_each
+
+from node import BINARY, main, wait
 
 RECOVER = "recover --data /var/lib/writ --accept loses-records"
 NOBODY = 65534
