@@ -5,11 +5,17 @@
 
 #include <stdio.h>
 
+bool api_route_is_open(const struct api_ctx *x)
+{
+    return x->route->access == API_OPEN &&
+           !(x->api->config.metrics_login && strcmp(x->route->operation, "getMetrics") == 0);
+}
+
 /* Everybody may what stands open, whoever it is; only the registry's subjects follow rules there.
  */
 static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
 {
-    return x->route && x->route->access == API_OPEN &&
+    return x->route && api_route_is_open(x) &&
            (need.resource == ACCESS_CLUSTER || !x->view->access);
 }
 
@@ -103,8 +109,8 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
 {
     if (!has_rights(x))
         return false;
-    if (asks_about_itself(x))
-        return true;
+    if (asks_about_itself(x) || (x->route->access == API_OPEN && !api_route_is_open(x)))
+        return true; /* the handler checks what the response contains */
     struct access_need need = x->route->need;
     struct slice name = SLICE_NULL; /* of a list: all of them */
     if (need.resource == ACCESS_GROUP && x->param[0].p)
@@ -184,8 +190,13 @@ bool api_may_write_all(struct api_ctx *x, struct request *r)
     return may_all;
 }
 
+/* The member of a team may create a topic, and so may plan one, before it may describe it. */
 bool api_may_read(struct api_ctx *x, const struct document *d)
 {
+    const struct view_topic *t =
+        d->kind == DOCUMENT_TOPIC && x->view->access ? view_topic_by_name(x->view, d->name) : NULL;
+    if (d->kind == DOCUMENT_TOPIC && x->view->access && (!t || t->deleted) && !why_not_write(x, d))
+        return true;
     return may(x, (struct access_need){ACCESS_DESCRIBE, access_resource_of(d->kind)}, d->name);
 }
 
@@ -221,8 +232,13 @@ static const struct view_topic *unseen(const struct api_ctx *x)
 
 bool api_may_see_all(struct api_ctx *x)
 {
-    const struct view_topic *t = unseen(x);
-    return !t || may(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, t->name);
+    if (!unseen(x))
+        return true;
+    api_problem(
+        x, 403, "access.denied",
+        "%.*s lacks the permission \"describe\" on some topics, and this request covers all",
+        SLICE_FMT(x->principal));
+    return false;
 }
 
 bool api_sees_every_topic(const struct api_ctx *x)

@@ -125,7 +125,7 @@ static void route_call(struct api_ctx *x)
     api_registry_path(x);
     x->route = find_route(x, method, allow, sizeof allow);
     /* A client of the registry is told that a path is wrong, not that it needs a token. */
-    bool open = x->route ? x->route->access == API_OPEN : registry_has_path(x->call->path);
+    bool open = x->route ? api_route_is_open(x) : registry_has_path(x->call->path);
     api_authenticate(x);
     x->outcome->caller = x->caller;
     if (x->route && !x->first) /* who accepts a change has asked for that, not for the change */

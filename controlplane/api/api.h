@@ -12,6 +12,7 @@
 
 #include "base/arena.h"
 #include "catalogue/catalogue.h"
+#include "catalogue/joins.h"
 #include "policy/access.h"
 #include "policy/caller.h"
 
@@ -149,6 +150,8 @@ struct api;
 struct api_config {
     uint8_t token_sha256[32]; /* bearer token; compared in constant time */
     bool token_required;
+    bool metrics_login;       /* /metrics is not open */
+    enum join_role join_role; /* who may create join tokens */
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: access_allows */
 };

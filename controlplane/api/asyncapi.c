@@ -23,9 +23,10 @@ static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
                       (!scope->topic.p || access_pattern_fits(scope->topic, t->name));
         if (!wanted || api_sees_topic(x, t->name))
             continue;
-        api_problem(x, 403, "access.denied",
-                    "%.*s may not view %.*s: specify the topics, such as topic=shop.*",
-                    SLICE_FMT(x->principal), SLICE_FMT(t->name));
+        api_problem(
+            x, 403, "access.denied",
+            "%.*s may not view some of these topics: specify the topics, such as topic=shop.*",
+            SLICE_FMT(x->principal));
         return false;
     }
     return true;

@@ -1,5 +1,5 @@
-/* The bounds of the named token that calls. */
-#include "api/internal.h"
+/* The bounds of the named token that calls, and of what the caller may see. */
+#include "api/visible.h"
 
 const struct access_bounds *api_bounds(const struct api_ctx *x)
 {
@@ -9,4 +9,22 @@ const struct access_bounds *api_bounds(const struct api_ctx *x)
     const struct view_token *t =
         x->token ? x->token : view_token_by_name(x->view, slice_str(x->caller.token));
     return t ? &t->bounds : &nothing;
+}
+
+struct viewer api_viewer(const struct api_ctx *x)
+{
+    const struct access_question q = {.principal = x->principal,
+                                      .host = access_host(slice_str(x->caller.address)),
+                                      .root = caller_is_root(&x->caller),
+                                      .bounds = api_bounds(x),
+                                      .rules = x->view->access,
+                                      .view = x->view};
+    return viewer_of(&q, x->api->config.allows, x->arena);
+}
+
+enum visibility api_sees_named(struct viewer *s, enum document_kind kind, struct slice name)
+{
+    const struct view_document *d =
+        s->all_documents ? NULL : view_document_by_name(s->caller.view, kind, name);
+    return d ? viewer_sees_document(s, d->document) : VISIBLE_WHOLLY;
 }

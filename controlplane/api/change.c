@@ -28,6 +28,7 @@ static void take_call(struct api_ctx *x, struct request *r)
     r->owner_checked = !nodes && !api_is_administrator(x) && !(x->token && !x->view->access);
     r->consent = x->consent;
     r->consent.principal = arena_copy(&r->arena, x->consent.principal);
+    r->consent.token = arena_copy(&r->arena, x->consent.token);
     if (x->consent.change || x->call->body.n > CATALOGUE_CHANGE_MAX_BYTES ||
         slice_eq_str(x->call->method, "GET"))
         return;

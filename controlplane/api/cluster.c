@@ -1,8 +1,9 @@
 /* What operators do with nodes (drain, promote, remove, replace, join), the jobs that come of it,
  * and the cluster in short. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/codec.h"
+#include "catalogue/joins.h"
 
 #include <stdio.h>
 
@@ -49,7 +50,7 @@ static void on_jobs_reply(struct api_ctx *x, struct api_pending *p, const struct
     api_json(x, 200, &w);
     json_begin_object(&w);
     json_name(&w, "items");
-    json_put_raw(&w, bytes_slice(&r->body));
+    api_put_without_topics(x, &w, bytes_slice(&r->body));
     json_name(&w, "next");
     json_put_null(&w);
     json_end_object(&w);
@@ -91,7 +92,7 @@ static void on_job_reply(struct api_ctx *x, struct api_pending *p, const struct 
         api_problem(x, 404, "job.unknown", "there is no such job; finished jobs are not kept");
     } else {
         api_json(x, 200, &w);
-        json_put_raw(&w, json_raw(&doc, found));
+        api_put_without_topics(x, &w, json_raw(&doc, found));
     }
     json_free(&doc);
 }
@@ -290,11 +291,28 @@ static bool take_token_options(struct api_ctx *x, const struct json_doc *doc, bo
     return true;
 }
 
+/* A node receives the admin token and the key of the certificate authority. */
+static bool may_admit_node(struct api_ctx *x)
+{
+    enum join_role role = x->api->config.join_role;
+    bool reserved = role == JOIN_ROLE_UNSET ? view_joins_are_reserved(x->view)
+                                            : role == JOIN_ROLE_ADMINISTRATOR;
+    if (!reserved || api_is_administrator(x))
+        return true;
+    api_problem(x, 403, "access.denied",
+                "%.*s is not an administrator, and only administrators may add or replace nodes in "
+                "this cluster (join-role), because a node receives the admin token",
+                SLICE_FMT(x->principal));
+    return false;
+}
+
 /* node 0: the next free number, unless the body names one. The body may be left out. */
 static void ask_token(struct api_ctx *x, int32_t node)
 {
     struct json_doc doc = {0};
     int64_t lifetime_ms = API_TOKEN_LIFETIME_MS, id = node;
+    if (!may_admit_node(x))
+        return;
     if (x->call->body.n &&
         (!api_body(x, &doc) || !take_token_options(x, &doc, node == 0, &lifetime_ms, &id))) {
         json_free(&doc);
@@ -304,6 +322,7 @@ static void ask_token(struct api_ctx *x, int32_t node)
     struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
     r->node.id = (int32_t)id;
     r->lifetime_ms = lifetime_ms;
+    r->count = (int32_t)x->api->config.join_role;
     x->outcome->forget = node;
     struct api_pending *p = api_pending_new(x);
     p->expires_ms = x->call->now_ms + lifetime_ms;

@@ -1,5 +1,5 @@
 /* Documents as resources: teams, producers, policies, and what topics share with them. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -62,17 +62,20 @@ void api_list_documents(struct api_ctx *x, enum document_kind kind)
     api_begin_list(x, &w);
     struct slice next = SLICE_NULL;
     const struct view_document *last = NULL;
+    struct viewer viewer = api_viewer(x);
     size_t from, n = view_documents_of(x->view, kind, &from);
     size_t start = api_page_start(x->view, from, from + n, document_name_at, cursor, prefix);
     for (size_t i = start; i < from + n; i++) {
         const struct view_document *d = view_document_at(x->view, i);
         if (!slice_starts(d->name, prefix))
             break;
+        if (viewer_sees_document(&viewer, d->document) == VISIBLE_NOT)
+            continue;
         if (limit-- == 0) {
             next = last->name;
             break;
         }
-        api_write_document(&w, d);
+        api_write_visible(&w, &viewer, d);
         last = d;
     }
     json_end_array(&w);

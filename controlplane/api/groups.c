@@ -1,5 +1,5 @@
 /* Consumer groups. Each node knows those that it coordinates: all nodes are asked. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/codec.h"
 
@@ -216,7 +216,7 @@ static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct 
     struct json_writer w;
     (void)p;
     api_json(x, 200, &w);
-    json_put_raw(&w, bytes_slice(&r->body));
+    api_put_visible_group(x, &w, bytes_slice(&r->body));
 }
 
 /* Nobody has it: is that certain? */
@@ -247,7 +247,7 @@ static void on_group(struct api_ctx *x, struct api_pending *p, const struct api_
         if (part[i].status != 200)
             continue;
         api_json(x, 200, &w);
-        json_put_raw(&w, bytes_slice(&part[i].body));
+        api_put_visible_group(x, &w, bytes_slice(&part[i].body));
         return;
     }
     answer_nobody(x, p, part, n);

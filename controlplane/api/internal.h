@@ -176,6 +176,7 @@ void api_authenticate(struct api_ctx *x);
 const struct access_bounds *api_bounds(const struct api_ctx *x);
 
 /* ---- access.c ---- */
+bool api_route_is_open(const struct api_ctx *x); /* it needs no login */
 /* May the caller do what the route declares, to the resource that the path names? false: answered
  * 403. subject: that of the schema registry which it is about. */
 bool api_may_call(struct api_ctx *x, struct slice subject);
@@ -243,7 +244,6 @@ bool api_part_parse(const struct api_part *part, struct json_doc *doc);
 void api_write_topic(struct json_writer *w, const struct view_topic *t);
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id);
 const char *api_topic_mode(const struct view_topic *t);
-void api_write_document(struct json_writer *w, const struct view_document *d);
 /* The resource as it now stands in the view, with its ETag; 404 when it does not. */
 void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slice name, int status);
 

@@ -1,5 +1,5 @@
 /* Resources that only the running node can fill: the ledger, the audit log, status, metrics. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/codec.h"
 #include "base/version.h"
@@ -190,8 +190,16 @@ void api_ask_node(struct api_ctx *x)
 
 void api_get_catalogue(struct api_ctx *x)
 {
-    if (api_may_see_all(x))
+    if (api_may_see_all(x) && api_may_see_documents(x))
         api_ask_node(x);
+}
+
+static void on_status_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    (void)p;
+    struct json_writer w;
+    api_json(x, 200, &w);
+    api_put_without_topics(x, &w, bytes_slice(&r->body));
 }
 
 void api_get_status(struct api_ctx *x)
@@ -200,12 +208,26 @@ void api_get_status(struct api_ctx *x)
         api_gather_status(x);
         return;
     }
-    ask_one(x, on_value_reply);
+    ask_one(x, on_status_reply);
+}
+
+/* Metrics name every topic and group, and only a rule for all names matches the empty one. */
+static bool may_see_metrics(struct api_ctx *x)
+{
+    if (api_sees_topic(x, SLICE_LIT("")) && api_sees_every_topic(x) &&
+        api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, SLICE_LIT("")))
+        return true;
+    api_problem(x, 403, "access.denied",
+                "metrics name all topics and groups, and %.*s may not describe all of them: use a "
+                "token with the role viewer",
+                SLICE_FMT(x->principal));
+    return false;
 }
 
 void api_get_metrics(struct api_ctx *x)
 {
-    ask_one(x, on_text_reply);
+    if (!x->api->config.metrics_login || may_see_metrics(x))
+        ask_one(x, on_text_reply);
 }
 
 void api_readyz(struct api_ctx *x)

@@ -1,5 +1,5 @@
 /* A resource as it stands in the view. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/codec.h"
 
@@ -87,12 +87,16 @@ void api_write_topic(struct json_writer *w, const struct view_topic *t)
     json_end_object(w);
 }
 
-void api_write_document(struct json_writer *w, const struct view_document *d)
+void api_write_visible(struct json_writer *w, struct viewer *s, const struct view_document *d)
 {
+    bool partial = viewer_sees_document(s, d->document) == VISIBLE_PARTLY;
+    struct document shown = partial ? viewer_visible_part(s, d->document) : *d->document;
     struct bytes text = {0};
-    document_write(d->document, &text);
+    document_write(&shown, &text);
     json_begin_object(w);
     put_head(w, document_kind_name(d->kind), d->name, d->version, d->updated_ms);
+    if (partial)
+        json_member_bool(w, "partial", true);
     json_name(w, "document");
     json_put_raw(w, bytes_slice(&text));
     json_end_object(w);
@@ -112,9 +116,11 @@ void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slic
         }
     } else {
         const struct view_document *d = view_document_by_name(x->view, kind, name);
-        if (d) {
+        /* The caller of a change has just written the document. */
+        struct viewer viewer = x->call ? api_viewer(x) : (struct viewer){.all_documents = true};
+        if (d && viewer_sees_document(&viewer, d->document) != VISIBLE_NOT) {
             api_json(x, status, &w);
-            api_write_document(&w, d);
+            api_write_visible(&w, &viewer, d);
             api_field(x, "ETag", "\"%llu\"", (unsigned long long)d->version);
             return;
         }

@@ -1,7 +1,7 @@
 /* Who may do what, as a whole: the switch, why somebody may or may not, and whom the rules would
  * refuse of those who did something lately. */
 #include "access/rules.h"
-#include "api/internal.h"
+#include "api/visible.h"
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -48,10 +48,15 @@ static void put_unchecked(struct api_ctx *x, struct json_writer *w)
 {
     enum { TOLD_MAX = 1000 };
     struct view_unchecked u;
+    struct viewer viewer = api_viewer(x);
+    bool users = viewer.all_documents ||
+                 api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET}, SLICE_NULL);
     size_t at = 0;
     json_begin_array(w);
     for (size_t n = 0; n < TOLD_MAX && view_next_unchecked(x->view, &at, &u); n++) {
         char when[TIME_TEXT_SIZE];
+        if (u.is_user ? !users : api_sees_named(&viewer, DOCUMENT_GRANT, u.name) == VISIBLE_NOT)
+            continue;
         time_text(u.updated_ms, when);
         json_begin_object(w);
         json_member_cstr(w, "kind", u.is_user ? "User" : "Grant");
@@ -125,8 +130,18 @@ void api_put_access(struct api_ctx *x)
 
 /* ---- one question ---- */
 
-static const char *why_text(struct api_ctx *x, const struct access_answer *a)
+static bool is_rule_hidden(struct viewer *s, const struct access_answer *a)
 {
+    enum document_kind kind = a->why == ACCESS_BY_GRANT ? DOCUMENT_GRANT : DOCUMENT_PRODUCER;
+    return (a->why == ACCESS_BY_GRANT || a->why == ACCESS_BY_PRODUCER) &&
+           api_sees_named(s, kind, a->rule) == VISIBLE_NOT;
+}
+
+static const char *why_text(struct api_ctx *x, struct viewer *s, const struct access_answer *a)
+{
+    if (is_rule_hidden(s, a))
+        return a->allowed ? "a document that you may not view allows it"
+                          : "a grant that you may not view denies it";
     const char *rule = arena_printf(x->arena, "%.*s", SLICE_FMT(a->rule));
     switch (a->why) {
     case ACCESS_BY_GRANT:
@@ -167,15 +182,16 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
                                         [ACCESS_BY_PRODUCER] = "Producer",
                                         [ACCESS_BY_TEAM] = "Team",
                                         [ACCESS_BY_NOTHING] = NULL};
+    struct viewer viewer = api_viewer(x);
     json_member_bool(w, "allowed", a->allowed);
     json_name(w, "rule");
-    if (a->rule.p)
+    if (a->rule.p && !is_rule_hidden(&viewer, a))
         json_put_cstr(w, arena_printf(x->arena, "%s/%.*s", kinds[a->why], SLICE_FMT(a->rule)));
     else
         json_put_null(w);
-    json_member_cstr(
-        w, "why",
-        arena_printf(x->arena, "%s%s", why_text(x, a), a->allowed ? contract_text(x, q) : ""));
+    json_member_cstr(w, "why",
+                     arena_printf(x->arena, "%s%s", why_text(x, &viewer, a),
+                                  a->allowed ? contract_text(x, q) : ""));
 }
 
 struct explaining {
@@ -284,7 +300,8 @@ static int compare_deeds(const void *a, const void *b)
     return cmp ? cmp : (x->times < y->times) - (x->times > y->times);
 }
 
-static void put_deed(struct api_ctx *x, struct json_writer *w, const struct deed *d)
+static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
+                     const struct deed *d)
 {
     json_begin_object(w);
     json_member_text(w, "principal", d->q.principal);
@@ -297,7 +314,7 @@ static void put_deed(struct api_ctx *x, struct json_writer *w, const struct deed
         json_put_null(w);
     json_member_int(w, "times", d->times);
     json_member_text(w, "last", d->last);
-    json_member_cstr(w, "why", why_text(x, &d->answer));
+    json_member_cstr(w, "why", why_text(x, s, &d->answer));
     json_end_object(w);
 }
 
@@ -322,6 +339,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
 {
     enum { TOLD_MAX = 1000 };
     struct access_rules *rules = view_access_rules(x->view);
+    struct viewer viewer = api_viewer(x);
     struct deeds refused = {0};
     struct deed d;
     size_t seen = 0;
@@ -361,7 +379,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     json_name(&w, "items");
     json_begin_array(&w);
     for (size_t i = 0; i < refused.n && i < TOLD_MAX; i++)
-        put_deed(x, &w, &refused.item[i]);
+        put_deed(x, &viewer, &w, &refused.item[i]);
     json_end_array(&w);
     api_put_missing(&w, part, n);
     json_end_object(&w);

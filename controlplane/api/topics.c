@@ -105,7 +105,7 @@ void api_list_deleted_topics(struct api_ctx *x)
     api_begin_list(x, &w);
     for (size_t i = x->view->topics_n; i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (!slice_starts(view_topic_name(t), prefix))
+        if (!slice_starts(view_topic_name(t), prefix) || !api_sees_topic(x, view_topic_name(t)))
             continue;
         json_begin_object(&w);
         json_name(&w, "name");

@@ -1,6 +1,6 @@
 /* Changes that wait for somebody's consent. Accepting one makes the call again, as it came and in
  * the name of who asked for it, beside the name of who agrees. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/codec.h"
 
@@ -11,8 +11,41 @@ static void put_time(struct json_writer *w, const char *name, int64_t ms)
     json_member_cstr(w, name, text);
 }
 
-/* With the call's body, for who looks at one. */
-static void put_change(struct json_writer *w, const struct view_change *c, bool whole)
+/* As in a plan. The former values of a document are for those who may see it. */
+static void put_effect(struct api_ctx *x, struct json_writer *w, const struct view_change *c)
+{
+    struct viewer viewer = api_viewer(x);
+    struct json_doc doc = {0};
+    json_name(w, "changes");
+    if (!c->has_terms ||
+        json_parse(&doc, c->changes, &(struct json_limits){.max_depth = 100}, NULL) != 0) {
+        json_put_null(w);
+        json_free(&doc);
+        return;
+    }
+    json_begin_array(w);
+    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
+        const char *action = json_cstr(&doc, json_get(&doc, i, "action"), x->arena);
+        struct slice name = json_string(&doc, json_get(&doc, i, "name"), x->arena);
+        enum document_kind kind = DOCUMENT_TOPIC;
+        (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &kind);
+        bool whole =
+            kind == DOCUMENT_TOPIC || api_sees_named(&viewer, kind, name) == VISIBLE_WHOLLY;
+        json_begin_object(w);
+        json_member_cstr(w, "action", action);
+        json_member_cstr(w, "kind", document_kind_name(kind));
+        json_member_text(w, "name", name);
+        json_name(w, "fields");
+        json_put_raw(w, whole ? json_raw(&doc, json_get(&doc, i, "fields")) : SLICE_LIT("[]"));
+        json_end_object(w);
+    }
+    json_end_array(w);
+    json_free(&doc);
+}
+
+/* With its effect and the call's body, for who looks at one. */
+static void put_change(struct api_ctx *x, struct json_writer *w, const struct view_change *c,
+                       bool whole)
 {
     struct api_field field[API_PASSED_FIELDS];
     struct api_call call;
@@ -36,6 +69,7 @@ static void put_change(struct json_writer *w, const struct view_change *c, bool 
     json_name(w, "path");
     json_put_string(w, known ? call.path : SLICE_LIT(""));
     if (whole) {
+        put_effect(x, w, c);
         json_name(w, "body");
         if (known && call.body.n && json_parse(&doc, call.body, NULL, NULL) == 0)
             json_put_raw(w, call.body);
@@ -57,7 +91,7 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
     struct api_field field[API_PASSED_FIELDS];
     struct api_call call;
     return api_call_decode(c->call, &call, field) && call.caller.via == CALLER_NAMED_TOKEN &&
-           slice_eq_str(x->token->name, call.caller.token);
+           slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
 /* Who asked, who is asked, and who may look at all topics: it names some, and has their documents.
@@ -82,7 +116,7 @@ void api_list_changes(struct api_ctx *x)
     api_begin_list(x, &w);
     for (size_t i = 0; i < view_changes_n(x->view); i++)
         if (sees(x, view_change_at(x->view, i)))
-            put_change(&w, view_change_at(x->view, i), false);
+            put_change(x, &w, view_change_at(x->view, i), false);
     api_end_list(&w);
 }
 
@@ -109,7 +143,7 @@ void api_get_change(struct api_ctx *x)
     if (!c)
         return;
     api_json(x, 200, &w);
-    put_change(&w, c, true);
+    put_change(x, &w, c, true);
 }
 
 /* A result of the first try is nothing to this one. */
@@ -135,13 +169,21 @@ static const struct view_change *to_decide(struct api_ctx *x)
 }
 
 /* It is made in the name of who asked, by the rights that this one has now: a token that was
- * revoked, or is past its end, has none. */
-static bool asker_is_good(struct api_ctx *x, const struct api_call *call)
+ * revoked, or is past its end, has none, even if a new token has its name. */
+static bool asker_is_good(struct api_ctx *x, const struct view_change *c,
+                          const struct api_call *call)
 {
+    if (call->caller.via == CALLER_TOKEN &&
+        !view_change_admin_token_is_good(x->view, c, x->call->now_ms)) {
+        api_problem(x, 409, "change.token-ended",
+                    "the admin token that requested this change has been replaced: reject the "
+                    "change and have it requested again");
+        return false;
+    }
     if (call->caller.via != CALLER_NAMED_TOKEN)
         return true;
     const struct view_token *t = view_token_by_name(x->view, slice_str(call->caller.token));
-    if (t && view_token_is_good(t, x->call->now_ms))
+    if (t && view_token_is_good(t, x->call->now_ms) && view_change_is_by_token(c, t))
         return true;
     api_problem(x, 409, "change.token-ended",
                 "the token %s, which requested this change, is revoked or expired: reject the "
@@ -167,15 +209,18 @@ void api_accept_change(struct api_ctx *x)
         api_problem(x, 409, "change.unknown", "the change cannot be read: reject it");
         return;
     }
-    if (!asker_is_good(x, call))
+    if (!asker_is_good(x, c, call))
         return;
     drop_key(call, field);
     call->now_ms = x->call->now_ms;
     memcpy(call->random, x->call->random, sizeof call->random);
     call->controller = x->call->controller;
     call->correlation_id = x->call->correlation_id;
-    x->consent = (struct consent){c->id, x->principal, api_is_administrator(x)};
-    x->consent.principal = arena_copy(x->arena, x->principal);
+    x->consent = (struct consent){.change = c->id,
+                                  .principal = arena_copy(x->arena, x->principal),
+                                  .may_all = api_is_administrator(x),
+                                  .root = caller_is_root(&x->caller),
+                                  .token = arena_copy(x->arena, slice_str(x->caller.token))};
     x->again = call;
 }
 

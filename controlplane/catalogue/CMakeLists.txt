@@ -10,5 +10,6 @@ writ_room(NAME catalogue PURE
                   plan_compaction.c plan_consent.c plan_grave.c plan_ladder.c plan_producers.c plan_quarantine.c query.c request.c request_code.c rows.c same.c secrets.c state.c
                   subject_build.c subject_export.c subject_leaf.c subject_plan.c subject_takes.c
                   subject_text.c subject_view.c text.c tokens.c topic.c user_build.c users.c view.c view_changes.c view_ladder.c view_access.c
+                  plan_caller.c plan_subjects.c plan_waiting.c sorted.c sponsors.c team_names.c touched_keys.c viewer.c
           USES access policy schema sign sasl audit base
           LIBS sqlite3 libzstd libsodium)

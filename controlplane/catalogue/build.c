@@ -66,14 +66,14 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->changes = true;
         break;
     case TABLE_CREDENTIAL:
-        t->users = true;
+        touched_keys_add(&t->users, arena_copy(&t->arena, name));
         break;
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         break;
     case TABLE_ACCESS_TOKEN:
-        t->tokens = true;
+        touched_keys_add(&t->tokens, arena_copy(&t->arena, name));
         break;
     case TABLE_PARTITION:
         if (written)
@@ -102,6 +102,8 @@ void touched_free(struct touched *t)
     mem_free(t->name);
     mem_free(t->partition);
     mem_free(t->tombstone);
+    mem_free(t->users.key);
+    mem_free(t->tokens.key);
     arena_free(&t->arena);
     *t = (struct touched){0};
 }
@@ -186,6 +188,8 @@ void touched_settle(struct touched *t, const struct view *old)
 {
     size_t n = 0;
     t->settled = true;
+    touched_keys_settle(&t->users);
+    touched_keys_settle(&t->tokens);
     if (old)
         name_topics(t, old);
     if (t->names_n)
@@ -220,7 +224,7 @@ void touched_all(struct touched *t, struct rows *rows)
         }
         sqlite3_finalize(st);
     }
-    t->nodes = t->meta = t->tokens = t->everything = true; /* topics: leaf_topics_all */
+    t->nodes = t->meta = t->everything = true; /* topics: leaf_topics_all */
 }
 
 /* --- changes of lists ----------------------------------------------------------------------------
@@ -539,6 +543,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     int64_t number = meta_number(c, "governance_off", 0);
     full->v.governance = number >= 0 && number <= 2 ? governances[number] : GOVERNANCE_OFF;
     build_restore(c, &full->v);
+    full->joins_reserved = meta_number(c, meta_name(META_KEY_JOINS_RESERVED), 0) != 0;
     if (meta_get(c, "cluster_id", &r)) {
         size_t n = r.cell[META_CONTENT].b.n;
         ASSERT(n < sizeof full->cluster_id);
@@ -623,8 +628,10 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     p->deleted =
         t->tombstones_n ? build_deleted(c, old->parts.deleted, t) : SHARE(old->parts.deleted);
     p->nodes = t->nodes ? build_nodes(c) : SHARE(old->parts.nodes);
-    p->users = t->users || t->everything ? users_build(c) : users_ref(old->parts.users);
-    p->tokens = t->tokens ? part_tokens_make(c) : part_tokens_ref(old->parts.tokens);
+    p->users = t->users.n || t->everything ? users_build(c, old->parts.users, &t->users)
+                                           : users_ref(old->parts.users);
+    p->tokens = t->tokens.n || t->everything ? part_tokens_change(c, old->parts.tokens, &t->tokens)
+                                             : part_tokens_ref(old->parts.tokens);
     v->token = part_tokens_list(p->tokens, &v->tokens_n);
     p->groups =
         t->groups || t->everything ? part_groups_make(c) : part_groups_ref(old->parts.groups);
@@ -641,7 +648,8 @@ void build_ahead(struct catalogue *c, struct touched *t, size_t n, const struct 
     some.name += t->built;
     some.names_n = n;
     some.tombstones_n = 0;
-    some.nodes = some.meta = some.changes = some.users = some.tokens = false;
+    some.nodes = some.meta = some.changes = false;
+    some.users.n = some.tokens.n = 0;
     c->making = build(c, before ? before : c->view, &some, prepared);
     t->built += n;
     arena_reset(&c->scratch);

@@ -14,6 +14,7 @@
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/plan_quarantine.h"
+#include "catalogue/plan_waiting.h"
 #include "catalogue/secrets.h"
 
 /* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version

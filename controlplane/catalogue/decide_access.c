@@ -2,8 +2,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/plan.h"
-#include "catalogue/tokens.h"
+#include "catalogue/plan_caller.h"
 
 #include <stdlib.h>
 
@@ -81,19 +80,29 @@ void grants_settle(struct plan *p)
         guard(p);
 }
 
+/* A scope must not reveal the names that it matches, to a token that only plans either. */
+static bool is_hidden(struct plan *p, enum document_kind kind, struct slice name)
+{
+    if (kind == DOCUMENT_TOPIC)
+        return !plan_shows_topic(p, name);
+    const struct document *d = view_document_by_name(p->v, kind, name)->document;
+    return viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT;
+}
+
 bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
 {
-    const struct caller *c = &p->r->caller;
-    const struct view_token *t =
-        c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
-    const struct access_question q = {.principal = p->r->principal,
-                                      .need = {ACCESS_DELETE, access_resource_of(kind)},
-                                      .name = name,
-                                      .host = access_host(slice_str(c->address)),
-                                      .root = caller_is_root(c),
-                                      .bounds = t ? &t->bounds : NULL,
-                                      .rules = p->v->access,
-                                      .view = p->v};
+    const struct view_token *t = plan_token(p);
+    const struct access_need need = {ACCESS_DELETE, access_resource_of(kind)};
+    bool hidden = is_hidden(p, kind, name);
+    if (hidden && !slice_eq(name, p->r->prune_scope)) {
+        if (!map_put(&p->marks, SLICE_LIT("p"), p))
+            plan_violation(
+                p, -1, "access.denied", "",
+                "the scope %.*s includes resources that %.*s may not view or delete: use "
+                "a longer prefix",
+                SLICE_FMT(p->r->prune_scope), SLICE_FMT(p->r->principal));
+        return false;
+    }
     /* While access is off nobody looks whose a document is: then a token is held by topics' names.
      */
     bool held = !t || p->v->access || kind == DOCUMENT_TOPIC ||
@@ -102,7 +111,8 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
         held &= access_bounds_cover(
             &t->bounds, &view_document_by_name(p->v, kind, name)->document->producer.topics);
     p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
-    if ((p->r->dry_run && t && view_token_only_looks(t)) || (held && access_allows(&q)))
+    if (!hidden && ((p->r->dry_run && t && view_token_only_looks(t)) ||
+                    (held && viewer_may(plan_viewer(p), need, name))))
         return true;
     plan_violation(p, -1, "access.denied", "",
                    "%.*s lacks the permission to delete %s, which is not in the documents",

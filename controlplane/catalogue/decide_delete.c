@@ -1,8 +1,11 @@
+#include "access/rules.h"
 #include "catalogue/document_row.h"
+#include "catalogue/plan_caller.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
 #include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
+#include "catalogue/sponsors.h"
 
 #include <inttypes.h>
 
@@ -47,24 +50,37 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
 /* Who would be left without the team. */
 static void check_team_free(struct plan *p, int index, struct slice team)
 {
+    bool hidden = false;
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
-        if (t->contract && slice_eq(t->contract->team, team) &&
-            (!plan_goes(p, DOCUMENT_TOPIC, t->name) || grave_time(p, t->name)) &&
-            !plan_document(p, DOCUMENT_TOPIC, t->name))
+        if (!t->contract || !slice_eq(t->contract->team, team) ||
+            (plan_goes(p, DOCUMENT_TOPIC, t->name) && !grave_time(p, t->name)) ||
+            plan_document(p, DOCUMENT_TOPIC, t->name))
+            continue;
+        if (!plan_shows_topic(p, view_topic_name(t)))
+            hidden = true;
+        else
             plan_violation(p, index, "team.in-use", "", "the %stopic %.*s belongs to the team %.*s",
                            t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)),
                            SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
-        if (d->kind == DOCUMENT_PRODUCER && slice_eq(d->document->producer.team, team) &&
-            !plan_goes(p, DOCUMENT_PRODUCER, d->name) &&
-            !plan_document(p, DOCUMENT_PRODUCER, d->name))
+        if (d->kind != DOCUMENT_PRODUCER || !slice_eq(d->document->producer.team, team) ||
+            plan_goes(p, DOCUMENT_PRODUCER, d->name) ||
+            plan_document(p, DOCUMENT_PRODUCER, d->name))
+            continue;
+        if (viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_NOT)
+            hidden = true;
+        else
             plan_violation(p, index, "team.in-use", "",
                            "the producer %.*s belongs to the team %.*s", SLICE_FMT(d->name),
                            SLICE_FMT(team));
     }
+    if (hidden)
+        plan_violation(p, index, "team.in-use", "",
+                       "the team %.*s owns topics or producers that %.*s may not view",
+                       SLICE_FMT(team), SLICE_FMT(p->r->principal));
 }
 
 void plan_document_delete(struct plan *p, int index, const struct view_document *d)
@@ -77,6 +93,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->grants_moved = true;
         plan_owner(p, index, d->name);
         check_team_free(p, index, d->name);
+        sponsors_note_team(p, &d->document->team, NULL);
         p->strict = true; /* nobody may come to refer to it meanwhile */
         break;
     case DOCUMENT_PRODUCER:
@@ -88,8 +105,8 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->policies_moved = true;
         break;
     case DOCUMENT_GRANT:
-        p->grants_moved = true;
-        if (!consent_owns_grant(p, &d->document->grant))
+        p->grants_moved |= access_makes_administrators(&d->document->grant);
+        if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
             consent_refuse_grant(p, index, &d->document->grant);
         break;
     case DOCUMENT_QUOTA:

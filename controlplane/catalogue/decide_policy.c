@@ -1,8 +1,12 @@
 /* Teams, policies, grants and quotas. */
+#include "access/rules.h"
 #include "base/check.h"
 #include "catalogue/decide_adoption.h"
+#include "catalogue/decide_level.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_consent.h"
+#include "catalogue/sponsors.h"
+#include "policy/approval.h"
 #include "policy/host.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
@@ -40,9 +44,13 @@ static bool put_document(struct plan *p, const struct document *d)
 
 void plan_team(struct plan *p, int index, const struct document *d)
 {
-    bool exists = view_document_by_name(p->v, DOCUMENT_TEAM, d->name) != NULL;
+    const struct view_document *old = view_document_by_name(p->v, DOCUMENT_TEAM, d->name);
+    bool exists = old != NULL;
     if (!put_document(p, d))
         return;
+    sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
+    if (!exists)
+        consent_tell_new_team(p, d->name);
     p->grants_moved = true; /* those for the team are for other people now */
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
@@ -111,6 +119,8 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     if (!put_document(p, d))
         return;
     plan_owner(p, index, SLICE_NULL);
+    if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"deletion.approval: independent\"");
     p->policies_moved = true;
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
@@ -151,20 +161,29 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
                     SLICE_FMT(host));
 }
 
+/* Only then is it necessary to look at all Grants for an administrator. */
+static bool may_end_administrator(const struct grant *was, const struct grant *now)
+{
+    size_t names = now->topics.n + now->groups.n + now->transactional_ids.n;
+    return (was && access_makes_administrators(was)) || (now->deny && (now->cluster || !names));
+}
+
 void plan_grant(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
     if (!put_document(p, d))
         return;
-    if (d->kind == DOCUMENT_GRANT)
+    if (d->kind == DOCUMENT_GRANT) { /* quotas are for who has the right to set them */
+        const struct grant *was = old ? &old->document->grant : NULL;
         tell_unknown_teams(p, &d->grant);
+        p->grants_moved |= may_end_administrator(was, &d->grant);
+        consent_ask_grant(p, index, &d->grant, was);
+        sponsors_note_grant(p, &d->grant);
+    }
     for (size_t i = 0; d->kind == DOCUMENT_GRANT && i < d->grant.hosts.n; i++)
         tell_unmatched_host(p, d, d->grant.hosts.item[i]);
     if (d->kind == DOCUMENT_QUOTA && d->quota.address.n)
         tell_unmatched_host(p, d, d->quota.address);
-    p->grants_moved |= d->kind == DOCUMENT_GRANT;
-    if (d->kind == DOCUMENT_GRANT) /* quotas are for who has the right to set them */
-        consent_ask_grant(p, index, &d->grant, old ? &old->document->grant : NULL);
     if (plan_count(p, d->kind) > CATALOGUE_GRANTS_MAX)
         plan_violation(p, index, "limit.grants", "", "more than %d %ss", CATALOGUE_GRANTS_MAX,
                        document_kind_name(d->kind));

@@ -1,6 +1,7 @@
 /* Producers and their keys. A key id is given once: a key can be added and revoked, and neither
  * altered nor taken away, whatever a document says or leaves out. */
 #include "base/check.h"
+#include "catalogue/plan_caller.h"
 #include "catalogue/plan_consent.h"
 #include "sign/sign.h"
 
@@ -215,7 +216,8 @@ static void lost_grants(struct plan *p, const struct producer *old, const struct
         return;
     for (size_t i = 0; i < p->v->topics_n; i++) {
         struct slice topic = view_topic_at(p->v, i)->name;
-        if (view_producer_granted(old, topic) && !(now && view_producer_granted(now, topic)))
+        if (view_producer_granted(old, topic) && !(now && view_producer_granted(now, topic)) &&
+            plan_shows_topic(p, topic))
             plan_impact(p, "grant-lost", DOCUMENT_PRODUCER, old->name, -1,
                         "may no longer write %.*s", SLICE_FMT(topic));
     }

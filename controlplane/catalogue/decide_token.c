@@ -1,7 +1,7 @@
 /* Named tokens of the admin API come and go. */
 #include "base/codec.h"
 #include "catalogue/part_tokens.h"
-#include "catalogue/plan.h"
+#include "catalogue/sponsors.h"
 #include "policy/caller.h"
 
 enum { TOKEN_TOPICS_MAX = 100 };
@@ -103,6 +103,7 @@ static bool is_free(struct plan *p)
     struct row row = row_new(TABLE_ACCESS_TOKEN);
     row.cell[ACCESS_TOKEN_NAME].b = over->name;
     facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
+    sponsors_forget_token(p, over->name);
     return true;
 }
 
@@ -125,6 +126,7 @@ void decide_token_add(struct plan *p)
     row.cell[ACCESS_TOKEN_EXPIRES].i = r->lifetime_ms ? r->now_ms + r->lifetime_ms : 0;
     row.cell[ACCESS_TOKEN_BY].b = r->principal;
     facts_put(&p->facts, &row, rev);
+    sponsors_note_token(p, r->name);
 }
 
 /* The row stays without a role, so that whoever still shows the token is told, and no backup brings
@@ -152,4 +154,5 @@ void decide_token_revoke(struct plan *p)
     row.cell[ACCESS_TOKEN_EXPIRES].i = r->now_ms;
     row.cell[ACCESS_TOKEN_BY].b = r->principal;
     facts_put(&p->facts, &row, rev);
+    sponsors_forget_token(p, t->name);
 }

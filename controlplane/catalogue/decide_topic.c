@@ -362,8 +362,10 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     plan_schemas(p, index, d, schema, schema_id, old);
     if (!old || !old->contract)
         topic_tell_nobody(p, &d->topic);
-    if (!old)
+    if (!old) {
         plan_tell_opened(p, &d->topic);
+        consent_ask_subjects(p, d->name);
+    }
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
     if (d->topic.value.format == SCHEMA_PROTOBUF)

@@ -1,7 +1,8 @@
 /* Passwords are set and removed. Neither the answer nor the audit log says anything of them. */
-#include "catalogue/plan.h"
+#include "catalogue/plan_waiting.h"
 
 #include "access/rules.h"
+#include "catalogue/sponsors.h"
 #include "policy/caller.h"
 
 static bool refuse(struct plan *p, const char *reason, const char *why)
@@ -56,6 +57,7 @@ static void set(struct plan *p, const struct request_credential *k)
     r.cell[CREDENTIAL_UNCHECKED].b = plan_unchecked(p);
     facts_put_any(&p->facts, &r);
     note(p, "set", keys->hash);
+    sponsors_note_password(p, k->user);
 }
 
 static void drop(struct plan *p, const struct request_credential *k)
@@ -95,11 +97,31 @@ static bool is_removed(const struct request *r, const struct view_credential *k)
     return removed;
 }
 
+/* What hangs on a user ends with its last password. */
+static void end_user(struct plan *p, struct slice user)
+{
+    const struct view_credential *a = view_credential(p->v, user, SCRAM_SHA_256);
+    const struct view_credential *z = view_credential(p->v, user, SCRAM_SHA_512);
+    if ((!a && !z) || (a && !is_removed(p->r, a)) || (z && !is_removed(p->r, z)))
+        return;
+    sponsors_forget_user(p, user);
+    waiting_withdraw(p, user);
+}
+
+static bool removes_administrator(const struct plan *p)
+{
+    for (size_t i = 0; p->v->access && i < p->r->credentials_n; i++)
+        if (p->r->credential[i].remove &&
+            access_administers(p->v->access, p->r->credential[i].user))
+            return true;
+    return false;
+}
+
 /* Whether an administrator comes in by a certificate or an issuer's token is not known here. */
 static void guard_last_administrator(struct plan *p)
 {
     struct slice last = SLICE_NULL;
-    for (size_t i = 0; p->v->access && i < view_credentials_n(p->v); i++) {
+    for (size_t i = 0; i < view_credentials_n(p->v); i++) {
         const struct view_credential *k = view_credential_at(p->v, i);
         if (!access_administers(p->v->access, k->user))
             continue;
@@ -126,7 +148,8 @@ void decide_credentials(struct plan *p)
     }
     if (one && !plan_condition(p, version_of(p->v, r->credential[0].user)))
         return;
-    guard_last_administrator(p);
+    if (removes_administrator(p))
+        guard_last_administrator(p);
     p->action = removes ? "user.remove" : "user.password";
     p->target =
         one ? slice_str(arena_printf(&p->arena, "User/%.*s", SLICE_FMT(r->credential[0].user)))
@@ -135,4 +158,7 @@ void decide_credentials(struct plan *p)
     for (size_t i = 0; i < r->credentials_n; i++)
         (r->credential[i].remove ? drop : set)(p, &r->credential[i]);
     bytes_add_str(&p->detail, "]");
+    for (size_t i = 0; i < r->credentials_n; i++)
+        if (r->credential[i].remove)
+            end_user(p, r->credential[i].user);
 }

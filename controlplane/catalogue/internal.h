@@ -107,10 +107,24 @@ struct view_parts {
     struct part_groups *groups;   /* the same */
 };
 
-/* All credentials, as the rows have them. NULL: there are none. */
-struct part_users *users_build(struct catalogue *c);
+/* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
+ * and each once. */
+struct touched_keys {
+    struct slice *key; /* owned; the bytes are in touched.arena */
+    size_t n, cap;
+};
+
+void touched_keys_add(struct touched_keys *k, struct slice key);
+void touched_keys_settle(struct touched_keys *k);
+
+/* All credentials: those of `old` with these users read anew or, if it is NULL, all rows. NULL:
+ * there are none. */
+struct part_users *users_build(struct catalogue *c, const struct part_users *old,
+                               const struct touched_keys *users);
 struct part_users *users_ref(struct part_users *p);
 void users_unref(struct part_users *p);
+
+enum { VIEW_RECENT_MAX = 64 };
 
 struct view_full {
     struct view v; /* first */
@@ -118,6 +132,10 @@ struct view_full {
     struct view_parts parts;
     struct view_load *load; /* owned */
     char cluster_id[24];
+    bool joins_reserved; /* joins.h */
+    /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */
+    const struct view_document *recent[VIEW_RECENT_MAX];
+    size_t recent_n;
 };
 
 static inline const struct leaf_topic *leaf_of(const struct view_topic *t)
@@ -242,7 +260,8 @@ struct touched {
     size_t partitions_n, partitions_cap;
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
-    bool nodes, meta, changes, users, tokens, groups;
+    struct touched_keys users, tokens;
+    bool nodes, meta, changes, groups;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

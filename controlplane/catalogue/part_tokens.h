@@ -7,8 +7,11 @@
 struct catalogue;
 struct part_tokens;
 struct plan;
+struct touched_keys;
 
-struct part_tokens *part_tokens_make(struct catalogue *c);
+/* Reads only the rows of these names; with old NULL, all rows. */
+struct part_tokens *part_tokens_change(struct catalogue *c, const struct part_tokens *old,
+                                       const struct touched_keys *names);
 struct part_tokens *part_tokens_ref(struct part_tokens *p); /* NULL is allowed, here and below */
 void part_tokens_unref(struct part_tokens *p);
 const struct view_token *part_tokens_list(const struct part_tokens *p, size_t *n);

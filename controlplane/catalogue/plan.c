@@ -1,8 +1,10 @@
-#include "catalogue/plan_consent.h"
+#include "catalogue/plan_waiting.h"
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/plan_caller.h"
+#include "catalogue/team_names.h"
 #include "schema/difference.h"
 
 #include <stdio.h>
@@ -19,8 +21,8 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
     arena_init(&c->report_arena, 0);
     c->report_known = false;
     uint64_t seed = be64_get(r->random);
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], seed);
     p->policy = (const struct policy **)(uintptr_t)p->v->policy;
@@ -29,8 +31,8 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
 
 void plan_close(struct plan *p)
 {
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_free(maps[i]);
     if (p->report_known && !p->c->report_known) {
@@ -49,6 +51,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->detail);
     bytes_free(&p->body);
     bytes_free(&p->waits);
+    bytes_free(&p->needs);
     arena_free(&p->arena);
 }
 
@@ -144,19 +147,11 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
     return false;
 }
 
-static bool member(const struct team *t, struct slice principal)
-{
-    for (size_t i = 0; i < t->members.n; i++)
-        if (slice_eq(t->members.item[i], principal))
-            return true;
-    return false;
-}
-
 bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
 {
     const struct view_document *d =
         team.n ? view_document_by_name(p->v, DOCUMENT_TEAM, team) : NULL;
-    return d && member(&d->document->team, principal);
+    return d && team_has_member(&d->document->team, principal);
 }
 
 bool plan_owner(struct plan *p, int index, struct slice team)
@@ -327,7 +322,9 @@ void plan_change(struct plan *p, const char *action, enum document_kind kind, st
                  const struct document *old, const struct document *now)
 {
     struct bytes diff = {0};
-    if (old && now && old != now) {
+    /* A plan does not reveal a document by its difference to a guess. */
+    if (old && now && old != now &&
+        (!p->r->dry_run || viewer_sees_document(plan_viewer(p), old) == VISIBLE_WHOLLY)) {
         struct json_writer w;
         json_writer_init(&w, &diff);
         json_begin_array(&w);
@@ -345,7 +342,8 @@ void plan_impact(struct plan *p, const char *code, enum document_kind kind, stru
                  int64_t records, const char *fmt, ...)
 {
     char detail[DETAIL_SIZE];
-    if (p->impacts++ >= CATALOGUE_IMPACTS_MAX)
+    if ((kind == DOCUMENT_TOPIC && !plan_shows_topic(p, name)) ||
+        p->impacts++ >= CATALOGUE_IMPACTS_MAX)
         return;
     va_list ap;
     va_start(ap, fmt);
@@ -391,8 +389,13 @@ static void write_caller(const struct request *r, struct bytes *out)
 {
     struct caller c = r->caller;
     struct json_writer w;
-    if (c.via == CALLER_LISTENER && !slice_eq(r->principal, caller_principal(&c)))
+    if (plan_is_by_policy(r)) {
+        bytes_add_str(out, ",\"registered_by\":");
+        json_writer_init(&w, out);
+        json_put_string(&w, caller_principal(&c));
+    } else if (c.via == CALLER_LISTENER && !slice_eq(r->principal, caller_principal(&c))) {
         c.via = CALLER_NODE;
+    }
     bytes_add_str(out, ",\"by\":");
     json_writer_init(&w, out);
     json_begin_object(&w);
@@ -632,7 +635,7 @@ bool plan_all_newer(struct plan *p)
 void plan_finish(struct plan *p, struct bytes *entry)
 {
     struct result *out = p->out;
-    if (out->code != ERR_OK || !consent_settle(p))
+    if (out->code != ERR_OK || !waiting_settle(p))
         return;
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {

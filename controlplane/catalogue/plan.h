@@ -6,6 +6,8 @@
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
 
+struct viewer;
+
 struct plan {
     struct catalogue *c;
     const struct request *r;
@@ -69,11 +71,16 @@ struct plan {
     size_t tombstones; /* of topics that it deletes */
 
     /* What nobody has agreed to yet, one thing a line, and whose consent the first one needs
-     * (plan_consent.h). */
+     * (plan_waiting.h). */
     struct bytes waits;
     struct slice waits_team;
-    const char *message; /* for who asked; NULL: none */
-    const char *about;   /* "the Topic a.b", which a prune deletes; NULL: none */
+    struct bytes needs;    /* digests of these things, and of those that are approved */
+    struct map marks;      /* a letter and a text -> anything: what has been told or compared */
+    const char *not_shown; /* the first one that the approver was not shown; NULL: none */
+    const char *no_second; /* why the approver does not count; NULL: nothing is against it */
+    struct viewer *viewer; /* plan_caller.h */
+    const char *message;   /* for who asked; NULL: none */
+    const char *about;     /* "the Topic a.b", which a prune deletes; NULL: none */
 };
 
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out);

@@ -1,55 +1,48 @@
 /* What one person or team cannot do alone: losing records where a policy asks for a second person
- * (deletion.approval), and opening another team's topics. Such a change becomes a row that waits:
- * the call as it came. Who agrees has it made again, judged anew, in the name of who asked. */
+ * (deletion.approval), and opening or taking what belongs to others. Such a change waits for
+ * approval (plan_waiting.h). */
 #include "catalogue/plan_consent.h"
 
 #include "catalogue/document_row.h"
+#include "catalogue/plan_caller.h"
 #include "catalogue/plan_quarantine.h"
-
-#include <inttypes.h>
-
-enum { LIFETIME_MS = 7 * 24 * 3600 * 1000 };
-
-/* --- what needs it -------------------------------------------------------------------------------
- */
-
-/* One more thing that nobody has agreed to yet. */
-static void wait_for(struct plan *p, struct slice team, const char *what)
-{
-    bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", what);
-    if (!p->waits_team.n)
-        p->waits_team = team;
-}
-
-static bool agrees(const struct plan *p, struct slice team)
-{
-    const struct consent *c = &p->r->consent;
-    return c->change && (c->may_all || plan_is_member(p, team, c->principal));
-}
+#include "catalogue/plan_waiting.h"
+#include "catalogue/team_names.h"
+#include "policy/approval.h"
 
 /* By the policies as they are, too: a request does not free itself by bringing others. */
-bool consent_for_loss(struct plan *p, struct slice topic)
+static int32_t approval_for(struct plan *p, struct slice topic)
 {
+    int32_t was = policy_resolve(p->v->policy, p->v->policies_n, topic).deletion_approval;
+    int32_t now = policy_resolve(p->policy, p->policies_n, topic).deletion_approval;
     p->policies_checked = true;
-    return policy_resolve(p->v->policy, p->v->policies_n, topic).deletion_approval == 1 ||
-           policy_resolve(p->policy, p->policies_n, topic).deletion_approval == 1;
+    return was > now ? was : now;
 }
 
-static void ask_second(struct plan *p, enum document_kind kind, struct slice name,
-                       struct slice team, const char *what)
+bool consent_for_loss(struct plan *p, struct slice topic)
 {
-    plan_impact(p, "needs-consent", kind, name, -1,
+    return approval_for(p, topic) >= APPROVAL_SECOND;
+}
+
+static void ask_second(struct plan *p, const struct need *n)
+{
+    plan_impact(p, "needs-consent", n->kind, n->name, -1,
                 "a policy requires a second person: this change waits for approval");
-    if (!agrees(p, team) || slice_eq(p->r->consent.principal, p->r->principal))
-        wait_for(p, team, what);
+    waiting_need(p, n);
 }
 
 void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what)
 {
     struct slice name = view_topic_name(t);
-    if (consent_for_loss(p, name))
-        ask_second(p, DOCUMENT_TOPIC, name, t->contract ? t->contract->team : SLICE_NULL,
-                   arena_printf(&p->arena, "%s %.*s", what, SLICE_FMT(name)));
+    int32_t approval = approval_for(p, name);
+    if (approval >= APPROVAL_SECOND)
+        ask_second(p,
+                   &(struct need){.kind = DOCUMENT_TOPIC,
+                                  .name = name,
+                                  .team = t->contract ? t->contract->team : SLICE_NULL,
+                                  .topic = t,
+                                  .what = arena_printf(&p->arena, "%s %.*s", what, SLICE_FMT(name)),
+                                  .strict = approval == APPROVAL_INDEPENDENT});
 }
 
 /* Does a topic's name begin so, or that of a deleted one that is kept? */
@@ -66,16 +59,22 @@ static bool has_topics(const struct view *v, struct slice prefix)
 static void ask_weakened(struct plan *p, const struct policy *at)
 {
     struct policy was = policy_resolve(p->v->policy, p->v->policies_n, at->prefix);
-    if (was.deletion_approval != 1)
+    if (was.deletion_approval < APPROVAL_SECOND)
         return;
     struct policy now = policy_resolve(p->policy, p->policies_n, at->prefix);
     bool shorter = was.deletion_grace_ms > 0 && now.deletion_grace_ms < was.deletion_grace_ms;
-    if ((now.deletion_approval != 1 || shorter) && has_topics(p->v, at->prefix))
-        ask_second(p, DOCUMENT_POLICY, at->name, SLICE_NULL,
-                   arena_printf(&p->arena, "%s for the topics %.*s*",
-                                now.deletion_approval != 1 ? "remove the second-person requirement"
-                                                           : "shorten the grace period",
-                                SLICE_FMT(at->prefix)));
+    bool weaker = now.deletion_approval < was.deletion_approval;
+    if (!(weaker || shorter) || !has_topics(p->v, at->prefix))
+        return;
+    const char *what = now.deletion_approval < APPROVAL_SECOND
+                           ? "remove the second-person requirement"
+                       : weaker ? "no longer require an independent second person"
+                                : "shorten the grace period";
+    ask_second(p, &(struct need){.kind = DOCUMENT_POLICY,
+                                 .name = at->name,
+                                 .what = arena_printf(&p->arena, "%s for the topics %.*s*", what,
+                                                      SLICE_FMT(at->prefix)),
+                                 .strict = was.deletion_approval == APPROVAL_INDEPENDENT});
 }
 
 /* What holds for a name holds for the longest prefix that it has among the policies, old and new:
@@ -124,34 +123,81 @@ static bool brings_own(const struct opening *o, struct slice pattern)
     return false;
 }
 
-/* A topic without a contract, or that is still to come, has no team that could agree. */
-static void opens_nobodys(const struct opening *o, struct slice topic)
+/* "Grant g opens" and the rest. hidden: the rest for a requester who may not see the topic. */
+static void wait_for(const struct opening *o, struct slice team, const struct view_topic *t,
+                     const char *rest, const char *hidden)
 {
     struct plan *p = o->p;
-    if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all) &&
-        !covered(o->was, topic) && !brings_own(o, topic))
-        wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s %s %.*s, which no team owns",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
-                              SLICE_FMT(topic)));
+    const char *head = arena_printf(&p->arena, "%s %.*s %s", document_kind_name(o->kind),
+                                    SLICE_FMT(o->name), o->verb);
+    waiting_need(
+        p, &(struct need){.kind = o->kind,
+                          .name = o->name,
+                          .team = team,
+                          .topic = t,
+                          .what = arena_printf(&p->arena, "%s %s", head, rest),
+                          .shown = hidden ? arena_printf(&p->arena, "%s %s", head, hidden) : NULL});
+}
+
+/* A prefix must not reveal the names that it matches. NULL: the topic can be named. */
+static const char *hidden_name(struct plan *p, struct slice pattern, const struct view_topic *t)
+{
+    return t && pattern_is_prefix(pattern) && !plan_shows_topic(p, t->name)
+               ? arena_printf(&p->arena, "topics named %.*s", SLICE_FMT(pattern))
+               : NULL;
+}
+
+/* A topic without a contract, or that is still to come (t NULL), has no team that could agree. */
+static void opens_nobodys(const struct opening *o, struct slice pattern, const struct view_topic *t)
+{
+    struct plan *p = o->p;
+    struct slice topic = t ? t->name : pattern;
+    if (!p->r->owner_checked || covered(o->was, topic) || brings_own(o, topic))
+        return;
+    const char *hidden = hidden_name(p, pattern, t);
+    wait_for(o, SLICE_NULL, t,
+             arena_printf(&p->arena, "%.*s, which no team owns", SLICE_FMT(topic)),
+             hidden ? arena_printf(&p->arena, "%s that no team owns", hidden) : NULL);
 }
 
 /* Of another team? Its owners agree, unless they ask for it themselves. */
-static void opens(const struct opening *o, const struct view_topic *t)
+static void opens(const struct opening *o, struct slice pattern, const struct view_topic *t)
 {
     struct plan *p = o->p;
     struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
     if (!team.n)
-        opens_nobodys(o, t->name);
+        opens_nobodys(o, pattern, t);
     if (!team.n || slice_eq(team, o->team) || covered(o->was, t->name))
         return;
-    plan_impact(p, o->verb, o->kind, o->name, -1, "%s %.*s, a topic of the team %.*s", o->verb,
-                SLICE_FMT(t->name), SLICE_FMT(team));
-    if (p->r->owner_checked && !plan_is_member(p, team, p->r->principal) && !agrees(p, team))
-        wait_for(p, team,
-                 arena_printf(&p->arena, "%s %.*s %s %.*s of the team %.*s",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
-                              SLICE_FMT(t->name), SLICE_FMT(team)));
+    const char *hidden = hidden_name(p, pattern, t);
+    if (hidden)
+        hidden = arena_printf(&p->arena, "%s of the team %.*s", hidden, SLICE_FMT(team));
+    if (!hidden)
+        plan_impact(p, o->verb, o->kind, o->name, -1, "%s %.*s, a topic of the team %.*s", o->verb,
+                    SLICE_FMT(t->name), SLICE_FMT(team));
+    else if (!map_put(&p->marks,
+                      slice_str(arena_printf(&p->arena, "i%d %.*s %s", o->kind, SLICE_FMT(o->name),
+                                             hidden)),
+                      p))
+        plan_impact(p, o->verb, o->kind, o->name, -1, "%s %s", o->verb, hidden);
+    if (p->r->owner_checked && !plan_is_member(p, team, p->r->principal))
+        wait_for(
+            o, team, t,
+            arena_printf(&p->arena, "%.*s of the team %.*s", SLICE_FMT(t->name), SLICE_FMT(team)),
+            hidden);
+}
+
+/* "shop*" would also match the topics that the team shop-payments creates later. */
+static bool reaches_other_team(const struct opening *o, struct slice prefix)
+{
+    const struct plan *p = o->p;
+    const struct team *t;
+    for (size_t i = 0; p->r->owner_checked && (t = team_with_prefix(p->v, prefix, i)); i++)
+        if (prefix.n && !team_has_member(t, p->r->principal) &&
+            team_has_member(team_of_name(p->v, slice_of(t->name.p, t->name.n - 1)),
+                            p->r->principal))
+            return true;
+    return false;
 }
 
 /* A beginning of names also opens topics that are still to come. Of who has none there it is news.
@@ -159,28 +205,27 @@ static void opens(const struct opening *o, const struct view_topic *t)
 static void opens_later(const struct opening *o, struct slice pattern, bool own)
 {
     struct plan *p = o->p;
-    if (own || covered(o->was, pattern) || brings_own(o, pattern))
+    struct slice begin = pattern_stem(pattern);
+    if (covered(o->was, pattern) ||
+        ((own || brings_own(o, pattern)) && !reaches_other_team(o, begin)))
         return;
-    struct slice begin = slice_of(pattern.p, pattern.n - 1);
     plan_impact(p, arena_printf(&p->arena, "%s-later", o->verb), o->kind, o->name, -1,
                 "%s every future topic%s", o->verb,
                 begin.n
                     ? arena_printf(&p->arena, " whose name begins with \"%.*s\"", SLICE_FMT(begin))
                     : "");
-    if (p->r->owner_checked && !(p->r->consent.change && p->r->consent.may_all))
-        wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena, "%s %.*s %s every future topic named %.*s",
-                              document_kind_name(o->kind), SLICE_FMT(o->name), o->verb,
-                              SLICE_FMT(pattern)));
+    if (p->r->owner_checked)
+        wait_for(o, SLICE_NULL, NULL,
+                 arena_printf(&p->arena, "every future topic named %.*s", SLICE_FMT(pattern)),
+                 NULL);
 }
 
 static void ask_owners(const struct opening *o, const struct name_list *topics)
 {
     struct plan *p = o->p;
     for (size_t i = 0; i < topics->n; i++) {
-        struct slice pattern = topics->item[i];
-        bool prefix = pattern.n && pattern.p[pattern.n - 1] == '*', own = false, found = false;
-        struct slice begin = slice_of(pattern.p, pattern.n - prefix);
+        struct slice pattern = topics->item[i], begin = pattern_stem(pattern);
+        bool prefix = pattern_is_prefix(pattern), own = false, found = false;
         for (size_t k = view_topic_find(p->v, begin); k < p->v->topics_n; k++) {
             const struct view_topic *t = view_topic_at(p->v, k);
             if (prefix ? !slice_starts(t->name, begin) : !slice_eq(t->name, begin))
@@ -188,10 +233,10 @@ static void ask_owners(const struct opening *o, const struct name_list *topics)
             own |= t->contract && (slice_eq(t->contract->team, o->team) ||
                                    plan_is_member(p, t->contract->team, p->r->principal));
             found = true;
-            opens(o, t);
+            opens(o, pattern, t);
         }
         if (!prefix && !found)
-            opens_nobodys(o, pattern);
+            opens_nobodys(o, pattern, NULL);
         if (prefix)
             opens_later(o, pattern, own);
     }
@@ -204,20 +249,49 @@ void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice na
     ask_owners(&(struct opening){p, kind, name, team, was, "opens"}, topics);
 }
 
-/* Groups and transactional ids have no owners but by name: they begin with the team's. */
+/* The teams that own what a pattern of groups or transactional ids matches: i 0 is the owner of its
+ * stem, and further ones have longer names. NULL: there are no more; for 0, no team owns it. */
+static const struct team *owner_at(const struct plan *p, struct slice pattern, size_t i)
+{
+    if (i == 0)
+        return team_of_name(p->v, pattern_stem(pattern));
+    return pattern_is_prefix(pattern) ? team_with_prefix(p->v, pattern_stem(pattern), i - 1) : NULL;
+}
+
 static bool are_own(struct plan *p, const struct name_list *names)
 {
     for (size_t i = 0; i < names->n; i++) {
-        bool own = false;
-        for (size_t k = 0; k < p->v->documents_n && !own; k++) {
-            const struct view_document *d = view_document_at(p->v, k);
-            own = d->kind == DOCUMENT_TEAM && slice_starts(names->item[i], d->name) &&
-                  plan_is_member(p, d->name, p->r->principal);
-        }
-        if (!own)
+        const struct team *t = owner_at(p, names->item[i], 0);
+        for (size_t k = 1; team_has_member(t, p->r->principal); k++)
+            if (!(t = owner_at(p, names->item[i], k)))
+                break;
+        if (t || !owner_at(p, names->item[i], 0))
             return false;
     }
     return true;
+}
+
+static void ask_name_owners(const struct opening *o, const char *noun,
+                            const struct name_list *names)
+{
+    struct plan *p = o->p;
+    for (size_t i = 0; i < names->n; i++) {
+        struct slice pattern = names->item[i];
+        const struct team *t = owner_at(p, pattern, 0);
+        if (!t)
+            wait_for(o, SLICE_NULL, NULL,
+                     arena_printf(&p->arena, "%s named %.*s, which do not begin with a team's name",
+                                  noun, SLICE_FMT(pattern)),
+                     NULL);
+        for (size_t k = 1; t; t = owner_at(p, pattern, k++)) {
+            if (team_has_member(t, p->r->principal))
+                continue;
+            const char *rest = arena_printf(&p->arena, "%s of the team %.*s, named %.*s", noun,
+                                            SLICE_FMT(t->name), SLICE_FMT(pattern));
+            plan_impact(p, o->verb, o->kind, o->name, -1, "%s %s", o->verb, rest);
+            wait_for(o, t->name, NULL, rest, NULL);
+        }
+    }
 }
 
 /* Others are about the whole cluster, or about all topics. */
@@ -276,175 +350,62 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
 /* A Grant that is others' is replaced: whose it was agrees, also where it says nothing any more. */
 static void ask_former_owners(struct plan *p, const struct grant *now, const struct grant *was)
 {
+    struct opening o = {.p = p, .kind = DOCUMENT_GRANT, .name = was->name, .verb = "covered"};
     if (is_beyond_teams(p, was))
-        wait_for(
-            p, SLICE_NULL,
-            arena_printf(
-                &p->arena,
-                "Grant %.*s covered future topics, or groups or transactional ids of other teams",
-                SLICE_FMT(was->name)));
+        wait_for(&o, SLICE_NULL, NULL,
+                 "future topics, or groups or transactional ids of other teams", NULL);
     for (size_t i = 0; i < p->v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
-        if (covered(&was->topics, t->name) && !plan_is_member(p, team, p->r->principal) &&
-            !agrees(p, team))
-            wait_for(p, team,
-                     arena_printf(&p->arena, "Grant %.*s %s %.*s", SLICE_FMT(was->name),
-                                  covered(&now->topics, t->name) ? "replaces its rules for"
-                                  : was->deny                    ? "no longer closes"
-                                                                 : "no longer opens",
-                                  SLICE_FMT(t->name)));
+        if (!covered(&was->topics, t->name) || plan_is_member(p, team, p->r->principal))
+            continue;
+        o.verb = covered(&now->topics, t->name) ? "replaces its rules for"
+                 : was->deny                    ? "no longer closes"
+                                                : "no longer opens";
+        wait_for(&o, team, t, arena_strdup(&p->arena, t->name),
+                 plan_shows_topic(p, t->name) ? NULL
+                 : team.n ? arena_printf(&p->arena, "topics of the team %.*s", SLICE_FMT(team))
+                          : "topics that no team owns");
     }
 }
 
+/* Approval does not widen what the requester may ask for. */
 void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was)
 {
-    bool may = p->r->consent.change && p->r->consent.may_all;
-    if (p->r->owner_checked && !may && (!is_narrow(now) || (was && !is_narrow(was)))) {
+    bool checked = p->r->owner_checked;
+    if (checked && (!is_narrow(now) || (was && !is_narrow(was)))) {
         consent_refuse_grant(p, index, is_narrow(now) ? was : now);
         return;
     }
-    if (p->r->owner_checked && !may && was && !consent_owns_grant(p, was))
+    if (checked && was && !consent_owns_grant(p, was))
         ask_former_owners(p, now, was);
     const struct opening o = {
         .p = p, .kind = DOCUMENT_GRANT, .name = now->name, .verb = now->deny ? "closes" : "opens"};
     ask_owners(&o, &now->topics);
-    if (p->r->owner_checked && !may &&
-        !(are_own(p, &now->groups) && are_own(p, &now->transactional_ids)))
-        wait_for(p, SLICE_NULL,
-                 arena_printf(&p->arena,
-                              "Grant %.*s covers groups or transactional ids whose names do not "
-                              "begin with the team's name",
-                              SLICE_FMT(now->name)));
-}
-
-/* --- waiting -------------------------------------------------------------------------------------
- */
-
-static bool may_wait(struct plan *p)
-{
-    const struct request *r = p->r;
-    if (r->consent.change)
-        outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s cannot approve this: it needs an authorized person other than %.*s. %.*s",
-                    SLICE_FMT(r->consent.principal), SLICE_FMT(r->principal),
-                    SLICE_FMT(bytes_slice(&p->waits)));
-    else if (!r->call.n)
-        outcome_set(
-            p->out, ERR_DENIED, "change.needs-consent",
-            "this change needs approval, but it is too large or was sent in a way that cannot "
-            "wait: use writ apply or writ delete, with fewer documents at once. %.*s",
-            SLICE_FMT(bytes_slice(&p->waits)));
-    else if (view_changes_n(p->v) >= CATALOGUE_CHANGES_MAX)
-        outcome_set(p->out, ERR_LIMIT, "limit.changes",
-                    "%d changes are already pending: accept or reject some", CATALOGUE_CHANGES_MAX);
-    return p->out->code == ERR_OK;
-}
-
-/* Nothing of the plan is done but this. */
-static void put_change(struct plan *p)
-{
-    struct row next, row = row_new(TABLE_CHANGE);
-    bool found = meta_get(p->c, "next_change_id", &next);
-    int64_t id = found ? next.cell[META_NUMBER].i : 1;
-    uint64_t rev = found ? next.rev : 0;
-    size_t part_bytes = p->facts.part_bytes;
-    facts_free(&p->facts);
-    p->facts = (struct facts){.part_bytes = part_bytes};
-    next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
-    facts_put(&p->facts, &next, rev);
-    row.cell[CHANGE_ID].i = id;
-    row.cell[CHANGE_KIND].b = slice_str(p->action);
-    row.cell[CHANGE_PRINCIPAL].b = p->r->principal;
-    row.cell[CHANGE_TEAM].b = p->waits_team.n ? p->waits_team : SLICE_LIT("");
-    row.cell[CHANGE_CREATED].i = p->r->now_ms;
-    row.cell[CHANGE_EXPIRES].i = p->r->now_ms + LIFETIME_MS;
-    row.cell[CHANGE_REQUEST].b = p->r->call;
-    row.cell[CHANGE_SUMMARY].b = bytes_slice(&p->waits);
-    facts_put(&p->facts, &row, 0);
-    bytes_clear(&p->changes);
-    bytes_clear(&p->same);
-    bytes_clear(&p->impact);
-    bytes_clear(&p->detail);
-    bytes_printf(&p->detail, ",\"waits\":");
-    struct json_writer w;
-    json_writer_init(&w, &p->detail);
-    json_put_string(&w, bytes_slice(&p->waits));
-    p->next_schema_id = 0;
-    p->policies_moved = p->policies_checked = p->strict = false;
-    p->accepted = SLICE_NULL;
-    p->action = "change.ask";
-    p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
-    p->first_producer_id = id;
-    p->message = arena_printf(&p->arena,
-                              "nothing has changed yet: this is pending as change %" PRId64
-                              " until someone else approves it (writ change accept %" PRId64 ")",
-                              id, id);
-}
-
-/* It is done, and waits no more; the audit record has both names. */
-static void end_change(struct plan *p)
-{
-    const struct consent *c = &p->r->consent;
-    const struct view_change *v = view_change_by_id(p->v, c->change);
-    struct row row = row_new(TABLE_CHANGE);
-    struct json_writer w;
-    if (!v) {
-        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "change %d no longer exists",
-                    c->change);
+    if (!checked)
         return;
+    ask_name_owners(&o, "groups", &now->groups);
+    ask_name_owners(&o, "transactional ids", &now->transactional_ids);
+}
+
+void consent_tell_new_team(struct plan *p, struct slice team)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
+    const struct team *former = team_of_name(p->v, team);
+    for (size_t i = from; former && i < from + n; i++) {
+        const struct grant *g = &view_document_at(p->v, i)->document->grant;
+        const struct name_list lists[] = {g->groups, g->transactional_ids};
+        bool reaches = false;
+        for (size_t l = 0; l < sizeof lists / sizeof *lists; l++)
+            for (size_t k = 0; k < lists[l].n; k++) {
+                struct slice pattern = lists[l].item[k];
+                reaches |= slice_starts(pattern, former->name) &&
+                           (slice_starts(pattern, team) || policy_grant_covers(pattern, team));
+            }
+        if (reaches)
+            plan_impact(p, "team.covered", DOCUMENT_TEAM, team, -1,
+                        "the Grant %.*s covers groups or transactional ids that pass from the team "
+                        "%.*s to this team",
+                        SLICE_FMT(g->name), SLICE_FMT(former->name));
     }
-    if (!agrees(p, v->team)) { /* also when it would need nobody by now */
-        outcome_set(p->out, ERR_DENIED, "change.other-person",
-                    "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
-        return;
-    }
-    row.cell[CHANGE_ID].i = c->change;
-    facts_delete(&p->facts, &row, v->rev);
-    bytes_printf(&p->detail, ",\"change\":%d,\"accepted_by\":", c->change);
-    json_writer_init(&w, &p->detail);
-    json_put_string(&w, c->principal);
-}
-
-bool consent_settle(struct plan *p)
-{
-    if (p->r->dry_run || p->out->violations.n)
-        return true;
-    if (p->waits.n && may_wait(p))
-        put_change(p);
-    else if (!p->waits.n && p->r->consent.change)
-        end_change(p);
-    return p->out->code == ERR_OK;
-}
-
-/* --- requests ------------------------------------------------------------------------------------
- */
-
-static void take_away(struct plan *p, const struct view_change *v)
-{
-    struct row row = row_new(TABLE_CHANGE);
-    row.cell[CHANGE_ID].i = v->id;
-    facts_delete(&p->facts, &row, v->rev);
-}
-
-/* By who asked for it, who is asked, or an administrator. */
-void decide_change_refuse(struct plan *p)
-{
-    const struct view_change *v = view_change_by_id(p->v, p->r->count);
-    p->action = "change.refuse";
-    if (!v) {
-        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d", p->r->count);
-        return;
-    }
-    if (!slice_eq(v->principal, p->r->principal))
-        plan_owner(p, -1, v->team);
-    take_away(p, v);
-    p->target = slice_str(arena_printf(&p->arena, "Change/%d", v->id));
-}
-
-void changes_expire(struct plan *p)
-{
-    for (size_t i = 0; i < view_changes_n(p->v); i++)
-        if (view_change_at(p->v, i)->expires_ms <= p->r->now_ms)
-            take_away(p, view_change_at(p->v, i));
 }

@@ -22,11 +22,9 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
 bool consent_owns_grant(struct plan *p, const struct grant *g);
 /* Says why who asks may not delete this Grant, or have it at all. */
 void consent_refuse_grant(struct plan *p, int index, const struct grant *g);
-/* May the plan be carried out? False: it waits now (its facts are those of the change that does),
- * or the result says why not. */
-bool consent_settle(struct plan *p);
-
-void decide_change_refuse(struct plan *p);
-void changes_expire(struct plan *p);
+/* A new team takes over names of groups from a team whose name begins its own. */
+void consent_tell_new_team(struct plan *p, struct slice team);
+/* plan_subjects.c: a new topic's team gets the subjects that are named after it. */
+void consent_ask_subjects(struct plan *p, struct slice topic);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_ladder.h"
+#include "catalogue/plan_waiting.h"
 #include "policy/quarantine.h"
 
 #include <inttypes.h>

@@ -133,6 +133,8 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
+        if (key == META_KEY_SPONSORS) /* a part of its user, token or team */
+            return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,
                        slice_of(name.p + skip, name.n - skip), ARCHIVE_ADDED, NULL);

@@ -199,7 +199,7 @@
  * credential: what a password is checked against (RFC 5802). mechanism: Kafka's ScramMechanism.
  * access_token: named tokens of the admin API. sha256: of the token, which is kept nowhere. topics:
  * names that it is good for, one a line. expires_ms 0: never.
- * change: waits for a team's, or a second person's, consent. */
+ * change: waits for a team's, or a second person's, consent. kind: see changes.h. */
 #define CATALOGUE_NEWER_SQL                                                                        \
     "CREATE TABLE document(kind TEXT NOT NULL, name TEXT NOT NULL, rev INTEGER NOT NULL,"          \
     " updated_ms INTEGER NOT NULL, unchecked TEXT NOT NULL, document TEXT NOT NULL,"               \

@@ -6,12 +6,18 @@
 
 #include <stdatomic.h>
 
+/* What the slices of one token point to; shared by the lists that have it. */
+struct token_texts {
+    _Atomic uint32_t refs;
+    struct slice topic[]; /* followed by the bytes */
+};
+
 /* Immutable once made; shared by views until a token comes or goes. */
 struct part_tokens {
     _Atomic uint32_t refs;
-    struct view_token *token; /* by name */
+    struct view_token *token;   /* by name */
+    struct token_texts **texts; /* a reference for each */
     size_t n;
-    struct arena arena;
 };
 
 static size_t lines_of(struct slice text)
@@ -22,48 +28,109 @@ static size_t lines_of(struct slice text)
     return n;
 }
 
-static struct access_bounds bounds_of(const struct row *r, struct arena *a)
+static struct slice keep(uint8_t **at, struct slice text)
 {
-    struct access_bounds b = {.role = ACCESS_ROLE_NONE};
-    struct slice text = arena_copy(a, r->cell[ACCESS_TOKEN_TOPICS].b);
-    struct slice *topic = arena_zalloc(a, lines_of(text) + 1, sizeof *topic);
-    access_role_parse(r->cell[ACCESS_TOKEN_ROLE].b, &b.role);
-    while (text.n) {
-        const uint8_t *end = memchr(text.p, '\n', text.n);
-        size_t n = end ? (size_t)(end - text.p) : text.n;
-        topic[b.topics_n++] = slice_of(text.p, n);
-        text = slice_of(text.p + n + (end != NULL), text.n - n - (end != NULL));
-    }
-    b.topics = topic;
-    return b;
+    struct slice kept = slice_of(*at, text.n);
+    if (text.n)
+        memcpy(*at, text.p, text.n);
+    *at += text.n;
+    return kept;
 }
 
-struct part_tokens *part_tokens_make(struct catalogue *c)
+static void add_row(struct part_tokens *p, const struct row *r)
+{
+    const struct cell *c = r->cell;
+    size_t lines = lines_of(c[ACCESS_TOKEN_TOPICS].b);
+    struct token_texts *texts = mem_zalloc(
+        1, sizeof *texts + lines * sizeof *texts->topic + c[ACCESS_TOKEN_NAME].b.n +
+               c[ACCESS_TOKEN_PRINCIPAL].b.n + c[ACCESS_TOKEN_BY].b.n + c[ACCESS_TOKEN_TOPICS].b.n);
+    uint8_t *at = (uint8_t *)(texts->topic + lines);
+    struct view_token *t = &p->token[p->n];
+    atomic_init(&texts->refs, 1);
+    p->texts[p->n++] = texts;
+    *t = (struct view_token){.bounds = {.role = ACCESS_ROLE_NONE, .topics = texts->topic},
+                             .created_ms = c[ACCESS_TOKEN_CREATED].i,
+                             .expires_ms = c[ACCESS_TOKEN_EXPIRES].i};
+    t->name = keep(&at, c[ACCESS_TOKEN_NAME].b);
+    t->principal = keep(&at, c[ACCESS_TOKEN_PRINCIPAL].b);
+    t->created_by = keep(&at, c[ACCESS_TOKEN_BY].b);
+    (void)access_role_parse(c[ACCESS_TOKEN_ROLE].b, &t->bounds.role);
+    for (struct slice text = keep(&at, c[ACCESS_TOKEN_TOPICS].b); text.n;) {
+        const uint8_t *end = memchr(text.p, '\n', text.n);
+        size_t n = end ? (size_t)(end - text.p) : text.n;
+        texts->topic[t->bounds.topics_n++] = slice_of(text.p, n);
+        text = slice_of(text.p + n + (end != NULL), text.n - n - (end != NULL));
+    }
+    ASSERT(c[ACCESS_TOKEN_SHA256].b.n == sizeof t->sha256);
+    memcpy(t->sha256, c[ACCESS_TOKEN_SHA256].b.p, sizeof t->sha256);
+}
+
+static struct part_tokens *part_new(size_t room)
 {
     struct part_tokens *p = MEM_NEW(struct part_tokens);
-    size_t cap = 0;
     atomic_init(&p->refs, 1);
-    arena_init(&p->arena, 0);
+    p->token = mem_alloc((room + 1) * sizeof *p->token);
+    p->texts = mem_alloc((room + 1) * sizeof(struct token_texts *));
+    return p;
+}
+
+static struct part_tokens *read_all(struct catalogue *c)
+{
     if (!c->rows.newer)
-        return p;
-    sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM access_token ORDER BY name");
+        return part_new(0);
+    sqlite3_stmt *st = rows_query(&c->rows, "SELECT count(*) FROM access_token");
+    struct part_tokens *p = part_new(rows_step(st) ? (size_t)sqlite3_column_int64(st, 0) : 0);
+    sqlite3_finalize(st);
+    st = rows_query(&c->rows, "SELECT * FROM access_token ORDER BY name");
     while (rows_step(st)) {
         struct row r;
         rows_column_row(st, TABLE_ACCESS_TOKEN, &r);
-        MEM_ROOM(p->token, p->n, cap, 4);
-        struct view_token *t = &p->token[p->n++];
-        *t = (struct view_token){
-            .name = arena_copy(&p->arena, r.cell[ACCESS_TOKEN_NAME].b),
-            .principal = arena_copy(&p->arena, r.cell[ACCESS_TOKEN_PRINCIPAL].b),
-            .bounds = bounds_of(&r, &p->arena),
-            .created_ms = r.cell[ACCESS_TOKEN_CREATED].i,
-            .expires_ms = r.cell[ACCESS_TOKEN_EXPIRES].i,
-            .created_by = arena_copy(&p->arena, r.cell[ACCESS_TOKEN_BY].b),
-        };
-        ASSERT(r.cell[ACCESS_TOKEN_SHA256].b.n == sizeof t->sha256);
-        memcpy(t->sha256, r.cell[ACCESS_TOKEN_SHA256].b.p, sizeof t->sha256);
+        add_row(p, &r);
     }
     sqlite3_finalize(st);
+    return p;
+}
+
+/* The place of the first token whose name is not before this one. */
+static size_t place_of(const struct view_token *token, size_t n, struct slice name)
+{
+    size_t low = 0;
+    while (low < n) {
+        size_t middle = low + (n - low) / 2;
+        if (slice_cmp(token[middle].name, name) < 0)
+            low = middle + 1;
+        else
+            n = middle;
+    }
+    return low;
+}
+
+static void share(struct part_tokens *p, const struct part_tokens *old, size_t from, size_t to)
+{
+    memcpy(p->token + p->n, old->token + from, (to - from) * sizeof *p->token);
+    for (size_t i = from; i < to; i++) {
+        atomic_fetch_add_explicit(&old->texts[i]->refs, 1, memory_order_relaxed);
+        p->texts[p->n++] = old->texts[i];
+    }
+}
+
+struct part_tokens *part_tokens_change(struct catalogue *c, const struct part_tokens *old,
+                                       const struct touched_keys *names)
+{
+    if (!old)
+        return read_all(c);
+    struct part_tokens *p = part_new(old->n + names->n);
+    size_t from = 0;
+    for (size_t i = 0; i < names->n; i++) {
+        size_t at = place_of(old->token, old->n, names->key[i]);
+        struct row r = row_new(TABLE_ACCESS_TOKEN);
+        share(p, old, from, at);
+        from = at + (at < old->n && slice_eq(old->token[at].name, names->key[i]));
+        r.cell[ACCESS_TOKEN_NAME].b = names->key[i];
+        if (rows_get(&c->rows, &r, &c->scratch))
+            add_row(p, &r);
+    }
+    share(p, old, from, old->n);
     return p;
 }
 
@@ -78,8 +145,11 @@ void part_tokens_unref(struct part_tokens *p)
 {
     if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
         return;
+    for (size_t i = 0; i < p->n; i++)
+        if (atomic_fetch_sub_explicit(&p->texts[i]->refs, 1, memory_order_acq_rel) == 1)
+            mem_free(p->texts[i]);
+    mem_free(p->texts);
     mem_free(p->token);
-    arena_free(&p->arena);
     mem_free(p);
 }
 
@@ -91,18 +161,8 @@ const struct view_token *part_tokens_list(const struct part_tokens *p, size_t *n
 
 const struct view_token *view_token_by_name(const struct view *v, struct slice name)
 {
-    size_t low = 0, high = v->tokens_n;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int cmp = slice_cmp(v->token[middle].name, name);
-        if (cmp == 0)
-            return &v->token[middle];
-        if (cmp < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    size_t at = place_of(v->token, v->tokens_n, name);
+    return at < v->tokens_n && slice_eq(v->token[at].name, name) ? &v->token[at] : NULL;
 }
 
 /* Digests are compared, so the time that it takes tells nothing of a token. */

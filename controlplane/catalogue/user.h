@@ -1,5 +1,5 @@
-/* What views share of credentials. They are few and change seldom, so a view has all of them in one
- * list, which is made anew when one has changed. Internal to the room. */
+/* What views share of credentials. A change copies only the part of the list that it falls into.
+ * Internal to the room. */
 #ifndef CATALOGUE_USER_H
 #define CATALOGUE_USER_H
 
@@ -7,13 +7,19 @@
 
 #include <stdatomic.h>
 
+struct leaf_credential {
+    struct view_credential v; /* first */
+    _Atomic uint32_t refs;
+    uint8_t text[]; /* what its slices point to */
+};
+
 struct part_users {
     _Atomic uint32_t refs;
-    size_t n;
-    struct view_credential *item; /* owned; by user, then hash */
-    struct arena arena;           /* of the names */
+    struct sorted by_user; /* then by hash; holds the references */
     uint8_t secret[SCRAM_KEY_MAX];
     size_t secret_n;
 };
+
+extern const struct sorted_kind kind_credential;
 
 #endif

@@ -1,6 +1,7 @@
 /* Who may do what, by the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/internal.h"
+#include "catalogue/joins.h"
 #include "policy/quarantine.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
@@ -43,13 +44,24 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     return (t ? view_is_quarantine(t) : of && of->contract) ? l.topic : SLICE_NULL;
 }
 
-struct access_rules *view_access_rules(const struct view *v)
+static struct access_builder *begin_rules(void)
 {
     struct access_builder *b = access_begin(team_of);
     access_set_origins(b, origin_of);
+    return b;
+}
+
+struct access_rules *view_access_rules(const struct view *v)
+{
+    struct access_builder *b = begin_rules();
     for (size_t i = 0; i < v->documents_n; i++)
         access_add(b, view_document_at(v, i)->document);
     return access_end(b);
+}
+
+bool view_joins_are_reserved(const struct view *v)
+{
+    return full_of(v)->joins_reserved;
 }
 
 static bool is_unchecked(const struct view *v, struct slice by, uint64_t version)
@@ -76,24 +88,61 @@ bool view_next_unchecked(const struct view *v, size_t *at, struct view_unchecked
     return false;
 }
 
-/* Does any of them say who may do what? */
-static bool touched_rights(const struct touched *t)
+static bool is_about_rights(enum document_kind kind)
 {
-    for (size_t i = 0; i < t->names_n; i++)
-        if (t->name[i].kind == DOCUMENT_TEAM || t->name[i].kind == DOCUMENT_PRODUCER ||
-            t->name[i].kind == DOCUMENT_GRANT)
-            return true;
-    return false;
+    return kind == DOCUMENT_TEAM || kind == DOCUMENT_PRODUCER || kind == DOCUMENT_GRANT;
+}
+
+/* Updates full->recent by one changed document. False: it must go into the base of the rules. */
+static bool note_recent(struct view_full *full, const struct view *old,
+                        const struct touched_name *name)
+{
+    const struct view_document *was = view_document_by_name(old, name->kind, name->name);
+    const struct view_document *is = view_document_by_name(&full->v, name->kind, name->name);
+    size_t at = 0;
+    while (at < full->recent_n && full->recent[at] != was)
+        at++;
+    if (name->kind == DOCUMENT_TEAM || (was && at == full->recent_n) || at == VIEW_RECENT_MAX)
+        return false;
+    if (was)
+        full->recent[at] = full->recent[--full->recent_n];
+    if (is)
+        full->recent[full->recent_n++] = is;
+    return true;
+}
+
+static struct access_rules *next_rules(struct view_full *full, const struct view_full *old,
+                                       const struct touched *t)
+{
+    const struct access_rules *before = old->parts.access;
+    bool touched = false, fits = before != NULL;
+    memcpy(full->recent, old->recent, sizeof full->recent);
+    full->recent_n = old->recent_n;
+    for (size_t i = 0; fits && i < t->names_n; i++) {
+        if (!is_about_rights(t->name[i].kind))
+            continue;
+        touched = true;
+        fits = note_recent(full, &old->v, &t->name[i]);
+    }
+    if (!fits) {
+        full->recent_n = 0;
+        return view_access_rules(&full->v);
+    }
+    if (!touched)
+        return access_ref(before);
+    struct access_builder *b = begin_rules();
+    access_set_base(b, before);
+    for (size_t i = 0; i < full->recent_n; i++)
+        access_add(b, full->recent[i]->document);
+    return access_end(b);
 }
 
 void build_access(struct catalogue *c, struct view_full *full, const struct view_full *old,
                   const struct touched *t)
 {
-    struct access_rules *before = old->parts.access;
     struct row row;
     full->v.access_version = meta_get(c, "access", &row) ? row.rev : 0;
     if (meta_number(c, "access", 0))
-        full->parts.access =
-            before && !touched_rights(t) ? access_ref(before) : view_access_rules(&full->v);
+        full->parts.access = next_rules(full, old, t);
     full->v.access = full->parts.access;
 }

@@ -1,6 +1,8 @@
 /* The changes that wait, as a part of views. */
+#include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
+#include "catalogue/tokens.h"
 
 #include <stdatomic.h>
 
@@ -17,6 +19,21 @@ void part_changes_unref(struct part_changes *p)
         return;
     arena_free(&p->arena);
     mem_free(p);
+}
+
+static void read_terms(struct view_change *c, struct slice text)
+{
+    enum { LINES = 4 };
+    struct slice action, *const line[LINES] = {&action, &c->credential, &c->effects, &c->needs};
+    for (size_t i = 0; i < LINES; i++) {
+        const uint8_t *end = text.n ? slice_find(text, '\n') : NULL;
+        if (!end)
+            return;
+        *line[i] = slice_of(text.p, (size_t)(end - text.p));
+        text = slice_of(end + 1, text.n - line[i]->n - 1);
+    }
+    c->changes = text;
+    c->has_terms = true;
 }
 
 static struct part_changes *changes_all(struct catalogue *c)
@@ -39,6 +56,7 @@ static struct part_changes *changes_all(struct catalogue *c)
             .expires_ms = r.cell[CHANGE_EXPIRES].i,
             .rev = r.rev,
         };
+        read_terms(&p->item[p->n - 1], arena_copy(&p->arena, r.cell[CHANGE_KIND].b));
     }
     sqlite3_finalize(st);
     return p;
@@ -75,4 +93,48 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id)
         if (view_change_at(v, i)->id == id)
             return view_change_at(v, i);
     return NULL;
+}
+
+/* --- the requester's credential: "password", or the beginning of a token's SHA-256 in hex --- */
+
+static bool is_token(const struct view_change *c, const uint8_t *sha256)
+{
+    uint8_t begins[CHANGE_DIGEST_CHARS / 2];
+    size_t n = 0;
+    return hex_get(c->credential, begins, sizeof begins, &n) && n == sizeof begins &&
+           memcmp(begins, sha256, n) == 0;
+}
+
+void change_write_credential(const struct view *v, const struct caller *c, struct bytes *out)
+{
+    const struct view_token *t =
+        c->via == CALLER_NAMED_TOKEN ? view_token_by_name(v, slice_str(c->token)) : NULL;
+    if (t)
+        hex_add(out, slice_of(t->sha256, CHANGE_DIGEST_CHARS / 2));
+    else if (c->via == CALLER_TOKEN && v->secrets.token_set)
+        hex_add(out, slice_of(v->secrets.token_sha256, CHANGE_DIGEST_CHARS / 2));
+    else if (c->via == CALLER_PLAIN || c->via == CALLER_SCRAM_SHA_256 ||
+             c->via == CALLER_SCRAM_SHA_512)
+        bytes_add_str(out, "password");
+}
+
+bool view_change_is_by_password(const struct view_change *c)
+{
+    return !c->has_terms || slice_eq_str(c->credential, "password");
+}
+
+bool view_change_is_by_token(const struct view_change *c, const struct view_token *t)
+{
+    return c->has_terms ? is_token(c, t->sha256) : t->created_ms <= c->created_ms;
+}
+
+bool view_change_admin_token_is_good(const struct view *v, const struct view_change *c,
+                                     int64_t now_ms)
+{
+    const struct view_secrets *s = &v->secrets;
+    if (!c->has_terms || !s->token_set || is_token(c, s->token_sha256))
+        return true;
+    /* The catalogue does not know the cluster's first token. */
+    return now_ms < s->token_before_until_ms &&
+           (!c->credential.n || is_token(c, s->token_before_sha256));
 }

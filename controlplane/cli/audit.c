@@ -132,6 +132,9 @@ static void decorate(cJSON *item)
     const char *reason = answer_text(cJSON_IsObject(detail) ? detail : item, "reason");
     (void)snprintf(why, sizeof why, "%s%s%s", code,
                    code[0] != '\0' && reason[0] != '\0' ? ": " : "", reason);
+    if (answer_text(detail, "registered_by")[0] != '\0')
+        (void)snprintf(why + strlen(why), sizeof why - strlen(why), "%sschema registered by %s",
+                       why[0] != '\0' ? "; " : "", answer_text(detail, "registered_by"));
     if (cJSON_IsNumber(times) && times->valuedouble > 1)
         (void)snprintf(why + strlen(why), sizeof why - strlen(why), " (%.0f times)",
                        times->valuedouble);

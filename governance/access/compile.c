@@ -39,6 +39,11 @@ void access_set_origins(struct access_builder *b, access_origin_of *origin_of)
     b->rules->origin_of = origin_of;
 }
 
+void access_set_base(struct access_builder *b, const struct access_rules *rules)
+{
+    b->rules->base = access_ref(rules->base ? rules->base : rules);
+}
+
 /* Kafka's: who may do this may look at it too. */
 static uint32_t with_implied(uint32_t operations)
 {
@@ -274,23 +279,31 @@ struct access_rules *access_ref(const struct access_rules *r)
     return mine;
 }
 
+static void free_rules(struct access_rules *r)
+{
+    map_free(&r->subjects);
+    arena_free(&r->arena);
+    mem_free(r);
+}
+
 void access_unref(const struct access_rules *r)
 {
     struct access_rules *mine = (struct access_rules *)(uintptr_t)r;
     if (!mine || atomic_fetch_sub_explicit(&mine->refs, 1, memory_order_acq_rel) != 1)
         return;
-    map_free(&mine->subjects);
-    arena_free(&mine->arena);
-    mem_free(mine);
+    struct access_rules *base = mine->base;
+    free_rules(mine);
+    if (base && atomic_fetch_sub_explicit(&base->refs, 1, memory_order_acq_rel) == 1)
+        free_rules(base);
 }
 
 size_t access_rules_n(const struct access_rules *r)
 {
-    return r ? r->items_n : 0;
+    return r ? r->items_n + (r->base ? r->base->items_n : 0) : 0;
 }
 
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i)
 {
-    const struct subject *s = r ? map_get(&r->subjects, principal) : NULL;
+    const struct subject *s = r ? map_get(&with_teams(r)->subjects, principal) : NULL;
     return s && i < s->teams_n ? s->team_name[i] : SLICE_NULL;
 }

@@ -89,20 +89,30 @@ static const struct item *search(const struct part *p, const struct access_quest
 }
 
 /* The parts that count for the principal: its own, everybody's, its teams'. */
-enum { SOURCES_MAX = 2 + 64 };
+enum { TEAMS_MAX = 65, SOURCES_MAX = 2 * (2 + TEAMS_MAX) };
 
 static size_t sources(const struct access_question *q, const struct part *out[SOURCES_MAX])
 {
-    const struct access_rules *set = q->rules;
-    const struct subject *own = map_get(&set->subjects, q->principal);
+    const struct slice team = SLICE_LIT("team:");
+    const struct access_rules *set = with_teams(q->rules),
+                              *added = q->rules->base ? q->rules : NULL;
+    const struct subject *own = map_get(&set->subjects, q->principal), *more;
     unsigned part = part_of(q->need.resource);
     size_t n = 0;
     if (own)
         out[n++] = &own->part[part];
+    if (added && (more = map_get(&added->subjects, q->principal)))
+        out[n++] = &more->part[part];
     if (set->everybody)
         out[n++] = &set->everybody->part[part];
-    for (size_t i = 0; own && i < own->teams_n && n < SOURCES_MAX; i++)
+    if (added && added->everybody)
+        out[n++] = &added->everybody->part[part];
+    for (size_t i = 0; own && i < own->teams_n && i < TEAMS_MAX; i++) {
+        struct slice name = own->team_name[i]; /* the end of "team:name" */
         out[n++] = &own->team[i]->part[part];
+        if (added && (more = map_get(&added->subjects, slice_of(name.p - team.n, name.n + team.n))))
+            out[n++] = &more->part[part];
+    }
     return n;
 }
 
@@ -171,7 +181,7 @@ static const struct item *search_any(const struct access_question *q,
 static bool by_team(const struct access_question *q, enum access_resource asked,
                     struct access_answer *out)
 {
-    const struct subject *own = map_get(&q->rules->subjects, q->principal);
+    const struct subject *own = map_get(&with_teams(q->rules)->subjects, q->principal);
     enum access_resource resource = q->need.resource;
     bool known = true, is_topic = resource == ACCESS_TOPIC;
     if (!own || !own->teams_n || resource == ACCESS_GROUP || resource == ACCESS_TRANSACTIONAL_ID ||
@@ -349,8 +359,9 @@ bool access_administers(const struct access_rules *r, struct slice principal)
 
 bool access_has_administrator(const struct access_rules *r)
 {
-    for (struct map_iter it = {0}; r && map_next(&r->subjects, &it);)
-        if (!slice_starts(it.key, SLICE_LIT("team:")) && access_administers(r, it.key))
-            return true;
+    for (const struct access_rules *layer = r; layer; layer = layer->base)
+        for (struct map_iter it = {0}; map_next(&layer->subjects, &it);)
+            if (!slice_starts(it.key, SLICE_LIT("team:")) && access_administers(r, it.key))
+                return true;
     return false;
 }

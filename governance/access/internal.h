@@ -54,6 +54,12 @@ struct access_rules {
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */
     size_t items_n;
+    struct access_rules *base; /* a reference; it has the teams, and no base. NULL: none */
 };
+
+static inline const struct access_rules *with_teams(const struct access_rules *r)
+{
+    return r->base ? r->base : r;
+}
 
 #endif

@@ -39,6 +39,9 @@ typedef struct slice access_origin_of(const struct view *v, struct slice topic, 
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
 void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
+/* The new rules are these and what is added, which must not be Teams. Takes a reference. If `rules`
+ * were made in this way, their own base counts instead, without their additions. */
+void access_set_base(struct access_builder *b, const struct access_rules *rules);
 /* Kinds of documents that say nothing of it are ignored. Borrowed until access_end. */
 void access_add(struct access_builder *b, const struct document *d);
 struct access_rules *access_end(struct access_builder *b); /* frees the builder */

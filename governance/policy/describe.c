@@ -56,6 +56,21 @@ static void put_choices(struct json_writer *w, const struct field *f, bool null)
     json_end_array(w);
 }
 
+static void put_boolean(struct json_writer *w, const struct field *f)
+{
+    if (f->third == NULL) {
+        put_type(w, f, "boolean");
+        return;
+    }
+    json_name(w, "enum");
+    json_begin_array(w);
+    json_put_bool(w, true);
+    json_put_bool(w, false);
+    json_put_cstr(w, f->third);
+    json_put_null(w);
+    json_end_array(w);
+}
+
 static void put_quantity(struct json_writer *w, const struct field *f)
 {
     bool unbounded = f->most == INT64_MAX && strcmp(f->standard, "null") != 0;
@@ -142,7 +157,7 @@ static void put_field(struct json_writer *w, const struct field *f, bool in_path
         break;
     case FIELD_BOOL:
     case FIELD_TRISTATE:
-        put_type(w, f, "boolean");
+        put_boolean(w, f);
         break;
     case FIELD_CHOICE:
     case FIELD_CHOICE_BOOL:

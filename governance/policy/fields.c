@@ -415,8 +415,10 @@ static const struct field policy_fields[] = {
          "How long a deleted topic can be restored with its records ([deleting a "
          "topic](../how-to/delete-a-topic.md)). With `0s` (the default), deletion is immediate."},
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
-     .later = true,
-     .about = "If true, changes that can lose records wait for approval by a second person "
+     .later = true, .third = "independent",
+     .about = "If true, changes that can lose records wait for approval by a second person. "
+              "`independent`: for an administrator's change too, that person must not be one that "
+              "the requester created or added "
               "([approvals](../how-to/approve-changes.md))."},
 };
 

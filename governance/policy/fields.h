@@ -48,8 +48,9 @@ struct field {
     /* What else parse.c asks of the text, or of each item, as document_describe tells it: a regular
      * expression of JSON Schema, or NULL. */
     const char *form;
-    bool repeats; /* of a list: an item may stand in it twice */
-    bool later;   /* came after the first release: written only when it is set (later.c) */
+    const char *third; /* of a tristate: a word besides true and false, stored as 2; or NULL */
+    bool repeats;      /* of a list: an item may stand in it twice */
+    bool later;        /* came after the first release: written only when it is set (later.c) */
 };
 
 struct field_table {

@@ -142,6 +142,8 @@ static void put_table(struct bytes *out, const struct field_table *t)
         } else {
             bytes_add_str(out, type_text(f));
         }
+        if (f->third != NULL)
+            bytes_printf(out, ", `%s`", f->third);
         bytes_add_str(out, " | ");
         put_default(out, f);
         bytes_printf(out, " | %s", f->about);

@@ -410,6 +410,11 @@ static void set_scalar(struct parse *p, const struct field *f, void *base, const
         PUT(bool, base, f->offset) = type == JSON_TRUE;
     } else if (f->type == FIELD_TRISTATE && boolean) {
         PUT(int32_t, base, f->offset) = type == JSON_TRUE;
+    } else if (f->third != NULL && json_string_is(p->doc, node, slice_str(f->third))) {
+        PUT(int32_t, base, f->offset) = 2;
+    } else if (f->third != NULL) {
+        document_errors_add(p->errors, "value.invalid", pointer, "must be true, false or %s",
+                            f->third);
     } else if (f->type == FIELD_INT && json_int64(p->doc, node, &v)) {
         set_number(p, f, base, pointer, v);
     } else if (f->type == FIELD_SIZE && json_int64(p->doc, node, &v)) {

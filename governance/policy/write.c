@@ -109,6 +109,8 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         number = GET(int32_t, base, f->offset);
         if (number < 0)
             json_put_null(w);
+        else if (number > 1)
+            json_put_cstr(w, f->third);
         else
             json_put_bool(w, number != 0);
         return;

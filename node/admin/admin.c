@@ -497,6 +497,13 @@ static int listen_http(struct admin *a, struct err *err)
     return 0;
 }
 
+static enum join_role join_role_of(const char *setting)
+{
+    if (!setting || !*setting)
+        return JOIN_ROLE_UNSET;
+    return strcmp(setting, "operator") == 0 ? JOIN_ROLE_OPERATOR : JOIN_ROLE_ADMINISTRATOR;
+}
+
 int admin_open(struct admin **out, const struct admin_config *config, struct err *err)
 {
     struct admin *a = MEM_NEW(struct admin);
@@ -507,7 +514,10 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     inbox_init(&a->inbox, &a->loop, receive, a);
     relay_open(a);
     const struct folder *folder = config->folder;
-    struct api_config api = {.token_required = true, .node_id = folder->node_id};
+    struct api_config api = {.token_required = true,
+                             .node_id = folder->node_id,
+                             .metrics_login = config->metrics_login,
+                             .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
     a->basic = basic_new();

@@ -35,6 +35,8 @@ struct admin_config {
     struct runtime *runtime;
     struct ledger *ledger;
     struct admin_hooks hooks;
+    const char *join_role; /* the setting; may be NULL */
+    bool metrics_login;
 };
 
 /* Binds the listener and the socket; on the caller's thread. */

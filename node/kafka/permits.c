@@ -29,7 +29,7 @@ bool topic_admin_refused(const struct broker *b, struct slice name, const char *
 
 bool topic_needs_second(const struct broker *b, struct slice name)
 {
-    return policy_resolve(b->view->policy, b->view->policies_n, name).deletion_approval == 1;
+    return policy_resolve(b->view->policy, b->view->policies_n, name).deletion_approval > 0;
 }
 
 bool topic_name_valid(struct slice name)

@@ -447,6 +447,15 @@ static int check_proxies(const struct config *c, struct err *err)
     return proxies_parse(c->trusted_proxies, &proxies, err);
 }
 
+static int check_join_role(const struct config *c, struct err *err)
+{
+    if (!*c->join_role || strcmp(c->join_role, "operator") == 0 ||
+        strcmp(c->join_role, "administrator") == 0)
+        return 0;
+    return err_set(err, ERR_INVALID, "join-role: \"%s\" is not operator or administrator",
+                   c->join_role);
+}
+
 static int check_peer(const struct config *c, struct err *err)
 {
     return check_told("peer", c->peer_listen, c->peer_advertise, err);
@@ -471,6 +480,7 @@ static const struct {
     {check_kafka, "kafka-listen kafka-advertise"},
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
     {check_oauth, "oauth-issuer oauth-audience oauth-jwks listener"},
+    {check_join_role, "join-role"},
     {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},
     {check_proxies, "trusted-proxies"},
     {check_peer, "peer-listen peer-advertise"},

@@ -25,6 +25,8 @@ struct config {
     char certificate_principal[CONFIG_TEXT_MAX];
     char admin_tls[16], admin_certificates[16];
     char trusted_proxies[4 * CONFIG_TEXT_MAX]; /* admin/proxies.h */
+    char join_role[16];
+    bool metrics_login;
     char oauth_issuer[CONFIG_TEXT_MAX], oauth_jwks[CONFIG_TEXT_MAX];
     char oauth_jwks_ca[CONFIG_TEXT_MAX], oauth_jwks_token_file[CONFIG_TEXT_MAX];
     char oauth_audience[CONFIG_TEXT_MAX], oauth_audience_claim[128];

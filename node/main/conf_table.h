@@ -108,6 +108,8 @@ KEY("admin-tls", admin_tls, TEXT, "off", 1, 15, NULL,                           
 KEY("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,                           \
     "Whether admin API clients present certificates: none, optional or required. Certificates "    \
     "are verified against tls-client-ca. The value required needs admin-tls: on.")                 \
+KEY("metrics-login", metrics_login, BOOL, "off", 0, 0, NULL,                                       \
+    "on: /metrics requires a token or login that may describe all topics and groups.")             \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
     "Admin address advertised to other nodes and tools. Empty: admin-listen.")                     \
 KEY("trusted-proxies", trusted_proxies, LIST, "", 0, 1000, "10.0.0.0/24",                          \
@@ -126,6 +128,9 @@ KEY("replica-advertise", replica_advertise, ADDRESS, "", 0, 255, "broker-1.examp
 SECTION("The cluster")                                                                             \
 KEY("rack", rack, TEXT, "", 0, 255, "zone-a",                                                      \
     "The node's rack or zone. The replicas of a partition are spread across racks.")               \
+KEY("join-role", join_role, TEXT, "", 0, 15, "administrator",                                      \
+    "Who may add or replace nodes, and so obtain the admin token: operator or administrator. "     \
+    "Empty: as the last node that issued a join token had it, initially operator.")                \
 KEY("cluster-tls", cluster_tls, BOOL, "on", 0, 0, NULL,                                            \
     "Mutual TLS between nodes. off is only for tests on loopback addresses. Must be the same "     \
     "on all nodes.")                                                                               \

@@ -123,12 +123,12 @@ static void put_first_lines(struct bytes *out, const struct link_bundle *b,
                             const struct link_voter *self)
 {
     bytes_printf(out,
-                 "# For the configuration of node %d: with cluster-id it never starts another "
-                 "cluster\n"
-                 "# if its disk is unmounted or lost.\n"
+                 "# For node %d: with cluster-id it starts no other cluster if its disk is "
+                 "unmounted or lost.\n"
                  "node: %d\n"
                  "cluster-id: %s\n"
-                 "peer-listen: \"%s\"\n",
+                 "peer-listen: \"%s\"\n"
+                 "join-role: administrator\n",
                  self->node_id, self->node_id, b->identity.cluster_id, self->address);
 }
 
@@ -158,6 +158,7 @@ static void put_all_lines(struct bytes *out, const struct link_bundle *b, const 
     snprintf(value, sizeof value, "\"%.*s\"", TEXT_MAX - 3, w->data);
     conf_line(out, "data", value);
     conf_line(out, "governance", w->governance);
+    conf_line(out, "join-role", "administrator");
     for (size_t k = 0; k < sizeof listeners / sizeof *listeners; k++) {
         snprintf(value, sizeof value, "\"%s:%d\"", w->host[i], listeners[k].port);
         conf_line(out, listeners[k].key, value);

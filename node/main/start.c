@@ -562,6 +562,8 @@ static int start_admin(struct node *n, struct err *err)
                                   .cert_pem = n->bundle->identity.cert_pem,
                                   .runtime = n->runtime,
                                   .ledger = n->ledger,
+                                  .join_role = n->config.join_role,
+                                  .metrics_login = n->config.metrics_login,
                                   .hooks = {.arg = n,
                                             .status = on_status,
                                             .reasons = on_reasons,

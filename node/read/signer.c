@@ -1,45 +1,29 @@
 #include "read/signer.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
-#include "policy/contract.h"
 
 enum { KEYS_MAX = 1000 }; /* those that come after are asked for each time */
 
-/* kid is PRODUCER/KEY. */
-static void find_in(const struct document *d, const char *id, struct signer_key *out)
-{
-    for (size_t i = 0; d != NULL && i < d->producer.keys_n; i++) {
-        if (!slice_eq_str(d->producer.key[i].id, id))
-            continue;
-        memcpy(out->public_key, d->producer.key[i].public_key, sizeof out->public_key);
-        out->known = true;
-    }
-}
-
+/* kid is PRODUCER/KEY. A key is public, whereas the reader may not see its Producer. */
 static void ask(const struct cli *c, struct signer_key *out)
 {
     const char *slash = strchr(out->kid, '/');
-    struct document_errors errors = {0};
-    struct json_doc doc = {0};
     struct bytes path = {0};
     struct answer a = {0};
+    size_t n = 0;
     if (slash == NULL)
         return;
     char *producer = mem_strndup(out->kid, (size_t)(slash - out->kid));
     bytes_add_str(&path, "/v1/producers");
     path_add(&path, producer);
-    if (answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 200 &&
-        json_parse(&doc, bytes_slice(&a.body), NULL, NULL) == 0) {
-        uint32_t node = json_get(&doc, 0, "document");
-        struct document *d =
-            json_type(&doc, node) == JSON_OBJECT ? document_parse(&doc, node, &errors) : NULL;
-        find_in(d, slash + 1, out);
-        if (d != NULL)
-            document_free(d);
-    }
-    document_errors_free(&errors);
+    bytes_add_str(&path, "/keys");
+    path_add(&path, slash + 1);
+    out->known = answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 200 &&
+                 base64url_get(slice_str(answer_text(a.json, "public_key")), out->public_key,
+                               sizeof out->public_key, &n) &&
+                 n == sizeof out->public_key;
     mem_free(producer);
-    json_free(&doc);
     bytes_free(&path);
     answer_free(&a);
 }

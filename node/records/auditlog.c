@@ -363,11 +363,22 @@ static bool by_cluster(const struct json_doc *doc)
 {
     uint32_t detail = json_get(doc, 0, "detail"), who = json_get(doc, 0, "principal");
     uint32_t by = json_type(doc, detail) == JSON_OBJECT ? json_get(doc, detail, "by") : JSON_NONE;
+    if (json_string_is(doc, who, SLICE_LIT("policy"))) /* 0.2.0 took anonymous clients for nodes */
+        return false;
     if (json_type(doc, by) == JSON_OBJECT)
         return json_string_is(doc, json_get(doc, by, "via"), SLICE_LIT("node"));
     return json_type(doc, who) == JSON_STRING &&
            (json_string_is(doc, who, SLICE_LIT("controller")) ||
             json_string_is(doc, who, SLICE_LIT("node")));
+}
+
+/* What a policy has accepted is found under the client that registered the schema, too. */
+static bool has_principal(const struct json_doc *doc, struct slice want)
+{
+    uint32_t detail = json_get(doc, 0, "detail");
+    return has_text(doc, "principal", want) ||
+           (json_type(doc, detail) == JSON_OBJECT &&
+            json_string_is(doc, json_get(doc, detail, "registered_by"), want));
 }
 
 static bool matches(struct slice line, const struct auditlog_query *q)
@@ -376,7 +387,7 @@ static bool matches(struct slice line, const struct auditlog_query *q)
     struct arena arena;
     arena_init(&arena, 0);
     bool ok = json_parse(&doc, line, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT &&
-              has_text(&doc, "principal", q->principal) && has_text(&doc, "action", q->action) &&
+              has_principal(&doc, q->principal) && has_text(&doc, "action", q->action) &&
               has_target(&doc, q->target, &arena) && !(q->by_people && by_cluster(&doc)) &&
               has_text(&doc, "correlation_id", q->correlation_id) && in_time(&doc, q, &arena);
     arena_free(&arena);

@@ -1,7 +1,7 @@
 # Each function test_CASE of a file FILE.py here is the test system_FILE.CASE. Nothing is listed: a new
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
-    "^revocation[.]readers"
+    "^revocation[.]readers" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^key_files[.]an_unreadable_key" "^rescue_faults[.]"
     "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above

@@ -39,7 +39,8 @@ def test_init_asks():
             writ("check-config", path)
             text = text_of(path)
             for line in (f"node: {n}\n", f'kafka-listen: "{host}:9092"', f'replica-listen: "{host}:9392"',
-                         'data: "/var/lib/writ"', "governance: optional", "cluster-id: ", "\n# "):
+                         'data: "/var/lib/writ"', "governance: optional", "cluster-id: ", "\n# ",
+                         "join-role: administrator\n"):
                 assert line in text, (line, text)
         code, told = talk("1", "\x04", folder=place.path)
         assert code == 2 and "nothing was written" in told, told
@@ -57,6 +58,7 @@ def test_init_takes_flags():
         old = writ("init", "--voters", "1@127.0.0.1:9291", "--out", place / "old")
         assert old.stdout == f"{place / 'old'}/node-1.bundle\n" and "cluster-id" in old.stderr, old
         assert text_of(place / "old/node-1.conf").count("\n") == 5
+        assert "join-role: administrator\n" in text_of(place / "old/node-1.conf")
 
 
 def test_a_cluster_takes_an_earlier_token():

@@ -1,8 +1,8 @@
 writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES catalogue base)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects
-          subject_edges threads users)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES catalogue sign base
+          subject_edges threads users growth once)
+    writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES catalogue access sign base
               LIBS libsodium)
   endforeach()
   foreach(name archive random)

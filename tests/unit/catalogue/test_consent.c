@@ -1,6 +1,8 @@
 /* Changes that wait: for a second person, and for the team whose topics are opened. */
 #include "help.h"
 
+#include "catalogue/joins.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -466,6 +468,50 @@ static void test_ends_by_itself(void **state)
     world_close(&w);
 }
 
+static void test_independent_waits_for_all_nodes(void **state)
+{
+    (void)state;
+    static const char policy[] = "[{\"kind\":\"Policy\",\"name\":\"two\",\"prefix\":\"a.\","
+                                 "\"deletion\":{\"approval\":\"independent\"}}]";
+    static const int32_t older = 2;
+    struct world w;
+    open(&w);
+    catalogue_allow_level(w.a, &older, 1);
+    catalogue_allow_level(w.b, &older, 1);
+    expect(world_apply(&w, policy), ERR_CONFLICT, "nodes.older");
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    world_must(&w, policy, true);
+    world_must(&w, policy, false);
+    world_close(&w);
+}
+
+/* Whether joins are reserved after a controller with this setting has issued a token. */
+static bool reserved_after(struct world *w, enum join_role setting)
+{
+    struct request *r = world_request(w, REQUEST_JOIN_TOKEN);
+    r->token = slice_str(
+        arena_printf(&r->arena, "id%d.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA", (int)w->index));
+    r->count = (int32_t)setting;
+    expect(world_do(w, r), ERR_OK, "");
+    const struct view *v = catalogue_view(w->b);
+    bool reserved = view_joins_are_reserved(v);
+    view_unref(v);
+    return reserved;
+}
+
+static void test_a_node_without_the_setting_keeps_joins_reserved(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w);
+    assert_false(reserved_after(&w, JOIN_ROLE_UNSET));
+    assert_true(reserved_after(&w, JOIN_ROLE_ADMINISTRATOR));
+    assert_true(reserved_after(&w, JOIN_ROLE_UNSET));
+    assert_false(reserved_after(&w, JOIN_ROLE_OPERATOR));
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -483,6 +529,8 @@ int main(void)
         cmocka_unit_test(test_members_are_no_administrators),
         cmocka_unit_test(test_ends_by_itself),
         cmocka_unit_test(test_grants_beyond_teams),
+        cmocka_unit_test(test_independent_waits_for_all_nodes),
+        cmocka_unit_test(test_a_node_without_the_setting_keeps_joins_reserved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

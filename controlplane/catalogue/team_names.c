@@ -1,0 +1,30 @@
+#include "catalogue/team_names.h"
+
+#include "catalogue/internal.h"
+
+bool team_has_member(const struct team *t, struct slice principal)
+{
+    for (size_t i = 0; t && i < t->members.n; i++)
+        if (slice_eq(t->members.item[i], principal))
+            return true;
+    return false;
+}
+
+const struct team *team_of_name(const struct view *v, struct slice name)
+{
+    for (; name.n; name.n--) {
+        const struct view_document *d = view_document_by_name(v, DOCUMENT_TEAM, name);
+        if (d)
+            return &d->document->team;
+    }
+    return NULL;
+}
+
+const struct team *team_with_prefix(const struct view *v, struct slice prefix, size_t i)
+{
+    const struct view_document key = {.kind = DOCUMENT_TEAM, .name = prefix};
+    i += sorted_find(&full_of(v)->parts.documents->by_name, kind_document.compare, &key);
+    const struct view_document *d = i < v->documents_n ? view_document_at(v, i) : NULL;
+    return d && d->kind == DOCUMENT_TEAM && slice_starts(d->name, prefix) ? &d->document->team
+                                                                          : NULL;
+}
