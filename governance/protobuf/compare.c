@@ -145,22 +145,45 @@ static void compare_symbols(struct comparison *c, const struct place *at)
                      (int)writer->symbol[i].number);
 }
 
-/* Stored numbers would be read as other symbols. */
+/* The style guide begins the symbols of the enum OrderState with "ORDER_STATE_". */
+static struct slice without_prefix(struct slice symbol, struct slice type)
+{
+    size_t at = 0;
+    for (size_t i = 0; i < type.n; i++) {
+        at += at < symbol.n && symbol.p[at] == '_';
+        if (type.p[i] != '_' && (at == symbol.n || (symbol.p[at++] | 0x20) != (type.p[i] | 0x20)))
+            return symbol;
+    }
+    return at < symbol.n && symbol.p[at] == '_' ? slice_of(symbol.p + at + 1, symbol.n - at - 1)
+                                                : symbol;
+}
+
+/* Stored numbers would be read as other symbols. A symbol stays the same with another prefix. */
 static void compare_numbers(struct comparison *c, const struct place *at)
 {
     const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
     const struct proto_enum *key[2] = {reader, writer};
     if (map_put(&c->seen, slice_of(key, sizeof key), c) != NULL)
         return;
-    c->steps -= writer->n / 8;
+    struct map new_names = {0}; /* without their prefix */
+    c->steps -= (reader->n + writer->n) / 8;
+    for (uint32_t i = 0; i < reader->n; i++) {
+        struct proto_symbol *r = &reader->symbol[i];
+        if (proto_find_name(writer->by_name, writer->n, r->name) == UINT32_MAX)
+            map_put(&new_names, without_prefix(r->name, short_name(at->reader)), r);
+    }
     for (uint32_t i = 0; i < writer->n; i++) {
         const struct proto_symbol *w = &writer->symbol[i];
         uint32_t k = proto_find_name(reader->by_name, reader->n, w->name);
-        if (k != UINT32_MAX && reader->symbol[k].number != w->number)
+        const struct proto_symbol *r =
+            k != UINT32_MAX ? &reader->symbol[k]
+                            : map_get(&new_names, without_prefix(w->name, short_name(at->writer)));
+        if (r && r->number != w->number)
             conflict(c, at, "number", "keep the numbers, and give a new symbol a new one",
                      "the symbol %.*s has the number %d, but is written with %d",
-                     SLICE_FMT(w->name), (int)reader->symbol[k].number, (int)w->number);
+                     SLICE_FMT(r->name), (int)r->number, (int)w->number);
     }
+    map_free(&new_names);
 }
 
 /* Its name without the package. */
@@ -228,6 +251,12 @@ static const struct proto_field *by_name(const struct proto_message *m, const st
     return i == UINT32_MAX ? NULL : &m->field[i];
 }
 
+static bool same_type(const struct proto_field *a, const struct proto_field *b)
+{
+    return a->type == b->type && a->repeated == b->repeated &&
+           slice_eq(short_name(a), short_name(b));
+}
+
 /* The writer's field of the same name, if that has another number. A field may be replaced by one
  * of a new type and number while the old one stays under another name. */
 static const struct proto_field *renumbered(const struct place *at)
@@ -236,9 +265,12 @@ static const struct proto_field *renumbered(const struct place *at)
     if (!w || w->number == r->number || !slice_eq(w->name, r->name))
         return NULL;
     bool reader_has_both = proto_field_at(at->in->reader, w->number) != NULL;
-    bool same_type =
-        r->type == w->type && r->repeated == w->repeated && slice_eq(short_name(r), short_name(w));
-    return !same_type && reader_has_both != (at->writer != NULL) ? NULL : w;
+    if (same_type(r, w) || reader_has_both == (at->writer != NULL))
+        return w;
+    /* If the type changes on the way to the number of another field, it has moved all the same. */
+    bool moved =
+        at->writer && types[r->type].kind == types[w->type].kind && !same_type(r, at->writer);
+    return moved ? w : NULL;
 }
 
 static void tell_number(struct comparison *c, const struct place *at,
@@ -367,11 +399,39 @@ static void tell_missing(struct comparison *c, const struct proto_message *w)
              "the message %.*s does not exist", SLICE_FMT(w->name));
 }
 
+/* Is it a part of another message? Those that are its own parts, in a recursion, do not count. */
+static bool is_part(const struct proto_message *m)
+{
+    if (!m->held)
+        return false;
+    const struct proto_schema *s = m->schema;
+    const struct proto_message **own = mem_zalloc(s->messages_n + 1, sizeof(void *));
+    struct map seen = {0};
+    bool part = false;
+    size_t n = 0;
+    own[n++] = m;
+    map_put(&seen, m->name, own);
+    for (size_t i = 0; i < n; i++)
+        for (uint32_t k = 0; k < own[i]->n; k++) {
+            const struct proto_message *inner = own[i]->field[k].message;
+            if (inner && map_put(&seen, inner->name, own) == NULL)
+                own[n++] = inner;
+        }
+    for (uint32_t i = 0; i < s->messages_n && !part; i++) {
+        const struct proto_message *other = s->message[i];
+        for (uint32_t k = 0; k < other->n && !part; k++)
+            part = other->field[k].message == m && !map_get(&seen, other->name);
+    }
+    map_free(&seen);
+    mem_free(own);
+    return part;
+}
+
 /* Was the first message renamed, rather than moved or removed? */
 static bool is_renamed(const struct proto_schema *reader, const struct proto_schema *writer)
 {
     return !namesake(reader, writer->root) && !namesake(writer, reader->root) &&
-           (writer->top_n == 1 || (!writer->root->held && !reader->root->held));
+           (writer->top_n == 1 || (!is_part(writer->root) && !is_part(reader->root)));
 }
 
 /* Where no type names the one message that values are, they may be any: messages are paired by
@@ -389,7 +449,7 @@ static void add_declared(struct comparison *c, const struct proto_schema *reader
                 add_declared(c, reader, w->inner, w->inner_n, false);
         } else if (!c->registry && w == w->schema->root && is_renamed(reader, w->schema)) {
             continue;
-        } else if (c->registry || (top && !w->held)) {
+        } else if (c->registry || (top && !(w == w->schema->root ? is_part(w) : w->held))) {
             tell_missing(c, w);
         }
     }

@@ -171,6 +171,26 @@ static const struct {
     {P3 "message M { int32 id = 1; }", P3 "message M { int32 old_id = 1; string id = 2; }", "", ""},
     {P3 "message M { E e = 1; } enum E { NONE = 0; PAID = 1; }",
      P3 "message M { E e = 1; } enum E { NONE = 0; OPEN = 1; PAID = 2; }", "number", ""},
+    {P3 "message M { int32 a = 1; int32 b = 2; }", P3 "message M { int64 b = 1; }", "number", ""},
+    {P3 "message M { A a = 1; A b = 2; } message A {}", P3 "message M { B b = 1; } message B {}",
+     "number", "message"},
+    {P3 "message M { int32 old_id = 1; int64 id = 2; }", P3 "message M { int32 id = 1; }", "", ""},
+    {P3 "message M { PayState e = 1; } enum PayState { PAID = 0; OPEN = 1; }",
+     P3 "message M { PayState e = 1; }"
+        "enum PayState { PAY_STATE_UNSPECIFIED = 0; PAY_STATE_PAID = 1; PAY_STATE_OPEN = 2; }",
+     "number", ""},
+    {P3 "message M { E e = 1; } enum E { E_A = 0; E_B = 1; }",
+     P3 "message M { F e = 1; } enum F { F_B = 0; F_A = 1; }", "number", ""},
+    {P3 "message M { E e = 1; } enum E { A = 0; B = 1; }",
+     P3 "message M { E e = 1; } enum E { E_A = 0; E_B = 1; E_C = 2; }", "", ""},
+    {P3 "message Node { double v = 1; Edge e = 2; } message Edge { Node to = 1; }",
+     P3 "message Tree { string v = 1; Link e = 2; } message Link { Tree to = 1; }", "type",
+     "message"},
+    {P3 "message Node { double v = 1; Node n = 2; } message Tag {}",
+     P3 "message Tree { string v = 1; Tree n = 2; } message Tag {}", "type", "message"},
+    {P3 "message Node { double v = 1; Node n = 2; } message Tag {}",
+     P3 "message Tree { double v = 1; Tree n = 2; } message Tag {}", "", "message"},
+    {P3 "message Node { Node n = 1; } message Tag {}", P3 "message Tag {}", "message", "message"},
     {P3 ORDER, P3 "message Price { int64 cents = 1; } " ORDER, "", ""},
     {P3 ORDER,
      P3 "message Trace { string id = 1; } message Order { string id = 1; string total = 2; }",
@@ -213,6 +233,16 @@ static void changes_that_alter_values(void **state)
     }
 }
 
+static void a_recursive_first_message_may_be_renamed(void **state)
+{
+    struct schema *older = compile(P3 "message Node { Node n = 1; } message Tag {}");
+    struct schema *newer = compile(P3 "message Tree { Tree n = 1; } message Tag {}");
+    (void)state;
+    assert_true(schema_takes(newer, older, NULL));
+    schema_unref(older);
+    schema_unref(newer);
+}
+
 static void bytes_without_a_length(void **state)
 {
     struct schema *s = compile("'bytes'");
@@ -238,6 +268,7 @@ int main(void)
         cmocka_unit_test(likeness),
         cmocka_unit_test(resolution_without_loss),
         cmocka_unit_test(changes_that_alter_values),
+        cmocka_unit_test(a_recursive_first_message_may_be_renamed),
         cmocka_unit_test(bytes_without_a_length),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
