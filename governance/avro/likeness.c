@@ -160,14 +160,15 @@ static bool same_type(struct comparison *c, const struct avro_type *w, const str
     for (uint32_t i = 0; w->kind == AVRO_ENUM && i < w->n; i++)
         if (!slice_eq(w->symbol[i], k->symbol[i]))
             return false;
+    bool is_record = w->kind == AVRO_RECORD;
+    uint32_t a_fields = is_record ? member(a, "fields") : JSON_NONE;
+    uint32_t b_fields = is_record ? member(b, "fields") : JSON_NONE;
     for (uint32_t i = 0; w->kind >= AVRO_RECORD && i < w->n; i++) {
-        if (w->kind == AVRO_RECORD) {
+        if (is_record) {
             if (!slice_eq(w->field[i].name, k->field[i].name))
                 return false;
-            a.node = i ? json_sibling(a.doc, json_get(a.doc, w->node, "fields"), a.node)
-                       : json_first(a.doc, member(a, "fields"));
-            b.node = i ? json_sibling(b.doc, json_get(b.doc, k->node, "fields"), b.node)
-                       : json_first(b.doc, member(b, "fields"));
+            a.node = i ? json_sibling(a.doc, a_fields, a.node) : json_first(a.doc, a_fields);
+            b.node = i ? json_sibling(b.doc, b_fields, b.node) : json_first(b.doc, b_fields);
             compare_annotations(c, a, b, SLICE_NULL, true);
         }
         if (!same_type(c, w->part[i], k->part[i], depth + 1))
