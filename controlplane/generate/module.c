@@ -1,14 +1,34 @@
 #include "generate/module.h"
 
-void choices_add(struct choices *c, const char *type)
+static void add_one(struct choices *c, struct slice type)
 {
-    if (strcmp(type, "Any") == 0 || c->n == CHOICES_MAX)
+    if (slice_eq_str(type, "Any") || c->n == CHOICES_MAX)
         c->any = true;
     for (size_t i = 0; i < c->n; i++)
-        if (strcmp(c->item[i], type) == 0)
+        if (slice_eq(c->item[i], type))
             return;
     if (!c->any)
         c->item[c->n++] = type;
+}
+
+/* The members of a union are added one by one, so that none appears twice. */
+void choices_add(struct choices *c, const char *type)
+{
+    const char *from = type, *p = type;
+    bool quoted = false;
+    for (int depth = 0; *p; p++) {
+        if (*p == '"')
+            quoted = !quoted;
+        else if (quoted)
+            p += *p == '\\';
+        else
+            depth += (*p == '[') - (*p == ']');
+        if (!quoted && depth == 0 && strncmp(p, " | ", 3) == 0) {
+            add_one(c, slice_of(from, (size_t)(p - from)));
+            from = p + 3;
+        }
+    }
+    add_one(c, slice_str(from));
 }
 
 const char *choices_type(struct choices *c, struct module *m)
@@ -18,10 +38,10 @@ const char *choices_type(struct choices *c, struct module *m)
     if (c->any || !c->n)
         return "Any";
     for (size_t i = 0; i < c->n; i++) {
-        bool is_none = strcmp(c->item[i], "None") == 0;
+        bool is_none = slice_eq_str(c->item[i], "None");
         none |= is_none;
         if (!is_none)
-            bytes_printf(&text, "%s%s", text.n ? " | " : "", c->item[i]);
+            bytes_printf(&text, "%s%.*s", text.n ? " | " : "", SLICE_FMT(c->item[i]));
     }
     if (none)
         bytes_add_str(&text, text.n ? " | None" : "None");
@@ -32,10 +52,10 @@ const char *choices_type(struct choices *c, struct module *m)
 
 const char *type_or_none(const char *type, struct module *m)
 {
-    size_t n = strlen(type);
-    if (strcmp(type, "Any") == 0 || (n >= 4 && strcmp(type + n - 4, "None") == 0))
-        return type;
-    return arena_printf(m->arena, "%s | None", type);
+    struct choices c = {.n = 0};
+    choices_add(&c, type);
+    choices_add(&c, "None");
+    return choices_type(&c, m);
 }
 
 static bool is_word_byte(char c)
@@ -68,12 +88,15 @@ void module_use(struct module *m, const char *type)
     m->date |= has_word(type, "date");
     m->datetime |= has_word(type, "datetime");
     m->decimal |= has_word(type, "Decimal");
+    m->runtime |= has_word(type, "_writ");
 }
 
-void class_begin(struct module *m, struct bytes *out, struct slice name, struct slice about)
+void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
+                 struct slice about)
 {
-    (void)m;
-    bytes_printf(out, "\n\n@dataclass(kw_only=True)\nclass %.*s:\n    \"\"\"", SLICE_FMT(name));
+    module_use(m, base ? base : "");
+    bytes_printf(out, "\n\n@dataclass(kw_only=True)\nclass %.*s", SLICE_FMT(name));
+    bytes_printf(out, "%s%s%s:\n    \"\"\"", base ? "(" : "", base ? base : "", base ? ")" : "");
     size_t from = out->n;
     python_sentence(about, 300, out);
     if (out->n == from)

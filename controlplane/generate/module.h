@@ -10,13 +10,13 @@ struct module {
     struct names classes;
     struct bytes text; /* of the classes */
     /* What it imports. */
-    bool any, literal, class_var, date, datetime, decimal, field;
+    bool any, literal, class_var, date, datetime, decimal, field, runtime;
 };
 
 /* A type as an annotation has it, of several: "str | None". Zero-initialise. */
 enum { CHOICES_MAX = 32 };
 struct choices {
-    const char *item[CHOICES_MAX];
+    struct slice item[CHOICES_MAX];
     size_t n;
     bool any; /* too many, or one that can be anything */
 };
@@ -28,8 +28,9 @@ const char *type_or_none(const char *type, struct module *m);
 /* The module imports what an annotation names. */
 void module_use(struct module *m, const char *type);
 
-/* A class's text. */
-void class_begin(struct module *m, struct bytes *out, struct slice name, struct slice about);
+/* A class's text. base: the class that it extends, or NULL. */
+void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
+                 struct slice about);
 /* standard: what it is when it is not given, in Python; NULL: it must be. */
 void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
                  const char *type, const char *standard, struct slice about);

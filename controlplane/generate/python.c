@@ -126,10 +126,10 @@ static void put_head(const struct module *m, struct slice topic, struct slice ab
         bytes_printf(out, "%s%s\n", m->literal && (m->any || m->class_var) ? ", " : "",
                      m->literal ? "Literal" : "");
     }
-    bytes_add_str(out, m->classes.n || m->date || m->datetime || m->decimal || m->any ||
-                               m->class_var || m->literal
-                           ? "\nfrom ._writ import Topic\n"
-                           : "from ._writ import Topic\n");
+    if (m->classes.n || m->date || m->datetime || m->decimal || m->any || m->class_var ||
+        m->literal)
+        bytes_add_u8(out, '\n');
+    bytes_printf(out, "%sfrom ._writ import Topic\n", m->runtime ? "from . import _writ\n" : "");
 }
 
 /* "com.example.shop.OrderPlaced" -> OrderPlaced; else the topic's name. */
@@ -252,7 +252,7 @@ static const char project[] = "# Made by `writ generate python`; changes would b
                               "description = \"Topics as typed Python\"\n"
                               "requires-python = \">=3.10\"\n"
                               "dependencies = [\"confluent-kafka>=2\", \"cryptography\", "
-                              "\"jsonschema[format-nongpl]>=4.18\"%s]\n\n"
+                              "\"jsonschema[format-nongpl]>=4.18\"]\n\n"
                               "[tool.setuptools]\n"
                               "packages = [\"%.*s\"]\n\n"
                               "[tool.setuptools.package-data]\n"
@@ -284,7 +284,6 @@ static void put_rest(struct package *p)
     bytes_free(&text);
     g->file[g->files_n++] = (struct generated_file){
         "pyproject.toml", slice_str(arena_printf(&g->arena, project, SLICE_FMT(p->name),
-                                                 p->avro ? ", \"fastavro\"" : "",
                                                  SLICE_FMT(p->name), SLICE_FMT(p->name)))};
 }
 

@@ -60,29 +60,56 @@ static const char *type_by_name(struct typing *t, struct slice name, struct slic
         if (slice_eq_str(name, primitives[i][0]))
             return primitives[i][1];
     for (size_t i = 0; i < t->n; i++)
-        if (slice_eq(t->named[i].name, full) || slice_eq(t->named[i].name, name))
+        if (slice_eq(t->named[i].name, full))
+            return t->named[i].type;
+    for (size_t i = 0; i < t->n; i++)
+        if (slice_eq(t->named[i].name, name))
             return t->named[i].type;
     return "Any";
 }
 
-/* As fastavro reads and writes them; NULL: as the type below. */
-static const char *type_logical(struct slice logical)
+static bool is_decimal(struct typing *t, uint32_t node, struct slice kind)
 {
-    if (slice_eq_str(logical, "decimal"))
-        return "Decimal";
-    if (slice_eq_str(logical, "date"))
-        return "date";
-    if (slice_eq_str(logical, "timestamp-millis") || slice_eq_str(logical, "timestamp-micros"))
-        return "datetime";
-    return NULL;
+    int64_t precision = 0, scale = 0, size = 0;
+    uint32_t given = json_get(t->doc, node, "scale");
+    if (!json_int64(t->doc, json_get(t->doc, node, "precision"), &precision) || precision < 1 ||
+        precision > INT32_MAX ||
+        (given != JSON_NONE &&
+         (!json_int64(t->doc, given, &scale) || scale < 0 || scale > precision)))
+        return false;
+    return slice_eq_str(kind, "bytes") ||
+           (slice_eq_str(kind, "fixed") &&
+            json_int64(t->doc, json_get(t->doc, node, "size"), &size) &&
+            (precision * 3321928 / 1000000 + 9) / 8 <= size);
+}
+
+/* As python/avro.py reads them; NULL: as the underlying type. Where int is named, packages have
+ * always taken numbers. */
+static const char *type_logical(struct typing *t, uint32_t node, struct slice kind)
+{
+    static const char *const types[][3] = {
+        {"date", "int", "date"},
+        {"time-millis", "int", "_writ.Time | int"},
+        {"time-micros", "long", "_writ.Time | int"},
+        {"timestamp-millis", "long", "datetime"},
+        {"timestamp-micros", "long", "datetime"},
+        {"local-timestamp-millis", "long", "datetime | int"},
+        {"local-timestamp-micros", "long", "datetime | int"},
+    };
+    struct slice logical = text_at(t, node, "logicalType");
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+        if (slice_eq_str(logical, types[i][0]) && slice_eq_str(kind, types[i][1]))
+            return types[i][2];
+    return slice_eq_str(logical, "decimal") && is_decimal(t, node, kind) ? "Decimal" : NULL;
 }
 
 /* A field's default, where Python can share it among all objects. */
 static const char *standard_of(struct typing *t, uint32_t node, const char *type)
 {
     struct bytes text = {0};
-    if (node == JSON_NONE || strstr(type, "Decimal") || strstr(type, "date") ||
-        strstr(type, "bytes"))
+    bool number = json_type(t->doc, node) == JSON_NUMBER && strstr(type, "datetime | int");
+    if (node == JSON_NONE ||
+        (!number && (strstr(type, "Decimal") || strstr(type, "date") || strstr(type, "bytes"))))
         return node != JSON_NONE && json_type(t->doc, node) == JSON_NULL ? "None" : NULL;
     switch (json_type(t->doc, node)) {
     case JSON_NULL:
@@ -115,7 +142,7 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
     const char *type = arena_strdup(m->arena, name);
     uint32_t fields = json_get(t->doc, node, "fields");
     remember(t, full, type);
-    class_begin(m, &text, name, text_at(t, node, "doc"));
+    class_begin(m, &text, name, NULL, text_at(t, node, "doc"));
     m->class_var = true;
     bytes_add_str(&text, "    AVRO: ClassVar[str] = ");
     python_string(full, &text);
@@ -155,7 +182,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
 {
     struct slice kind = text_at(t, node, "type"), own = text_at(t, node, "namespace");
     struct slice name = text_at(t, node, "name");
-    const char *logical = type_logical(text_at(t, node, "logicalType"));
+    const char *logical = type_logical(t, node, kind);
     if (!kind.p) /* {"type": {...}} */
         return type_of(t, json_get(t->doc, node, "type"), space, hint);
     if (slice_eq_str(kind, "array") || slice_eq_str(kind, "map")) {
@@ -164,7 +191,8 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
             type_of(t, json_get(t->doc, node, list ? "items" : "values"), space, hint);
         return arena_printf(t->m->arena, list ? "list[%s]" : "dict[str, %s]", part);
     }
-    if (!name.n)
+    if (!name.n || !(slice_eq_str(kind, "record") || slice_eq_str(kind, "error") ||
+                     slice_eq_str(kind, "enum") || slice_eq_str(kind, "fixed")))
         return logical ? logical : type_by_name(t, kind, space);
     struct slice full = full_name(t, name, own.p ? own : space), last = last_word(full);
     space = last.n < full.n ? slice_of(full.p, full.n - last.n - 1) : SLICE_NULL;

@@ -152,6 +152,26 @@ static bool is_known(const struct typing *t, const struct sources *s, size_t bef
     return false;
 }
 
+static uint32_t property_of(const struct typing *t, uint32_t source, struct slice name)
+{
+    uint32_t found = json_get_slice(t->doc, get(t, source, "properties"), name);
+    return json_type(t->doc, found) == JSON_FALSE ? JSON_NONE : found;
+}
+
+/* A member that only alternatives describe has the type of any of them. first: its first source. */
+static const char *type_of_member(struct typing *t, const struct sources *s, size_t first,
+                                  struct slice name)
+{
+    struct choices c = {.n = 0};
+    for (size_t k = first; k < s->n; k++)
+        if (s->item[k].sure && property_of(t, s->item[k].node, name) != JSON_NONE)
+            return type_of(t, property_of(t, s->item[k].node, name), name);
+    for (size_t k = first; k < s->n; k++)
+        if (property_of(t, s->item[k].node, name) != JSON_NONE)
+            choices_add(&c, type_of(t, property_of(t, s->item[k].node, name), name));
+    return choices_type(&c, t->m);
+}
+
 static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
 {
     struct names scope = {0};
@@ -162,7 +182,7 @@ static void put_fields(struct typing *t, const struct sources *s, struct bytes *
             struct slice name = json_string(t->doc, i, t->m->arena);
             if (json_type(t->doc, value) != JSON_FALSE && !is_known(t, s, k, name)) {
                 bool required = is_required(t, s, name);
-                const char *type = type_of(t, value, name);
+                const char *type = type_of_member(t, s, k, name);
                 class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
                             required ? NULL : "None", text_at(t, value, "description"));
             }
@@ -197,7 +217,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     struct slice name = name_choose(&t->m->classes, NAME_CLASS, hint, t->m->arena);
     struct slice about = text_at(t, node, "description");
     t->known[node] = arena_strdup(t->m->arena, name);
-    class_begin(t->m, &text, name, about.n ? about : text_at(t, node, "title"));
+    class_begin(t->m, &text, name, "_writ.Object", about.n ? about : text_at(t, node, "title"));
     put_fields(t, &s, &text);
     bytes_add_slice(&t->m->text, bytes_slice(&text));
     bytes_free(&text);

@@ -2,11 +2,15 @@
 the cluster's schema registry has given it."""
 from __future__ import annotations
 
+import base64
 import json
+import re
+import ssl
 import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
+from collections.abc import Mapping
 from typing import Any
 
 from ._writ import Invalid
@@ -14,13 +18,69 @@ from ._writ import Invalid
 _HEADER = "__{}_schema_id"  # of "value" or "key": the name of the header, where it is one
 _TYPES = {"json": "JSON", "avro": "AVRO", "msgpack": "MSGPACK"}
 _PREFIX, _GUID = 5, 17  # bytes: 0 and the number; 1 and the GUID
+_SETTINGS = ("url", "basic.auth.user.info", "basic.auth.credentials.source", "bearer.auth.token", "ssl.ca.location",
+             "ssl.certificate.location", "ssl.key.location", "ssl.key.password")
+
+
+def _basic(login: str) -> str:
+    return "Basic " + base64.b64encode(login.encode()).decode()
+
+
+def _split(url: str) -> tuple[str, str | None]:
+    """The address without the login, which must appear in no message, and the login."""
+    found = re.fullmatch(r"(https?://)(?:(.*)@)?((?:[\w.-]+|\[[\w:.]+\])(?::\d+)?(?:/[^@\s]*)?)", url.strip(), re.DOTALL | re.IGNORECASE)
+    if not found:
+        raise ValueError("the address of a registry must have the form http[s]://[user:password@]host:port")
+    return found[1] + found[3].rstrip("/"), urllib.parse.unquote(found[2]) if found[2] else None
+
+
+def _authorization(settings: Mapping[str, str], kafka: Mapping[str, Any]) -> str | None:
+    if settings.get("basic.auth.credentials.source", "").upper() == "SASL_INHERIT":
+        if "sasl.username" not in kafka or "sasl.password" not in kafka:
+            raise ValueError("SASL_INHERIT needs sasl.username and sasl.password among the Kafka settings")
+        return _basic(f"{kafka['sasl.username']}:{kafka['sasl.password']}")
+    if "bearer.auth.token" in settings:
+        token = settings["bearer.auth.token"].strip()
+        if not re.fullmatch(r"[!-~]+", token):
+            raise ValueError("bearer.auth.token contains characters that no token has")
+        return "Bearer " + token
+    return _basic(settings["basic.auth.user.info"]) if "basic.auth.user.info" in settings else None
+
+
+def _context(settings: Mapping[str, str]) -> ssl.SSLContext | None:
+    if not any(name.startswith("ssl.") for name in settings):
+        return None
+    context = ssl.create_default_context(cafile=settings.get("ssl.ca.location"))
+    if "ssl.certificate.location" in settings:
+        context.load_cert_chain(settings["ssl.certificate.location"], settings.get("ssl.key.location"),
+                                settings.get("ssl.key.password"))
+    return context
+
+
+def _refusal(error: urllib.error.HTTPError, url: str) -> Exception:
+    try:
+        message = json.load(error).get("message")
+    except (ValueError, AttributeError):
+        message = error.reason
+    if error.code in (401, 403):
+        what = "needs a valid login" if error.code == 401 else "denies access"
+        return PermissionError(f"the registry at {url} {what}: {message}")
+    return Invalid("schema.unknown", "", f"the registry does not have the schema of this package: {message}")
 
 
 class Registry:
-    """The schema registry of a cluster: "http://node1:9192,http://node2:9192"."""
+    """The schema registry of a cluster: "http://node1:9192,http://node2:9192", or that as "url" among settings. A login
+    in one address also applies to those that have none. kafka: the settings of the Kafka client."""
 
-    def __init__(self, urls: str) -> None:
-        self._urls = [url.strip().rstrip("/") for url in urls.split(",")]
+    def __init__(self, settings: str | Mapping[str, str], kafka: Mapping[str, Any]) -> None:
+        own = {"url": settings} if isinstance(settings, str) else settings
+        if "url" not in own or not own.keys() <= set(_SETTINGS):
+            raise ValueError(f"the settings of a registry must include url, and can be: {', '.join(_SETTINGS)}")
+        addresses = [_split(url) for url in re.split(r"(?i),(?=\s*https?://)", own["url"].strip().rstrip(","))]
+        common = _authorization(own, kafka) or next((_basic(login) for _, login in addresses if login), None)
+        self._urls = [url for url, _ in addresses]
+        self._logins = {url: _basic(login) if login else common for url, login in addresses}
+        self._context = _context(own)
         self._names: dict[str, tuple[int, uuid.UUID]] = {}
         self._schemas: dict[str, str] = {}
 
@@ -29,13 +89,14 @@ class Registry:
         data = None if body is None else json.dumps(body).encode()
         for url in list(self._urls):
             call = urllib.request.Request(url + path, data, {"Content-Type": "application/json"})
+            if login := self._logins[url]:
+                call.add_unredirected_header("Authorization", login)
             try:
-                with urllib.request.urlopen(call, timeout=10) as answer:
+                with urllib.request.urlopen(call, timeout=10, context=self._context) as answer:
                     found = json.load(answer)
             except urllib.error.HTTPError as error:
                 if error.code < 500:
-                    raise Invalid("schema.unknown", "", f"the registry does not have the schema of this package: "
-                                  f"{json.load(error).get('message')}") from None
+                    raise _refusal(error, url) from None
                 failed: Exception = error
             except OSError as error:
                 failed = error

@@ -1,6 +1,5 @@
 """What the topics' modules stand on: values are checked and signed as their contracts ask, before they are
-sent. Made by `writ generate python`; needs confluent-kafka, jsonschema and cryptography, and fastavro where a
-topic's format is Avro.
+sent. Made by `writ generate python`; needs confluent-kafka, jsonschema and cryptography.
 
     with Producer("127.0.0.1:9092", key_file="shop.key") as producer:
         producer.send(orders.TOPIC, orders.Order(id="o-1"), key="o-1")
@@ -8,6 +7,7 @@ topic's format is Avro.
         print(record.value.id)
 
 Where values name their schema (a contract's framing), give both registry="http://node1:9192,http://node2:9192".
+To log in there, use "https://user:password@node1:9192", or a dictionary with the settings of Confluent's client.
 """
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ import typing
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
+from fractions import Fraction
 from typing import Any, Generic, Literal, TypeVar, Union
 
 import confluent_kafka
@@ -33,8 +34,11 @@ import jsonschema  # type: ignore[import-untyped,unused-ignore]
 from ._sign import SIGNATURE_HEADER, Refusal, Signer, refusal
 
 T = TypeVar("T")
+_DIGITS_MAX = 4000  # of a number that becomes an int
 _EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
 Headers = Mapping[str, str | bytes] | Sequence[tuple[str, str | bytes | None]]
+RegistrySettings = str | Mapping[str, str]
+Time = datetime.time  # for the topics' modules, whose classes may have a field named time
 
 
 class Invalid(ValueError):
@@ -55,6 +59,40 @@ class NotSent(Exception):
 
 # ---- Values of classes as JSON has them, and back ----
 
+@dataclasses.dataclass(kw_only=True)
+class Object:
+    """A JSON object. extra_ has the members for which the class has no field, and optional members that are null, so
+    that they are written again. It takes no part in comparisons, repr or dataclasses.asdict."""
+
+    if typing.TYPE_CHECKING:
+        extra_: dict[str, Any] = dataclasses.field(default_factory=dict)
+    else:
+        extra_: dataclasses.InitVar = None
+
+        def __post_init__(self, extra_: Mapping[str, Any] | None) -> None:
+            self.extra_ = dict(extra_ or {})
+
+
+def _converted(kind: Any, base: Any, value: Any) -> Any:
+    return kind(*base.__reduce__(value)[1]) if issubclass(base, (datetime.date, datetime.time)) else kind(value)
+
+
+@functools.cache
+def _keeping(base: type) -> type:
+    def reduce(self: Any, _protocol: int) -> Any:
+        return _kept, (_converted(base, base, self), self._written)
+    return type(base.__name__, (base,), {"_written": None, "__reduce_ex__": reduce})
+
+
+def _kept(value: Any, written: Any) -> Any:
+    """An equal value that remembers how it was written, where its type cannot: the digits of a number, the text of a
+    time, the branch of a union. Values that are computed from it do not."""
+    base: Any = type(value)
+    found = _converted(_keeping(base), base, value)
+    found._written = written
+    return found
+
+
 @functools.cache
 def _hints(kind: type) -> dict[str, Any]:
     return typing.get_type_hints(kind)
@@ -68,7 +106,10 @@ def _plain(value: Any) -> Any:
     """Members that are None and may be missing are left out."""
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         members = ((f, getattr(value, f.name)) for f in dataclasses.fields(value))
-        return {_name(f): _plain(v) for f, v in members if v is not None or f.default is not None}
+        found = {_name(f): _plain(v) for f, v in members if v is not None or f.default is not None}
+        return found | {name: _plain(v) for name, v in getattr(value, "extra_", {}).items() if name not in found}
+    if getattr(value, "_written", None) is not None and isinstance(value, (float, datetime.date)):
+        return typing.cast(Any, value)._written
     if isinstance(value, datetime.datetime):
         if value.tzinfo is None:
             raise Invalid("payload.invalid", "", f"{value} has no time zone")
@@ -100,73 +141,120 @@ class _Unfit(Exception):
     """A value is not of the type that was tried."""
 
 
-def _typed_class(kind: type, data: Any) -> Any:
+def _classes(kind: Any, found: list[Any]) -> list[Any]:
+    """All generated classes that a type leads to."""
+    if dataclasses.is_dataclass(kind) and isinstance(kind, type) and kind not in found:
+        found.append(kind)
+        for field in dataclasses.fields(kind):
+            _classes(_hints(kind)[field.name], found)
+    for argument in typing.get_args(kind):
+        _classes(argument, found)
+    return found
+
+
+def _typed_class(kind: type, data: Any, lenient: bool) -> Any:
     if not isinstance(data, dict):
         raise _Unfit
-    given = {}
+    given, extra = {}, dict(data)
     for field in dataclasses.fields(kind):
-        if _name(field) in data:
-            given[field.name] = _typed(_hints(kind)[field.name], data[_name(field)])
+        name = _name(field)
+        if name in data:
+            given[field.name] = _typed(_hints(kind)[field.name], data[name], lenient)
+            if data[name] is not None or field.default is not None:
+                del extra[name]
         elif field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING:
             raise _Unfit
-    return kind(**given)
+    return kind(**given, extra_=extra) if issubclass(kind, Object) else kind(**given)
 
 
-def _typed_choice(choices: Sequence[Any], data: Any) -> Any:
-    """The first type that fits, and rather one that knows all members."""
-    def strangers(kind: Any) -> int:
-        if not dataclasses.is_dataclass(kind) or not isinstance(data, dict):
-            return 0
-        return len(data.keys() - {_name(f) for f in dataclasses.fields(kind)})
-    name = getattr(data, "AVRO", None)  # records of Avro's unions come with their names, maps with none
-    for kind in sorted(choices, key=lambda kind: (getattr(kind, "AVRO", None) != name, strangers(kind))):
-        try:
-            return _typed(kind, data)
-        except _Unfit:
-            continue
+def _typed_choice(choices: Sequence[Any], data: Any, lenient: bool) -> Any:
+    """The first type that fits, and rather one that knows all members or is the data's own."""
+    def distance(kind: Any) -> int:
+        if dataclasses.is_dataclass(kind) and isinstance(data, dict):
+            return len(data.keys() - {_name(f) for f in dataclasses.fields(kind)})
+        return int((kind is float and isinstance(data, int)) or (kind is int and isinstance(data, Decimal)) or
+                   (kind is datetime.datetime and datetime.date in choices))
+    for leniently in (False, True) if lenient else (False,):
+        for kind in sorted(choices, key=distance):
+            with contextlib.suppress(_Unfit):
+                return _typed_strictly(kind, data, leniently)
     raise _Unfit
 
 
-_SCALARS: dict[Any, tuple[type, ...]] = {
-    str: (str,), bool: (bool,), int: (int, Decimal), float: (int, float, Decimal), Decimal: (int, Decimal),
-    bytes: (bytes,), type(None): (type(None),)}
+def _typed_time(kind: Any, data: Any) -> Any:
+    try:
+        text = re.sub(r"\.(\d+)", lambda digits: "." + digits[1][:6].ljust(6, "0"), data).upper()
+        value = kind.fromisoformat(text[:-1] + "+00:00" if text[-1] == "Z" else text)
+    except (TypeError, ValueError, IndexError):
+        raise _Unfit from None
+    usual = value.isoformat().replace("+00:00", "Z") == data and getattr(value, "tzinfo", True) is not None
+    return value if usual else _kept(value, data)
+
+
+def _is_integer(data: Any) -> bool:
+    if isinstance(data, Decimal):
+        return data == data.to_integral_value()
+    return (isinstance(data, int) and not isinstance(data, bool)) or (isinstance(data, float) and data.is_integer())
+
+
+def _typed_number(kind: Any, data: Any) -> Any:
+    if not isinstance(data, (int, Decimal)) or isinstance(data, bool):
+        raise _Unfit
+    if kind is float:
+        value = float(Decimal(data))
+        return value if repr(value) == str(data) else _kept(value, data)
+    if kind is int and (not _is_integer(data) or Decimal(data).adjusted() >= _DIGITS_MAX):
+        raise _Unfit
+    return kind(data)
 
 
 def _typed_scalar(kind: Any, data: Any) -> Any:
     if kind in (datetime.datetime, datetime.date):
-        if isinstance(data, kind):
-            return data
-        try:
-            return kind.fromisoformat(data[:-1] + "+00:00" if data[-1] in "Zz" else data)
-        except (TypeError, ValueError, IndexError):
-            raise _Unfit from None
-    known = _SCALARS.get(kind)
-    if known is None:
-        return data
-    if not isinstance(data, known) or (isinstance(data, bool) and kind is not bool):
+        return _typed_time(kind, data)
+    if kind in (int, float, Decimal):
+        return _typed_number(kind, data)
+    if kind in (str, bool, bytes, type(None)) and not isinstance(data, kind):
         raise _Unfit
-    return data if kind in (str, bool, bytes, type(None)) else kind(data)
+    return data
 
 
-def _typed(kind: Any, data: Any) -> Any:
+def _typed_strictly(kind: Any, data: Any, lenient: bool) -> Any:
     origin, arguments = typing.get_origin(kind), typing.get_args(kind)
     if origin in (Union, types.UnionType):
-        return _typed_choice(arguments, data)
+        return _typed_choice(arguments, data, lenient)
     if origin is Literal:
-        if not any(data == a and isinstance(data, bool) == isinstance(a, bool) for a in arguments):
-            raise _Unfit
-        return data
+        for literal in arguments:
+            if data == literal and isinstance(data, bool) == isinstance(literal, bool):
+                return literal
+        raise _Unfit
     if origin is list:
         if not isinstance(data, list):
             raise _Unfit
-        return [_typed(arguments[0], item) for item in data]
+        return [_typed(arguments[0], item, lenient) for item in data]
     if origin is dict:
         if not isinstance(data, dict):
             raise _Unfit
-        return {name: _typed(arguments[1], item) for name, item in data.items()}
+        return {name: _typed(arguments[1], item, lenient) for name, item in data.items()}
     if dataclasses.is_dataclass(kind) and isinstance(kind, type):
-        return _typed_class(kind, data)
+        return _typed_class(kind, data, lenient)
     return _typed_scalar(kind, data)
+
+
+def _typed(kind: Any, data: Any, lenient: bool) -> Any:
+    """lenient: the data is valid, so a part that its annotation does not describe stays as JSON has it."""
+    try:
+        return _typed_strictly(kind, data, lenient)
+    except _Unfit:
+        if lenient:
+            return data
+        raise
+
+
+def _multiple_of(validator: Any, step: Any, data: Any, _schema: Any) -> Iterator[Any]:
+    """Exact, where jsonschema's own fails on decimals with many digits."""
+    if validator.is_type(data, "number") and abs(Decimal(str(data)).adjusted()) < _DIGITS_MAX and (
+            Fraction(str(data)) % Fraction(str(step))):
+        yield jsonschema.ValidationError(f"must be multiple of {step}")
 
 
 # ---- JSON Schema's patterns are ECMA-262's; jsonschema hands them to Python's re ----
@@ -341,23 +429,30 @@ class Topic(Generic[T]):
         Avro value names, if it is another one."""
         try:
             if self.format == "avro":
-                return typing.cast(T, _typed(self.type, self._avro.decode(data, written)))
+                return typing.cast(T, self._avro.decode(data, written))
             if self.format != "json":
                 return typing.cast(T, data)
-            return typing.cast(T, _typed(self.type, json.loads(data, parse_float=Decimal)))
-        except _Unfit:
-            raise Invalid("payload.invalid", "", f"is no {self.type}") from None
+            plain = json.loads(data, parse_float=Decimal)
         except ValueError as error:
             raise Invalid("payload.malformed", "", str(error)) from None
+        with contextlib.suppress(_Unfit):
+            return typing.cast(T, _typed(self.type, plain, False))
+        self.check(plain)
+        return typing.cast(T, _typed(self.type, plain, True))
 
     @functools.cached_property
     def _avro(self) -> Any:
-        return importlib.import_module("._avro", __package__).Codec(self.schema)  # only this needs fastavro
+        return importlib.import_module("._avro", __package__).Codec(self.schema, _classes(self.type, []))
 
     @functools.cached_property
     def _validator(self) -> Any:
         schema = _for_re(json.loads(self.schema, parse_float=Decimal))
         kind = jsonschema.validators.validator_for(schema, default=jsonschema.Draft202012Validator)
+        if isinstance(schema, dict):
+            schema.pop("$schema", None)  # or a reference to the root would return to jsonschema's own class
+        checker = kind.TYPE_CHECKER.redefine("integer", lambda _, data: _is_integer(data))
+        extend: Any = jsonschema.validators.extend
+        kind = extend(kind, {"multipleOf": _multiple_of}, type_checker=checker)
         return kind(schema, format_checker=kind.FORMAT_CHECKER if self.formats_count else None)
 
     def check(self, data: Any) -> None:
@@ -375,8 +470,8 @@ class Topic(Generic[T]):
 
 # ---- Records ----
 
-def _registry(urls: str | None) -> Any:
-    return importlib.import_module("._registry", __package__).Registry(urls) if urls else None  # few topics need it
+def _registry(settings: RegistrySettings | None, kafka: Mapping[str, Any]) -> Any:
+    return importlib.import_module("._registry", __package__).Registry(settings, kafka) if settings else None
 
 
 def _needs_registry(topic: Topic[Any], part: str = "value") -> ValueError:
@@ -404,11 +499,11 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
     key_file (`writ key new --out`) or signer, records are not signed."""
 
     def __init__(self, servers: str | Mapping[str, Any], key_file: str | None = None, *,
-                 signer: Signer | None = None, registry: str | None = None) -> None:
+                 signer: Signer | None = None, registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._client = confluent_kafka.Producer({"enable.idempotence": True, **own})
         self._signer = Signer.from_file(key_file) if key_file else signer
-        self._registry = _registry(registry)
+        self._registry = _registry(registry, own)
         self._refusals: list[Refusal] = []
 
     def send(self, topic: Topic[T], value: T | None, key: object = None, headers: Headers = ()) -> None:
@@ -528,11 +623,11 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     Producer. Ends when it is closed; positions are committed by the client."""
 
     def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
-                 registry: str | None = None) -> None:
-        self._registry = _registry(registry)
+                 registry: RegistrySettings | None = None) -> None:
         if not registry and topic.framing != "none" and topic.format == "avro":
             raise _needs_registry(topic)
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
+        self._registry = _registry(registry, own)
         self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group})
         self._client.subscribe([topic.name])
         self._topic = topic
