@@ -2,6 +2,7 @@
 #include "cli/documents.h"
 #include "cli/internal.h"
 #include "cli/terminal.h"
+#include "cli/tool.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -212,6 +213,55 @@ int cli_tell_change(struct cli *c, struct answer *a, bool applied)
     return good ? tell_plan(c, &none, a, applied, NULL) : tell_problem(&none, a);
 }
 
+bool cli_is_readable(const struct cli *c)
+{
+    return cli_flag(c, "readable") || (c->format == CLI_TABLE && isatty(STDOUT_FILENO));
+}
+
+static bool has_same(const cJSON *a, const cJSON *b, const char *name)
+{
+    return cJSON_Compare(cJSON_GetObjectItemCaseSensitive(a, name),
+                         cJSON_GetObjectItemCaseSensitive(b, name), true);
+}
+
+/* Both lists are in the same order, unless the catalogue has changed in between. */
+static void take_differences(cJSON *plan, cJSON *result)
+{
+    cJSON *planned = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(plan, "changes"), 0),
+          *change, *field, *seen;
+    cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(result, "changes"))
+    {
+        if (planned == NULL)
+            return;
+        cJSON_ArrayForEach(field, cJSON_GetObjectItemCaseSensitive(change, "fields"))
+        {
+            cJSON_ArrayForEach(seen, cJSON_GetObjectItemCaseSensitive(planned, "fields"))
+            {
+                if (cJSON_HasObjectItem(seen, "difference") && has_same(seen, field, "old") &&
+                    has_same(seen, field, "new"))
+                    cJSON_AddItemToObject(
+                        field, "difference",
+                        cJSON_DetachItemFromObjectCaseSensitive(seen, "difference"));
+            }
+        }
+        planned = planned->next;
+    }
+}
+
+int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
+                    const char *preview_path, const struct bytes *preview, struct answer *a)
+{
+    struct answer plan = {0};
+    bool previews = preview != NULL && c->format == CLI_TABLE && cli_is_readable(c);
+    *a = (struct answer){0};
+    int rc = previews ? answer_any(c, "POST", preview_path, preview, &plan) : 0;
+    if (rc == 0)
+        rc = answer_any(c, "POST", path, body, a);
+    take_differences(plan.json, a->json);
+    answer_free(&plan);
+    return rc;
+}
+
 /* lacking: filled with what only the cluster has; NULL: not asked. */
 static int change(struct cli *c, const char *path, bool applied, struct answer *a,
                   struct bytes *lacking)
@@ -223,7 +273,7 @@ static int change(struct cli *c, const char *path, bool applied, struct answer *
         progress_silence();
     int rc = make_request(c, &d, &body);
     if (rc == 0)
-        rc = answer_any(c, "POST", path, &body, a);
+        rc = cli_post_change(c, path, &body, "/v1/plan", applied ? &body : NULL, a);
     if (rc == 0 && (a->status < 200 || a->status > 299))
         rc = tell_problem(&d, a);
     else if (rc == 0 && (lacking == NULL || (rc = diff_lacking(c, &d, lacking)) == 0))

@@ -7,6 +7,7 @@
 #define TEAM_OPTION {"team", 0, "TEAM", "owner of the topics in an AsyncAPI document that names no team"}
 #define PARAMETER_OPTION {"parameter", 0, "NAME=VALUE", "value of a parameter in the addresses of AsyncAPI channels; can be repeated"}
 #define REASON_OPTION {"reason", 0, "TEXT", "reason to record in the audit log"}
+#define READABLE_OPTION {"readable", 0, NULL, "show the changes to a schema line by line, as plan does (default on a terminal)"}
 #define CHANGE_OPTIONS \
     FILE_OPTION, \
     {"if-version", 0, "N", "fail if any document has changed since catalogue version N"}, \
@@ -15,7 +16,8 @@
     ACCEPT_OPTION, TEAM_OPTION, PARAMETER_OPTION
 /* clang-format on */
 
-static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS, END_OF_OPTIONS};
+static const struct cli_option apply_options[] = {REASON_OPTION, CHANGE_OPTIONS, READABLE_OPTION,
+                                                  END_OF_OPTIONS};
 static const struct cli_option diff_options[] = {CHANGE_OPTIONS, END_OF_OPTIONS};
 static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
@@ -88,7 +90,8 @@ static const struct cli_option proposal_show_options[] = {
     {"schema", 0, NULL, "print only the schema"},
     END_OF_OPTIONS,
 };
-static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, END_OF_OPTIONS};
+static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READABLE_OPTION,
+                                                            END_OF_OPTIONS};
 
 static const struct cli_command commands[] = {
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",

@@ -67,12 +67,17 @@ static const struct cli_option read_options[] = {
     {"limit", 'n', "N",
      "print the last N records, or the first N with --from (default: the last 10)"},
     {"follow", 'f', NULL, "keep printing new records as they arrive"},
+    {"readable", 0, NULL,
+     "show decimals, dates, times and UUIDs as such (default on a terminal, except with -o)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option redrive_options[] = {
     {"dry-run", 0, NULL, "validate the records but write nothing"},
     {"group", 0, "GROUP",
      "redrive the dead letters of this consumer group instead of the quarantine"},
+    {"overwrite", 0, NULL,
+     "in a compacted topic, also write records whose key has been written or deleted since"},
+    {"accept", 0, "GUARD", "override the named guard: restores-deleted-keys"},
     END_OF_OPTIONS,
 };
 static const struct cli_option rejection_options[] = {
@@ -134,6 +139,8 @@ static const struct cli_command records[] = {
      "the topic. Time rules use the time at which a record first arrived; the signer's key and "
      "grants are checked as they are now. Records that still fail are appended to TOPIC.quarantine "
      "with their new reasons.\n\n"
+     "In a compacted topic, a record whose key has been written or deleted since is left out, "
+     "counted and removed from the quarantine.\n\n"
      "An interrupted redrive resumes where it stopped, and no record is written to the topic "
      "twice. With --group, the dead letters of that group are validated and written to its first "
      "retry topic, so other groups do not receive them again.\n\n"

@@ -157,6 +157,10 @@ void clock_pause_ms(int64_t ms); /* less when a signal comes */
 
 /* change.c: what an apply did or a plan says, or why it was refused. */
 int cli_tell_change(struct cli *c, struct answer *a, bool applied);
+/* Posts a change. A node describes changed schemas line by line only in a plan, so for a person
+ * `preview` is posted to preview_path first, and its lines are added to a->json. */
+int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
+                    const char *preview_path, const struct bytes *preview, struct answer *a);
 
 /* ledger.c, for audit.c: the path of a list with the filters that were given; and what is told when
  * it is empty. */

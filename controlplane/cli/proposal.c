@@ -66,11 +66,13 @@ static void tell_files(const cJSON *plan)
 /* What accepting it does, or would do. */
 static int decide(struct cli *c, bool dry_run)
 {
-    struct bytes path = {0}, body = {0};
+    struct bytes path = {0}, body = {0}, preview = {0};
     struct answer a;
     make_path(c, "/accept", &path);
     make_body(c, dry_run, &body);
-    int rc = answer_any(c, "POST", bytes_cstr(&path), &body, &a);
+    make_body(c, true, &preview);
+    int rc = cli_post_change(c, bytes_cstr(&path), &body, bytes_cstr(&path),
+                             dry_run ? NULL : &preview, &a);
     if (rc == 0 && dry_run && a.status == 403) /* who proposed it may see it, and no more */
         (void)printf(
             "change the contract. Only the topic's team can see the details and accept it.\n");
@@ -81,6 +83,7 @@ static int decide(struct cli *c, bool dry_run)
     answer_free(&a);
     bytes_free(&path);
     bytes_free(&body);
+    bytes_free(&preview);
     return rc;
 }
 

@@ -16,4 +16,7 @@ struct cli_tool {
  * differs, 2 usage, 3 cannot reach. */
 int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t tools_n);
 
+/* Is the output for a person: with --readable, or a table on a terminal? */
+bool cli_is_readable(const struct cli *c);
+
 #endif

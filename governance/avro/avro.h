@@ -64,6 +64,8 @@ enum schema_verdict avro_judge(const struct avro_schema *s, struct slice value,
  * that are missing. */
 bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scratch *scratch,
                 struct bytes *out);
+bool avro_print_readable(const struct avro_schema *s, struct slice value,
+                         struct avro_scratch *scratch, struct bytes *out);
 enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, struct bytes *out,
                                 struct schema_problem *problem);
 

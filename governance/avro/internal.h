@@ -95,6 +95,11 @@ struct slice logical_connect_name(const struct avro_schema *s, const struct avro
  * fixed, bytes or string. */
 const char *logical_check(const struct avro_type *t, int64_t v, struct slice bytes);
 
+/* readable.c: if the value at *r has a form for people, reads it and sets *out to that JSON. */
+struct reader;
+bool readable_put(const struct avro_schema *s, const struct avro_type *t, struct reader *r,
+                  struct bytes *out);
+
 /* encode.c */
 struct encoder {
     const struct avro_schema *schema;

@@ -13,6 +13,7 @@ struct printer {
     struct bytes text;
     size_t end; /* of what may be written */
     bool stopped;
+    const struct avro_schema *readable; /* NULL: Avro's own JSON encoding */
 };
 
 static bool stop(struct printer *p)
@@ -65,6 +66,14 @@ static void print_bytes(struct printer *p, struct slice s)
     json_put_string(&p->w, bytes_slice(&p->text));
 }
 
+static bool print_readable(struct printer *p, const struct avro_type *t)
+{
+    bool found = p->readable && readable_put(p->readable, t, &p->r, &p->text);
+    if (found)
+        json_put_raw(&p->w, bytes_slice(&p->text));
+    return found;
+}
+
 static void print_value(struct printer *p, const struct avro_type *t);
 
 static void print_items(struct printer *p, const struct avro_type *t)
@@ -109,6 +118,8 @@ static void print_union(struct printer *p, const struct avro_type *t)
         json_put_null(&p->w);
         return;
     }
+    if (print_readable(p, branch)) /* {"bytes": 12.34} would mislead */
+        return;
     json_begin_object(&p->w);
     json_name_slice(&p->w, avro_branch_name(branch));
     print_value(p, branch);
@@ -161,6 +172,8 @@ static void print_value(struct printer *p, const struct avro_type *t)
         stop(p);
     if (p->stopped)
         json_put_null(&p->w); /* the text is thrown away */
+    else if (print_readable(p, t))
+        return;
     else if (t->kind == AVRO_RECORD)
         print_record(p, t);
     else if (t->kind == AVRO_ARRAY || t->kind == AVRO_MAP)
@@ -171,17 +184,31 @@ static void print_value(struct printer *p, const struct avro_type *t)
         print_scalar(p, t);
 }
 
-bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scratch *scratch,
-                struct bytes *out)
+static bool print_whole(const struct avro_schema *s, struct slice value,
+                        struct avro_scratch *scratch, bool readable, struct bytes *out)
 {
     if (avro_judge(s, value, scratch, NULL) != SCHEMA_VALID)
         return false;
     size_t before = out->n;
-    struct printer p = {.r = {value.p, slice_end(value)}, .end = before + AVRO_PRINT_MAX};
+    struct printer p = {.r = {value.p, slice_end(value)},
+                        .end = before + AVRO_PRINT_MAX,
+                        .readable = readable ? s : NULL};
     json_writer_init(&p.w, out);
     print_value(&p, s->root);
     bytes_free(&p.text);
     if (p.stopped)
         out->n = before;
     return !p.stopped;
+}
+
+bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scratch *scratch,
+                struct bytes *out)
+{
+    return print_whole(s, value, scratch, false, out);
+}
+
+bool avro_print_readable(const struct avro_schema *s, struct slice value,
+                         struct avro_scratch *scratch, struct bytes *out)
+{
+    return print_whole(s, value, scratch, true, out);
 }

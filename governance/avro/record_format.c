@@ -175,6 +175,12 @@ static bool print(const void *compiled, struct slice payload, void *scratch, str
     return avro_print(compiled, payload, scratch, out);
 }
 
+static bool print_readable(const void *compiled, struct slice payload, void *scratch,
+                           struct bytes *out)
+{
+    return avro_print_readable(compiled, payload, scratch, out);
+}
+
 static enum schema_verdict encode(const void *compiled, struct slice json, struct bytes *out,
                                   struct schema_problem *problem)
 {
@@ -200,5 +206,6 @@ const struct record_format avro_record_format = {
     .scratch_free = scratch_free,
     .judge = judge,
     .print = print,
+    .print_readable = print_readable,
     .encode = encode,
 };

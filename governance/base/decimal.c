@@ -170,3 +170,31 @@ void decimal_text(const struct decimal *d, struct bytes *out)
                      (long long)(point > 0 ? point - 1 : 1 - point));
     }
 }
+
+bool decimal_put_scaled(struct slice unscaled, int64_t scale, struct bytes *out)
+{
+    enum { BYTES_MAX = 512, PLACES_MAX = 1000 };
+    uint8_t digit[BYTES_MAX * 3] = {0}; /* the lowest first */
+    if (unscaled.n == 0 || unscaled.n > BYTES_MAX || scale < INT32_MIN || scale > INT32_MAX)
+        return false;
+    bool negative = unscaled.p[0] >= 0x80;
+    int64_t n = 1;
+    for (size_t i = 0; i < unscaled.n; i++) {
+        unsigned carry = negative ? 0xFFu - unscaled.p[i] + (i + 1 == unscaled.n) : unscaled.p[i];
+        for (int64_t k = 0; k < n || carry > 0; k++) {
+            carry += digit[k] * 256u;
+            digit[k] = (uint8_t)(carry % 10);
+            carry /= 10;
+            n = k < n ? n : k + 1;
+        }
+    }
+    int64_t places = scale >= 0 && scale <= PLACES_MAX ? scale : 0;
+    bytes_add_str(out, negative ? "-" : "");
+    for (int64_t k = n > places ? n - 1 : places; k >= 0; k--) {
+        bytes_add_u8(out, (uint8_t)('0' + digit[k]));
+        bytes_add_str(out, k == places && places > 0 ? "." : "");
+    }
+    if (places != scale)
+        bytes_printf(out, "e%lld", (long long)-scale);
+    return true;
+}

@@ -32,4 +32,8 @@ uint64_t decimal_hash(const struct decimal *d);                    /* equal valu
 /* As ECMAScript writes numbers (RFC 8785), but with all significant digits. */
 void decimal_text(const struct decimal *d, struct bytes *out);
 
+/* Appends unscaled * 10^-scale as a JSON number with `scale` decimal places. unscaled: two's
+ * complement, the highest byte first. False, with nothing appended: it has no bytes or too many. */
+bool decimal_put_scaled(struct slice unscaled, int64_t scale, struct bytes *out);
+
 #endif

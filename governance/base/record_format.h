@@ -153,6 +153,10 @@ struct record_format {
                                  struct schema_problem *problems, size_t max, size_t *found);
     /* A payload as JSON and back, appended to out. Missing where payloads are JSON themselves. */
     bool (*print)(const void *compiled, struct slice payload, void *scratch, struct bytes *out);
+    /* Like print, with decimals, dates and the like as people write them; encode cannot read that.
+     * May be missing: print does so. */
+    bool (*print_readable)(const void *compiled, struct slice payload, void *scratch,
+                           struct bytes *out);
     enum schema_verdict (*encode)(const void *compiled, struct slice json, struct bytes *out,
                                   struct schema_problem *problem);
 };

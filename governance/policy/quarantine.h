@@ -30,6 +30,10 @@ enum quarantine_header {
         QUARANTINE_HEADERS
 };
 
+/* On a compacted topic one more follows: the offset that the record would have had. Release 0.2.0
+ * cannot redrive a record that has it. */
+#define QUARANTINE_OFFSET_HEADER "writ-offset"
+
 extern const char *const quarantine_header_name[QUARANTINE_HEADERS];
 
 /* Is it the name of some topic's quarantine? *of: that topic's name. */

@@ -4,6 +4,7 @@
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
+#include "base/decimal.h"
 #include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -31,6 +32,7 @@ struct printer {
     uint32_t n, cap, depth;
     size_t end; /* of what may be written */
     bool stopped;
+    bool readable; /* for people, not in the mapping */
 };
 
 enum { PRINT_DEPTH_MAX = 3 * PROTO_VALUE_DEPTH_MAX }; /* what an Any holds begins anew */
@@ -448,6 +450,29 @@ static bool print_known(struct printer *p, const struct proto_message *m, struct
     }
 }
 
+/* The decimals, dates and times of standard.c. False: it is none of them, or incomplete. */
+static bool print_readable(struct printer *p, const struct proto_message *m, struct span all)
+{
+    struct span first = run_of(p, all, 1);
+    struct bytes text = {0};
+    int a = (int32_t)number_of(p, all, 1), b = (int32_t)number_of(p, all, 2),
+        c = (int32_t)number_of(p, all, 3);
+    int nanos = (int32_t)number_of(p, all, 4);
+    if (slice_eq_str(m->name, "confluent.type.Decimal") && first.to > 0)
+        (void)decimal_put_scaled(p->item[first.to - 1].is.bytes, c, &text);
+    else if (slice_eq_str(m->name, "google.type.Date") && a > 0 && b > 0 && c > 0)
+        bytes_printf(&text, "\"%04d-%02d-%02d\"", a, b, c);
+    else if (slice_eq_str(m->name, "google.type.TimeOfDay") && (a | b | c | nanos) >= 0 &&
+             nanos < 1000000000)
+        bytes_printf(&text, "\"%02d:%02d:%02d%s%.*d\"", a, b, c, nanos ? "." : "", nanos ? 9 : 0,
+                     nanos);
+    bool found = text.n > 0;
+    if (found)
+        json_put_raw(&p->w, bytes_slice(&text));
+    bytes_free(&text);
+    return found;
+}
+
 static void print_message(struct printer *p, const struct proto_message *m, struct span of)
 {
     if (p->w.out->n > p->end || ++p->depth > PRINT_DEPTH_MAX) {
@@ -457,7 +482,7 @@ static void print_message(struct printer *p, const struct proto_message *m, stru
     }
     uint32_t base = p->n;
     struct span all = gather(p, m, of);
-    if (!print_known(p, m, all)) {
+    if (!(p->readable && print_readable(p, m, all)) && !print_known(p, m, all)) {
         json_begin_object(&p->w);
         print_fields(p, all);
         json_end_object(&p->w);
@@ -466,13 +491,13 @@ static void print_message(struct printer *p, const struct proto_message *m, stru
     p->depth--;
 }
 
-bool proto_print(const struct proto_message *m, struct slice value, struct proto_scratch *scratch,
-                 struct bytes *out)
+static bool print_whole(const struct proto_message *m, struct slice value,
+                        struct proto_scratch *scratch, bool readable, struct bytes *out)
 {
     if (proto_judge(m, value, scratch, NULL, 0, NULL) != SCHEMA_VALID)
         return false;
     size_t before = out->n;
-    struct printer p = {.scratch = scratch, .end = before + PROTO_PRINT_MAX};
+    struct printer p = {.scratch = scratch, .end = before + PROTO_PRINT_MAX, .readable = readable};
     json_writer_init(&p.w, out);
     *add_item(&p) = (struct item){.is = {.kind = WIRE_SIZED, .bytes = value}};
     print_message(&p, m, (struct span){0, 1});
@@ -480,4 +505,16 @@ bool proto_print(const struct proto_message *m, struct slice value, struct proto
     if (p.stopped)
         out->n = before;
     return !p.stopped;
+}
+
+bool proto_print(const struct proto_message *m, struct slice value, struct proto_scratch *scratch,
+                 struct bytes *out)
+{
+    return print_whole(m, value, scratch, false, out);
+}
+
+bool proto_print_readable(const struct proto_message *m, struct slice value,
+                          struct proto_scratch *scratch, struct bytes *out)
+{
+    return print_whole(m, value, scratch, true, out);
 }

@@ -34,6 +34,8 @@ enum schema_verdict proto_judge(const struct proto_message *m, struct slice valu
 /* Protobuf's JSON mapping. proto_print appends what proto_judge accepts. */
 bool proto_print(const struct proto_message *m, struct slice value, struct proto_scratch *scratch,
                  struct bytes *out);
+bool proto_print_readable(const struct proto_message *m, struct slice value,
+                          struct proto_scratch *scratch, struct bytes *out);
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem);
 

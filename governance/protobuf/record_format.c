@@ -138,6 +138,12 @@ static bool print(const void *compiled, struct slice payload, void *scratch, str
     return proto_print(compiled, payload, scratch, out);
 }
 
+static bool print_readable(const void *compiled, struct slice payload, void *scratch,
+                           struct bytes *out)
+{
+    return proto_print_readable(compiled, payload, scratch, out);
+}
+
 static enum schema_verdict encode(const void *compiled, struct slice json, struct bytes *out,
                                   struct schema_problem *problem)
 {
@@ -165,5 +171,6 @@ const struct record_format proto_record_format = {
     .scratch_free = scratch_free,
     .judge = judge,
     .print = print,
+    .print_readable = print_readable,
     .encode = encode,
 };

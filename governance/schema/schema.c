@@ -346,6 +346,16 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
                     : SCHEMA_INVALID;
 }
 
+bool schema_print_readable(const struct schema *s, struct slice *index, struct slice *payload,
+                           struct schema_scratch *scratch, struct bytes *out)
+{
+    const void *compiled = !s->room ? NULL : index ? indexed(s, index, NULL) : s->compiled;
+    if (!compiled || !s->room->print)
+        return false;
+    return (s->room->print_readable ? s->room->print_readable : s->room->print)(
+        compiled, *payload, scratch->of[s->format], out);
+}
+
 bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
                           struct schema_scratch *scratch, struct bytes *out)
 {

@@ -60,6 +60,9 @@ struct admit_job {
     char client_text[64]; /* its id; for the quarantine, as are: */
     int32_t partition;
     size_t away_max_bytes;
+    bool tells_offsets; /* quarantined records get QUARANTINE_OFFSET_HEADER, counted from: */
+    bool base_is_final; /* it was the batch's turn when it was noted */
+    int64_t base_offset;
     bool redrives;          /* the records come back from the quarantine */
     bool principal_granted; /* found by admit_judge */
     struct buf *buf;        /* owned reference */

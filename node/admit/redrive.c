@@ -4,18 +4,29 @@
 
 #include "base/codec.h"
 
+static bool ends_with_offset(const struct wire_record *record)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    bool found = false;
+    wire_header_iter_init(&it, record);
+    while (wire_header_next(&it, &h))
+        found = slice_eq_str(h.key, QUARANTINE_OFFSET_HEADER);
+    return found;
+}
+
 bool admit_returned(struct admit_returned *r, struct err *err)
 {
     struct wire_header_iter it;
     struct wire_record_header h;
     struct wire_record *record = &r->record;
-    int32_t own = record->headers_count - QUARANTINE_HEADERS;
+    int32_t own = record->headers_count - QUARANTINE_HEADERS - ends_with_offset(record);
     int known = 0;
     wire_header_iter_init(&it, record);
     for (int32_t i = 0; i < own; i++)
         wire_header_next(&it, &h);
     struct slice headers = slice_of(record->headers.p, (size_t)(it.p - record->headers.p));
-    while (own >= 0 && wire_header_next(&it, &h) &&
+    while (own >= 0 && known < QUARANTINE_HEADERS && wire_header_next(&it, &h) &&
            slice_eq_str(h.key, quarantine_header_name[known]))
         r->said[known++] = h.value;
     if (known < QUARANTINE_HEADERS || !time_parse(r->said[QUARANTINE_TIME], &r->came_ms)) {

@@ -43,10 +43,11 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
                      const struct verdict *v, const struct admit_returned *returned)
 {
     const struct admit_job *job = s->job;
-    char partition[16], contract[24], time[TIME_TEXT_SIZE];
+    char partition[16], contract[24], offset[24], time[TIME_TEXT_SIZE];
     s->gone[record->index] = true;
     s->set = hash_bytes(record->bytes, s->set);
-    if (s->too_large || record->headers_count > WIRE_RECORD_HEADERS_MAX - QUARANTINE_HEADERS ||
+    if (s->too_large ||
+        record->headers_count > WIRE_RECORD_HEADERS_MAX - QUARANTINE_HEADERS - job->tells_offsets ||
         s->away.records.n + record->bytes.n + REASONS_BYTES > ADMIT_RECORDS_MAX_BYTES) {
         s->too_large = true;
         return;
@@ -67,10 +68,14 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
         [QUARANTINE_CLIENT] = slice_str(job->client_text),
     };
     keep_said(value, returned);
-    struct wire_record_header header[QUARANTINE_HEADERS];
+    struct wire_record_header header[QUARANTINE_HEADERS + 1];
     for (int i = 0; i < QUARANTINE_HEADERS; i++)
         header[i] = (struct wire_record_header){slice_str(quarantine_header_name[i]), value[i]};
-    wire_batch_builder_copy(&s->away, s->batch, record, header, QUARANTINE_HEADERS);
+    snprintf(offset, sizeof offset, "%" PRId64, job->base_offset + record->index);
+    header[QUARANTINE_HEADERS] =
+        (struct wire_record_header){SLICE_LIT(QUARANTINE_OFFSET_HEADER), slice_str(offset)};
+    wire_batch_builder_copy(&s->away, s->batch, record, header,
+                            (size_t)QUARANTINE_HEADERS + job->tells_offsets);
 }
 
 /* The others, each in its place. */

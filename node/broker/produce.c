@@ -260,6 +260,12 @@ static bool part_store(struct broker *b, struct produce_part *part)
         return false;
     if (append && job && job->away && part->away_set != job->away_set) {
         replays_forget(b, part); /* they are looked at again when it is stored */
+        if (job->tells_offsets && !job->base_is_final &&
+            job->base_offset != plog_end_offset(part->partition->log)) {
+            part->job->base_is_final = true; /* other batches were stored while it was validated */
+            produce_judge(b, part);
+            return false;
+        }
         const char *why = quarantine_send(b, part);
         if (why)
             part_put_off(b, part, why);

@@ -51,6 +51,7 @@ struct produce_part {
     const char *error_message; /* in the row's arena, or NULL */
     struct wire_produce_response_record_error *record_error; /* in the row's arena */
     int32_t record_errors_n;
+    int32_t repeats; /* of a redrive: records that `once` has left out */
 };
 
 /* ---- produce.c: arrived batches, until it is their turn ---- */

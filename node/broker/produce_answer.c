@@ -165,7 +165,9 @@ void produce_tell_returned(struct produce_part *part)
     const struct admit_job *job = part->job;
     uint32_t more[VERDICT_CODE_COUNT];
     memcpy(more, job->spared_code, sizeof more);
-    part->record_errors_n = 0;
+    part->record_errors_n = part->repeats = 0;
+    for (size_t i = 0; job->repeats && i < job->signatures_n; i++)
+        part->repeats += job->repeats[i];
     part->record_error =
         arena_alloc(a, (job->spared_n + VERDICT_CODE_COUNT) * sizeof *part->record_error);
     for (size_t i = 0; i < job->spared_n + VERDICT_CODE_COUNT; i++) {

@@ -109,6 +109,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
             o->log_append_time_ms = part->append_time_ms;
             o->record_errors = part->record_error;
             o->record_errors_n = part->record_errors_n;
+            o->repeats = part->repeats;
             o->error_message = text_or_null(part->error_message);
             moved |= part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER;
         }

@@ -251,8 +251,14 @@ bool printer_has_key(struct printer *p, const struct reader_record *r, struct sl
     struct sign_record s = take_record(p, r);
     struct slice text = SLICE_NULL;
     enum shown kind = values_show(&p->values, &p->values.key, &s, &text);
-    if (kind == SHOWN_JSON)
-        return means(p, text, key);
+    if (kind == SHOWN_JSON) {
+        bool found = means(p, text, key);
+        p->values.readable ^= true; /* the key may be from the other kind of output */
+        found = found || (values_show(&p->values, &p->values.key, &s, &text) == SHOWN_JSON &&
+                          means(p, text, key));
+        p->values.readable ^= true;
+        return found;
+    }
     bytes_clear(&p->line);
     if (slice_starts(key, SLICE_LIT("b\"")))
         add_bytes(&p->line, r->wire.key);

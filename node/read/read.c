@@ -277,6 +277,7 @@ int read_run(struct cli *c)
         return rc;
     l.p.origin = origin_of(c, c->argument[0]);
     rc = values_open(&l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
+    l.p.values.readable = cli_is_readable(c);
     if (rc == 0)
         rc = kafka_open(&l.k, c);
     if (rc == 0) {

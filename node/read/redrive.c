@@ -13,7 +13,9 @@
 #include "operator/records.h"
 #include "policy/ladder.h"
 #include "policy/quarantine.h"
+#include "read/superseded.h"
 #include "wire/batch.h"
+#include "wire/error.h"
 
 #include <inttypes.h>
 #include <signal.h>
@@ -21,6 +23,7 @@
 
 enum { PRODUCE_VERSION = 9, DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
 enum { REDRIVE = 1, REDRIVE_ASKS = 2 };
+#define DELETED_KEYS_GUARD "restores-deleted-keys"
 
 struct reason {
     char *text; /* owned */
@@ -36,6 +39,8 @@ struct redrive {
     char rung[LADDER_NAME_SIZE];
     bool asks; /* --dry-run */
     uint64_t seen, refused, total;
+    uint64_t left_out, repeats; /* of those seen: superseded; dropped by `once` */
+    struct superseded superseded;
     uint64_t undecided; /* offsets from where a transaction is open */
     struct reason reason[REASONS_MAX];
     size_t reasons_n;
@@ -120,6 +125,7 @@ static int hand_over_once(struct redrive *r, int32_t partition,
     struct wire_produce_request req = wire_produce_request_default;
     void *response = NULL;
     int32_t node;
+    *answer = NULL;
     p.index = partition;
     p.records = bytes_slice(&r->batch);
     t.name = r->topic;
@@ -145,29 +151,46 @@ static int hand_over_once(struct redrive *r, int32_t partition,
                : rc;
 }
 
-static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, struct err *err)
+/* *waits: nothing was done, because a transaction in the topic may have written its keys. */
+static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
+                     struct err *err)
 {
     const struct wire_produce_response_partition *answer = NULL;
     int64_t since_ms = 0;
-    int32_t partition = 0;
+    int32_t partition = 0, left_out = 0;
     int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
                               : partition_of(b, &partition, err);
+    if (rc == 0 && r->superseded.compacted)
+        rc = superseded_catch_up(&r->superseded, partition, waits, err);
+    bytes_clear(&r->batch);
+    if (rc == 0 && r->superseded.compacted)
+        rc = superseded_filter(&r->superseded, b, &r->batch, &left_out, err);
+    else
+        bytes_add_slice(&r->batch, b->bytes);
+    if (rc != 0 || *waits)
+        return rc;
+    if (r->batch.n > 0) {
+        wire_batch_clear_attributes(r->batch.p,
+                                    WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_TRANSACTIONAL);
+        wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
+                                (int32_t)(b->base_offset & INT32_MAX));
+        do
+            rc = hand_over_once(r, partition, &answer, err);
+        while (kafka_again(&r->k, rc, &since_ms));
+    }
+    /* An interrupted redrive has stored it, when fewer of its records were superseded. */
+    if (rc == ERR_CONFLICT && left_out > 0 && answer != NULL &&
+        answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
+        return 0;
     if (rc != 0)
         return rc;
-    bytes_clear(&r->batch);
-    bytes_add_slice(&r->batch, b->bytes);
-    wire_batch_clear_attributes(r->batch.p, WIRE_BATCH_LOG_APPEND_TIME | WIRE_BATCH_TRANSACTIONAL);
-    wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
-                            (int32_t)(b->base_offset & INT32_MAX));
-    do
-        rc = hand_over_once(r, partition, &answer, err);
-    while (kafka_again(&r->k, rc, &since_ms));
-    for (int32_t i = 0; rc == 0 && i < answer->record_errors_n; i++)
+    for (int32_t i = 0; answer != NULL && i < answer->record_errors_n; i++)
         count_reason(r, answer->record_errors[i].batch_index_error_message,
                      (uint64_t)answer->record_errors[i].batch_index);
-    if (rc == 0)
-        r->seen += (uint64_t)b->records_count;
-    return rc;
+    r->repeats += answer != NULL ? (uint64_t)answer->repeats : 0;
+    r->left_out += (uint64_t)left_out;
+    r->seen += (uint64_t)b->records_count;
+    return 0;
 }
 
 /* ---- one partition of the quarantine ---- */
@@ -208,6 +231,7 @@ struct fetched {
     struct records_aborted aborted;
 };
 
+/* Moves *next to the end if the rest has to wait. */
 static int redrive_batches(struct redrive *r, int32_t partition, struct fetched *f, int64_t *next,
                            int64_t end, struct err *err)
 {
@@ -215,10 +239,15 @@ static int redrive_batches(struct redrive *r, int32_t partition, struct fetched 
     struct wire_batch b;
     int rc = 0;
     while (rc == 0 && records.n > 0 && *next < end && stopped == 0) {
+        bool waits = false;
         rc = wire_batch_parse(records, &b, err);
         if (rc == 0 && !records_are_void(&f->aborted, &b) && b.records_count > 0)
-            rc = hand_over(r, partition, &b, err);
-        if (rc != 0)
+            rc = hand_over(r, partition, &b, &waits, err);
+        if (rc == 0 && waits) {
+            r->undecided += (uint64_t)(end - *next);
+            *next = end;
+        }
+        if (rc != 0 || waits)
             break;
         *next = wire_batch_last_offset(&b) + 1;
         if (!r->asks)
@@ -258,6 +287,24 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
 
 /* ---- all of it ---- */
 
+static int find_superseded(struct redrive *r, struct err *err)
+{
+    char memory[TIME_TEXT_SIZE];
+    int rc = superseded_scan(&r->superseded, &r->k, r->topic, slice_str(r->quarantine), err);
+    if (rc != 0 || r->superseded.doubtful == 0 || cli_value(r->c, "accept") != NULL)
+        return rc;
+    duration_text(r->superseded.memory_ms, memory);
+    rc = err_set(
+        err, ERR_CONFLICT,
+        "the topic lacks the keys of %" PRIu64 " quarantined records that are older than %s. "
+        "It keeps no trace of a deletion for longer, so these keys may have been deleted since. "
+        "To redrive anyway, add --accept " DELETED_KEYS_GUARD,
+        r->superseded.doubtful, memory);
+    if (r->asks)
+        (void)fprintf(stderr, "writ: %s\n", err->msg);
+    return r->asks ? 0 : rc;
+}
+
 /* What lies there now; what is refused again goes behind it. */
 static int redrive_all(struct redrive *r, struct err *err)
 {
@@ -282,6 +329,8 @@ static int redrive_all(struct redrive *r, struct err *err)
         while (kafka_again(&r->k, rc, &since_ms));
         r->total += (uint64_t)(end[i] - start[i]);
     }
+    if (rc == 0 && r->total > 0 && r->superseded.compacted)
+        rc = find_superseded(r, err);
     progress_start(&r->progress, "Judging");
     for (int32_t i = 0; i < n && rc == 0 && stopped == 0; i++)
         rc = redrive_partition(r, i, start[i], end[i], err);
@@ -306,6 +355,11 @@ static int tell_audit(const struct redrive *r)
     return rc;
 }
 
+static uint64_t written(const struct redrive *r)
+{
+    return r->seen - r->refused - r->left_out - r->repeats;
+}
+
 static void tell_json(const struct redrive *r)
 {
     struct bytes text = {0};
@@ -317,9 +371,13 @@ static void tell_json(const struct redrive *r)
     json_name(&w, "dry_run");
     json_put_bool(&w, r->asks);
     json_name(&w, "accepted");
-    json_put_int(&w, (int64_t)(r->seen - r->refused));
+    json_put_int(&w, (int64_t)written(r));
     json_name(&w, "refused");
     json_put_int(&w, (int64_t)r->refused);
+    if (r->left_out > 0)
+        json_member_int(&w, "superseded", (int64_t)r->left_out);
+    if (r->repeats > 0)
+        json_member_int(&w, "repeats", (int64_t)r->repeats);
     if (r->undecided > 0)
         json_member_int(&w, "undecided", (int64_t)r->undecided);
     json_name(&w, "reasons");
@@ -344,9 +402,8 @@ static void tell(const struct redrive *r)
         tell_json(r);
         return;
     }
-    (void)printf("%" PRIu64 " record%s %s into %.*s", r->seen - r->refused,
-                 r->seen - r->refused == 1 ? "" : "s", r->asks ? "would go" : "went",
-                 SLICE_FMT(r->topic));
+    (void)printf("%" PRIu64 " record%s %s into %.*s", written(r), written(r) == 1 ? "" : "s",
+                 r->asks ? "would go" : "went", SLICE_FMT(r->topic));
     if (r->refused > 0)
         (void)printf(", %" PRIu64 " %s refused:", r->refused,
                      r->asks           ? "would still be"
@@ -355,6 +412,18 @@ static void tell(const struct redrive *r)
     (void)printf("\n");
     for (size_t i = 0; i < r->reasons_n; i++)
         (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
+    if (r->left_out > 0)
+        (void)printf("%" PRIu64
+                     " %s left out, because the key has been written or deleted since%s\n",
+                     r->left_out,
+                     r->asks            ? "would be"
+                     : r->left_out == 1 ? "was"
+                                        : "were",
+                     r->asks ? "; --overwrite writes them too" : "");
+    if (r->repeats > 0)
+        (void)printf("%" PRIu64
+                     " %s left out, because the topic already has a record with the same id\n",
+                     r->repeats, r->repeats == 1 ? "was" : "were");
     if (r->undecided > 0)
         (void)printf("Up to %" PRIu64
                      " more are waiting for an open transaction; run this command again later\n",
@@ -388,8 +457,13 @@ int redrive_run(struct cli *c)
     struct err err = {0};
     r.group = cli_value(c, "group");
     int rc = find_names(&r);
+    if (rc == 0 && cli_value(c, "accept") != NULL &&
+        strcmp(cli_value(c, "accept"), DELETED_KEYS_GUARD) != 0)
+        rc = cli_usage(c, "the only guard of a redrive is " DELETED_KEYS_GUARD);
     if (rc == 0 && !r.asks)
         rc = tell_audit(&r);
+    if (rc == 0 && r.group == NULL && !cli_flag(c, "overwrite"))
+        rc = superseded_init(&r.superseded, c, c->argument[0]);
     if (rc == 0)
         rc = kafka_open(&r.k, c);
     if (rc == 0) {
@@ -414,6 +488,7 @@ int redrive_run(struct cli *c)
         (void)fprintf(stderr, "Stopped. Run the same command to resume.\n");
         rc = CLI_REFUSED;
     }
+    superseded_free(&r.superseded);
     kafka_close(&r.k);
     for (size_t i = 0; i < r.reasons_n; i++)
         mem_free(r.reason[i].text);

@@ -102,6 +102,8 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
 {
     if (schema == NULL || schema_format_of(schema) == SCHEMA_BYTES)
         return false;
+    if (schema_format_of(schema) != SCHEMA_JSON && v->readable)
+        return schema_print_readable(schema, index, s, v->scratch, &v->text);
     if (schema_format_of(schema) != SCHEMA_JSON)
         return index != NULL ? schema_print_indexed(schema, index, s, v->scratch, &v->text)
                              : schema_print(schema, *s, v->scratch, &v->text);

@@ -24,6 +24,7 @@ struct values_part {
 
 struct values {
     struct values_part value, key;
+    bool readable; /* decimals, dates and the like as people write them */
     struct named named;
     struct schema_scratch *scratch;
     struct json_doc doc;
