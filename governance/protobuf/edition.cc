@@ -26,7 +26,7 @@ enum { WAS = 536870001, SHOWN = 536870002 };
 struct Setting {
     const char *name;
     int number;
-    std::vector<std::string> values; // by their numbers
+    const char *values[10]; // by their numbers; null or empty: there is none
 };
 
 const Setting features[] = {
@@ -41,14 +41,20 @@ const Setting features[] = {
 };
 
 // The number of `features` in each kind of options.
-const std::map<std::string, int> features_field = {
+const struct {
+    const char *kind;
+    int number;
+} features_fields[] = {
     {"FileOptions", 50},    {"MessageOptions", 12}, {"FieldOptions", 21},
     {"OneofOptions", 1},    {"EnumOptions", 7},     {"EnumValueOptions", 2},
     {"ServiceOptions", 34}, {"MethodOptions", 35},  {"ExtensionRangeOptions", 50},
 };
 
 // None of these affects values. Those without a number are read only by compilers, and are dropped.
-const std::multimap<std::string, Setting> newer_options = {
+const struct {
+    const char *kind;
+    Setting setting;
+} newer_options[] = {
     {"FieldOptions", {"debug_redact", 16, {"false", "true"}}},
     {"FieldOptions",
      {"retention", 17, {"RETENTION_UNKNOWN", "RETENTION_RUNTIME", "RETENTION_SOURCE"}}},
@@ -67,6 +73,19 @@ const std::multimap<std::string, Setting> newer_options = {
     {"ExtensionRangeOptions", {"declaration", 0, {}}},
     {"ExtensionRangeOptions", {"verification", 0, {}}},
 };
+
+int features_field(const std::string &kind)
+{
+    for (const auto &field : features_fields)
+        if (kind == field.kind)
+            return field.number;
+    throw Invalid{kind + " cannot have features", nullptr, -1, 0};
+}
+
+bool has_value(const Setting &s, uint64_t v)
+{
+    return v < sizeof s.values / sizeof *s.values && s.values[v] && s.values[v][0] != '\0';
+}
 
 // Calls `each` for the file and every element in it. Nesting is bounded by text.cc.
 void visit(pb::Message *m, const std::function<void(pb::Message *)> &each)
@@ -112,12 +131,12 @@ uint64_t lowered_from(const pb::FileOptions &options)
 uint64_t value_of(const Setting &s, const std::string &word, const pb::Message *option)
 {
     std::string known;
-    for (size_t i = 0; i < s.values.size(); i++) {
-        if (s.values[i].empty())
+    for (size_t i = 0; i < sizeof s.values / sizeof *s.values; i++) {
+        if (!has_value(s, i))
             continue;
         if (s.values[i] == word)
             return i;
-        known += (known.empty() ? "" : ", ") + s.values[i];
+        known.append(known.empty() ? "" : ", ").append(s.values[i]);
     }
     throw Invalid{std::string(s.name) + " must be one of " + known, option, -1, 0};
 }
@@ -180,8 +199,8 @@ bool interpret(pb::Message *options, bool is_edition)
         bool built_in = option.name_size() > 0 && !option.name(0).is_extension();
         const std::string name = built_in ? option.name(0).name_part() : "";
         const Setting *newer = nullptr;
-        for (auto [at, end] = newer_options.equal_range(kind); at != end; ++at)
-            newer = name == at->second.name ? &at->second : newer;
+        for (const auto &known : newer_options)
+            newer = kind == known.kind && name == known.setting.name ? &known.setting : newer;
         if (name == "features" && !is_edition)
             throw Invalid{"features need an edition: begin with edition = \"2023\"", &option, -1,
                           0};
@@ -196,14 +215,14 @@ bool interpret(pb::Message *options, bool is_edition)
     for (int i = kept; i < n; i++)
         values->RemoveLast(options, f);
     if (!set.empty())
-        set.SerializeToString(unknown_of(options)->AddLengthDelimited(features_field.at(kind)));
+        set.SerializeToString(unknown_of(options)->AddLengthDelimited(features_field(kind)));
     return kept < n;
 }
 
 // Leaves one FeatureSet in the options, with the known features in order, and adds their text.
 void settle_features(pb::Message *options)
 {
-    int number = features_field.at(options->GetDescriptor()->name());
+    int number = features_field(options->GetDescriptor()->name());
     pb::UnknownFieldSet *all = unknown_of(options), given, known;
     std::string bytes;
     for (int i = 0; i < all->field_count(); i++)
@@ -215,7 +234,7 @@ void settle_features(pb::Message *options)
         throw Invalid{"has features that cannot be decoded", nullptr, -1, 0};
     for (const Setting &s : features) {
         uint64_t v = number_in(given, s.number);
-        if (v >= s.values.size() || s.values[v].empty())
+        if (!has_value(s, v))
             continue;
         known.AddVarint(s.number, v);
         all->AddLengthDelimited(SHOWN, std::string("features.") + s.name + " = " + s.values[v]);
@@ -295,10 +314,10 @@ void define_shown(const pb::DescriptorPool *pool)
     file.set_name("writ/shown features.proto");
     file.set_package("shown_");
     file.add_dependency("google/protobuf/descriptor.proto");
-    for (const auto &kind : features_field) {
+    for (const auto &field : features_fields) {
         pb::FieldDescriptorProto *f = file.add_extension();
-        f->set_name(kind.first);
-        f->set_extendee(".google.protobuf." + kind.first);
+        f->set_name(field.kind);
+        f->set_extendee(std::string(".google.protobuf.") + field.kind);
         f->set_number(SHOWN);
         f->set_label(pb::FieldDescriptorProto::LABEL_REPEATED);
         f->set_type(pb::FieldDescriptorProto::TYPE_STRING);
@@ -365,9 +384,11 @@ bool lower(pb::FileDescriptorProto *file, int number)
     }
     drop_feature_extensions(file->mutable_extension(), &newer);
     visit(file, [&](pb::Message *element) {
-        if (auto *m = dynamic_cast<pb::DescriptorProto *>(element); m && parsed)
+        auto *m = dynamic_cast<pb::DescriptorProto *>(element);
+        if (m && parsed)
             share_with_entries(m);
-        if (auto *f = dynamic_cast<pb::FieldDescriptorProto *>(element); f && number)
+        auto *f = dynamic_cast<pb::FieldDescriptorProto *>(element);
+        if (f && number)
             check_field(*f);
         pb::Message *options = options_of(element);
         if (!options)
@@ -397,8 +418,8 @@ void lower_importer(pb::FileDescriptorProto *file, const pb::DescriptorPool &poo
     file->clear_syntax();
     unknown_of(file->mutable_options())->AddVarint(WAS, PROTO3);
     visit(file, [](pb::Message *element) {
-        if (auto *f = dynamic_cast<pb::FieldDescriptorProto *>(element);
-            f && f->proto3_optional()) {
+        auto *f = dynamic_cast<pb::FieldDescriptorProto *>(element);
+        if (f && f->proto3_optional()) {
             f->clear_proto3_optional();
             unknown_of(f->mutable_options())->AddVarint(WAS, 1);
         }
