@@ -138,6 +138,8 @@ static void put_teams(struct judge *j, struct slice request)
     uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
     for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
         uint32_t team = json_type(&doc, i) == JSON_OBJECT ? json_get(&doc, i, "team") : JSON_NONE;
+        if (team == JSON_NONE)
+            team = json_at(&doc, i, SLICE_LIT("/adopt/team"));
         const struct view *v = catalogue_view(j->catalogue);
         bool known = json_type(&doc, team) != JSON_STRING ||
                      view_document_by_name(v, DOCUMENT_TEAM, json_raw(&doc, team));

@@ -200,6 +200,7 @@ def test_limits_of_adoption() -> None:
         for bad, told in (({"team": "nobody"}, "reference.team-unknown"), ({"mode": "shadow"}, "/adopt/team")):
             status, body, _ = n.http("POST", "/v1/apply", {"documents": [policy("x.", adopt=bad)]})
             assert status == 422 and told in json.dumps(body), body
+        writ(n, "check", "-f", "-", stdin=json.dumps(policy("x.", adopt={"team": "defined-elsewhere"})))
         apply(n, policy("app.", adopt={"team": "data"}, formats=["avro"], naming={"pattern": "[a-z.]+"}),
               policy("app.secret.", governance="on"),
               policy("try.", governance="optional", adopt={"team": "data"}, formats=["avro"]))

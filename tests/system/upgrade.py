@@ -384,8 +384,15 @@ def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
         c.restart(1)
         c.restart(2)
         assert levels() == [1]
+        newer = [[{"kind": "Team", "name": "cdc"}, document] for document in (
+            {"kind": "Policy", "name": "cdc", "prefix": "cdc.", "adopt": {"team": "cdc"}},
+            {"kind": "Topic", "name": "rows", "team": "cdc", "value": {"format": "bytes", "tombstones": "allow"}})]
+        for documents in newer:  # a controller of 0.2.0 does not know the fields
+            assert c.http("POST", "/v1/apply", {"documents": documents})[0] in (409, 422)
         c.restart(3)
         node.wait(lambda: levels() == [1, 2])
+        for documents in newer:
+            assert c.http("POST", "/v1/apply", {"documents": documents})[0] == 200
 
 
 if __name__ == "__main__":
