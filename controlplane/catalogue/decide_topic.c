@@ -326,17 +326,6 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
                     nodes);
 }
 
-static void plan_tombstones(struct plan *p, const struct contract *k, const struct view_topic *old)
-{
-    if (k->value.tombstones != TOMBSTONES_UNSET)
-        plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.tombstones\"");
-    if (old && old->contract && contract_allows_tombstones(old->contract) &&
-        !contract_allows_tombstones(k))
-        plan_impact(p, "tombstones.refused", DOCUMENT_TOPIC, k->name, -1,
-                    "producers that send null values will be rejected; value.tombstones: allow "
-                    "accepts them");
-}
-
 static void plan_changed(struct plan *p, int index, const struct request_document *rd,
                          const struct view_topic *old, struct request_prepared *pre)
 {
@@ -372,7 +361,8 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         (void)plan_takes_protobuf(p, d->topic.value.schema_text);
     if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
         (void)plan_takes_protobuf(p, d->topic.key.schema_text);
-    plan_tombstones(p, &d->topic, old);
+    if (d->topic.value.tombstones != TOMBSTONES_UNSET)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.tombstones\"");
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);

@@ -142,8 +142,8 @@ def test_tombstones() -> None:
         n.kill()
         n.start()
         assert send(n, "rows", None, b"k") == ""
-        assert "tombstones.refused" in apply(n, contract("rows", record(ID)))
-        assert "tombstones.refused" in apply(n, {**contract("table", record(ID), tombstones="refuse"), **compacted})
+        assert "producers.rejected" in apply(n, contract("rows", record(ID)))
+        assert "producers.rejected" in apply(n, {**contract("table", record(ID), tombstones="refuse"), **compacted})
         assert "value.tombstones: allow" in send(n, "table", None, b"k")
 
 
