@@ -77,6 +77,11 @@ static void check_team_free(struct plan *p, int index, struct slice team)
                            "the producer %.*s belongs to the team %.*s", SLICE_FMT(d->name),
                            SLICE_FMT(team));
     }
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (slice_eq(p->policy[i]->adopt.team, team))
+            plan_violation(p, index, "team.in-use", "",
+                           "the policy %.*s adopts topics for the team %.*s",
+                           SLICE_FMT(p->policy[i]->name), SLICE_FMT(team));
     if (hidden)
         plan_violation(p, index, "team.in-use", "",
                        "the team %.*s owns topics or producers that %.*s may not view",

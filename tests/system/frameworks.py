@@ -204,6 +204,8 @@ def test_limits_of_adoption() -> None:
         apply(n, policy("app.", adopt={"team": "data"}, formats=["avro"], naming={"pattern": "[a-z.]+"}),
               policy("app.secret.", governance="on"),
               policy("try.", governance="optional", adopt={"team": "data"}, formats=["avro"]))
+        apply(n, {"kind": "Team", "name": "idle"}, policy("idle.", adopt={"team": "idle"}))
+        assert "team.in-use" in writ(n, "delete", "team", "idle", code=1).stderr
         assert create(n, "app.secret.x")[0] == POLICY_VIOLATION
         assert create(n, "app.a.quarantine")[0] == POLICY_VIOLATION
         code, why = create(n, "app.X")
