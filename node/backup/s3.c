@@ -18,10 +18,21 @@ enum {
     ERROR_MAX_BYTES = 1 << 20,
 };
 
-static const char *either(const char *a, const char *b)
+/* A variable, or its alternative, without the white space around it: a secret that was stored from
+ * a file often ends in a newline. NULL if neither has a value. */
+static const char *variable(struct s3 *s, const char *name, const char *alternative)
 {
-    const char *v = getenv(a);
-    return v != NULL && v[0] != '\0' ? v : getenv(b);
+    const char *const names[] = {name, alternative};
+    for (size_t i = 0; i < 2 && names[i] != NULL; i++) {
+        const char *v = getenv(names[i]);
+        v = v != NULL ? v + strspn(v, " \t\r\n") : "";
+        size_t n = strlen(v);
+        while (n > 0 && strchr(" \t\r\n", v[n - 1]) != NULL)
+            n--;
+        if (n > 0)
+            return arena_strdup(&s->arena, slice_of(v, n));
+    }
+    return NULL;
 }
 
 /* The text of an element of an error response, such as <Code>...</Code>. */
@@ -55,6 +66,11 @@ static int rejection(struct s3 *s, const char *name, struct bytes *response, str
                : s->status == 501 || strcmp(s->code, "NotImplemented") == 0 ? ERR_UNSUPPORTED
                : is_transient(s)                                            ? ERR_UNAVAILABLE
                                                                             : ERR_DENIED;
+    if (s->status == 301 || strcmp(s->code, "AuthorizationHeaderMalformed") == 0)
+        return err_set(err, code,
+                       "s3://%s: the store responded with %d %s: set AWS_REGION to the bucket's "
+                       "region, which may not be %s: %s",
+                       s->name, s->status, s->code, s->region, message);
     return err_set(err, code, "s3://%s/%s: the store responded with %d %s: %s", s->name, name,
                    s->status, s->code, message);
 }
@@ -112,7 +128,7 @@ int s3_call(struct s3 *s, const struct s3_request *r, struct bytes *response, st
     int rc = call_once(s, r, response, err);
     int64_t since_ms = clock_monotonic_ms(), pause_ms = PAUSE_FIRST_MS;
     bool reported = false;
-    while (rc == ERR_UNAVAILABLE && clock_monotonic_ms() - since_ms < AWAY_MAX_MS) {
+    while (rc == ERR_UNAVAILABLE && !s->away && clock_monotonic_ms() - since_ms < AWAY_MAX_MS) {
         if (!reported && clock_monotonic_ms() - since_ms >= AWAY_REPORTED_MS) {
             (void)fprintf(stderr, "Retrying for up to two minutes: %s\n", err->msg);
             reported = true;
@@ -121,6 +137,7 @@ int s3_call(struct s3 *s, const struct s3_request *r, struct bytes *response, st
         pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
         rc = call_once(s, r, response, err);
     }
+    s->away = rc == ERR_UNAVAILABLE;
     return rc;
 }
 
@@ -161,27 +178,30 @@ int s3_open(struct s3 *s, const char *where, struct err *err)
 {
     char bucket[64];
     size_t bucket_n = strcspn(where, "/"), n = strlen(where);
-    *s = (struct s3){.access_key = getenv("AWS_ACCESS_KEY_ID"),
-                     .secret_key = getenv("AWS_SECRET_ACCESS_KEY"),
-                     .session_token = getenv("AWS_SESSION_TOKEN"),
-                     .region = either("AWS_REGION", "AWS_DEFAULT_REGION")};
+    *s = (struct s3){0};
+    arena_init(&s->arena, 0);
+    s->access_key = variable(s, "AWS_ACCESS_KEY_ID", NULL);
+    s->secret_key = variable(s, "AWS_SECRET_ACCESS_KEY", NULL);
+    s->session_token = variable(s, "AWS_SESSION_TOKEN", NULL);
+    s->region = variable(s, "AWS_REGION", "AWS_DEFAULT_REGION");
     while (n > bucket_n && where[n - 1] == '/')
         n--;
     if (bucket_n == 0 || bucket_n >= sizeof bucket || n >= sizeof s->name)
         return err_set(err, ERR_INVALID, "s3://%s is not s3://BUCKET or s3://BUCKET/PREFIX", where);
     (void)snprintf(bucket, sizeof bucket, "%.*s", (int)bucket_n, where);
     (void)snprintf(s->name, sizeof s->name, "%.*s", (int)n, where);
-    if (s->region == NULL || s->region[0] == '\0')
+    if (s->region == NULL)
         s->region = "us-east-1";
     if (s->access_key == NULL || s->secret_key == NULL)
         return err_set(
             err, ERR_INVALID,
             "s3:// needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment");
-    const char *url = either("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-    return url != NULL && url[0] != '\0' ? use_endpoint(s, url, err) : use_amazon(s, bucket, err);
+    const char *url = variable(s, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+    return url != NULL ? use_endpoint(s, url, err) : use_amazon(s, bucket, err);
 }
 
 void s3_close(struct s3 *s)
 {
     https_free(s->https);
+    arena_free(&s->arena);
 }

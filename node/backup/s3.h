@@ -2,6 +2,7 @@
 #ifndef BACKUP_S3_H
 #define BACKUP_S3_H
 
+#include "base/arena.h"
 #include "web/https.h"
 
 enum { S3_NAME_BYTES = 1100, S3_PATH_BYTES = 2200 };
@@ -9,6 +10,8 @@ enum { S3_NAME_BYTES = 1100, S3_PATH_BYTES = 2200 };
 struct s3 {
     struct https *https;
     const char *access_key, *secret_key, *session_token, *region; /* from the environment */
+    struct arena arena;                                           /* owns them */
+    bool away;                  /* the last request was given up, so the next is tried only once */
     char name[S3_NAME_BYTES];   /* "bucket/prefix", for messages */
     char before[S3_PATH_BYTES]; /* what precedes each object's name in the path */
     int status;                 /* of the last response; 0: there was none */

@@ -135,7 +135,9 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     uint8_t key[crypto_secretbox_KEYBYTES];
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
-    if (strchr(token, ':') != NULL || strncmp(token, "writ_", 5) == 0)
+    /* Not a password, a named token, a JSON Web Token, or a client certificate without a token. */
+    if (strpbrk(token, ":.") != NULL || strncmp(token, "writ_", 5) == 0 || token[0] == '\0' ||
+        strlen(token) > TOKEN_BYTES)
         return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
                                    "that token; use --data DIR");
     int rc = passphrase(c, true, text, NULL);
