@@ -4,6 +4,7 @@
 static const struct cli_option backup_options[] = {
     {"topic", 't', "PATTERN", "save the records of matching topics only; may be repeated"},
     {"verify", 0, NULL, "check every file and try the restore in memory; needs no node"},
+    {"repair", 0, NULL, "also read every file, and save again what is damaged or missing"},
     {"secrets", 0, NULL, "also save the admin token, encrypted with a passphrase"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
     {"forget-deleted", 0, NULL, "remove topics that the cluster no longer has from the backup"},
@@ -15,6 +16,7 @@ static const struct cli_option restore_options[] = {
     {"topic", 't', "PATTERN", "restore matching topics only, and no permissions; may be repeated"},
     {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
     {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},
+    {"skip-damaged", 0, NULL, "restore the intact records of damaged files, and leave gaps"},
     {"governance", 0, "MODE", "set the cluster's governance to on, optional or off"},
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
     {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},
@@ -25,19 +27,21 @@ static const struct cli_option restore_options[] = {
 static const struct cli_command commands[] = {
     {"backup", "DIR|s3://BUCKET/PREFIX", 1, 1, backup_options, true, false, NULL,
      "save the catalogue, records and group offsets of a running cluster",
-     "Each run into the same location adds what is new. A run may be killed at any moment;\n"
-     "the last finished backup stays intact. Every transaction is saved completely or not at\n"
-     "all. If partitions cannot be reached, the rest is saved and the exit code is not 0.\n\n"
+     "Each run into the same location adds what is new. A run may be killed at any\n"
+     "moment; the last finished backup stays intact. Every transaction is saved\n"
+     "completely or not at all. If partitions cannot be reached, the rest is saved and\n"
+     "the exit code is not 0.\n\n"
      "  writ backup /backup/week-51\n"
      "  writ backup s3://backups/writ --topic 'shop.*'\n"
      "  writ backup /backup/week-51 --verify\n\n"
-     "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store other\n"
-     "than Amazon S3, AWS_ENDPOINT_URL.\n"},
+     "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store\n"
+     "other than Amazon S3, AWS_ENDPOINT_URL.\n"},
     {"restore", "DIR|s3://BUCKET/PREFIX", 0, 1, restore_options, true, false, NULL,
      "restore a backup into an empty cluster, or add what a cluster lacks",
-     "Records keep their offsets, timestamps and headers, and groups their positions. An empty\n"
-     "cluster keeps clients out until the restore has ended. With --beside, nothing that the\n"
-     "cluster has is deleted or replaced. If a restore is interrupted, run it again.\n\n"
+     "Records keep their offsets, timestamps and headers, and groups their positions.\n"
+     "An empty cluster keeps clients out until the restore has ended. With --beside,\n"
+     "nothing that the cluster has is deleted or replaced. If a restore is\n"
+     "interrupted, run it again.\n\n"
      "  writ restore /backup/week-51\n"
      "  writ restore /backup/week-51 --beside --dry-run\n"
      "  writ restore /backup/week-51 --beside --topic shop.orders\n"},

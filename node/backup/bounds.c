@@ -4,7 +4,7 @@
 
 enum { LIST_OFFSETS_VERSION = 7, REQUEST_PARTITIONS_MAX = 2000, PAUSE_MS = 100 };
 
-static const char no_leader[] = "it has no leader";
+const char bounds_no_leader[] = "it has no leader";
 static const char no_response[] = "its leader does not respond";
 
 /* A partition whose offset is not known yet. */
@@ -114,7 +114,7 @@ static void find_leader(struct reach *r, struct pending *p, bool has_metadata)
                  ? kafka_leader(r->k, p->bound->topic, p->bound->partition, &p->leader, &err)
                  : ERR_UNAVAILABLE;
     p->leader = rc == 0 ? p->leader : -1;
-    p->why = rc == 0 || !has_metadata ? no_response : no_leader;
+    p->why = rc == 0 || !has_metadata ? no_response : bounds_no_leader;
     p->bound->gone = rc == ERR_NOT_FOUND;
     p->asked = rc != 0 || is_down(r, p->leader);
     if (rc == ERR_NOT_FOUND || (rc == 0 && is_down(r, p->leader)))
@@ -128,7 +128,7 @@ static size_t keep_waiting(struct reach *r, struct pending *p, size_t n, int64_t
     bool no_failover = n > 0 && waited_ms >= PAUSE_MS && kafka_lacks_controller(r->k);
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
-        if (p[i].why == no_leader && hopeless) {
+        if (p[i].why == bounds_no_leader && hopeless) {
             r->waited_for_leaders = true;
             give_up(&p[i]);
         } else if (p[i].why != NULL && (waited_ms >= BOUNDS_FAILOVER_MS || no_failover)) {

@@ -17,6 +17,8 @@ enum bound_kind {
     BOUND_KINDS
 };
 
+extern const char bounds_no_leader[]; /* a value of `unreachable` */
+
 struct bound {
     struct slice topic;
     int32_t partition;

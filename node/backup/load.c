@@ -136,7 +136,11 @@ int load_partition(struct load *l, const struct manifest_partition *p, const str
         bool has_start = c->first < p->start && now->offset[BOUND_START] < p->start;
         bytes_clear(&l->data);
         if (c->end > end || has_start)
-            rc = parts_batches(l->place, p, c, &l->data, err);
+            rc = parts_batches(l->place, p, c, l->salvage, &l->data, err);
+        if (rc == ERR_CORRUPT) {
+            struct err why = *err;
+            return err_set(err, rc, "%s; --skip-damaged restores what is intact", why.msg);
+        }
         struct slice records = skip_before(bytes_slice(&l->data), p->start);
         if (rc == 0)
             rc = send_batches(l, now, skip_before(records, end), err);

@@ -9,6 +9,7 @@ struct load {
     struct kafka k;
     struct bytes data; /* of one file */
     size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */
+    struct salvage *salvage; /* NULL: a damaged file is an error */
     struct progress progress;
     uint64_t done, total; /* offsets */
     uint64_t sent;        /* records that were not there */

@@ -320,6 +320,7 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     json_member_int(&w, "writ_backup", MANIFEST_FORMAT);
     json_member_cstr(&w, "id", m->id);
     json_member_cstr(&w, "cluster_id", m->cluster_id);
+    json_member_cstr(&w, "source", m->source != NULL && m->source[0] != '\0' ? m->source : NULL);
     json_member_cstr(&w, "run", m->run);
     json_member_cstr(&w, "base", m->base);
     put_time(&w, "began_at", m->began_ms);
@@ -492,6 +493,7 @@ static int read_all(struct reader *r, const char *name, struct err *err)
         return err_set(err, ERR_UNSUPPORTED, "%s was written by a later release", name);
     m->id = get_text(r, 0, "id");
     m->cluster_id = get_text(r, 0, "cluster_id");
+    m->source = get_optional_text(r, 0, "source");
     m->run = get_optional_text(r, 0, "run");
     m->base = get_optional_text(r, 0, "base");
     m->began_ms = get_time(r, 0, "began_at");

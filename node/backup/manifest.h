@@ -71,6 +71,8 @@ struct manifest_topic {
 struct manifest {
     const char *id; /* of this backup, for all its runs */
     const char *cluster_id;
+    /* The data directory that was read without its cluster. NULL or "": the cluster was read. */
+    const char *source;
     /* Of the run that wrote this manifest, and of the finished one that it started from. NULL or
      * "": none, or written by release 0.2.0. */
     const char *run, *base;

@@ -47,10 +47,20 @@ static bool is_withheld(const struct manifest_partition *p, const struct wire_ba
 }
 
 int parts_batches(struct place *place, const struct manifest_partition *p,
-                  const struct manifest_chunk *c, struct bytes *out, struct err *err)
+                  const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
+                  struct err *err)
 {
     size_t from = out->n, to = from;
     int rc = manifest_get(place, &c->file, out, err);
+    if (rc == ERR_CORRUPT && salvage != NULL) {
+        struct bytes file = {0};
+        if (out->n > from)
+            bytes_add_slice(&file, slice_of(out->p + from, out->n - from));
+        out->n = from;
+        salvage_batches(bytes_slice(&file), c->first, c->end, out, salvage);
+        bytes_free(&file);
+        rc = 0;
+    }
     while (rc == 0 && from < out->n) {
         struct wire_batch b;
         rc = wire_batch_parse(slice_of(out->p + from, out->n - from), &b, err);

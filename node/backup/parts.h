@@ -5,6 +5,7 @@
 #include "backup/bounds.h"
 #include "backup/manifest.h"
 #include "backup/offsets.h"
+#include "backup/salvage.h"
 #include "operator/records.h"
 
 enum {
@@ -23,9 +24,11 @@ bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id
 /* Adds the offsets of the manifest's groups to *out. */
 int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err);
 /* Appends the batches of a file as they are restored: without producer ids, and with the withheld
- * transactions replaced by batches without records. */
+ * transactions replaced by batches without records. A damaged file is ERR_CORRUPT if `salvage` is
+ * NULL; otherwise its intact batches are used. */
 int parts_batches(struct place *place, const struct manifest_partition *p,
-                  const struct manifest_chunk *c, struct bytes *out, struct err *err);
+                  const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
+                  struct err *err);
 
 /* same.c */
 enum likeness {

@@ -25,6 +25,20 @@ static int failed(const struct folder *f, const char *name, struct err *err)
                    strerror(errno));
 }
 
+/* Makes the entry of a new directory durable. */
+static bool sync_parent(int dir_fd, const char *path)
+{
+    char parent[PATH_BYTES + 4];
+    (void)snprintf(parent, sizeof parent, "%s/..", path);
+    int fd = openat(dir_fd, parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool ok = fd >= 0 && fsync(fd) == 0;
+    int saved = errno;
+    if (fd >= 0)
+        (void)close(fd);
+    errno = saved;
+    return ok;
+}
+
 /* The folder that the file lies in, made with those above it; -1 with errno. */
 static int open_parent(const struct folder *f, const char *name, bool make)
 {
@@ -37,7 +51,7 @@ static int open_parent(const struct folder *f, const char *name, bool make)
     for (char *at = strchr(path, '/'); make; at = strchr(at + 1, '/')) {
         if (at != NULL)
             *at = '\0';
-        if (mkdirat(f->dir_fd, path, 0700) < 0 && errno != EEXIST)
+        if (mkdirat(f->dir_fd, path, 0700) == 0 ? !sync_parent(f->dir_fd, path) : errno != EEXIST)
             return -1;
         if (at == NULL)
             break;
@@ -68,6 +82,8 @@ static int folder_put(struct place *p, const char *name, struct slice data, stru
     errno = saved;
     ok = ok && renameat(parent, beside, parent, base_name(name)) == 0 && fsync(parent) == 0;
     int rc = ok ? 0 : failed(f, name, err);
+    if (!ok) /* on a full disk it would take the space that the next run needs */
+        (void)unlinkat(parent, beside, 0);
     (void)close(parent);
     return rc == ERR_NOT_FOUND ? ERR_IO : rc;
 }
@@ -86,6 +102,8 @@ static int read_all(const struct folder *f, int fd, const char *name, size_t mos
         ssize_t n = read(fd, out->p + out->n, left);
         if (n < 0 && errno == EINTR)
             continue;
+        if (n < 0 && errno == EIO) /* a bad sector */
+            return err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, strerror(errno));
         if (n < 0)
             return failed(f, name, err);
         if (n == 0)
@@ -157,5 +175,11 @@ int place_open(const char *where, bool make, struct place **out, struct err *err
 {
     if (strncmp(where, "s3://", 5) == 0)
         return place_open_s3(where + 5, make, out, err);
-    return place_open_folder(where, make, out, err);
+    int rc = place_open_folder(where, make, out, err);
+    if (rc != 0 && strstr(where, "://") != NULL)
+        return err_set(err, ERR_IO,
+                       "%s is neither a directory nor s3://BUCKET/PREFIX; for a store other than "
+                       "Amazon S3, set AWS_ENDPOINT_URL",
+                       where);
+    return rc;
 }

@@ -102,8 +102,9 @@ static int find_oldest(struct restore *r, const struct manifest_partition *p, in
         *oldest_ms = ms > 0 && ms < *oldest_ms ? ms : *oldest_ms;
     }
     bytes_clear(&r->l.data);
-    int rc =
-        noted || p->chunks_n == 0 ? 0 : parts_batches(r->l.place, p, p->chunk, &r->l.data, err);
+    int rc = noted || p->chunks_n == 0
+                 ? 0
+                 : parts_batches(r->l.place, p, p->chunk, NULL, &r->l.data, err);
     for (struct slice left = bytes_slice(&r->l.data);
          rc == 0 && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
          left = slice_of(left.p + b.bytes.n, left.n - b.bytes.n))

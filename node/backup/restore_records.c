@@ -92,6 +92,25 @@ static void count_lacking(struct restore *r, const struct manifest_topic *t,
     r->l.sent += n;
 }
 
+static int restore_partition(struct restore *r, const struct manifest_partition *p,
+                             const struct bound *now, struct err *err)
+{
+    struct salvage s = {0};
+    struct err why;
+    r->l.salvage = cli_flag(r->c, "skip-damaged") ? &s : NULL;
+    int rc = load_partition(&r->l, p, now, err);
+    r->l.salvage = NULL;
+    if (s.lost > 0) {
+        (void)err_set(
+            &why, ERR_CORRUPT,
+            "%lld offsets between %lld and %lld of partition %d are damaged in the backup",
+            (long long)s.lost, (long long)s.first, (long long)s.last, now->partition);
+        restore_failed(r, "some records of", now->topic, &why);
+        r->tolerable++;
+    }
+    return rc;
+}
+
 static int restore_topic(struct restore *r, size_t i, const struct target *to, struct err *err)
 {
     const struct manifest_topic *t = &r->m.topic[i];
@@ -116,7 +135,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
     if (rc == 0 && r->dry_run)
         count_lacking(r, t, to);
     for (size_t k = 0; k < t->partitions_n && rc == 0 && !r->dry_run; k++)
-        rc = load_partition(&r->l, &t->partition[k], &to->bound[k], err);
+        rc = restore_partition(r, &t->partition[k], &to->bound[k], err);
     r->half_loaded |= rc == ERR_UNAVAILABLE && r->state[i] == TOPIC_CREATED;
     r->state[i] = rc == 0 ? TOPIC_LOADED : TOPIC_FAILED;
     r->topics += rc == 0;

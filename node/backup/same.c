@@ -54,7 +54,7 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
         if (p->chunk[i].first >= end || p->chunk[i].end <= start)
             continue;
         bytes_clear(&data);
-        rc = parts_batches(place, p, &p->chunk[i], &data, err);
+        rc = parts_batches(place, p, &p->chunk[i], &(struct salvage){0}, &data, err);
         found = rc == 0 && find_last(bytes_slice(&data), start, end, &ours);
     }
     if (found)

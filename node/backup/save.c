@@ -4,6 +4,7 @@
 
 #include "backup/save.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 enum { CUTS_MAX = 10, NOTE_TIMEOUT_MS = 10000 };
@@ -83,24 +84,34 @@ static int take_cut(struct save *s, struct err *err)
     return rc;
 }
 
+static void warn_unmatched(const struct save *s)
+{
+    const char *pattern;
+    for (size_t i = 0; (pattern = cli_value_at(s->c, "topic", i)) != NULL; i++) {
+        size_t k = 0;
+        while (k < s->topics_n && fnmatch(pattern, s->topic[k].name, 0) != 0)
+            k++;
+        if (k == s->topics_n)
+            (void)fprintf(stderr, "Warning: no topic matches --topic %s.\n", pattern);
+    }
+}
+
 static int save_all(struct save *s)
 {
     struct err err = {0};
     int exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
     if (exit != 0)
         return exit;
+    warn_unmatched(s);
     progress_start(&s->progress, "saving records");
-    int rc = save_definitions(s, &err);
+    int rc = cli_flag(s->c, "repair") ? save_check_own_files(s, &err) : 0;
+    if (rc == 0)
+        rc = save_definitions(s, &err);
+    if (rc == 0) /* before any record, because save_check_history relies on it */
+        rc = save_audit(s, &err);
     if (rc == 0)
         rc = save_records(s, &err);
     progress_end(&s->progress);
-    if (rc == 0)
-        rc = save_audit(s, &err);
-    /* A file may be missing because a run that has overtaken this one has deleted it. */
-    struct err why;
-    if (rc == ERR_CORRUPT && s->place->guard != NULL &&
-        save_checkpoint(s, true, &why) == ERR_CONFLICT)
-        err = why;
     if (rc == 0)
         rc = save_commit(s, &err);
     return rc != 0 ? parts_fail(&err) : 0;
@@ -155,13 +166,14 @@ static int save_run(struct save *s, const char *where)
     s->k.backs_up = true;
     s->k.trouble_max_ms = BOUNDS_FAILOVER_MS;
     s->reach.k = &s->k;
-    const char *source = json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena);
-    /* The logs of a node on its own can end in records that its cluster later replaces, so neither
-     * may continue the other's backup. */
-    if (s->c->audit_end)
-        source = arena_printf(&s->arena, "%s, data directory at version %lld", source,
-                              (long long)s->c->audit_end - 1);
-    if (save_claim(s, source, &err) != 0 || save_check_recovery(s, &err) != 0)
+    const char *cluster_id = json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena);
+    /* The logs of a node on its own can end in records that its cluster later replaces, and that no
+     * other node has, so none of them may continue another's backup. */
+    const char *source = !s->c->audit_end
+                             ? ""
+                             : arena_printf(&s->arena, "data directory of node %d at version %lld",
+                                            s->k.node[0].id, (long long)s->c->audit_end - 1);
+    if (save_claim(s, cluster_id, source, &err) != 0 || save_check_history(s, &err) != 0)
         return parts_fail(&err);
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
@@ -178,6 +190,9 @@ int backup_run(struct cli *c)
     struct err err;
     const char *where = c->argument[0];
     bool verify = cli_flag(c, "verify");
+    if (verify && cli_flag(c, "repair"))
+        return cli_usage(c,
+                         "--verify cannot be combined with --repair, which reads every file too");
     if (place_open(where, !verify, &s.place, &err) != 0)
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     manifest_init(&s.m);

@@ -38,18 +38,21 @@ struct save_topic {
 
 /* save_state.c */
 /* Reads the manifest to continue from, and claims the backup for this run. */
-int save_claim(struct save *s, const char *cluster_id, struct err *err);
+int save_claim(struct save *s, const char *cluster_id, const char *source, struct err *err);
 /* Writes unfinished.json: now, or if the last time was long enough ago. */
 int save_checkpoint(struct save *s, bool now, struct err *err);
 /* Makes the run's manifest the backup's, and deletes the files that it does not need. */
 int save_commit(struct save *s, struct err *err);
 /* Records, and tells, that the backup lacks something. */
 void save_missing(struct save *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Moves the last file of the partition into *data if it is small, to be written again with more. */
+/* Moves the last file of the partition into *data if it is small, to be written again with more.
+ * A damaged one is dropped instead, and p->end goes back. */
 int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
                     struct manifest_chunk *chunk, struct err *err);
 /* Drops the files that end at or before `start`. */
 void save_drop_before(struct save *s, struct manifest_partition *p, int64_t start);
+/* Drops the file p->chunk[i] and all later ones. */
+void save_drop_from(struct save *s, struct manifest_partition *p, size_t i);
 
 /* save_topics.c */
 /* Lists the selected topics from fresh metadata. */
@@ -58,14 +61,24 @@ int save_list_topics(struct save *s, struct err *err);
 int save_definitions(struct save *s, struct err *err);
 
 /* save_records.c */
+const char *save_why_unreachable(const struct save *s, const struct bound *b);
 /* Waits until the transactions that are open now have ended, so that the cut has them. */
 int save_await_transactions(struct save *s, struct err *err);
 int save_records(struct save *s, struct err *err);
 
+/* save_damage.c */
+/* Takes the result of reading a file of the backup. Damage is reported, sets *damaged, and is no
+ * error. */
+int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
+/* Reads a file only to see whether it is damaged. */
+int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
+/* Discards the damaged files that hold no records, so that this run writes them again. */
+int save_check_own_files(struct save *s, struct err *err);
+
 /* save_audit.c */
-/* Fails if the cluster was recovered since the last run: other records can then have the offsets of
- * saved ones. */
-int save_check_recovery(struct save *s, struct err *err);
+/* Fails if the cluster was recovered, or set back in another way, since the last run: other records
+ * can then have the offsets of saved ones. */
+int save_check_history(struct save *s, struct err *err);
 int save_audit(struct save *s, struct err *err);
 
 #endif

@@ -1,100 +1,160 @@
 /* The audit log in a backup: the entries as the node wrote them, one on each line. */
 #include "backup/save.h"
 
-/* Appends a page of the entries from c->end on. *n: how many there were. */
-static int read_page(struct save *s, struct manifest_chunk *c, struct bytes *lines, size_t *n,
-                     struct err *err)
+struct page {
+    struct bytes items;
+    struct json_doc doc; /* an array of entries */
+};
+
+/* `query` ends in the name of the parameter that takes `seq`. Call page_free in any case. */
+static bool page_read(struct save *s, const char *query, int64_t seq, struct page *p)
 {
-    struct bytes items = {0}, path = {0}, cursor = {0};
-    struct json_doc doc = {0};
+    struct bytes path = {0}, cursor = {0};
     struct answer a = {0};
-    int64_t seq;
-    *n = 0;
-    bytes_printf(&path, "/v1/audit?order=asc&limit=1000&cursor=%lld",
-                 (long long)(c->end > 0 ? c->end - 1 : 0));
-    bytes_add_u8(&items, '[');
+    *p = (struct page){0};
+    bytes_printf(&path, "/v1/audit?%s=%lld", query, (long long)seq);
+    bytes_add_u8(&p->items, '[');
     bool ok = answer_get(s->c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
-              answer_page(&a, &items, &cursor);
-    bytes_add_u8(&items, ']');
-    int rc = ok ? json_parse(&doc, bytes_slice(&items), NULL, err) : ERR_UNAVAILABLE;
-    for (uint32_t i = rc == 0 ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
-         i = json_sibling(&doc, 0, i)) {
-        if (!json_int64(&doc, json_get(&doc, i, "seq"), &seq) || seq < c->end ||
-            (s->c->audit_end && seq >= s->c->audit_end))
-            continue;
-        if (lines->n == 0)
-            c->first = seq;
-        bytes_add_slice(lines, json_raw(&doc, i));
-        bytes_add_u8(lines, '\n');
-        c->end = seq + 1;
-        ++*n;
-    }
+              answer_page(&a, &p->items, &cursor);
+    bytes_add_u8(&p->items, ']');
     answer_free(&a);
-    json_free(&doc);
-    bytes_free(&items);
     bytes_free(&cursor);
     bytes_free(&path);
-    return rc;
+    return ok && json_parse(&p->doc, bytes_slice(&p->items), NULL, NULL) == 0;
 }
 
-static int write_lines(struct save *s, struct manifest_chunk *c, struct bytes *lines,
+static void page_free(struct page *p)
+{
+    json_free(&p->doc);
+    bytes_free(&p->items);
+}
+
+/* The number of an entry; 0 if there is none, or if only a temporary node has it. */
+static int64_t seq_of(const struct save *s, const struct page *p, uint32_t entry)
+{
+    int64_t seq = 0;
+    if (entry == JSON_NONE || !json_int64(&p->doc, json_get(&p->doc, entry, "seq"), &seq))
+        return 0;
+    return s->c->audit_end && seq >= s->c->audit_end ? 0 : seq;
+}
+
+/* Appends a page of the entries from *end on, and returns how many there were. */
+static size_t add_page(struct save *s, int64_t *end, struct bytes *lines)
+{
+    struct page p;
+    size_t n = 0;
+    bool ok = page_read(s, "order=asc&limit=1000&cursor", *end > 0 ? *end - 1 : 0, &p);
+    if (!ok)
+        save_missing(s, "the audit log from entry %lld on: it cannot be read", (long long)*end);
+    for (uint32_t i = ok ? json_first(&p.doc, 0) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(&p.doc, 0, i)) {
+        int64_t seq = seq_of(s, &p, i);
+        if (seq == 0 || seq < *end)
+            continue;
+        if (*end == 0)
+            s->m.audit.start = s->m.audit.end = seq;
+        bytes_add_slice(lines, json_raw(&p.doc, i));
+        bytes_add_u8(lines, '\n');
+        *end = seq + 1;
+        n++;
+    }
+    page_free(&p);
+    return n;
+}
+
+/* A file begins where the previous one ends, even if the node's log has a gap there. */
+static int write_lines(struct save *s, int64_t first, int64_t end, struct bytes *lines,
                        struct err *err)
 {
     struct manifest_partition *p = &s->m.audit;
-    struct manifest_chunk small = *c;
-    struct bytes all = {0};
-    int rc = save_take_small(s, p, &all, &small, err);
-    bytes_add_slice(&all, bytes_slice(lines));
+    struct manifest_chunk c = {.first = first, .end = end};
+    (void)snprintf(c.file.name, sizeof c.file.name, "audit/%012lld-%lld.jsonl", (long long)first,
+                   (long long)end);
+    int rc = manifest_put(s->place, &c.file, bytes_slice(lines), err);
     bytes_clear(lines);
-    c->first = small.first;
-    (void)snprintf(c->file.name, sizeof c->file.name, "audit/%012lld-%lld.jsonl",
-                   (long long)c->first, (long long)c->end);
-    if (rc == 0)
-        rc = manifest_put(s->place, &c->file, bytes_slice(&all), err);
     if (rc == 0) {
-        *manifest_add_chunk(p) = *c;
-        p->start = p->chunk[0].first;
-        p->end = c->end;
+        *manifest_add_chunk(p) = c;
+        p->end = end;
     }
-    bytes_free(&all);
     return rc;
-}
-
-int save_check_recovery(struct save *s, struct err *err)
-{
-    if (s->m.audit.end == 0)
-        return 0;
-    struct bytes items = {0}, path = {0}, cursor = {0};
-    struct answer a = {0};
-    bytes_printf(&path, "/v1/audit?action=cluster.recover&order=asc&limit=1&cursor=%lld",
-                 (long long)s->m.audit.end - 1);
-    /* An audit log that cannot be read is reported by save_audit. */
-    bool recovered = answer_get(s->c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
-                     answer_page(&a, &items, &cursor) && items.n > 0;
-    answer_free(&a);
-    bytes_free(&items);
-    bytes_free(&cursor);
-    bytes_free(&path);
-    if (!recovered)
-        return 0;
-    return err_set(err, ERR_CONFLICT,
-                   "the cluster was recovered after this backup was made: keep it, and back up to "
-                   "a new location");
 }
 
 int save_audit(struct save *s, struct err *err)
 {
-    struct manifest_chunk c = {.end = s->m.audit.end};
+    struct manifest_partition *p = &s->m.audit;
+    struct manifest_chunk small = {0};
     struct bytes lines = {0};
-    size_t n = 0;
-    int rc = 0;
-    do {
-        if (read_page(s, &c, &lines, &n, err) != 0)
-            save_missing(s, "the audit log from entry %lld on: it cannot be read",
-                         (long long)c.end);
-        if (lines.n >= CHUNK_BYTES || (n == 0 && lines.n > 0))
-            rc = write_lines(s, &c, &lines, err);
-    } while (rc == 0 && n > 0);
+    int rc = save_take_small(s, p, &lines, &small, err);
+    int64_t end = p->end;
+    if (lines.n > 0)
+        p->end = small.first;
+    for (size_t n = 1; rc == 0 && n > 0;) {
+        n = add_page(s, &end, &lines);
+        if (lines.n > 0 && end == small.end) { /* nothing is new: the file stays as it is */
+            *manifest_add_chunk(p) = small;
+            p->end = end;
+        } else if (lines.n >= CHUNK_BYTES || (n == 0 && lines.n > 0)) {
+            rc = write_lines(s, p->end, end, &lines, err);
+        }
+    }
     bytes_free(&lines);
     return rc;
+}
+
+/* ---- whether the cluster continues the history that the backup has ---- */
+
+/* Whether the backup has an entry with this number, but with another hash. */
+static bool has_other_entry(struct save *s, int64_t seq, struct slice hash)
+{
+    const struct manifest_partition *p = &s->m.audit;
+    struct bytes lines = {0}, start = {0};
+    struct err ignored; /* a damaged file proves nothing */
+    bool other = false;
+    size_t i = 0;
+    while (i < p->chunks_n && p->chunk[i].end <= seq)
+        i++;
+    bytes_printf(&start, "{\"seq\":%lld,", (long long)seq);
+    bool read = i < p->chunks_n && manifest_get(s->place, &p->chunk[i].file, &lines, &ignored) == 0;
+    for (const char *line = read ? bytes_cstr(&lines) : ""; *line != '\0';) {
+        size_t n = strcspn(line, "\n");
+        if (n > start.n && memcmp(line, start.p, start.n) == 0)
+            other = memmem(line, n, hash.p, hash.n) == NULL;
+        line += n + (line[n] != '\0');
+    }
+    bytes_free(&lines);
+    bytes_free(&start);
+    return other;
+}
+
+/* Compares the newest entry that both have. A node that only lags behind has the same one. */
+static bool has_diverged(struct save *s)
+{
+    struct page p;
+    bool ok = page_read(s, "limit=1&cursor", s->m.audit.end, &p);
+    uint32_t entry = ok ? json_first(&p.doc, 0) : JSON_NONE;
+    int64_t seq = seq_of(s, &p, entry);
+    uint32_t hash = seq > 0 ? json_get(&p.doc, entry, "hash") : JSON_NONE;
+    bool diverged = hash != JSON_NONE && has_other_entry(s, seq, json_raw(&p.doc, hash));
+    page_free(&p);
+    return diverged;
+}
+
+static bool was_recovered(struct save *s)
+{
+    struct page p;
+    bool recovered =
+        page_read(s, "action=cluster.recover&order=asc&limit=1&cursor", s->m.audit.end - 1, &p) &&
+        seq_of(s, &p, json_first(&p.doc, 0)) > 0;
+    page_free(&p);
+    return recovered;
+}
+
+int save_check_history(struct save *s, struct err *err)
+{
+    /* An audit log that cannot be read is reported by save_audit. */
+    if (s->m.audit.end == 0 || !(was_recovered(s) || has_diverged(s)))
+        return 0;
+    return err_set(err, ERR_CONFLICT,
+                   "the cluster was recovered after this backup was made, or started from older "
+                   "data directories: keep the backup, and back up to a new location");
 }

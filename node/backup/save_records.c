@@ -275,6 +275,7 @@ static int copy_records(struct copy *c, struct err *failure, struct err *err)
 {
     int64_t since_ms = 0;
     int read = 0, rc = save_take_small(c->s, c->p, &c->records, &c->chunk, err);
+    c->chunk.end = c->p->end;
     while (rc == 0 && read == 0 && c->chunk.end < c->bound->offset[BOUND_END]) {
         read = read_on(c, failure);
         if (read == UNDECIDED)
@@ -293,11 +294,18 @@ static int copy_records(struct copy *c, struct err *failure, struct err *err)
     return rc == 0 && c->records.n > 0 ? write_chunk(c, err) : rc;
 }
 
+static void copy_free(struct copy *c)
+{
+    bytes_free(&c->records);
+    records_aborted_free(&c->aborted);
+    mem_free(c->open);
+}
+
 static int save_partition(struct save *s, const struct manifest_topic *t, struct bound *b,
                           struct err *err)
 {
     struct manifest_partition *p = &t->partition[b->partition];
-    struct copy c = {.s = s, .t = t, .p = p, .bound = b, .chunk.end = p->end, .purged = -1};
+    struct copy c = {.s = s, .t = t, .p = p, .bound = b, .purged = -1};
     struct err failure = {0};
     int rc = 0;
     if (reach_is_lost(&s->reach, b->topic, b->partition))
@@ -312,10 +320,105 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
         s->refused += failure.code != ERR_UNAVAILABLE;
         reach_suspect(&s->reach, b->topic, b->partition);
     }
-    bytes_free(&c.records);
-    records_aborted_free(&c.aborted);
-    mem_free(c.open);
+    copy_free(&c);
     return rc;
+}
+
+/* ---- --repair ---- */
+
+/* Puts the files of `part` in the place of p->chunk[i]. */
+static void replace_chunk(struct save *s, struct manifest_partition *p, size_t i,
+                          const struct manifest_partition *part)
+{
+    size_t later = p->chunks_n - i - 1;
+    manifest_throw(&s->m, p->chunk[i].file.name);
+    for (size_t k = 1; k < part->chunks_n; k++)
+        (void)manifest_add_chunk(p);
+    memmove(p->chunk + i + part->chunks_n, p->chunk + i + 1, later * sizeof *p->chunk);
+    memcpy(p->chunk + i, part->chunk, part->chunks_n * sizeof *p->chunk);
+}
+
+/* Reads the offsets of a damaged file again. If compaction or retention has changed the log so that
+ * they no longer fit between the other files, the later files are dropped too, and saved again. */
+static int repair_chunk(struct save *s, const struct manifest_topic *t, const struct bound *b,
+                        size_t i, struct err *err)
+{
+    struct manifest_partition *p = &t->partition[b->partition];
+    int64_t first = i > 0 ? p->chunk[i].first : p->start, end = p->chunk[i].end;
+    struct manifest_partition part = {.start = first, .end = first};
+    struct bound range = *b;
+    struct copy c = {.s = s, .t = t, .p = &part, .bound = &range, .purged = -1};
+    struct err failure = {0};
+    range.offset[BOUND_END] = end;
+    s->total += (uint64_t)(end - first);
+    int rc = copy_records(&c, &failure, err);
+    bool fits = part.chunks_n > 0 && part.start == first && part.end == end &&
+                (i == 0 || part.chunk[0].first == first) && c.purged <= first;
+    if (rc == 0 && failure.code != ERR_OK) {
+        save_missing(s, "%s/%d from offset %lld to %lld, whose file is damaged: %s", t->name,
+                     b->partition, (long long)first, (long long)end - 1, failure.msg);
+        s->refused += failure.code != ERR_UNAVAILABLE;
+    } else if (rc == 0 && fits) {
+        replace_chunk(s, p, i, &part);
+        part.chunks_n = 0;
+    } else if (rc == 0) {
+        s->total += (uint64_t)(p->end - first);
+        save_drop_from(s, p, i);
+    }
+    save_drop_before(s, &part, INT64_MAX);
+    mem_free(part.chunk);
+    mem_free(part.withheld);
+    copy_free(&c);
+    return rc;
+}
+
+/* `b` is NULL if the cluster no longer has the topic. */
+static int repair_partition(struct save *s, const struct manifest_topic *t, size_t k,
+                            const struct bound *b, struct err *err)
+{
+    const struct manifest_partition *p = &t->partition[k];
+    int rc = 0;
+    for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
+        bool damaged;
+        rc = save_check_file(s, &p->chunk[i].file, &damaged, err);
+        if (damaged && b != NULL) {
+            rc = repair_chunk(s, t, b, i, err);
+        } else if (damaged) {
+            save_missing(s,
+                         "%s/%zu from offset %lld to %lld, whose file is damaged: the topic was "
+                         "deleted in the cluster",
+                         t->name, k, (long long)p->chunk[i].first, (long long)p->chunk[i].end - 1);
+            s->refused++;
+        }
+    }
+    return rc;
+}
+
+static int repair_records(struct save *s, struct err *err)
+{
+    int rc = 0;
+    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+        const struct manifest_topic *t = manifest_topic(&s->m, now->name);
+        for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++)
+            if (now->bound[k].unreachable == NULL)
+                rc = repair_partition(s, t, k, &now->bound[k], err);
+    }
+    for (size_t i = 0; i < s->m.topics_n; i++) {
+        const struct manifest_topic *t = &s->m.topic[i];
+        bool wanted = t->deleted && parts_selected(s->c, t->name);
+        for (size_t k = 0; wanted && k < t->partitions_n && rc == 0; k++)
+            rc = repair_partition(s, t, k, NULL, err);
+    }
+    return rc;
+}
+
+/* ---- all partitions ---- */
+
+const char *save_why_unreachable(const struct save *s, const struct bound *b)
+{
+    return s->c->audit_end && b->unreachable == bounds_no_leader
+               ? "this data directory has no replica of it"
+               : b->unreachable;
 }
 
 /* Brings the partition's entry up to the start of its log. Sets b->unreachable if it is not to be
@@ -327,7 +430,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, struct bound
     if (b->unreachable != NULL) {
         if (!b->gone)
             save_missing(s, "%s/%d from offset %lld on: %s", t->name, b->partition,
-                         (long long)p->end, b->unreachable);
+                         (long long)p->end, save_why_unreachable(s, b));
         return;
     }
     if (p->chunks_n > 0 && p->end > end) {
@@ -355,6 +458,8 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
             prepare(s, t, &now->bound[k]);
     }
+    if (cli_flag(s->c, "repair"))
+        rc = repair_records(s, err);
     for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++)

@@ -29,8 +29,12 @@ static int read_manifests(struct save *s, struct err *err)
     }
     s->m.run = "";
     int rc = manifest_read(s->place, MANIFEST_DONE, &s->m, err);
-    if (rc == 0 || rc == ERR_NOT_FOUND)
+    if (rc == 0 || rc == ERR_NOT_FOUND) {
         rc = manifest_read(s->place, MANIFEST_WORK, &work, err);
+        if (rc == ERR_CORRUPT)
+            (void)fprintf(stderr, "Warning: %s. The interrupted run is repeated.\n", err->msg);
+        rc = rc == ERR_CORRUPT ? ERR_NOT_FOUND : rc;
+    }
     const char *base = s->m.run;
     if (rc == 0 && continues(&work, &s->m)) {
         struct manifest done = s->m;
@@ -64,22 +68,21 @@ static int confirm_base(struct save *s, struct err *err)
         "intact");
 }
 
-int save_claim(struct save *s, const char *cluster_id, struct err *err)
+int save_claim(struct save *s, const char *cluster_id, const char *source, struct err *err)
 {
     struct manifest *m = &s->m;
     int rc = read_manifests(s, err);
     if (rc != 0)
         return rc;
-    if (m->id != NULL && strcmp(m->cluster_id, cluster_id) != 0 &&
-        strncmp(m->cluster_id, cluster_id, strcspn(cluster_id, ",")) == 0)
-        return err_set(err, ERR_CONFLICT,
-                       "a backup of a stopped node, or of one without a majority, needs a location "
-                       "of its own: keep this backup, and back up to a new location");
     if (m->id != NULL && strcmp(m->cluster_id, cluster_id) != 0)
         return err_set(err, ERR_CONFLICT,
                        "this is the backup of another cluster (%s): keep it, and back up this "
                        "cluster to a new location",
                        m->cluster_id);
+    if (m->id != NULL && strcmp(m->source, source) != 0)
+        return err_set(err, ERR_CONFLICT,
+                       "a backup of a stopped node, or of one without a majority, needs a location "
+                       "of its own: keep this backup, and back up to a new location");
     if (m->id == NULL) {
         uint8_t id[12];
         struct bytes text = {0};
@@ -87,6 +90,7 @@ int save_claim(struct save *s, const char *cluster_id, struct err *err)
         base64url_add(&text, slice_of(id, sizeof id));
         m->id = arena_strdup(&m->arena, bytes_slice(&text));
         m->cluster_id = arena_strdup(&m->arena, slice_str(cluster_id));
+        m->source = arena_strdup(&m->arena, slice_str(source));
         bytes_free(&text);
     }
     m->run = arena_printf(&m->arena, "%08x%08x", randombytes_random(), randombytes_random());
@@ -147,8 +151,13 @@ int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *
     struct manifest_chunk *last = p->chunks_n > 0 ? &p->chunk[p->chunks_n - 1] : NULL;
     if (last == NULL || last->file.size_bytes >= CHUNK_SMALL_BYTES)
         return 0;
-    int rc = manifest_get(s->place, &last->file, data, err);
-    if (rc != 0)
+    bool damaged;
+    int rc = save_tolerate(s, manifest_get(s->place, &last->file, data, err), &damaged, err);
+    if (damaged) {
+        bytes_clear(data);
+        save_drop_from(s, p, p->chunks_n - 1);
+    }
+    if (rc != 0 || damaged)
         return rc;
     *chunk = *last;
     manifest_throw(&s->m, last->file.name);
@@ -164,4 +173,11 @@ void save_drop_before(struct save *s, struct manifest_partition *p, int64_t star
     p->chunks_n -= n;
     if (n > 0)
         memmove(p->chunk, p->chunk + n, p->chunks_n * sizeof *p->chunk);
+}
+
+void save_drop_from(struct save *s, struct manifest_partition *p, size_t i)
+{
+    p->end = i > 0 ? p->chunk[i].first : p->start;
+    while (p->chunks_n > i)
+        manifest_throw(&s->m, p->chunk[--p->chunks_n].file.name);
 }

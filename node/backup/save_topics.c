@@ -162,12 +162,15 @@ static int keep_definitions(struct save *s, struct err *err)
 {
     struct archive *last = NULL;
     struct bytes text = {0};
+    bool damaged = false;
     int rc = 0;
     for (size_t i = 0; i < s->m.topics_n && rc == 0 && s->m.catalogue.name[0] != '\0'; i++) {
         struct manifest_topic *t = &s->m.topic[i];
         if (!t->deleted || t->definition.name[0] != '\0')
             continue;
-        if (last == NULL && (rc = saved_open_last(s->place, &s->m, &last, err)) != 0)
+        if (last == NULL)
+            rc = save_tolerate(s, saved_open_last(s->place, &s->m, &last, err), &damaged, err);
+        if (rc != 0 || damaged)
             break;
         if (!t->governed)
             (void)saved_add_topic(last, t);
@@ -176,6 +179,8 @@ static int keep_definitions(struct save *s, struct err *err)
             rc = manifest_put_own(s->place, &s->m, &t->definition, "deleted/topic",
                                   bytes_slice(&text), err);
     }
+    if (damaged)
+        s->m.catalogue.sha256[0] = '\0'; /* it is written even if nothing has changed */
     archive_free(last);
     bytes_free(&text);
     return rc;
@@ -235,15 +240,18 @@ static int write_groups(struct save *s, struct err *err)
 {
     struct offsets *now = &s->cut.log.offsets, before;
     struct bytes text = {0};
-    bool incomplete = false;
+    bool incomplete = false, damaged;
     for (const struct bound *b = s->cut.shard; b < s->cut.shard + s->cut.shards_n; b++) {
         if (b->unreachable != NULL)
             save_missing(s, "the offsets of the groups in %.*s/%d: %s", SLICE_FMT(b->topic),
-                         b->partition, b->unreachable);
+                         b->partition, save_why_unreachable(s, b));
         incomplete |= b->unreachable != NULL;
     }
     offsets_init(&before);
     int rc = s->m.groups.name[0] != '\0' ? parts_offsets(s->place, &s->m, &before, err) : 0;
+    rc = save_tolerate(s, rc, &damaged, err);
+    if (damaged)
+        s->m.groups.sha256[0] = '\0'; /* it is written even if nothing has changed */
     for (size_t i = 0; i < now->n; i++)
         if (is_frozen(s, now->item[i]->topic))
             now->item[i]->offset = -1;

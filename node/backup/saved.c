@@ -43,8 +43,13 @@ static int complete(struct archive *a, struct place *p, const struct manifest *m
             continue;
         bytes_clear(&text);
         rc = manifest_get(p, &t->definition, &text, err);
-        if (rc == 0)
+        if (rc == 0) {
             rc = archive_add_definition(a, slice_str(t->name), bytes_slice(&text), err);
+        } else if (rc == ERR_CORRUPT) { /* it must not keep the other topics from returning */
+            (void)fprintf(stderr, "Warning: the definition of the deleted topic %s is lost: %s.\n",
+                          t->name, err->msg);
+            rc = 0;
+        }
     }
     for (size_t i = 0; i < m->topics_n && rc == 0; i++) {
         const struct manifest_topic *t = &m->topic[i];

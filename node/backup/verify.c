@@ -10,6 +10,7 @@ struct verify {
     struct bytes data;
     struct progress progress;
     uint64_t bytes, total, files, records, damaged;
+    struct err failure; /* of the store, not of a file: nothing more is read */
 };
 
 /* The batches of a file are those that its name says. */
@@ -41,8 +42,14 @@ static void check_file(void *arg, const struct manifest_file *f,
 {
     struct verify *v = arg;
     struct err err;
+    if (v->failure.code != ERR_OK)
+        return;
     bytes_clear(&v->data);
     int rc = manifest_get(v->place, f, &v->data, &err);
+    if (rc == ERR_UNAVAILABLE || rc == ERR_DENIED) {
+        v->failure = err;
+        return;
+    }
     if (rc == 0 && batches != NULL)
         rc = check_batches(v, batches, &err);
     v->files++;
@@ -109,8 +116,12 @@ int verify_run(struct place *p, const struct cli *c)
     progress_end(&v.progress);
     time_text(m.finished_ms, when);
     int exit = CLI_DONE;
-    if (v.damaged > 0)
-        exit = cli_fail(CLI_REFUSED, "%llu of %llu files are damaged or missing",
+    if (v.failure.code != ERR_OK)
+        exit = parts_fail(&v.failure);
+    else if (v.damaged > 0)
+        exit = cli_fail(CLI_REFUSED,
+                        "%llu of %llu files are damaged or missing; writ backup --repair saves "
+                        "again what the cluster still has",
                         (unsigned long long)v.damaged, (unsigned long long)v.files);
     else if (!restores(p, &m))
         exit = cli_fail(CLI_REFUSED, "all files are intact, but the trial restore failed");

@@ -146,5 +146,20 @@ def test_failures_of_the_store_are_retried() -> None:
         assert not failures and not lost and "Whole" in writ("backup", WHERE, "--verify", env=store.env).stdout
 
 
+def test_settings_and_failures_are_named() -> None:
+    with node.Node("--governance", "off") as n, Store() as store:
+        n.produce("a", ["one"])
+        seen: list[str] = []
+        store.before = lambda r: seen.append(r.headers["Authorization"])
+        backup(n, WHERE, env={**store.env, "AWS_ACCESS_KEY_ID": "key\n", "AWS_REGION": "eu-west-1\r\n"})
+        assert all("Credential=key/" in a and "/eu-west-1/s3/" in a for a in seen), seen
+        store.before = lambda r: (400, "ExpiredToken") if r.path.endswith(".batches") else None
+        told = writ("backup", WHERE, "--verify", env=store.env, check=False).stderr
+        assert "ExpiredToken" in told and "damaged" not in told, told
+        store.before = lambda r: (301, "PermanentRedirect")
+        assert "AWS_REGION" in backup(n, WHERE, env=store.env, check=False).stderr
+        assert "AWS_ENDPOINT_URL" in backup(n, "gs://bucket/week", check=False).stderr
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

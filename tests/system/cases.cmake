@@ -2,6 +2,7 @@
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
     "^revocation[.]readers" "^approvals[.](joins|nobody)" "^visibility[.]no_"
+    "^backup_damage[.](a_survivor|secrets)"
     "^key_files[.]an_unreadable_key" "^rescue_faults[.]"
     "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above

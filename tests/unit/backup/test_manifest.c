@@ -107,7 +107,7 @@ static void damage_is_survived(void **state)
     assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
     assert_int_equal(f->place->get(f->place, "m", 1 << 20, &text, &err), 0);
     manifest_free(&m);
-    for (size_t i = 0; i < text.n; i += 3) {
+    for (size_t i = 0; i + 1 < text.n; i += 3) { /* the last byte is the newline */
         uint8_t was = text.p[i];
         for (int k = 0; k < 3; k++) {
             text.p[i] = (uint8_t) "0}n"[k];

@@ -1,0 +1,65 @@
+/* Damaged files of the backup itself. One must not keep later runs from saving, and what the
+ * cluster still has is saved again. */
+#include "backup/save.h"
+
+int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
+{
+    struct err why;
+    *damaged = false;
+    if (rc != ERR_CORRUPT)
+        return rc;
+    /* A file may be missing because a run that has overtaken this one has deleted it. */
+    if (s->place->guard != NULL && (rc = save_checkpoint(s, true, &why)) != 0) {
+        *err = why;
+        return rc;
+    }
+    *damaged = true;
+    (void)fprintf(stderr, "Warning: in the backup, %s.\n", err->msg);
+    return 0;
+}
+
+int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err)
+{
+    struct bytes data = {0};
+    int rc = f->name[0] != '\0' ? manifest_get(s->place, f, &data, err) : 0;
+    bytes_free(&data);
+    return save_tolerate(s, rc, damaged, err);
+}
+
+/* `lost` describes the content if this run cannot write it again; else it is NULL. */
+static int discard_damaged(struct save *s, struct manifest_file *f, const char *lost,
+                           struct err *err)
+{
+    bool damaged;
+    int rc = save_check_file(s, f, &damaged, err);
+    if (!damaged)
+        return rc;
+    manifest_throw(&s->m, f->name);
+    *f = (struct manifest_file){0};
+    if (lost != NULL) {
+        save_missing(s, "%s: its file was damaged", lost);
+        s->refused++;
+    }
+    return 0;
+}
+
+int save_check_own_files(struct save *s, struct err *err)
+{
+    struct manifest *m = &s->m;
+    bool damaged = false;
+    int rc = discard_damaged(s, &m->catalogue, NULL, err);
+    if (rc == 0)
+        rc = discard_damaged(s, &m->secrets, "the admin token, which needs --secrets", err);
+    for (size_t i = 0; i < m->topics_n && rc == 0; i++) {
+        char lost[FILE_NAME_BYTES];
+        (void)snprintf(lost, sizeof lost, "the definition of the deleted topic %s",
+                       m->topic[i].name);
+        rc = discard_damaged(s, &m->topic[i].definition, lost, err);
+    }
+    for (size_t i = 0; i < m->audit.chunks_n && rc == 0; i++) {
+        rc = save_check_file(s, &m->audit.chunk[i].file, &damaged, err);
+        if (damaged)
+            save_drop_from(s, &m->audit, i);
+    }
+    return rc;
+}
