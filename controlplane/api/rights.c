@@ -322,15 +322,20 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
 static void judge(struct deed *d)
 {
     access_decide(&d->q, &d->answer);
-    if (d->answer.allowed || d->q.need.operation != ACCESS_CREATE ||
-        d->q.need.resource != ACCESS_TOPIC)
+    if (d->answer.allowed || d->q.need.resource != ACCESS_TOPIC)
         return;
-    struct access_question cluster = d->q;
-    struct access_answer answer;
-    cluster.need.resource = ACCESS_CLUSTER;
-    cluster.name = SLICE_NULL;
-    access_decide(&cluster, &answer);
-    if (answer.allowed)
+    struct access_answer answer = {0};
+    struct explaining other = {&d->q, &answer};
+    bool allowed = false;
+    if (d->q.need.operation == ACCESS_CREATE)
+        allowed =
+            explain_other(&other, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL);
+    else if (d->q.need.operation == ACCESS_WRITE && !d->q.name.p) /* it asked for a producer id */
+        allowed =
+            explain_other(&other, (struct access_need){ACCESS_IDEMPOTENT_WRITE, ACCESS_CLUSTER},
+                          SLICE_NULL) ||
+            view_may_hand_back(d->q.view, explain_other, &other);
+    if (allowed)
         d->answer = answer;
 }
 

@@ -365,6 +365,8 @@ bool view_ladder_returns(const struct view *v, struct slice name);
 typedef bool view_ladder_asks(void *arg, struct access_need need, struct slice name);
 bool view_ladder_allows(const struct ladder_name *l, struct access_need need, struct slice name,
                         view_ladder_asks *may, void *arg);
+/* May the caller write to some retry topic as a consumer? Then it may have a producer id. */
+bool view_may_hand_back(const struct view *v, view_ladder_asks *may, void *arg);
 
 /* ---- judging ---- */
 

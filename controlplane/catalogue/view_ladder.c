@@ -58,6 +58,19 @@ bool view_ladder_allows(const struct ladder_name *l, struct access_need need, st
            (!writes && may(arg, need, name));
 }
 
+bool view_may_hand_back(const struct view *v, view_ladder_asks *may, void *arg)
+{
+    if (!may(arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, SLICE_NULL))
+        return false;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (!t->deleted && t->contract && t->contract->retry.n &&
+            may(arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, t->name))
+            return true;
+    }
+    return false;
+}
+
 bool view_ladder_returns(const struct view *v, struct slice name)
 {
     struct ladder_name l;

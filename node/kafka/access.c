@@ -240,27 +240,20 @@ bool access_may_list(const struct broker *b, const struct request_row *row, bool
 }
 
 /* Not counted for the preview: the client has done none of this. */
-static bool would_allow(const struct broker *b, const struct request_row *row,
-                        struct access_need need, struct slice name)
+static bool would_allow(void *arg, struct access_need need, struct slice name)
 {
-    const struct conn *c = conn_of(b, row);
-    struct access_question q = rights_question(b, c, need, name);
-    return rights_allow(b, c, &q);
+    const struct asker *a = arg;
+    const struct conn *c = conn_of(a->b, a->row);
+    struct access_question q = rights_question(a->b, c, need, name);
+    return rights_allow(a->b, c, &q);
 }
 
 bool access_only_hands_back(const struct broker *b, const struct request_row *row)
 {
-    if (!b->view->access ||
-        would_allow(b, row, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, SLICE_NULL) ||
-        !would_allow(b, row, (struct access_need){ACCESS_READ, ACCESS_GROUP}, SLICE_NULL))
-        return false;
-    for (size_t i = 0; i < b->view->topics_n; i++) {
-        const struct view_topic *t = view_topic_at(b->view, i);
-        if (!t->deleted && t->contract && t->contract->retry.n &&
-            would_allow(b, row, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, t->name))
-            return true;
-    }
-    return false;
+    struct asker a = {b, row};
+    return b->view->access &&
+           !would_allow(&a, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, SLICE_NULL) &&
+           view_may_hand_back(b->view, would_allow, &a);
 }
 
 bool access_is_administrator(const struct broker *b, const struct request_row *row)

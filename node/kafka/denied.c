@@ -54,10 +54,13 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
         .contract_version = t && t->contract ? t->version : 0,
         .count = count,
         .detail = slice_str(arena_printf(
-            a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)",
+            a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)%s",
             SLICE_FMT(principal), access_operation_name(operation), name.n ? "" : "any ",
             access_resource_name(resource), name.n ? " " : "", SLICE_FMT(name),
-            wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)))),
+            wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)),
+            row->header.api_key == WIRE_METADATA
+                ? "; the request does not show whether the client wanted to write or to read"
+                : "")),
     };
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }

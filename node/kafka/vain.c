@@ -83,6 +83,24 @@ void vain_not_created(struct broker *b, const struct request_row *row, struct sl
         tell(b, row, name, NULL, why);
 }
 
+static bool has_text(struct slice text, const char *part)
+{
+    return text.n && memmem(text.p, text.n, part, strlen(part));
+}
+
+/* A Metadata request does not say what it is for. The producers of librdkafka and of the Java
+ * client allow the creation of topics in it, and the Java client names its consumers as such. Other
+ * libraries send the same request for both, and a denied write must not be missed. */
+static bool is_lookup_of_reader(const struct conn *c, const struct request_row *row)
+{
+    const struct wire_metadata_request *req = row->request;
+    struct slice software = slice_str(c->software), id = row->header.client_id;
+    bool java = has_text(software, "apache-kafka-java");
+    bool known = java || has_text(software, "librdkafka") || has_text(software, "confluent-kafka");
+    return c->by_api || (known && !req->allow_auto_topic_creation) ||
+           (java && has_text(id, "consumer") && !has_text(id, "producer"));
+}
+
 void vain_refused(struct broker *b, const struct request_row *row, enum access_resource resource,
                   struct slice name)
 {
@@ -94,6 +112,8 @@ void vain_refused(struct broker *b, const struct request_row *row, enum access_r
                                 .name = name,
                                 .host = access_host(c->peer)};
     access_seen_add(b->seen, &q, 1, b->time_ms);
-    if (resource != ACCESS_GROUP) /* a producer gets no further than this */
+    bool reads = resource == ACCESS_GROUP ||
+                 (row->header.api_key == WIRE_METADATA && is_lookup_of_reader(c, row));
+    if (!reads) /* a producer gets no further than this */
         denied_tell(b, row, ACCESS_DESCRIBE, resource, name);
 }

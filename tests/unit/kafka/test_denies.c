@@ -218,6 +218,38 @@ static void test_denied_writes_are_in_the_ledger(void **state)
     world_free(w);
 }
 
+static void test_lookups_of_consumers_are_not_denied_writes(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *software;
+        bool creates, entered;
+    } cases[] = {{"librdkafka", false, false},        {"confluent-kafka-python", false, false},
+                 {"apache-kafka-java", false, false}, {"librdkafka", true, true},
+                 {"apache-kafka-java", true, true},   {"kgo", false, true}};
+    struct world *w = open_guarded();
+    const struct world_rejection *r;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char name[8];
+        (void)snprintf(name, sizeof name, "t%zu", i);
+        struct wire_api_versions_request hello = {.client_software_name =
+                                                      slice_str(cases[i].software),
+                                                  .client_software_version = SLICE_LIT("1")};
+        struct wire_metadata_request_topic t = {.name = slice_str(name)};
+        struct wire_metadata_request req = {
+            .topics = &t, .topics_n = 1, .allow_auto_topic_creation = cases[i].creates};
+        uint64_t c = client_named(w, "eve");
+        world_call(w, c, WIRE_API_VERSIONS, 3, &hello);
+        const struct wire_metadata_response *m = world_call(w, c, WIRE_METADATA, 12, &req);
+        assert_int_equal(m->topics[0].error_code, DENIED);
+        assert_int_equal(world_rejections(w, &r), cases[i].entered);
+        world_clear_rejections(w);
+    }
+    assert_int_equal(metadata_error(w, command_of(w, certified("eve"), false), "t"), DENIED);
+    assert_int_equal(world_rejections(w, &r), 0);
+    world_free(w);
+}
+
 static void test_flood_of_denied_writes(void **state)
 {
     (void)state;
@@ -244,6 +276,7 @@ int main(void)
         cmocka_unit_test(test_backup_only_reads),
         cmocka_unit_test(test_lists_have_visible_names_only),
         cmocka_unit_test(test_denied_writes_are_in_the_ledger),
+        cmocka_unit_test(test_lookups_of_consumers_are_not_denied_writes),
         cmocka_unit_test(test_flood_of_denied_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
