@@ -46,15 +46,21 @@ int client_target_parse(struct client_target *t, const char *server, struct err 
 {
     char one[400];
     struct client_target further;
-    const char *comma = strchr(server, ',');
+    bool tls = strncmp(server, "https://", 8) == 0;
+    size_t n = 0;
     if (strlen(server) >= sizeof t->others)
         return err_set(err, ERR_LIMIT, "the list of servers is too long");
-    (void)snprintf(t->others, sizeof t->others, "%s", comma != NULL ? comma + 1 : "");
+    t->others[0] = '\0';
     for (size_t i = 1; list_item(server, i, one, sizeof one); i++) {
         if (i >= CLI_SERVERS_MAX)
             return err_set(err, ERR_LIMIT, "more than %d servers", CLI_SERVERS_MAX);
         if (parse_one(&further, one, err) != 0)
             return err->code;
+        tls |= further.tls;
+        n += (size_t)snprintf(t->others + n, sizeof t->others - n, "%s%s%s", i > 1 ? "," : "",
+                              tls && strstr(one, "://") == NULL ? "https://" : "", one);
+        if (n >= sizeof t->others)
+            return err_set(err, ERR_LIMIT, "the list of servers is too long");
     }
     (void)list_item(server, 0, one, sizeof one);
     return parse_one(t, one, err);
@@ -100,13 +106,15 @@ static int unreachable(const struct client_target *t, const char *why, struct er
                    uses_socket(t) ? t->socket : where(t, name), why);
 }
 
-static int connect_to(const struct client_target *t, struct stream **out, struct err *err)
+static int open_stream(const struct client_target *t, struct stream **out, struct err *err)
 {
     bool local = uses_socket(t);
     struct stream_to to = {.host = local ? t->socket : t->host,
                            .port = t->port,
                            .tls = t->tls && !local,
                            .more_authorities = t->authorities[0] == '\0' ? t->node_chain : NULL,
+                           .pin = t->pin,
+                           .pins_n = t->pins_n,
                            .name = t->name,
                            .authorities = t->authorities,
                            .certificate = t->certificate,
@@ -114,8 +122,19 @@ static int connect_to(const struct client_target *t, struct stream **out, struct
                            .timeout_ms = CLI_CONNECT_TIMEOUT_MS,
                            .stopped = t->stopped,
                            .arg = t->arg};
+    return stream_open(&to, out, err);
+}
+
+static int connect_to(const struct client_target *t, struct stream **out, struct err *err)
+{
     char name[400];
-    int rc = stream_open(&to, out, err);
+    bool local = uses_socket(t);
+    int rc = open_stream(t, out, err);
+    if (rc == ERR_DENIED && !local) { /* it may have joined, or renewed its certificate */
+        struct client_target again = *t;
+        if (client_learn_pins(&again))
+            rc = open_stream(&again, out, err);
+    }
     if (rc == ERR_DENIED && t->authorities[0] == '\0') {
         struct err why = *err;
         (void)err_set(err, ERR_DENIED, "%s; for a private authority, set WRIT_CA or --ca", why.msg);

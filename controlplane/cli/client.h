@@ -7,6 +7,8 @@
 #include "base/err.h"
 #include "web/stream.h"
 
+enum { CLIENT_PINS_MAX = 100 }; /* the most nodes of a cluster */
+
 struct client_target {
     bool tls;       /* https:// */
     char host[256]; /* name or address */
@@ -16,6 +18,8 @@ struct client_target {
     char name[256], authorities[1024], certificate[1024];
     char password_file[1024]; /* of the certificate's key; "": none */
     char node_chain[1024];    /* the local node's certificates, trusted for other nodes; or "" */
+    struct stream_pin pin[CLIENT_PINS_MAX]; /* client_learn_pins */
+    size_t pins_n;
     /* The server with the URL `socket_for` is reached through this Unix socket; "": none is. */
     char socket[1040], socket_for[400];
     char token[4096];  /* bearer token, "user:password", or "" */
@@ -27,8 +31,8 @@ struct client_target {
     void *arg;
 };
 
-/* "https://host:port", "host:port", "host", "[::1]:port"; several of them, with commas. Sets only
- * where they are, and `name`. */
+/* "https://host:port", "host:port", "host", "[::1]:port"; several of them, with commas. After an
+ * https:// entry, those without a scheme use TLS too. Sets only where they are, and `name`. */
 int client_target_parse(struct client_target *t, const char *server, struct err *err);
 /* How many servers it names. */
 size_t client_target_count(const struct client_target *t);
@@ -49,6 +53,11 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
 /* Reaches the first server through the admin socket in its data directory from now on. False: there
  * is none, as with releases before 0.3.0. */
 bool client_target_use_socket(struct client_target *t, const char *directory);
+
+/* Asks the local node, through its socket, which certificates the nodes present, and trusts exactly
+ * those from now on, whoever issued them. The nodes report them over their authenticated peer
+ * connections. False: there is no socket or no response, or the user has named the authorities. */
+bool client_learn_pins(struct client_target *t);
 
 /* What a status without a problem document suggests about a proxy in between; "" if nothing. */
 const char *client_proxy_hint(int status);

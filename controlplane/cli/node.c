@@ -148,6 +148,8 @@ void node_know_others(struct cli *c, const char *id)
         }
     if (others.n < sizeof c->target->others)
         (void)snprintf(c->target->others, sizeof c->target->others, "%s", bytes_cstr(&others));
+    if (strstr(c->target->others, "https://") != NULL) /* while the local node is still there */
+        (void)client_learn_pins(c->target);
     answer_free(&a);
     bytes_free(&others);
 }

@@ -165,6 +165,18 @@ static int present(SSL_CTX *ctx, const struct stream_to *to, struct err *err)
     return rc != 0 ? err_wrap(err, "%s does not hold a certificate and its key", path) : 0;
 }
 
+/* Called only during the handshake, while stream_open's argument exists. */
+static int verify(X509_STORE_CTX *store, void *arg)
+{
+    const struct stream_to *to = arg;
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    bool known = X509_digest(X509_STORE_CTX_get0_cert(store), EVP_sha256(), digest, NULL) == 1;
+    for (size_t i = 0; known && i < to->pins_n; i++)
+        if (memcmp(digest, to->pin[i].sha256, sizeof to->pin[i].sha256) == 0)
+            return 1;
+    return X509_verify_cert(store) == 1;
+}
+
 static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
@@ -172,6 +184,10 @@ static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
         (void)err_set(err, ERR_IO, "OpenSSL cannot be set up");
     } else if (trust(ctx, to, err) == 0 && present(ctx, to, err) == 0) {
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
+        if (to->pins_n > 0) {
+            SSL_CTX_set_cert_verify_callback(ctx, verify, (void *)(uintptr_t)to);
+            SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION);
+        }
         /* Many servers end a connection without saying so; lengths tell what is whole. */
         SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
         return ctx;

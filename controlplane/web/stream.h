@@ -1,6 +1,6 @@
 /* A connection to a server, plain or with TLS: blocking for its caller, with a deadline for every
  * step. With TLS the server's certificate must come from an authority that counts and be of the
- * name that was dialled. */
+ * name that was dialled, unless it is pinned. */
 #ifndef WEB_STREAM_H
 #define WEB_STREAM_H
 
@@ -11,6 +11,11 @@
 
 struct stream;
 
+/* A certificate that is accepted whatever its issuer, names and dates. */
+struct stream_pin {
+    uint8_t sha256[32]; /* of its DER encoding */
+};
+
 struct stream_to {
     const char *host; /* a name or an address; or the path of a Unix socket, with a "/" */
     const char *port; /* a number */
@@ -20,7 +25,9 @@ struct stream_to {
     const char *certificate; /* a file with the caller's own and its key; NULL or "": none */
     const char *password_file;    /* of that file; NULL or "": none */
     const char *more_authorities; /* trusted in addition, if it can be read; NULL or "": none */
-    int timeout_ms;               /* for each address, handshake included */
+    const struct stream_pin *pin;
+    size_t pins_n;
+    int timeout_ms; /* for each address, handshake included */
     /* Asked five times a second while somebody waits; true ends it. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;

@@ -292,6 +292,11 @@ bool front_problem(const struct front *f, char out[FRONT_PROBLEM_BYTES])
     return keys_problem(f->keys, out);
 }
 
+void front_digest(const struct front *f, uint8_t out[FRONT_DIGEST_BYTES])
+{
+    keys_digest(f->keys, out);
+}
+
 void front_metrics(const struct front *f, struct bytes *out)
 {
     const struct front_stats *s = &f->stats;

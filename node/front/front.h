@@ -68,6 +68,9 @@ void front_lists(const struct front *f, int64_t *end_ms, int64_t *due_ms);
 /* Why the files as they are now cannot be loaded. False: they are in use. */
 enum { FRONT_PROBLEM_BYTES = 512 };
 bool front_problem(const struct front *f, char out[FRONT_PROBLEM_BYTES]);
+/* The SHA-256 fingerprint of the certificate that is presented now. */
+enum { FRONT_DIGEST_BYTES = 32 };
+void front_digest(const struct front *f, uint8_t out[FRONT_DIGEST_BYTES]);
 void front_metrics(const struct front *f, struct bytes *out); /* Prometheus text */
 
 #endif

@@ -36,8 +36,9 @@ struct keys {
     SSL_CTX *ctx;
     uint64_t edition; /* how often ctx has been made */
     struct term certificate, lists;
-    pthread_mutex_t lock;              /* for writing `problem`, and for other threads */
-    char problem[FRONT_PROBLEM_BYTES]; /* why the last reload failed; "": it did not */
+    pthread_mutex_t lock;               /* for writing what follows, and for other threads */
+    char problem[FRONT_PROBLEM_BYTES];  /* why the last reload failed; "": it did not */
+    uint8_t sha256[FRONT_DIGEST_BYTES]; /* of the certificate in use */
 };
 
 static void set_term(struct term *t, int64_t end_ms, int64_t due_ms)
@@ -172,6 +173,9 @@ static int reload(struct keys *k, struct err *err)
     k->ctx = ctx;
     k->edition++;
     note_end(k, ctx);
+    pthread_mutex_lock(&k->lock);
+    (void)X509_digest(SSL_CTX_get0_certificate(ctx), EVP_sha256(), k->sha256, NULL);
+    pthread_mutex_unlock(&k->lock);
     set_term(&k->lists, lists_end_ms, lists_due_ms);
     return 0;
 }
@@ -245,6 +249,13 @@ bool keys_problem(struct keys *k, char out[FRONT_PROBLEM_BYTES])
     memcpy(out, k->problem, sizeof k->problem);
     pthread_mutex_unlock(&k->lock);
     return *out != 0;
+}
+
+void keys_digest(struct keys *k, uint8_t out[FRONT_DIGEST_BYTES])
+{
+    pthread_mutex_lock(&k->lock);
+    memcpy(out, k->sha256, sizeof k->sha256);
+    pthread_mutex_unlock(&k->lock);
 }
 
 void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms)

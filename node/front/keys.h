@@ -20,6 +20,8 @@ uint64_t keys_edition(const struct keys *k); /* another one with each new contex
 bool keys_look(struct keys *k);
 /* front_problem. Any thread. */
 bool keys_problem(struct keys *k, char out[FRONT_PROBLEM_BYTES]);
+/* front_digest. Any thread. */
+void keys_digest(struct keys *k, uint8_t out[FRONT_DIGEST_BYTES]);
 /* When the first certificate of the chain ends, and from when on a new one is due: two weeks
  * before, or a quarter of its time. Any thread. */
 void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms);

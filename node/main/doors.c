@@ -257,12 +257,24 @@ void doors_opened(struct node *n)
 
 /* ---- told ---- */
 
+/* By these, commands with --data verify the other nodes (cli/client.h). */
+static void put_certificate(const struct doors *d, struct json_writer *w)
+{
+    uint8_t digest[FRONT_DIGEST_BYTES];
+    struct bytes hex = {0};
+    front_digest(d->front, digest);
+    hex_add(&hex, slice_of(digest, sizeof digest));
+    json_member_cstr(w, "tls_certificate", d->certificate_path);
+    json_member_text(w, "tls_certificate_sha256", bytes_slice(&hex));
+    bytes_free(&hex);
+}
+
 void doors_status(const struct node *n, struct json_writer *w)
 {
     const struct doors *d = n->doors;
     char address[300];
-    if (d->certificate_path) /* commands with --data trust its authorities for the other nodes */
-        json_member_cstr(w, "tls_certificate", d->certificate_path);
+    if (d->certificate_path)
+        put_certificate(d, w);
     if (!d->n)
         return;
     json_name(w, "listeners");

@@ -62,6 +62,8 @@ static int learn_nodes(struct kafka *k)
         const cJSON *own = cJSON_GetObjectItemCaseSensitive(health.json, "node");
         cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
         const cJSON *item;
+        if (k->c->target->tls && cJSON_GetArraySize(list) > 1 && k->nodes_n == 0)
+            (void)client_learn_pins(k->c->target); /* the local node may stop meanwhile */
         cJSON_ArrayForEach(item, list) if (rc == 0) rc =
             take_node(k, item, cJSON_IsNumber(own) ? (int32_t)own->valuedouble : -1);
         cJSON_Delete(list);

@@ -1,6 +1,7 @@
 /* The client and the commands against a server that answers what the test tells it. */
 #include "cli/client.h"
 #include "cli/internal.h"
+#include "cli/waiting.h"
 #include "cli_help.h"
 
 #include "../../lib/speed.h"
@@ -350,6 +351,59 @@ static void test_targets(void **state)
     }
 }
 
+static void test_lists_never_downgrade(void **state)
+{
+    static const struct {
+        const char *list, *tls;
+    } cases[] = {{"https://a,b", "11"},
+                 {"https://a:1,b:2,[::1]:3", "111"},
+                 {"http://a,b,https://c,d", "0011"},
+                 {"https://a,http://b,c", "101"},
+                 {"a,b", "00"}};
+    struct client_target t = {0};
+    struct err err;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        size_t n = strlen(cases[i].tls);
+        assert_int_equal(client_target_parse(&t, cases[i].list, &err), 0);
+        assert_int_equal(client_target_count(&t), n);
+        for (size_t k = 0; k < 2 * n; k++) { /* twice round the list */
+            assert_int_equal(t.tls, cases[i].tls[k % n] == '1');
+            assert_true(client_target_next(&t));
+        }
+    }
+}
+
+static int list_nodes(void *of, const char *method, const char *path, const struct bytes *body,
+                      struct answer *out)
+{
+    (void)of, (void)method, (void)body;
+    assert_string_equal(path, "/v1/nodes");
+    out->status = 200;
+    bytes_add_str(&out->body, "{\"items\":[{\"id\":1,\"admin\":\"http://a:1\"},"
+                              "{\"id\":2,\"admin\":\"http://b:1\"},"
+                              "{\"id\":3,\"admin\":\"https://c:1\"},"
+                              "{\"id\":4,\"admin\":\"http://d:1\",\"state\":\"gone\"}]}");
+    return 0;
+}
+
+/* Nodes with admin-tls: optional advertise http://. */
+static void test_failover_never_downgrades(void **state)
+{
+    static const char *const cases[][2] = {{"https://a:1", "https://b:1,https://c:1"},
+                                           {"https://a:1,x", "https://x,https://b:1,https://c:1"},
+                                           {"http://a:1", "http://b:1,https://c:1"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct client_target t = {0};
+        struct cli c = {.target = &t, .instead = list_nodes};
+        struct err err;
+        assert_int_equal(client_target_parse(&t, cases[i][0], &err), 0);
+        node_know_others(&c, "1");
+        assert_string_equal(t.others, cases[i][1]);
+    }
+}
+
 /* In the field Host an IPv6 address has its brackets; without them a node refuses the request. */
 static void test_ipv6(void **state)
 {
@@ -580,6 +634,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_changes, enter, leave),
         cmocka_unit_test_setup_teardown(test_tokens, enter, leave),
         cmocka_unit_test_setup_teardown(test_targets, enter, leave),
+        cmocka_unit_test(test_lists_never_downgrade),
+        cmocka_unit_test(test_failover_never_downgrades),
         cmocka_unit_test_setup_teardown(test_ipv6, enter, leave),
         cmocka_unit_test_setup_teardown(test_ledgers, enter, leave),
         cmocka_unit_test_setup_teardown(test_elect, enter, leave),

@@ -1,0 +1,40 @@
+/* The certificates of the other nodes, for commands with --data. */
+#include "cli/client.h"
+
+#include "cli/internal.h"
+
+#include "base/codec.h"
+
+static bool read_pin(const cJSON *node, struct stream_pin *out)
+{
+    const char *hex =
+        cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(node, "tls_certificate_sha256"));
+    size_t n = 0;
+    return hex != NULL && hex_get(slice_str(hex), out->sha256, sizeof out->sha256, &n) &&
+           n == sizeof out->sha256;
+}
+
+bool client_learn_pins(struct client_target *t)
+{
+    if (t->socket[0] == '\0' || t->authorities[0] != '\0')
+        return false;
+    struct client_target local = *t;
+    struct bytes answer = {0};
+    struct err err;
+    int status = 0;
+    bool ok = client_target_parse(&local, t->socket_for, &err) == 0 &&
+              client_call(&local, "GET", "/v1/status", NULL, &status, &answer, &err) == 0 &&
+              status == 200;
+    cJSON *json = ok ? cJSON_ParseWithLength((const char *)answer.p, answer.n) : NULL;
+    const cJSON *node;
+    if (ok)
+        t->pins_n = 0;
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(json, "nodes"))
+    {
+        if (t->pins_n < CLIENT_PINS_MAX && read_pin(node, &t->pin[t->pins_n]))
+            t->pins_n++;
+    }
+    cJSON_Delete(json);
+    bytes_free(&answer);
+    return ok;
+}
