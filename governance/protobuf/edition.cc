@@ -29,6 +29,7 @@ struct Setting {
     const char *values[10]; // by their numbers; null or empty: there is none
 };
 
+// Those without a number are dropped, as protoc drops them from descriptors.
 const Setting features[] = {
     {"field_presence", 1, {"", "EXPLICIT", "IMPLICIT", "LEGACY_REQUIRED"}},
     {"enum_type", 2, {"", "OPEN", "CLOSED"}},
@@ -36,8 +37,8 @@ const Setting features[] = {
     {"utf8_validation", 4, {"", "", "VERIFY", "NONE"}},
     {"message_encoding", 5, {"", "LENGTH_PREFIXED", "DELIMITED"}},
     {"json_format", 6, {"", "ALLOW", "LEGACY_BEST_EFFORT"}},
-    {"enforce_naming_style", 7, {"", "STYLE2024", "STYLE_LEGACY"}},
-    {"default_symbol_visibility", 8, {"", "EXPORT_ALL", "EXPORT_TOP_LEVEL", "LOCAL_ALL", "STRICT"}},
+    {"enforce_naming_style", 0, {"", "STYLE2024", "STYLE_LEGACY"}},
+    {"default_symbol_visibility", 0, {"", "EXPORT_ALL", "EXPORT_TOP_LEVEL", "LOCAL_ALL", "STRICT"}},
 };
 
 // The number of `features` in each kind of options.
@@ -146,7 +147,9 @@ void set_feature(const std::string &name, const std::string &word, const pb::Mes
 {
     for (const Setting &s : features) {
         if (name == s.name) {
-            out->AddVarint(s.number, value_of(s, word, option));
+            uint64_t value = value_of(s, word, option);
+            if (s.number > 0)
+                out->AddVarint(s.number, value);
             return;
         }
     }

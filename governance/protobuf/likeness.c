@@ -64,6 +64,13 @@ static uint64_t hash_option(const struct proto_message *m, const struct wire_ite
     return f->repeated ? hash_number(sum, path) : sum;
 }
 
+/* debug_redact, retention and targets. Like custom options, they are not in the normal form. */
+static bool is_newer_option(enum element kind, uint32_t number)
+{
+    return kind == FIELD ? number == 16 || number == 17 || number == 19
+                         : kind == SYMBOL && number == 3;
+}
+
 static void add_options(struct proto_schema *s, enum element kind, struct slice raw, uint64_t path)
 {
     const struct proto_message *m = proto_find_message(s, slice_str(elements[kind].options));
@@ -72,7 +79,7 @@ static void add_options(struct proto_schema *s, enum element kind, struct slice 
     while (wire_next(&w, &item)) {
         uint64_t hash = hash_option(m, &item, ~path, 0);
         s->digest += hash;
-        if (item.number >= FIRST_CUSTOM_OPTION)
+        if (item.number >= FIRST_CUSTOM_OPTION || is_newer_option(kind, item.number))
             s->custom_options += hash;
     }
 }

@@ -54,6 +54,9 @@ static uint64_t custom_options(struct slice text, const struct schema_reference 
     static const struct schema_options options = {.no_values = true};
     struct proto_message *root = NULL;
     bool may_have = slice_find(text, '(') || !slice_find(text, ';') || refs_n > 0;
+    static const char *const newer[] = {"debug_redact", "retention", "targets"};
+    for (size_t i = 0; i < sizeof newer / sizeof *newer && !may_have; i++)
+        may_have = memmem(text.p, text.n, newer[i], strlen(newer[i])) != NULL;
     if (!may_have || proto_compile(text, refs, refs_n, &options, &root, NULL, NULL) != 0)
         return 0;
     uint64_t digest = root->schema->custom_options;

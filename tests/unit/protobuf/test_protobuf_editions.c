@@ -157,11 +157,29 @@ static void what_older_nodes_reject_is_reported(void **state)
                           "message edition { int32 retention = 1 [deprecated = true]; }"));
 }
 
+static bool is_same(const char *a, const char *b)
+{
+    return proto_record_format.same_text(slice_str(a), slice_str(b));
+}
+
+static void only_options_that_descriptors_keep_are_changes(void **state)
+{
+    (void)state;
+    assert_false(is_same(E2023 "message M { string s = 1; }",
+                         E2023 "message M { string s = 1 [debug_redact = true]; }"));
+    assert_false(
+        is_same(E2023 "enum E { A = 0; }", E2023 "enum E { A = 0 [debug_redact = true]; }"));
+    assert_true(is_same(
+        "edition = \"2024\"; message M {}",
+        "edition = \"2024\"; option features.default_symbol_visibility = LOCAL_ALL; message M {}"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(features_apply_in_every_form),
         cmocka_unit_test(mistakes_name_their_line),
+        cmocka_unit_test(only_options_that_descriptors_keep_are_changes),
         cmocka_unit_test(what_older_nodes_reject_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
