@@ -13,13 +13,14 @@ static int64_t next_of(const struct log_batch *b)
     return b->base_offset + b->last_delta + 1;
 }
 
-/* The range's first batch is known to be damaged. */
+/* The range's first batch is known to be damaged, perhaps only in its base offset, which no CRC
+ * covers. */
 static bool may_begin(const uint8_t *p, uint32_t position, const struct plog_damage *range,
                       struct log_batch *b)
 {
-    return p[LOG_BATCH_MAGIC_AT] == 2 && log_batch_parse(p, b) && b->base_offset > range->first &&
-           b->base_offset < range->next && b->last_delta < range->next - b->base_offset &&
-           b->size_bytes <= range->end - position;
+    return position > range->position && p[LOG_BATCH_MAGIC_AT] == 2 && log_batch_parse(p, b) &&
+           b->base_offset > range->first && b->base_offset < range->next &&
+           b->last_delta < range->next - b->base_offset && b->size_bytes <= range->end - position;
 }
 
 /* Bytes inside an intact batch are not searched. */

@@ -216,6 +216,20 @@ static void test_two_batches_with_one_offset_are_not_salvaged(void **state)
     unmake(&m);
 }
 
+/* Batch 8 has a valid CRC and claims the offsets of batch 9, of which there is no copy. */
+static void test_a_batch_with_a_damaged_offset_is_not_salvaged(void **state)
+{
+    struct made m;
+    (void)state;
+    make(&m, false);
+    flip(&m, 8, 7, 8 * RECORDS ^ 9 * RECORDS);
+    flip(&m, 9, 90, 1);
+    survey_all(&m);
+    assert_int_equal(repair(&m, 1 << 8, false), 0);
+    assert_int_equal(unreadable(&m), 1 << 9);
+    unmake(&m);
+}
+
 static void test_a_crash_at_any_call(void **state)
 {
     const uint64_t damaged = 1 << 4 | 1 << 5 | 1 << 6 | 1 << 20;
@@ -366,6 +380,7 @@ int main(void)
         cmocka_unit_test(test_intact_batches_between_damaged_headers),
         cmocka_unit_test(test_intact_batches_in_a_range_survive_its_repair),
         cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
+        cmocka_unit_test(test_a_batch_with_a_damaged_offset_is_not_salvaged),
         cmocka_unit_test(test_ranges_ahead_of_a_reader),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
