@@ -153,8 +153,6 @@ enum effect_kind {
     EFFECT_RESUME,     /* conn: its pause is over, it may be read from again */
 };
 
-enum { BROKER_READ_INTACT = 1 }; /* status of an EFFECT_READ whose check has succeeded */
-
 /* A piece of a response: bytes, or a range of a segment file for sendfile. */
 struct send_part {
     struct buf *buf; /* owned reference, or NULL: file range */
@@ -204,7 +202,7 @@ struct effect {
     uint64_t version;           /* VIEW_ENFORCED */
     uint64_t read_id;           /* READ */
     bool read_first;            /* READ: others of this node's readers may wait for it */
-    bool read_checks;           /* READ: only if it is in memory, and by plog_range_check */
+    bool read_checks;           /* READ: if it is in memory; the status is plog_range_check's */
     struct plog_range range;    /* READ */
     uint64_t id;                /* GROUP_DONE */
     int16_t error;              /* GROUP_DONE: Kafka's code */

@@ -39,9 +39,9 @@ bool fetch_ahead_done(struct broker *b, uint64_t id, int status)
         if (a->read_id != id)
             continue;
         struct partition *p = repair_partition(b, &a->topic, a->index);
-        if (status == BROKER_READ_INTACT && p && p->leader_epoch == a->leader_epoch &&
+        if (status > PLOG_UNCONFIRMED && p && p->leader_epoch == a->leader_epoch &&
             b->now_ms - a->asked_ms <= RESULT_FRESH_MS && !plog_has_damage(p->log))
-            plog_range_verified(p->log, &a->range);
+            plog_range_verified(p->log, &a->range, (enum plog_checked)status);
         a->read_id = 0;
         return true;
     }

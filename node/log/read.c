@@ -222,10 +222,14 @@ static int check_all(struct log_reader *r, struct log_segment *g, struct err *er
     return e;
 }
 
-int plog_range_check(struct disk *disk, const struct plog_range *range, struct err *err)
+enum plog_checked plog_range_check(struct disk *disk, const struct plog_range *range)
 {
     struct log_reader r = reader_of(disk, range);
-    return check_all(&r, NULL, err);
+    struct log_segment noted = {0};
+    if (check_all(&r, &noted, NULL)) {
+        return PLOG_UNCONFIRMED;
+    }
+    return noted.empty_hi ? PLOG_INTACT_WITH_GAPS : PLOG_INTACT;
 }
 
 bool store_range_is_verified(const struct store *s, const struct plog_range *r)
@@ -246,11 +250,13 @@ static uint32_t end_in(const struct log_segment *g, const struct plog_range *r)
     return end < g->size ? (uint32_t)end : g->size;
 }
 
-void plog_range_verified(struct plog *p, const struct plog_range *r)
+void plog_range_verified(struct plog *p, const struct plog_range *r, enum plog_checked checked)
 {
     struct log_segment *g = segment_of(p, r);
-    if (g) {
-        log_empty_note(g, (uint32_t)r->position, end_in(g, r)); /* the check does not tell */
+    if (g && checked == PLOG_INTACT_WITH_GAPS) {
+        log_empty_note(g, (uint32_t)r->position, end_in(g, r));
+    }
+    if (g && checked != PLOG_UNCONFIRMED) {
         log_verified_add(p->store, g, (uint32_t)r->position, end_in(g, r));
     }
 }

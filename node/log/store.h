@@ -222,8 +222,9 @@ bool store_range_is_verified(const struct store *s, const struct plog_range *r);
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err);
 /* The same in two steps, for a thread of its own: the check uses nothing but the disk; the mark is
  * the owner's, after the check has succeeded. */
-int plog_range_check(struct disk *disk, const struct plog_range *r, struct err *err);
-void plog_range_verified(struct plog *p, const struct plog_range *r);
+enum plog_checked { PLOG_UNCONFIRMED, PLOG_INTACT, PLOG_INTACT_WITH_GAPS };
+enum plog_checked plog_range_check(struct disk *disk, const struct plog_range *r);
+void plog_range_verified(struct plog *p, const struct plog_range *r, enum plog_checked checked);
 /* About so many bytes behind a range that was sent, and not verified yet. False: there are none
  * within that distance. */
 bool plog_range_ahead(struct plog *p, const struct plog_range *sent, uint64_t bytes,

@@ -21,7 +21,7 @@ struct job {
     uint64_t done; /* bytes */
     bool first;
     bool follows; /* nobody waits */
-    int intact;   /* not 0: it is a check, and this its status if it succeeds */
+    bool checks;  /* reader_check */
 };
 
 struct queue {
@@ -136,7 +136,7 @@ static void sort_in(struct reader *r, uint64_t now_ns)
 {
     while (r->come.first) {
         struct job *job = queue_take(&r->come);
-        if (job->intact) {
+        if (job->checks) {
             queue_add(&r->checks, job);
             continue;
         }
@@ -361,10 +361,11 @@ static void check(struct reader *r, struct job *job, uint64_t now_ns)
                 !strcmp(s->path, job->range.path);
     struct fdcache_file *file = cold ? NULL : open_file(r, &r->exact, job->range.path);
     struct cached_file cached = {.disk = {.read = read_cached}, .fd = file ? file->fd : -1};
-    bool intact = file && plog_range_check(&cached.disk, &job->range, NULL) == 0;
+    enum plog_checked checked =
+        file ? plog_range_check(&cached.disk, &job->range) : PLOG_UNCONFIRMED;
     if (file)
         fdcache_put(file);
-    finish(r, job, intact ? job->intact : 0);
+    finish(r, job, (int)checked);
 }
 
 static void read_ahead(struct reader *r, struct stream *s, uint64_t now_ns)
@@ -622,11 +623,10 @@ void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog
                          .since_ns = since_ns});
 }
 
-void reader_check(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range,
-                  int intact)
+void reader_check(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range)
 {
     atomic_fetch_add_explicit(&r->stats.waiting, 1, memory_order_relaxed);
-    push(r, (struct job){.done_kind = done_kind, .id = id, .range = *range, .intact = intact});
+    push(r, (struct job){.done_kind = done_kind, .id = id, .range = *range, .checks = true});
 }
 
 void reader_follow(struct reader *r, const struct plog_range *range)

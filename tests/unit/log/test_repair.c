@@ -2,6 +2,7 @@
  * readable, and a crash at any call of the disk loses nothing more. */
 #include "log_fixture.h"
 
+#include "log/gaps.h"
 #include "log/repair.h"
 #include "wire/batch.h"
 
@@ -359,17 +360,45 @@ static void test_ranges_ahead_of_a_reader(void **state)
     assert_true(plog_range_ahead(m.p, &sent, 1500, &ahead));
     assert_true(ahead.first_offset <= sent.next_offset && ahead.size_bytes <= 2000);
     flip(&m, 3, 90, 1);
-    assert_int_equal(plog_range_check(d, &ahead, NULL), ERR_CORRUPT);
+    assert_int_equal(plog_range_check(d, &ahead), PLOG_UNCONFIRMED);
     flip(&m, 3, 90, 1);
-    assert_int_equal(plog_range_check(d, &ahead, NULL), 0);
-    plog_range_verified(m.p, &ahead);
+    assert_int_equal(plog_range_check(d, &ahead), PLOG_INTACT);
+    plog_range_verified(m.p, &ahead, PLOG_INTACT);
     plog_range_refresh(m.p, &next);
     assert_true(next.verified);
+    assert_false(plog_range_may_have_gaps(m.p, &next)); /* it is sent without another read */
     assert_false(plog_range_ahead(m.p, &sent, 500, &ahead));
     store_set_steady(m.fx.s, m.fx.now_ms + 6000);
     plog_range_refresh(m.p, &next);
     assert_false(next.verified);
     assert_true(plog_range_ahead(m.p, &sent, 500, &ahead));
+    unmake(&m);
+}
+
+static void test_a_check_ahead_reports_empty_batches(void **state)
+{
+    struct made m;
+    struct plog_range all;
+    struct buf *empty = buf_new(WIRE_BATCH_HEADER_BYTES);
+    (void)state;
+    make(&m, false);
+    wire_batch_put_empty(empty->data, END, END, 0);
+    empty->n = WIRE_BATCH_HEADER_BYTES;
+    fx_append_buf(&m.fx, m.p, empty, 1, 2000);
+    fx_drain(&m.fx);
+    for (int i = 0; i < 2; i++) { /* a checkpoint, so that the start replays nothing */
+        m.fx.now_ms += 6000;
+        fx_tick(&m.fx);
+        fx_drain(&m.fx);
+    }
+    fx_close(&m.fx);
+    reopen(&m);
+    assert_int_equal(plog_read(m.fx.s, m.p, 0, 1 << 20, INT64_MAX, &all, NULL), 0);
+    assert_false(plog_range_may_have_gaps(m.p, &all));
+    assert_int_equal(plog_range_check(sim_disk_disk(m.fx.sd), &all), PLOG_INTACT_WITH_GAPS);
+    plog_range_verified(m.p, &all, PLOG_INTACT_WITH_GAPS);
+    assert_true(plog_range_may_have_gaps(m.p, &all));
+    buf_unref(empty);
     unmake(&m);
 }
 
@@ -382,6 +411,7 @@ int main(void)
         cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
         cmocka_unit_test(test_a_batch_with_a_damaged_offset_is_not_salvaged),
         cmocka_unit_test(test_ranges_ahead_of_a_reader),
+        cmocka_unit_test(test_a_check_ahead_reports_empty_batches),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
         cmocka_unit_test(test_a_truncation_does_not_trust_a_damaged_header),
