@@ -24,6 +24,19 @@ static void add_prefix(struct document_errors *errors, size_t from, const char *
     }
 }
 
+static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
+                            struct document_errors *errors)
+{
+    const struct view_topic *t =
+        d->document->kind == DOCUMENT_TOPIC ? view_topic_by_name(x->view, d->document->name) : NULL;
+    struct arena arena;
+    arena_init(&arena, 0);
+    int rc = document_compile_new(d->document, t ? view_topic_document(t, &arena) : NULL,
+                                  &d->schema, errors);
+    arena_free(&arena);
+    return rc == 0;
+}
+
 bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
                           const char *prefix, struct request_document *out,
                           struct document_errors *errors)
@@ -35,7 +48,7 @@ bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_
     if (ok && out->document->kind == DOCUMENT_TOPIC &&
         out->document->topic.value.reference_names.n > 0)
         ok = api_put_references(x, out->document, errors);
-    ok = ok && document_compile_new(out->document, &out->schema, errors) == 0;
+    ok = ok && compile_schemas(x, out, errors);
     add_prefix(errors, from, prefix);
     return ok;
 }

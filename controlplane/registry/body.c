@@ -208,6 +208,32 @@ bool registry_read(struct registry_ctx *x, struct slice context, struct registra
     return good;
 }
 
+static bool is_same_text(struct registry_ctx *x, const struct view_schema *s,
+                         const struct registration *r)
+{
+    bool same = s->format == r->format && s->references_n == r->references_n;
+    for (size_t i = 0; same && i < s->references_n; i++) {
+        const struct view_reference *its = &s->reference[i], *sent = &r->reference[i];
+        same = its->version == sent->version && slice_eq(its->name, sent->name) &&
+               slice_eq(its->subject, sent->subject);
+    }
+    return same && slice_eq(view_schema_text(s, x->arena), r->text);
+}
+
+/* Serializers send a schema again and again, also one that an earlier release accepted without the
+ * limit on compiling. */
+static bool subject_has(struct registry_ctx *x, const struct registration *r)
+{
+    if (!x->call->param[0].p)
+        return false;
+    struct registry_name name = registry_name_parse(x->call->context, x->call->param[0]);
+    const struct view_subject *s = view_subject_by_name(x->view, name.context, name.name);
+    for (size_t i = s ? s->versions_n : 0; i--;)
+        if (is_same_text(x, s->version[i].schema, r))
+            return true;
+    return false;
+}
+
 static bool compile(struct registry_ctx *x, struct slice context, const struct registration *r,
                     bool lenient, struct schema **out)
 {
@@ -235,6 +261,10 @@ static bool compile(struct registry_ctx *x, struct slice context, const struct r
     struct schema_options options = {
         .brief = !x->call->trusted, .bounded = true, .no_values = true, .lenient = lenient};
     int rc = schema_compile(r->format, r->text, refs, refs_n, &options, out, &problem, &err);
+    if (rc == ERR_LIMIT && subject_has(x, r)) {
+        options.bounded = false;
+        rc = schema_compile(r->format, r->text, refs, refs_n, &options, out, &problem, &err);
+    }
     if (rc)
         registry_fail(x, rc == ERR_LIMIT ? SCHEMA_TOO_LARGE : SCHEMA_WRONG,
                       "Invalid schema of type %s: %s%s%s", registry_type_name(r->format),

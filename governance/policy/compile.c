@@ -110,11 +110,17 @@ int document_compile_key(const struct document *d, struct schema **out,
     return compile_key(d, false, out, errors);
 }
 
-int document_compile_new(const struct document *d, struct schema **out,
-                         struct document_errors *errors)
+int document_compile_new(const struct document *d, const struct document *stored,
+                         struct schema **out, struct document_errors *errors)
 {
+    const struct contract *k = &d->topic, *was = stored ? &stored->topic : NULL;
+    bool same_value = was && was->value.format == k->value.format &&
+                      slice_eq(was->value.schema_text, k->value.schema_text);
+    bool same_key = was && contract_key_schema(was) == contract_key_schema(k) &&
+                    slice_eq(was->key.schema_text, k->key.schema_text);
     struct schema *key = NULL;
-    int rc = compile_value(d, true, out, errors), key_rc = compile_key(d, true, &key, errors);
+    int rc = compile_value(d, !same_value, out, errors);
+    int key_rc = compile_key(d, !same_key, &key, errors);
     schema_unref(key);
     return rc != 0 ? rc : key_rc;
 }

@@ -297,9 +297,10 @@ static inline struct schema_options contract_schema_options(const struct contrac
 /* The same for its key: errors at /key/schema or /key/examples/<i>. */
 int document_compile_key(const struct document *d, struct schema **out,
                          struct document_errors *errors);
-/* Both, for a document that is not stored yet (schema_options.bounded). *out is the value's schema,
- * also when only the key's is rejected. */
-int document_compile_new(const struct document *d, struct schema **out,
-                         struct document_errors *errors);
+/* Both, for a document that is not stored yet. A schema is limited (schema_options.bounded) unless
+ * `stored`, the topic's present document or NULL, has it too. *out is the value's schema, also when
+ * only the key's is rejected. */
+int document_compile_new(const struct document *d, const struct document *stored,
+                         struct schema **out, struct document_errors *errors);
 
 #endif
