@@ -8,7 +8,7 @@ writ_room(NAME catalogue PURE
                   decide_cut.c decide_recover.c recover.c decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c decide_topic.c decide_turn.c decide_user.c
                   decide_version.c document_row.c facts.c decide_group_settings.c group_settings.c leaf.c node_row.c outcome.c pack.c partition.c placing.c plan.c
                   plan_compaction.c plan_consent.c plan_grave.c plan_ladder.c plan_producers.c plan_quarantine.c query.c request.c request_code.c rows.c same.c secrets.c state.c
-                  subject_build.c subject_export.c subject_leaf.c subject_plan.c subject_takes.c
+                  subject_build.c subject_export.c subject_leaf.c subject_pages.c subject_plan.c subject_takes.c
                   subject_text.c subject_view.c text.c tokens.c topic.c user_build.c users.c view.c view_changes.c view_ladder.c view_access.c
                   plan_caller.c plan_subjects.c plan_waiting.c sorted.c sponsors.c team_names.c touched_keys.c viewer.c
           USES access policy schema sign sasl audit base

@@ -62,6 +62,7 @@ struct part_subjects {
     struct sorted by_identity, by_guid;         /* struct leaf_schema */
     struct sorted uses;                         /* struct view_version, by schema */
     struct sorted references;                   /* struct leaf_reference, by what it refers to */
+    struct subject_counts *subjects_before, *uses_before; /* owned (subject_pages.c) */
 };
 extern const struct sorted_kind kind_schema, kind_subject, kind_proposal, kind_identity, kind_guid,
     kind_use, kind_reference;
@@ -71,6 +72,13 @@ void subjects_unref(struct part_subjects *p);
 struct part_subjects *subjects_all(struct catalogue *c);
 struct part_subjects *subjects_change(struct catalogue *c, const struct part_subjects *old,
                                       const struct touched_name *name, size_t n);
+
+/* subject_pages.c: the counts of a new part, and view_subject_skip for its two lists. */
+void subjects_count(struct part_subjects *p, const struct part_subjects *old,
+                    const struct sorted_kind *of_subjects, const struct sorted_kind *of_uses);
+size_t subjects_skip(const struct part_subjects *p, size_t from, unsigned counted, size_t *skip);
+size_t subjects_skip_uses(const struct part_subjects *p, size_t from, unsigned counted,
+                          size_t *skip);
 
 /* What an entry touched by writing the row: its name, in `key`. */
 struct slice subject_touched(const struct row *r, enum registry_kind *kind,

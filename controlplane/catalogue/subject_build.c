@@ -112,6 +112,8 @@ void subjects_unref(struct part_subjects *p)
     sorted_free(&p->by_identity, &kind_identity);
     sorted_free(&p->by_guid, &kind_guid);
     sorted_free(&p->subjects, &kind_subject);
+    mem_free(p->subjects_before);
+    mem_free(p->uses_before);
     sorted_free(&p->schemas, &kind_schema);
     sorted_free(&p->proposals, &kind_proposal);
     mem_free(p);
@@ -200,6 +202,7 @@ static void settle_rest(struct part_subjects *p, const struct part_subjects *old
     p->subjects = settle(&old->subjects, &c->subjects, &kind_subject);
     p->uses = settle(&old->uses, &c->uses, &kind_use);
     p->proposals = settle(&old->proposals, &c->proposals, &kind_proposal);
+    subjects_count(p, old, &kind_subject, &kind_use);
 }
 
 static struct part_subjects *part_new(void)

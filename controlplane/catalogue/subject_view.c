@@ -29,6 +29,11 @@ size_t view_subject_find(const struct view *v, struct slice context, struct slic
     return sorted_find(&subjects_of(v)->subjects, kind_subject.compare, &key);
 }
 
+size_t view_subject_skip(const struct view *v, size_t from, unsigned counted, size_t *skip)
+{
+    return subjects_skip(subjects_of(v), from, counted, skip);
+}
+
 const struct view_subject *view_subject_by_name(const struct view *v, struct slice context,
                                                 struct slice name)
 {
@@ -196,13 +201,25 @@ const struct view_schema *view_schema_by_guid(const struct view *v, const uint8_
     return s && memcmp(s->guid, guid, sizeof s->guid) == 0 ? s : NULL;
 }
 
+static size_t first_use(const struct view *v, const struct view_schema *s)
+{
+    static const struct view_subject first;
+    const struct view_version key = {.schema = s, .subject = &first};
+    return sorted_find(&subjects_of(v)->uses, kind_use.compare, &key);
+}
+
+size_t view_schema_use_skip(const struct view *v, const struct view_schema *s, unsigned counted,
+                            size_t *skip)
+{
+    size_t from = first_use(v, s);
+    return subjects_skip_uses(subjects_of(v), from, counted, skip) - from;
+}
+
 const struct view_version *view_schema_use(const struct view *v, const struct view_schema *s,
                                            size_t i)
 {
-    static const struct view_subject first;
     const struct sorted *list = &subjects_of(v)->uses;
-    const struct view_version key = {.schema = s, .subject = &first};
-    i += sorted_find(list, kind_use.compare, &key);
+    i += first_use(v, s);
     const struct view_version *use = i < list->n ? sorted_at(list, i) : NULL;
     return use && use->schema->id == s->id && slice_eq(use->schema->context, s->context) ? use
                                                                                          : NULL;

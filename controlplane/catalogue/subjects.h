@@ -63,6 +63,19 @@ size_t view_subjects_n(const struct view *v);
 const struct view_subject *view_subject_at(const struct view *v, size_t i);
 /* Where the subjects of a context with this prefix begin. */
 size_t view_subject_find(const struct view *v, struct slice context, struct slice prefix);
+/* What a list with an offset counts; several can be combined. */
+enum view_counted {
+    VIEW_LIVING_SUBJECTS = 1,
+    VIEW_DELETED_SUBJECTS = 2, /* all of their versions are */
+    VIEW_LIVING_VERSIONS = 4,
+    VIEW_DELETED_VERSIONS = 8,
+};
+/* Passes over the subjects from index `from` on that count for at most *skip together, without
+ * visiting them all. Returns the index after them, and leaves the rest in *skip. */
+size_t view_subject_skip(const struct view *v, size_t from, unsigned counted, size_t *skip);
+/* The same for the i of view_schema_use. */
+size_t view_schema_use_skip(const struct view *v, const struct view_schema *s, unsigned counted,
+                            size_t *skip);
 const struct view_subject *view_subject_by_name(const struct view *v, struct slice context,
                                                 struct slice name);
 /* The topic with a contract whose subject this is; *is_key says for what. NULL: an ordinary one. */

@@ -141,7 +141,11 @@ static void put_uses(struct registry_ctx *x, bool with_version)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_array(&w);
-    for (size_t i = 0; (v = view_schema_use(x->view, schema, i)); i++) {
+    unsigned counted = VIEW_LIVING_VERSIONS | (deleted ? VIEW_DELETED_VERSIONS : 0U);
+    size_t i = page.skip && !x->call->sees
+                   ? view_schema_use_skip(x->view, schema, counted, &page.skip)
+                   : 0;
+    for (; page.left && (v = view_schema_use(x->view, schema, i)); i++) {
         if ((v->deleted && !deleted) || !registry_sees(x, v->subject) || !registry_page_take(&page))
             continue;
         struct slice name = registry_name_text(v->subject->context, v->subject->name, x->arena);

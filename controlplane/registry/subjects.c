@@ -30,6 +30,14 @@ static struct range range_begin(struct registry_ctx *x)
     return r;
 }
 
+/* What only some callers may see is not counted beforehand. */
+static void range_skip(const struct registry_ctx *x, struct range *r, unsigned counted,
+                       struct registry_page *page)
+{
+    if (page->skip && !x->call->sees && !(r->prefix.anywhere && r->prefix.name.n))
+        r->at = view_subject_skip(x->view, r->at, counted, &page->skip);
+}
+
 static const struct view_subject *range_next(struct registry_ctx *x, struct range *r)
 {
     size_t n = view_subjects_n(x->view);
@@ -52,7 +60,11 @@ void registry_list_subjects(struct registry_ctx *x)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_array(&w);
-    for (const struct view_subject *s; (s = range_next(x, &range)) && page.left;) {
+    range_skip(x, &range,
+               (want.living ? VIEW_LIVING_SUBJECTS : 0U) |
+                   (want.deleted ? VIEW_DELETED_SUBJECTS : 0U),
+               &page);
+    for (const struct view_subject *s; page.left && (s = range_next(x, &range));) {
         bool gone = !s->living_n && s->versions_n;
         if (((want.living && s->living_n) || (want.deleted && gone)) && registry_page_take(&page))
             json_put_string(&w, registry_name_text(s->context, s->name, x->arena));
@@ -80,6 +92,15 @@ static void put_versions(struct registry_ctx *x, struct json_writer *w,
     }
 }
 
+/* The entries that put_versions writes. */
+static unsigned versions_counted(const struct registry_ctx *x)
+{
+    bool deleted = registry_flag(x, "deleted");
+    if (registry_flag(x, "latestOnly"))
+        return VIEW_LIVING_SUBJECTS | (deleted ? VIEW_DELETED_SUBJECTS : 0U);
+    return VIEW_LIVING_VERSIONS | (deleted ? VIEW_DELETED_VERSIONS : 0U);
+}
+
 void registry_list_schemas(struct registry_ctx *x)
 {
     struct registry_page page = registry_page(x, REGISTRY_SCHEMAS_MAX);
@@ -87,8 +108,9 @@ void registry_list_schemas(struct registry_ctx *x)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_array(&w);
+    range_skip(x, &range, versions_counted(x), &page);
     for (const struct view_subject *s;
-         (s = range_next(x, &range)) && page.left && !is_too_large(x);)
+         page.left && !is_too_large(x) && (s = range_next(x, &range));)
         put_versions(x, &w, s, &page);
     json_end_array(&w);
     if (is_too_large(x))
@@ -110,7 +132,7 @@ void registry_list_versions(struct registry_ctx *x)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_array(&w);
-    for (size_t i = 0; i < s->versions_n; i++) {
+    for (size_t i = 0; i < s->versions_n && page.left; i++) {
         const struct view_version *v = &s->version[i];
         if ((v->deleted ? want.deleted || negative : want.living) && registry_page_take(&page))
             json_put_int(&w, v->deleted && negative ? -v->version : v->version);
@@ -202,7 +224,8 @@ void registry_list_referrers(struct registry_ctx *x)
     struct json_writer w;
     registry_json(x, &w);
     json_begin_array(&w);
-    for (size_t i = 0; (from = view_schema_referring(x->view, s->context, s->name, v->version, i));
+    for (size_t i = 0;
+         page.left && (from = view_schema_referring(x->view, s->context, s->name, v->version, i));
          i++)
         if ((deleted || lives(x->view, from)) && registry_page_take(&page))
             json_put_int(&w, from->id);

@@ -7,6 +7,7 @@ writ_test(NAME api_page_cost SOURCES test_page_cost.c USES api catalogue policy 
 foreach(item topic document credential subject)
   target_link_options(test_api_page_cost PRIVATE -Wl,--wrap=view_${item}_at)
 endforeach()
+target_link_options(test_api_page_cost PRIVATE -Wl,--wrap=view_schema_use)
 # Prints /openapi.json, for the linter and the pages made of it.
 add_executable(openapi_print openapi_print.c)
 writ_link(openapi_print USES api catalogue policy schema sign base)

@@ -1,6 +1,7 @@
 /* A page of a list of the catalogue costs the same when the list is ten times as long. The linker
  * wraps the functions that read the view, so that the work is counted. */
 #include "api/api.h"
+#include "base/json.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,6 +29,13 @@ COUNTED(view_topic_at)
 COUNTED(view_document_at)
 COUNTED(view_credential_at)
 COUNTED(view_subject_at)
+const void *__real_view_schema_use(const struct view *v, const void *schema, size_t i);
+const void *__wrap_view_schema_use(const struct view *v, const void *schema, size_t i);
+const void *__wrap_view_schema_use(const struct view *v, const void *schema, size_t i)
+{
+    reads++;
+    return __real_view_schema_use(v, schema, i);
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 struct world {
@@ -201,13 +209,11 @@ static void measure(struct world *w, int size, size_t cost[PAGES + FIRST])
     }
 }
 
-static void test_ten_times_the_size(void **state)
+static struct world world_open(void)
 {
-    (void)state;
     struct world w = {0};
     struct err err;
     struct api_config config = {.token_required = true, .node_id = 1};
-    size_t small[PAGES + FIRST], large[PAGES + FIRST], adoptions = 0;
     SHA256((const uint8_t *)"token", 5, config.token_sha256);
     assert_int_equal(catalogue_open(&w.catalogue, &err), 0);
     catalogue_allow_level(w.catalogue, NULL, 0);
@@ -224,6 +230,14 @@ static void test_ten_times_the_size(void **state)
                                  .state = SLICE_LIT("active")};
     as_node(&w, r);
     as_node(&w, request_new(REQUEST_LEVEL));
+    return w;
+}
+
+static void test_ten_times_the_size(void **state)
+{
+    (void)state;
+    struct world w = world_open();
+    size_t small[PAGES + FIRST], large[PAGES + FIRST], adoptions = 0;
     for (int size = 0; size < LARGE; size += STEP) {
         add_documents(&w, size);
         add_users(&w, size);
@@ -243,8 +257,75 @@ static void test_ten_times_the_size(void **state)
     catalogue_close(w.catalogue);
 }
 
+/* Each page of one item is that item of the whole list, and the page after the last is empty. */
+static void check_offsets(struct world *w, const char *list)
+{
+    struct bytes all = {0}, page = {0}, wanted = {0};
+    struct json_doc doc = {0};
+    call(w, "GET", list, "", &all);
+    assert_int_equal(json_parse(&doc, bytes_slice(&all), NULL, NULL), 0);
+    assert_true(doc.node[0].count > PAGE);
+    uint32_t item = json_first(&doc, 0);
+    for (uint32_t offset = 0; offset <= doc.node[0].count; offset++) {
+        char target[160];
+        (void)snprintf(target, sizeof target, "%s&limit=1&offset=%u", list, offset);
+        bytes_clear(&page);
+        bytes_clear(&wanted);
+        struct slice text = item == JSON_NONE ? SLICE_LIT("") : json_raw(&doc, item);
+        const char *quote = json_type(&doc, item) == JSON_STRING ? "\"" : "";
+        bytes_printf(&wanted, "[%s%.*s%s]", quote, SLICE_FMT(text), quote);
+        reads = 0;
+        call(w, "GET", target, "", &page);
+        assert_string_equal(bytes_cstr(&page), bytes_cstr(&wanted));
+        assert_in_range(reads, 0, 2 * PAGE);
+        item = item == JSON_NONE ? item : json_sibling(&doc, 0, item);
+    }
+    json_free(&doc);
+    bytes_free(&all);
+    bytes_free(&page);
+    bytes_free(&wanted);
+}
+
+static void test_the_registry_seeks_its_offset(void **state)
+{
+    static const char *const lists[] = {
+        "/subjects?deleted=false",
+        "/subjects?deleted=true",
+        "/subjects?deletedOnly=true",
+        "/subjects?subjectPrefix=s1",
+        "/subjects?subjectPrefix=:*:",
+        "/contexts/other/subjects?deleted=true",
+        "/schemas?deleted=false",
+        "/schemas?deleted=true",
+        "/schemas?latestOnly=true",
+        "/schemas?latestOnly=true&deleted=true",
+        "/schemas?subjectPrefix=s2",
+        "/schemas/ids/1/versions?deleted=false",
+        "/schemas/ids/2/versions?deleted=true",
+    };
+    (void)state;
+    struct world w = world_open();
+    for (int i = 0; i < 400; i++) { /* in no order, and enough for several chunks */
+        char subject[32], path[64];
+        (void)snprintf(subject, sizeof subject, "%ss%03d", i % 9 == 8 ? ":.other:" : "",
+                       i * 37 % 400);
+        (void)snprintf(path, sizeof path, "/subjects/%s/versions", subject);
+        call(&w, "POST", path, "{\"schema\":\"\\\"int\\\"\"}", NULL);
+        if (i % 3 == 0)
+            call(&w, "POST", path, "{\"schema\":\"\\\"long\\\"\"}", NULL);
+        (void)snprintf(path, sizeof path, "/subjects/%s%s", subject, i % 2 ? "/versions/1" : "");
+        if (i % 5 == 0)
+            call(&w, "DELETE", path, "", NULL);
+    }
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+        check_offsets(&w, lists[i]);
+    api_free(w.api);
+    catalogue_close(w.catalogue);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_ten_times_the_size)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_ten_times_the_size),
+                                       cmocka_unit_test(test_the_registry_seeks_its_offset)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
