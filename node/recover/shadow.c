@@ -38,10 +38,9 @@ static int start_keeper(struct shadow *s, struct err *err)
         char byte;
         (void)setsid();
         (void)signal(SIGTERM, SIG_IGN);
-        close(ends[1]);
-        close(STDOUT_FILENO);
-        close(STDERR_FILENO);
-        while (read(ends[0], &byte, 1) < 0 && errno == EINTR)
+        (void)dup2(ends[0], STDIN_FILENO);
+        closefrom(STDIN_FILENO + 1); /* above all the data directory's lock, which it would keep */
+        while (read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR)
             ;
         _exit(tree_remove(s->path) ? 1 : 0);
     }
