@@ -6,8 +6,8 @@
 #include <poll.h>
 #include <stdlib.h>
 
-enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 };  /* of a contract that does not set it */
-enum { OPEN_PAUSE_MS = 100, OPEN_PAUSES_MAX = 100 }; /* for a transaction to end */
+enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* of a contract that does not set it */
+enum { OPEN_PAUSE_MS = 100, OPEN_WAIT_MS = 3000 };  /* for a transaction to end */
 
 struct write {
     bool present;
@@ -176,12 +176,12 @@ int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided
     do
         rc = kafka_offsets(s->topic.k, slice_str(s->topic.topic), partition, &start, &end, err);
     while (kafka_again(s->topic.k, rc, &since_ms));
-    for (int pauses = 0; rc == 0 && p->next < end; pauses++) {
+    for (int64_t until_ms = clock_monotonic_ms() + OPEN_WAIT_MS; rc == 0 && p->next < end;) {
         p->undecided = false;
         reader_seek(p, p->next, end);
         rc = read_topic(s, NULL, err);
         *undecided = p->undecided;
-        if (!p->undecided || pauses == OPEN_PAUSES_MAX || poll(NULL, 0, OPEN_PAUSE_MS) != 0)
+        if (!p->undecided || clock_monotonic_ms() >= until_ms || poll(NULL, 0, OPEN_PAUSE_MS) != 0)
             break;
     }
     return rc;

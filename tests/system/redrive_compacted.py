@@ -81,6 +81,22 @@ def test_batches_in_flight() -> None:
         assert state(n) == {f"k{i}": -1 if i % 2 else 1 for i in range(100)}
 
 
+def test_an_open_transaction_may_have_the_key() -> None:
+    with node.Node() as n:
+        contract(n, 0, **COMPACT)
+        send(n, [("a", -1), ("b", -1)])
+        contract(n, -1, **COMPACT)
+        with subprocess.Popen(["kcat", "-P", "-b", n.kafka, "-t", "state", "-K:", "-H", "id=a", "-m", "120", "-X",
+                               "transactional.id=t", "-X", "transaction.timeout.ms=600000"],
+                              stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as writer:
+            assert writer.stdin
+            writer.stdin.write(b"a:5\n" * 5000)  # more than kcat's input buffer
+            writer.stdin.flush()
+            node.wait(lambda: n.kcat("-C", "-t", "state", "-e", "-c", "1", "-X", "isolation.level=read_uncommitted").stdout)
+            assert "Up to 2 more are waiting for an open transaction" in writ(n, "redrive", "state")
+        assert redrive(n) == {"accepted": 1, "superseded": 1} and state(n) == {"a": 5, "b": -1}
+
+
 def test_records_without_an_offset() -> None:
     """They were quarantined before the topic was compacted, or by release 0.2.0."""
     with node.Node() as n:
