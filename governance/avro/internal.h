@@ -91,6 +91,10 @@ const char *logical_name(const struct avro_type *t); /* NULL: it has none */
 /* What Kafka Connect calls a number without a logical type, such as
  * "io.debezium.time.MicroTimestamp"; or an empty text. */
 struct slice logical_connect_name(const struct avro_schema *s, const struct avro_type *t);
+/* Do both state a logical type that is ignored here, but not the same one or with another scale?
+ * Applications and Kafka Connect may interpret it all the same. */
+bool logical_ignored_differ(const struct avro_schema *a, const struct avro_type *of_a,
+                            const struct avro_schema *b, const struct avro_type *of_b);
 /* The words for what a value breaks, or NULL; v is the number of an int or a long, bytes those of a
  * fixed, bytes or string. */
 const char *logical_check(const struct avro_type *t, int64_t v, struct slice bytes);

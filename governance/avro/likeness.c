@@ -138,7 +138,8 @@ static bool same_meaning(const struct comparison *c, const struct avro_type *w,
         return w->meaning == 0 && k->logical == LOGICAL_UUID;
     if (w->logical == LOGICAL_DECIMAL)
         return w->scale == k->scale && w->precision <= k->precision;
-    return slice_eq(logical_connect_name(c->writer, w), logical_connect_name(c->known, k));
+    return !logical_ignored_differ(c->writer, w, c->known, k) &&
+           slice_eq(logical_connect_name(c->writer, w), logical_connect_name(c->known, k));
 }
 
 static bool same_type(struct comparison *c, const struct avro_type *w, const struct avro_type *k,

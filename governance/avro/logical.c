@@ -86,6 +86,27 @@ struct slice logical_connect_name(const struct avro_schema *s, const struct avro
     return json_type(doc, name) == JSON_STRING ? json_raw(doc, name) : SLICE_LIT("");
 }
 
+/* An attribute of a type without a valid logical type, as it is written. */
+static struct slice ignored(const struct avro_schema *s, const struct avro_type *t,
+                            const char *name, const char *otherwise)
+{
+    const struct json_doc *doc = &s->documents[t->document];
+    bool may_have = !t->meaning && json_type(doc, t->node) == JSON_OBJECT;
+    uint32_t i = may_have ? json_get(doc, t->node, name) : JSON_NONE;
+    return json_type(doc, i) == JSON_NULL ? slice_str(otherwise) : json_raw(doc, i);
+}
+
+bool logical_ignored_differ(const struct avro_schema *a, const struct avro_type *of_a,
+                            const struct avro_schema *b, const struct avro_type *of_b)
+{
+    struct slice one = ignored(a, of_a, "logicalType", "");
+    struct slice other = one.n ? ignored(b, of_b, "logicalType", "") : one;
+    if (!one.n || !other.n)
+        return false;
+    return !slice_eq(one, other) ||
+           !slice_eq(ignored(a, of_a, "scale", "0"), ignored(b, of_b, "scale", "0"));
+}
+
 static bool is_uuid(struct slice s)
 {
     if (s.n != 36)

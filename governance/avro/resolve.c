@@ -119,6 +119,8 @@ static bool same_meaning(struct resolver *v, const struct avro_type *r, const st
         return fail(v, r, w, "logicalType", "is %s%s, but %s %s%s", now ? "" : "a plain ",
                     now ? now : avro_kind_names[r->kind], was, then ? "" : "a plain ",
                     then ? then : avro_kind_names[w->kind]);
+    if (logical_ignored_differ(v->reader, r, v->writer, w))
+        return fail(v, r, w, "logicalType", "%s another logical type or scale", had);
     if (r->scale != w->scale)
         return fail(v, r, w, "logicalType", "has the scale %u, but %s %u", r->scale, had, w->scale);
     if (r->precision < w->precision)

@@ -76,6 +76,7 @@ static const struct {
     {ENUM("'symbols':['B','A']"), ENUM("'symbols':['A','B']"), SCHEMA_DIFFERENT},
     {DECIMAL(9, 4), DECIMAL(9, 2), SCHEMA_DIFFERENT},
     {DECIMAL(10, 2), DECIMAL(9, 2), SCHEMA_DIFFERENT},
+    {DECIMAL(3, 4), DECIMAL(3, 5), SCHEMA_DIFFERENT},
     {LOGICAL("long", "timestamp-micros"), LOGICAL("long", "timestamp-millis"), SCHEMA_DIFFERENT},
     {CONNECT("MicroTimestamp"), CONNECT("Timestamp"), SCHEMA_DIFFERENT},
     /* Protobuf. */
@@ -150,6 +151,12 @@ static const struct {
     {DECIMAL(9, 2), DECIMAL(9, 4), "logicalType", ""},
     {DECIMAL(9, 2), DECIMAL(5, 2), "logicalType", ""},
     {DECIMAL(9, 2), DECIMAL(12, 2), "", ""},
+    /* Logical types that the specification says to ignore. */
+    {DECIMAL(3, 4), DECIMAL(3, 5), "logicalType", ""},
+    {DECIMAL('9', '2'), DECIMAL('9', '4'), "logicalType", ""},
+    {DECIMAL(2, 4), DECIMAL(3, 4), "", ""},
+    {LOGICAL("long", "epoch-seconds"), LOGICAL("long", "epoch-days"), "logicalType", ""},
+    {"'long'", LOGICAL("long", "epoch-seconds"), "", ""},
     {DECIMAL(9, 2), "'string'", "logicalType", ""},
     {"['null'," LOGICAL("long", "timestamp-millis") "]",
      "['null'," LOGICAL("long", "timestamp-micros") ",'double']", "logicalType", ""},
