@@ -110,7 +110,7 @@ static void check_level(const struct change *of, enum schema_level level)
         plan_impact(of->p, "schema.unchecked", DOCUMENT_TOPIC, of->k->name, -1,
                     "%s is checked only against the previous %sschema, because the older versions "
                     "are not known here and may still reject the change; writ check --against "
-                    "finds them in the output of writ export -o json",
+                    "finds them in the output of writ export",
                     schema_level_name(level), of->is_key ? "key " : "");
     for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
         const struct view_version *v = &s->version[i];

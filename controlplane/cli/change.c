@@ -1,5 +1,6 @@
 /* plan, apply, diff, export, delete. */
 #include "cli/documents.h"
+#include "cli/export_history.h"
 #include "cli/internal.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
@@ -330,6 +331,8 @@ static int print_documents(struct slice json)
             bytes_add_str(&out, "---\n");
         yaml_write(&doc, i, &out);
     }
+    if (ok)
+        export_history_write(&doc, &out);
     (void)fwrite(out.p, 1, out.n, stdout);
     bytes_free(&out);
     json_free(&doc);

@@ -101,9 +101,9 @@ static const struct cli_command commands[] = {
      "incompatible schema changes. That catalogue must be complete. Without --against, every "
      "document is treated as new, and teams that are defined elsewhere are assumed to exist. "
      "A transitive compatibility level needs the older versions of schemas, which only the output "
-     "of writ export -o json contains.\n\n"
+     "of writ export contains.\n\n"
      "  writ check -f contracts/\n"
-     "  writ check -f contracts/ --against export.json\n"},
+     "  writ check -f contracts/ --against export.yaml\n"},
     {"plan", "", 0, 0, plan_options, true, true, cli_plan, "preview what writ apply would change",
      "Reads the documents (all .yaml files in a directory and its subdirectories) and shows what "
      "applying them would do. Nothing is changed. Errors name the file, the line and the field.\n\n"
@@ -157,7 +157,9 @@ static const struct cli_command commands[] = {
      "  writ delete topic shop.old --accept loses-records\n"
      "  writ delete group billing\n"},
     {"export", "", 0, 0, export_options, true, true, cli_export, "print the catalogue as documents",
-     "Prints YAML, or one JSON object with -o json. writ apply accepts both.\n\n"
+     "Prints YAML, or one JSON object with -o json. writ apply accepts both. If a topic has a "
+     "transitive compatibility level, the YAML ends with comments that hold the versions of its "
+     "schemas for writ check --against.\n\n"
      "  writ export > backup.yaml && writ apply -f backup.yaml\n"
      "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"},
     {"generate python", "DIR", 1, 1, generate_options, true, false, cli_generate_python,

@@ -1,5 +1,7 @@
 #include "main/check_history.h"
 
+#include "cli/export_history.h"
+#include "cli/text.h"
 #include "cli/tool.h"
 
 #include <sys/stat.h>
@@ -10,11 +12,19 @@ bool check_history_open(struct check_history *h, const char *path)
 {
     static const struct json_limits limits = {.max_depth = 1024};
     struct err err = {0};
+    struct bytes of_yaml = {0};
     struct stat st;
     *h = (struct check_history){.list = JSON_NONE, .next = JSON_NONE};
     if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) ||
         file_read(path, EXPORT_MAX_BYTES, &h->text, &err) != 0 ||
-        json_parse(&h->doc, bytes_slice(&h->text), &limits, NULL) != 0 ||
+        text_decode(path, &h->text, &err) != 0)
+        return false;
+    if (export_history_read(bytes_slice(&h->text), &of_yaml)) {
+        bytes_clear(&h->text);
+        bytes_add_slice(&h->text, bytes_slice(&of_yaml));
+    }
+    bytes_free(&of_yaml);
+    if (json_parse(&h->doc, bytes_slice(&h->text), &limits, NULL) != 0 ||
         json_type(&h->doc, 0) != JSON_OBJECT)
         return false;
     h->list = json_get(&h->doc, 0, "subjects");

@@ -1,4 +1,4 @@
-/* writ check: the older versions of schemas, which the output of `writ export -o json` contains. */
+/* writ check: the older versions of schemas, which the output of `writ export` contains. */
 #ifndef MAIN_CHECK_HISTORY_H
 #define MAIN_CHECK_HISTORY_H
 

@@ -187,18 +187,39 @@ def test_check_knows_older_versions() -> None:
             with open(os.path.join(n.base, name), "w", encoding="utf-8") as f:
                 f.write(text)
         key = {"format": "avro", "schema": record(ID)}
+        n.apply(contract(TAGGED % "A", "u"))
+        assert "\n#" not in writ("export", "--data", n.data).stdout
         for fields in [ID], [ID, NOTE]:
             n.apply({**contract(record(*fields), compatibility="BACKWARD_TRANSITIVE"), "key": key}, contract(TAGGED % "A", "u"))
         for form in "yaml", "json":
             save(f"export.{form}", writ("export", "--data", n.data, "-o", form).stdout)
+        exported = writ("export", "--data", n.data).stdout
+        save("documents.yaml", exported[:exported.index("# Older versions")])
+        with open(os.path.join(n.base, "windows.yaml"), "w", encoding="utf-16", newline="\r\n") as f:
+            f.write(exported)
         for note, code in ({"name": "note", "type": "string"}, 1), ({**NOTE, "default": "none"}, 0):
             save("new.json", json.dumps([{**contract(record(ID, note), compatibility="BACKWARD_TRANSITIVE"), "key": key},
                                          contract(TAGGED % "B", "u")]))
-            plan, check = writ("plan", "-f", "new.json", "--data", n.data), writ("check", "-f", "new.json", "--against", "export.json")
-            assert plan.returncode == check.returncode == code and plan.stderr == check.stderr, (plan, check)
-            assert [line for line in plan.stdout.splitlines() if line.startswith("impact")] == \
-                   [line for line in check.stdout.splitlines() if line.startswith("impact")], (plan, check)
-            assert "older versions are not known" in writ("check", "-f", "new.json", "--against", "export.yaml").stdout
+            plan = writ("plan", "-f", "new.json", "--data", n.data)
+            for export in "export.json", "export.yaml", "windows.yaml":
+                check = writ("check", "-f", "new.json", "--against", export)
+                assert plan.returncode == check.returncode == code and plan.stderr == check.stderr, (plan, check)
+                assert [line for line in plan.stdout.splitlines() if line.startswith("impact")] == \
+                       [line for line in check.stdout.splitlines() if line.startswith("impact")], (plan, check)
+            assert "older versions are not known" in writ("check", "-f", "new.json", "--against", "documents.yaml").stdout
+        assert "Nothing to change" in writ("apply", "-f", "export.yaml", "--data", n.data).stdout
+
+        # The level is a policy's, and the oldest version has a reference.
+        n.register("Part", record(ID, name="shop.Part"))
+        n.register("by.policy-value", record({"name": "part", "type": "shop.Part"}),
+                   references=[{"name": "shop.Part", "subject": "Part", "version": 1}])
+        part = {"name": "part", "type": record(ID, name="shop.Part")}
+        n.apply({"kind": "Policy", "name": "all", "prefix": "by.", "compatibility": "BACKWARD_TRANSITIVE"},
+                contract(record(part, NOTE), "by.policy"))
+        save("export.yaml", writ("export", "--data", n.data).stdout)
+        save("new.json", json.dumps([contract(record(part, {"name": "note", "type": "string"}), "by.policy")]))
+        check = writ("check", "-f", "new.json", "--against", "export.yaml")
+        assert check.returncode == 1 and "breaks-schema" in check.stdout + check.stderr, check
 
 
 def test_plain_subjects() -> None:
