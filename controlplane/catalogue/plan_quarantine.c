@@ -2,6 +2,7 @@
 #include "catalogue/plan_quarantine.h"
 
 #include "catalogue/placing.h"
+#include "catalogue/plan_consent.h"
 #include "catalogue/plan_grave.h"
 #include "policy/quarantine.h"
 
@@ -63,6 +64,7 @@ static void make(struct plan *p, const struct contract *k, struct slice name)
                                               "{\"pointer\":\"/partitions\",\"old\":null,"
                                               "\"new\":%d}",
                                               k->partitions)));
+    consent_ask_subjects(p, name);
 }
 
 /* As many partitions and replicas as its topic has: what is stored there is as safe. */

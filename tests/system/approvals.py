@@ -175,6 +175,20 @@ def test_a_topic_does_not_take_over_a_subject() -> None:
         apply(n, "sam", own)
 
 
+def test_a_quarantine_does_not_take_over_a_subject() -> None:
+    with Node() as n:
+        for name in ("new", "old"):
+            assert n.http("POST", f"/subjects/{name}.quarantine-value/versions", {"schema": '"string"'})[0] == 200
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("old", "shop"))
+        apply(n, "sam", topic("free", "shop", mode="quarantine"))
+        for name in ("new", "old"):
+            subject = f"/subjects/{name}.quarantine-value"
+            change = request(n, "sam", topic(name, "shop", mode="quarantine"))
+            assert send(n, "sam", "DELETE", subject)[0] == 403
+            assert accept(n, "ada", change) == "done"
+            assert send(n, "sam", "GET", f"{subject}/versions")[0] == 200
+
+
 def test_nobody_is_their_own_second_person() -> None:
     with Node() as n:
         set_up(n, "ada sam ann one two three", admins("ada"), team("shop", "sam", "ann"), WRITER, policy(True))
