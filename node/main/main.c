@@ -142,10 +142,21 @@ static int run_backup(struct cli *c)
     return cli_flag(c, "verify") ? backup_run(c) : alone_run(c, backup_run, NULL);
 }
 
+/* These commands parse their own arguments and print their own help. */
+static bool is_node_command(const char *name)
+{
+    return !strcmp(name, "serve") || !strcmp(name, "init") || !strcmp(name, "check-config");
+}
+
 int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
+    char help[] = "--help", *asks_help[] = {argv[0], argc == 3 ? argv[2] : NULL, help, NULL};
     serve_keep_cores_empty();
+    if (argc == 3 && !strcmp(command, "help") && is_node_command(argv[2])) {
+        command = argv[2];
+        argv = asks_help;
+    }
     if (!strcmp(command, "serve"))
         return run_serve(argc - 2, argv + 2);
     if (!strcmp(command, "init"))

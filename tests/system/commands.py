@@ -78,6 +78,13 @@ def test_help_of_a_word():
         assert done.returncode == 0 and f"\n  {word} " in done.stdout, (word, done)
 
 
+def test_help_of_node_commands():
+    """`writ help COMMAND` also knows the commands that parse their own arguments."""
+    for name in ("serve", "init", "check-config"):
+        done = subprocess.run([BINARY, "help", name], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
+        assert done.returncode == 0 and done.stdout.startswith(f"usage: writ {name}"), (name, done)
+
+
 def test_relative_data_folder():
     """--data takes a folder as the shell gives it."""
     with Node() as n:
