@@ -76,10 +76,14 @@ static const struct field_choice compatibilities[] = {
 };
 
 static const struct field_choice key_formats[] = {
-    {"any", KEY_ANY, true, "no deduplication"},  {"string", KEY_STRING, true, "UTF-8 text"},
-    {"bytes", KEY_BYTES, true, "any bytes"},     {"json", KEY_JSON, true, "as values"},
-    {"avro", KEY_AVRO, true, "as values"},       {"protobuf", KEY_PROTOBUF, true, "as values"},
-    {"msgpack", KEY_MSGPACK, true, "as values"}, END_OF_CHOICES,
+    {"any", KEY_ANY, true, "keys are not validated"},
+    {"string", KEY_STRING, true, "UTF-8 text"},
+    {"bytes", KEY_BYTES, true, "any bytes"},
+    {"json", KEY_JSON, true, "as values"},
+    {"avro", KEY_AVRO, true, "as values"},
+    {"protobuf", KEY_PROTOBUF, true, "as values"},
+    {"msgpack", KEY_MSGPACK, true, "as values"},
+    END_OF_CHOICES,
 };
 
 static const struct field_choice once_ids[] = {
