@@ -16,8 +16,6 @@ struct api_registry_wait {
     struct request_subject change; /* texts in the pending call's arena */
     struct slice done;
     const char *type;
-    struct slice adopts; /* the topic to which a policy may give a contract afterwards */
-    int64_t now_ms;
     int32_t replaces; /* the version that a policy replaces with the schema */
 };
 
@@ -235,14 +233,23 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
 
 /* ---- Contracts that a policy makes from registered schemas ---- */
 
-/* The topic of the subject that the call registers a schema for, if a policy adopts it. */
-static struct slice adopted_topic(struct api_ctx *x)
+/* Does the call register a schema for a topic that a policy adopts? */
+static bool registers_for_policy(struct api_ctx *x)
 {
     struct slice name;
     bool is_key;
     bool named = x->registry_row == REGISTRY_add_version &&
                  adoption_topic_of(SLICE_NULL, api_registry_subject(x), &name, &is_key);
-    return named && view_adopting(x->view, name) ? name : SLICE_NULL;
+    return named && view_adopting(x->view, name);
+}
+
+/* Does the registration for this subject leave a contract to be made or completed? */
+static bool leaves_adoption(const struct view *v, struct slice subject)
+{
+    struct slice name;
+    bool is_key;
+    return adoption_topic_of(SLICE_NULL, subject, &name, &is_key) &&
+           adoption_is_due(v, name, is_key);
 }
 
 static struct request_subject *contract_change(struct api_ctx *x)
@@ -261,7 +268,7 @@ static void on_registered(struct api_ctx *x, struct api_pending *p, const struct
     struct api_registry_wait *wait = p->registry;
     struct registry_answer answer;
     registry_result(x->view, &wait->change, wait->done, r, x->arena, &answer);
-    if (r->code || !adoption_is_due(x->view, wait->adopts, wait->now_ms)) {
+    if (r->code || !leaves_adoption(x->view, p->otherwise->subject->subject)) {
         respond(x, wait->type, &answer);
         return;
     }
@@ -281,14 +288,10 @@ static void ask(struct api_ctx *x, const struct registry_answer *answer)
     }
     if (answer->accept && accept_at_once(x, answer))
         return;
-    struct slice adopts =
-        answer->change->change == SUBJECT_REGISTER ? adopted_topic(x) : SLICE_NULL;
-    struct api_pending *p = wait_for(x, answer, adopts.n ? on_registered : on_result);
-    if (adopts.n) {
-        p->registry->adopts = keep(&p->arena, adopts);
-        p->registry->now_ms = x->call->now_ms;
+    bool adopts = answer->change->change == SUBJECT_REGISTER && registers_for_policy(x);
+    struct api_pending *p = wait_for(x, answer, adopts ? on_registered : on_result);
+    if (adopts)
         p->otherwise = change_request(x, &(struct registry_answer){.change = contract_change(x)});
-    }
     api_ask_catalogue(x, change_request(x, answer), p);
 }
 
@@ -299,8 +302,8 @@ void api_registry(struct api_ctx *x)
         return;
     struct registry_call call = call_of(x);
     registry_call(x->view, &call, x->arena, &answer);
-    struct slice adopts = !answer.change && answer.status == 200 ? adopted_topic(x) : SLICE_NULL;
-    if (adopts.n && adoption_is_due(x->view, adopts, x->call->now_ms)) { /* a known schema */
+    bool known = !answer.change && answer.status == 200;
+    if (known && registers_for_policy(x) && leaves_adoption(x->view, api_registry_subject(x))) {
         answer.change = contract_change(x);
         answer.done = keep(x->arena, bytes_slice(&answer.body));
         bytes_free(&answer.body);

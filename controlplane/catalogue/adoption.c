@@ -8,9 +8,6 @@
 #include "schema/bundle.h"
 
 enum {
-    /* Serializers register the schemas of a record's key and value together, in either order. A
-     * key schema that comes later than this would invalidate the keys of running producers. */
-    KEY_FOLLOWS_MS = 60 * 1000,
     INLINE_DEPTH_MAX = 32, /* a deeper schema is printed as text */
     DURATION_MIN_MS = 1000,
     RECORD_DEFAULT_BYTES = 1 << 20,
@@ -64,7 +61,7 @@ bool adoption_made(const struct view_topic *t)
     return t->contract && list_has(t->contract->tag_names, ADOPTION_TAG);
 }
 
-bool adoption_is_due(const struct view *v, struct slice name, int64_t now_ms)
+bool adoption_is_due(const struct view *v, struct slice name, bool is_key)
 {
     const struct view_topic *t = view_topic_by_name(v, name);
     const struct view_version *value = adoption_version(v, name, false);
@@ -72,11 +69,9 @@ bool adoption_is_due(const struct view *v, struct slice name, int64_t now_ms)
         return false;
     if (!t->contract)
         return true;
-    const struct view_version *first = value->subject->version;
-    while (first->deleted)
-        first++;
-    return t->contract->key.format == KEY_ANY && adoption_made(t) &&
-           now_ms - first->time_ms < KEY_FOLLOWS_MS && adoption_version(v, name, true);
+    const struct view_version *key = is_key ? adoption_version(v, name, true) : NULL;
+    /* A version with `since` was in the contract, and the team has removed it. */
+    return key && !key->since && t->contract->key.format == KEY_ANY && adoption_made(t);
 }
 
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out)

@@ -15,9 +15,9 @@ const struct view_version *adoption_version(const struct view *v, struct slice n
 /* The topic that a subject is named after. False: it is not named like that. */
 bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name,
                        bool *is_key);
-/* Does a policy have to give this topic a contract now, or add the key schema to the contract that
- * it has just made? */
-bool adoption_is_due(const struct view *v, struct slice name, int64_t now_ms);
+/* A schema was registered for the topic's values or keys. Does a policy have to give the topic a
+ * contract now, or add the key schema to the contract that it has made? */
+bool adoption_is_due(const struct view *v, struct slice name, bool is_key);
 /* The settings of a new topic of this name: Kafka's defaults, moved within the policies' limits. */
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out);
 /* The version's schema with its references embedded, in the arena. */

@@ -70,6 +70,22 @@ static void apply(struct plan *p, const struct request_document *d)
         fail(p, name, &p->out->violations.item[0], true);
 }
 
+/* Some violations appear only while the contract is applied, and a plan cannot take back what it
+ * has written. This applies the contract to a plan that is discarded. */
+static void rehearse(const struct plan *p, const struct request_document *d,
+                     struct document_errors *errors)
+{
+    struct result result = {0};
+    struct plan trial;
+    plan_open(&trial, p->c, p->r, &result);
+    apply(&trial, d);
+    plan_close(&trial);
+    document_errors_free(errors);
+    *errors = result.violations;
+    result.violations = (struct document_errors){0};
+    result_free(&result);
+}
+
 /* These cannot be known before a schema is registered. */
 static bool needs_schema(const struct document_error *e)
 {
@@ -86,6 +102,8 @@ static bool adopt(struct plan *p, struct slice name, struct slice text)
     bool required = !view_name_ungoverned(p->v, name);
     size_t first = 0;
     prepare(p, text, &d, &errors);
+    if (complete && !required && !errors.n)
+        rehearse(p, &d, &errors);
     while (!complete && first < errors.n && needs_schema(&errors.item[first]))
         first++;
     bool good = first == errors.n;
@@ -167,7 +185,7 @@ void adoption_at_registration(struct plan *p)
     bool is_key;
     bytes_add_str(&p->body, "\"adopted\":true}");
     if (!adoption_topic_of(r->context, r->subject, &name, &is_key) ||
-        !adoption_is_due(p->v, name, p->r->now_ms))
+        !adoption_is_due(p->v, name, is_key))
         return;
     const struct view_topic *t = view_topic_live(p->v, name);
     if (t->contract)

@@ -232,6 +232,46 @@ def test_limits_of_adoption() -> None:
         node.wait(lambda: "cannot give a topic a contract" in n.log())
 
 
+def test_key_schema_after_adoption() -> None:
+    """A table gets a primary key, long after its first value schema."""
+    with node.Node(*GOVERNED) as n:
+        apply(n, policy("app.", adopt={"team": "data"}))
+        for name in ("app.a", "app.text", "app.large"):
+            assert create(n, name)[0] == 0
+            value = register(n, name + "-value", record(ID)) + b"\2"
+        key = register(n, "app.a-key", record(ID, name="Key"))
+        assert send(n, "app.a", value, key + b"\2") == "" and send(n, "app.a", value) == ""
+        assert "key.invalid" in send(n, "app.a", value, key)
+
+        apply(n, {**document(n, "app.a"), "key": {}}, {**document(n, "app.text"), "key": {"format": "string"}})
+        for name in ("app.a", "app.text"):
+            register(n, name + "-value", record(ID))
+            register(n, name + "-key", record(ID, name="Key"))
+            assert send(n, name, value, b"plain") == ""
+
+        status, body = offer(n, "app.large-key", {**record(ID), "doc": "x" * 70000})
+        assert status == 422 and "/key/schema" in body["message"], (status, body)
+        register(n, "app.large-value", record(ID))
+
+
+def test_optional_adoption_never_fails_a_request() -> None:
+    """Also where the violation appears only while the contract is applied."""
+    with node.Node(*GOVERNED) as n:
+        apply(n, policy("try.", governance="optional", adopt={"team": "data", "mode": "quarantine"}))
+        for name in ("try.a.quarantine", "try.b.quarantine", "try.a"):
+            assert create(n, name)[0] == 0
+        for name in ("try.a", "try.b", "try.c"):
+            register(n, name + "-value", record(ID))
+        assert create(n, "try.b")[0] == 0 and create(n, "try.c")[0] == 0
+        for name in ("try.a", "try.b"):
+            assert document(n, name) is None and send(n, name, b"anything") == ""
+        node.wait(lambda: "quarantine needs the name try.b.quarantine" in n.log())
+        assert document(n, "try.c")["mode"] == "quarantine"
+        writ(n, "delete", "topic", "try.a.quarantine", "--accept", "loses-records")
+        register(n, "try.a-value", record(ID))
+        assert document(n, "try.a")["mode"] == "quarantine"
+
+
 def test_adoption_with_permissions() -> None:
     """The application needs the permissions to create and write, and is no member of the team."""
     with node.Node(*GOVERNED) as n:

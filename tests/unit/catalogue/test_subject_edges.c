@@ -113,6 +113,42 @@ static void test_contract_came(void **state)
     world_close(&w);
 }
 
+static void change(struct world *w, enum subject_change kind, const char *subject)
+{
+    struct request *r = world_request(w, REQUEST_SUBJECT);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    r->subject->change = kind;
+    r->subject->subject = slice_str(subject);
+    r->subject->format = SCHEMA_JSON;
+    r->subject->text = SLICE_LIT("true");
+    must(w, r, NULL);
+}
+
+/* An adopted contract takes its first key schema at any time. */
+static void test_late_key(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    world_must(&w,
+               "[" TEAM("t") ",{\"kind\":\"Policy\",\"name\":\"p\",\"adopt\":{\"team\":\"t\"}}]",
+               true);
+    change(&w, SUBJECT_REGISTER, "a-value");
+    struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
+    r->name = SLICE_LIT("a");
+    r->partitions = r->replicas = 1;
+    must(&w, r, NULL);
+    w.now_ms += INT64_C(24) * 3600 * 1000;
+    change(&w, SUBJECT_REGISTER, "a-key");
+    change(&w, SUBJECT_CONTRACT, "a-key");
+    const struct view *v = catalogue_view(w.b);
+    assert_int_equal(view_topic_by_name(v, SLICE_LIT("a"))->contract->key.format, KEY_JSON);
+    view_unref(v);
+    world_close(&w);
+}
+
 static struct request *restore(struct world *w, const char *text)
 {
     struct request *r = world_request(w, REQUEST_SUBJECT);
@@ -183,11 +219,9 @@ static void test_files_come_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_room),
-        cmocka_unit_test(test_contract_moved),
-        cmocka_unit_test(test_contract_came),
-        cmocka_unit_test(test_strange_backup),
-        cmocka_unit_test(test_files_come_back),
+        cmocka_unit_test(test_room),           cmocka_unit_test(test_contract_moved),
+        cmocka_unit_test(test_contract_came),  cmocka_unit_test(test_late_key),
+        cmocka_unit_test(test_strange_backup), cmocka_unit_test(test_files_come_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
