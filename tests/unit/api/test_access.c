@@ -1,6 +1,7 @@
 /* Rights: what each route declares is asked of one function, and whom that refuses changes nothing.
  * The cases are the route table itself. */
 #include "api/internal.h"
+#include "catalogue/catalogue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,14 +49,18 @@ static void call(const char *method, const char *path, const char *body, struct 
 {
     struct api_config config = {.node_id = 1, .allows = decide};
     struct api *api = api_new(&config);
-    struct view view = {.version = 1};
+    struct catalogue *catalogue;
+    assert_int_equal(catalogue_open(&catalogue, NULL), 0);
+    const struct view *view = catalogue_view(catalogue);
     struct api_call c = {.method = slice_str(method),
                          .path = slice_str(path),
                          .body = slice_str(body),
                          .controller = 1};
     seen.asked = 0;
-    api_call(api, &view, &c, out);
+    api_call(api, view, &c, out);
     api_free(api);
+    view_unref(view);
+    catalogue_close(catalogue);
 }
 
 static void assert_denied(struct api_outcome *out)
