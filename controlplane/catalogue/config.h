@@ -13,6 +13,10 @@ enum {
 };
 
 #define CONFIG_COMPACTION "writ.compaction" /* "on", "held": plan_compaction.h */
+/* 1 on a retry or dead-letter topic that was created when a subject already had its name: the team
+ * does not own that topic's subjects. Kafka's requests neither show nor accept it, and release
+ * 0.2.0 stores it without reading it. */
+#define CONFIG_SUBJECTS_UNOWNED "writ.subjects.unowned"
 
 /* As DescribeConfigs numbers them. */
 enum setting_type {

@@ -3,6 +3,7 @@
  * approval (plan_waiting.h). */
 #include "catalogue/plan_consent.h"
 
+#include "catalogue/config.h"
 #include "catalogue/document_row.h"
 #include "catalogue/plan_caller.h"
 #include "catalogue/plan_quarantine.h"
@@ -160,6 +161,19 @@ static void opens_nobodys(const struct opening *o, struct slice pattern, const s
              hidden ? arena_printf(&p->arena, "%s that no team owns", hidden) : NULL);
 }
 
+/* Permissions on a topic extend to its subjects, so a team cannot grant those that it does not own.
+ * A prefix covers them whether or not the topic exists, and is left to opens_later. */
+static void opens_subjects(const struct opening *o, const struct view_topic *t)
+{
+    struct plan *p = o->p;
+    if (p->r->owner_checked && config_own_number(t, CONFIG_SUBJECTS_UNOWNED) &&
+        !covered(o->was, t->name))
+        wait_for(
+            o, SLICE_NULL, t,
+            arena_printf(&p->arena, "the subjects of %.*s, which no team owns", SLICE_FMT(t->name)),
+            NULL);
+}
+
 /* Of another team? Its owners agree, unless they ask for it themselves. */
 static void opens(const struct opening *o, struct slice pattern, const struct view_topic *t)
 {
@@ -234,6 +248,8 @@ static void ask_owners(const struct opening *o, const struct name_list *topics)
                                    plan_is_member(p, t->contract->team, p->r->principal));
             found = true;
             opens(o, pattern, t);
+            if (!prefix)
+                opens_subjects(o, t);
         }
         if (!prefix && !found)
             opens_nobodys(o, pattern, NULL);

@@ -255,6 +255,7 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     topic_put_claim(p, name);
     topic_put_partitions(p, r.cell[TOPIC_ID].b, NULL, partitions, k->replicas);
     put_settings(p, k, nearest ? ladder_delay_ms(k, nearest) : 0, r.cell[TOPIC_ID].b, NULL, NULL);
+    consent_leave_subjects(p, name, r.cell[TOPIC_ID].b);
     add_field(&fields, "/partitions", SLICE_LIT("null"), number(p, "", partitions).value);
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, bytes_slice(&fields));
     bytes_free(&fields);

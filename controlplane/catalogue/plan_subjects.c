@@ -1,5 +1,7 @@
 /* A topic's team has all permissions on the subjects that are named after the topic. A subject that
- * exists before its topic belongs to no team, so creating the topic takes it over. */
+ * exists before its topic belongs to no team, so creating the topic takes it over. That needs
+ * approval. A retry or dead-letter topic cannot wait for one, so it takes nothing over. */
+#include "catalogue/config.h"
 #include "catalogue/plan_caller.h"
 #include "catalogue/plan_consent.h"
 #include "catalogue/plan_waiting.h"
@@ -7,11 +9,14 @@
 /* What a deleted topic left behind does not keep its team from creating it again. */
 static bool is_in_use(const struct view_subject *s, bool topic_existed)
 {
-    return s && (s->living_n || (s->versions_n && !topic_existed));
+    return s->living_n || (s->versions_n && !topic_existed);
 }
 
-static void ask(struct plan *p, struct slice topic, const struct view_subject *s)
+static void ask(struct plan *p, struct slice topic, const struct view_subject *s, void *arg)
 {
+    (void)arg;
+    if (!is_in_use(s, view_topic_by_name(p->v, topic) != NULL))
+        return;
     const char *name = s->context.n ? arena_printf(&p->arena, ":.%.*s:%.*s", SLICE_FMT(s->context),
                                                    SLICE_FMT(s->name))
                                     : arena_strdup(&p->arena, s->name);
@@ -36,37 +41,67 @@ static bool ends_with(struct slice s, const char *end)
     return s.n > n && memcmp(s.p + s.n - n, end, n) == 0;
 }
 
+typedef void subject_fn(struct plan *p, struct slice topic, const struct view_subject *s,
+                        void *arg);
+
 /* TOPIC, TOPIC-value and TOPIC-key, and the files under the last two. */
-static void ask_in_context(struct plan *p, struct slice topic, struct slice context)
+static void each_in_context(struct plan *p, struct slice topic, struct slice context,
+                            subject_fn *visit, void *arg)
 {
     static const char *const ends[] = {"-value", "-key"};
-    bool existed = view_topic_by_name(p->v, topic) != NULL;
     const struct view_subject *s = view_subject_by_name(p->v, context, topic);
-    if (is_in_use(s, existed) && !ends_with(topic, ends[0]) && !ends_with(topic, ends[1]))
-        ask(p, topic, s);
+    if (s && !ends_with(topic, ends[0]) && !ends_with(topic, ends[1]))
+        visit(p, topic, s, arg);
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
         struct slice files =
             slice_str(arena_printf(&p->arena, "%.*s%s/", SLICE_FMT(topic), ends[i]));
         s = view_subject_by_name(p->v, context, slice_of(files.p, files.n - 1));
-        if (is_in_use(s, existed))
-            ask(p, topic, s);
+        if (s)
+            visit(p, topic, s, arg);
         for (size_t k = view_subject_find(p->v, context, files); k < view_subjects_n(p->v); k++) {
             s = view_subject_at(p->v, k);
             if (!slice_eq(s->context, context) || !slice_starts(s->name, files))
                 break;
-            if (is_in_use(s, existed))
-                ask(p, topic, s);
+            visit(p, topic, s, arg);
         }
+    }
+}
+
+static void each_subject(struct plan *p, struct slice topic, subject_fn *visit, void *arg)
+{
+    const struct slice last = SLICE_LIT("\xff"); /* sorts after every name of a context */
+    for (size_t i = 0; i < view_subjects_n(p->v);) {
+        struct slice context = view_subject_at(p->v, i)->context;
+        each_in_context(p, topic, context, visit, arg);
+        size_t next = view_subject_find(p->v, context, last);
+        i = next > i ? next : i + 1;
     }
 }
 
 void consent_ask_subjects(struct plan *p, struct slice topic)
 {
-    const struct slice last = SLICE_LIT("\xff"); /* sorts after every name of a context */
-    for (size_t i = 0; p->r->owner_checked && i < view_subjects_n(p->v);) {
-        struct slice context = view_subject_at(p->v, i)->context;
-        ask_in_context(p, topic, context);
-        size_t next = view_subject_find(p->v, context, last);
-        i = next > i ? next : i + 1;
-    }
+    if (p->r->owner_checked)
+        each_subject(p, topic, ask, NULL);
+}
+
+/* Soft-deleted versions count too, because the team can delete the topic and create it again. */
+static void note_versions(struct plan *p, struct slice topic, const struct view_subject *s,
+                          void *found)
+{
+    (void)p;
+    (void)topic;
+    *(bool *)found |= s->versions_n > 0;
+}
+
+void consent_leave_subjects(struct plan *p, struct slice topic, struct slice id)
+{
+    bool found = false;
+    each_subject(p, topic, note_versions, &found);
+    if (!found)
+        return;
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = id;
+    r.cell[CONFIG_NAME].b = SLICE_LIT(CONFIG_SUBJECTS_UNOWNED);
+    r.cell[CONFIG_VALUE].b = SLICE_LIT("1");
+    facts_put_any(&p->facts, &r);
 }

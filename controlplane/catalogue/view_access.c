@@ -1,5 +1,6 @@
 /* Who may do what, by the documents of a view. */
 #include "access/rules.h"
+#include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/joins.h"
 #include "policy/quarantine.h"
@@ -17,13 +18,15 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
 
 /* Of a deleted topic that can be brought back, too: its team is told that it is deleted, and not
  * that it has no rights. */
-static struct slice team_of(const struct view *v, struct slice topic, bool *known)
+static struct slice team_of(const struct view *v, struct slice topic, bool of_subjects, bool *known)
 {
     const struct view_topic *t = v ? view_topic_by_name(v, topic) : NULL;
     *known = t && !t->deleted;
     if (v && !*known)
         t = view_topic_kept(v, topic);
-    return t ? view_topic_team(v, t) : SLICE_NULL;
+    if (!t || (of_subjects && config_own_number(t, CONFIG_SUBJECTS_UNOWNED)))
+        return SLICE_NULL;
+    return view_topic_team(v, t);
 }
 
 /* By what the topic is, not by its name alone. One that does not exist yet is what it would be. */

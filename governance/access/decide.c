@@ -188,7 +188,7 @@ static bool by_team(const struct access_question *q, enum access_resource asked,
         !(access_role_operations(ACCESS_ROLE_OWNER, resource) & BIT(q->need.operation)))
         return false;
     struct slice team = is_topic && q->name.p && q->rules->team_of
-                            ? q->rules->team_of(q->view, q->name, &known)
+                            ? q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known)
                             : SLICE_NULL;
     /* A contract for a new topic names its team, and the catalogue looks at that. A subject names
      * none: without a topic it is no team's. */

@@ -29,8 +29,10 @@ struct access_answer {
     struct slice rule; /* as long as the rules; SLICE_NULL: none */
 };
 
-/* The team that answers for a topic, by the view; SLICE_NULL: nobody. *known: it exists. */
-typedef struct slice access_team_of(const struct view *v, struct slice topic, bool *known);
+/* The team that answers for a topic or for its subjects, by the view; SLICE_NULL: nobody.
+ * *known: the topic exists. */
+typedef struct slice access_team_of(const struct view *v, struct slice topic, bool of_subjects,
+                                    bool *known);
 
 /* The topic from which this one is derived (a quarantine, a retry topic, dead letters); SLICE_NULL:
  * none. *hands_back: consumers write to it under their permission to read. */

@@ -189,6 +189,57 @@ def test_a_quarantine_does_not_take_over_a_subject() -> None:
             assert send(n, "sam", "GET", f"{subject}/versions")[0] == 200
 
 
+def test_a_retry_topic_does_not_take_over_a_subject() -> None:
+    def register(who: str | None, subject: str) -> int:
+        return send(n, who, "POST", f"/subjects/{subject}/versions", {"schema": '"string"'})[0]
+
+    def hand_back(group: str) -> None:
+        n.produce(f"shop.r.dead.{group}", ["x"], "-H", "writ-retry-reason=x")
+        assert send(n, "sam", "GET", f"/v1/topics/shop.r.dead.{group}")[0] == 200
+
+    def assert_unowned(node: Any) -> None:
+        for subject in (*before, *after):
+            assert send(node, "sam", "DELETE", f"/subjects/{subject}")[0] == 403, subject
+            assert send(node, "sam", "DELETE", f"/subjects/{subject}?permanent=true")[0] == 403, subject
+
+    def grant(group: str) -> dict[str, Any]:
+        return {"kind": "Grant", "name": group, "principals": ["sam"], "role": "owner", "topics": [f"shop.r.dead.{group}"]}
+    before = ("shop.r.dead.shop1-value", "shop.r.retry-1.shop1-key")
+    after = (":.test:shop.r.dead.shop2-value", "shop.r.retry-1.shop2", "shop.r.dead.shop3-value")
+    with Node() as n:
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"),
+               {"kind": "Grant", "name": "reader", "principals": ["anonymous"], "role": "consumer", "topics": ["shop.r"],
+                "groups": ["shop*"]})
+        assert all(register(None, subject) == 200 for subject in before)
+        apply(n, "sam", topic("shop.r", "shop", retry=["1s"]))
+        assert all(register(None, subject) == 200 for subject in after)
+        assert send(n, None, "DELETE", "/subjects/shop.r.dead.shop3-value")[0] == 200
+        for group in ("shop1", "shop2", "shop3", "shop4"):
+            hand_back(group)
+        assert_unowned(n)
+
+        # A subject that is registered after its topic belongs to the team.
+        assert register("sam", "shop.r.dead.shop4-value") == 200
+        apply(n, "sam", grant("shop4"))
+        change = request(n, "sam", grant("shop1"))
+
+        assert send(n, "sam", "DELETE", "/v1/topics/shop.r.dead.shop3?accept=loses-records")[0] == 204
+        hand_back("shop3")
+        apply(n, "sam", topic("shop.r", "shop", retry=["2s"]))
+        n.call("term", "1")
+        n.start()
+        assert_unowned(n)
+        saved = os.path.join(n.base, "backup")
+        writ(n, "backup", saved)
+        with Node() as restored:
+            writ(restored, "restore", saved)
+            assert_unowned(restored)
+            assert send(restored, "sam", "DELETE", "/v1/grants/shop4")[0] == 204
+            assert send(restored, "sam", "DELETE", "/subjects/shop.r.dead.shop4-value")[0] == 200
+        assert accept(n, "ada", change) == "done"
+        assert send(n, "sam", "DELETE", "/subjects/shop.r.dead.shop1-value")[0] == 200
+
+
 def test_nobody_is_their_own_second_person() -> None:
     with Node() as n:
         set_up(n, "ada sam ann one two three", admins("ada"), team("shop", "sam", "ann"), WRITER, policy(True))

@@ -21,9 +21,10 @@ struct world {
 };
 
 /* Topics that begin with "shop." are the team shop's; those with "none." do not exist. */
-static struct slice team_of(const struct view *v, struct slice topic, bool *known)
+static struct slice team_of(const struct view *v, struct slice topic, bool of_subjects, bool *known)
 {
     (void)v;
+    (void)of_subjects;
     *known = !slice_starts(topic, SLICE_LIT("none."));
     return slice_starts(topic, SLICE_LIT("shop.")) ? SLICE_LIT("shop") : SLICE_NULL;
 }
