@@ -97,7 +97,7 @@ static bool is_removed(const struct request *r, const struct view_credential *k)
     return removed;
 }
 
-/* What hangs on a user ends with its last password. */
+/* A user's sponsors end with its last password. */
 static void end_user(struct plan *p, struct slice user)
 {
     const struct view_credential *a = view_credential(p->v, user, SCRAM_SHA_256);
@@ -105,7 +105,14 @@ static void end_user(struct plan *p, struct slice user)
     if ((!a && !z) || (a && !is_removed(p->r, a)) || (z && !is_removed(p->r, z)))
         return;
     sponsors_forget_user(p, user);
-    waiting_withdraw(p, user);
+}
+
+/* Does this change the credentials of an existing user? A pending change does not record its
+ * mechanism, so a change to either one counts. */
+static bool changes_password(const struct view *v, const struct request_credential *k)
+{
+    return k->remove && k->keys.hash ? view_credential(v, k->user, k->keys.hash) != NULL
+                                     : version_of(v, k->user) != 0;
 }
 
 static bool removes_administrator(const struct plan *p)
@@ -158,7 +165,10 @@ void decide_credentials(struct plan *p)
     for (size_t i = 0; i < r->credentials_n; i++)
         (r->credential[i].remove ? drop : set)(p, &r->credential[i]);
     bytes_add_str(&p->detail, "]");
-    for (size_t i = 0; i < r->credentials_n; i++)
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        if (changes_password(p->v, &r->credential[i]))
+            waiting_withdraw(p, r->credential[i].user);
         if (r->credential[i].remove)
             end_user(p, r->credential[i].user);
+    }
 }

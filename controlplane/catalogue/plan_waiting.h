@@ -20,7 +20,8 @@ void waiting_need(struct plan *p, const struct need *n);
 /* May the plan be carried out? If it must wait, its facts become those of the waiting change.
  * False: the result says why not. */
 bool waiting_settle(struct plan *p);
-/* The user is removed, and with it the changes that it requested with its password. */
+/* The user's password is replaced or removed, which ends the changes that were requested with it.
+ */
 void waiting_withdraw(struct plan *p, struct slice user);
 
 void decide_change_refuse(struct plan *p);

@@ -134,6 +134,22 @@ def test_a_change_ends_with_its_credential() -> None:
         assert accept(n, "ada", by_root) == "change.token-ended"
 
 
+def test_a_change_ends_with_its_password() -> None:
+    with Node() as n:
+        set_up(n, "ada sam ann", admins("ada"), team("shop", "sam", "ann"), team("hr"), topic("hr.news", "hr"))
+        by_password = [request(n, "sam", {**OPENER, "name": name}) for name in ("one", "two")]
+        by_token = request(n, token(n, None, "ci", "owner", "sam"), {**OPENER, "name": "ci"})
+        by_other = request(n, "ann", {**OPENER, "name": "other"})
+        writ(n, "user", "passwd", "sam")
+        assert [c["id"] for c in n.http("GET", "/v1/changes")[1]["items"]] == [by_token, by_other]
+        assert n.http("PUT", "/v1/users/sam", {"password": PASSWORD})[0] == 200
+        for change in by_password:
+            assert accept(n, "ada", change) == "change.unknown"
+        assert n.http("GET", "/v1/producers/one")[0] == 404
+        for change in (by_token, by_other, request(n, "sam", OPENER)):
+            assert accept(n, "ada", change) == "done"
+
+
 def test_a_name_belongs_to_the_longest_team() -> None:
     def grant(name: str, **names: Any) -> dict[str, Any]:
         return {"kind": "Grant", "name": name, "principals": ["app"], "operations": ["describe"], **names}
