@@ -62,6 +62,12 @@ static void put_boolean(struct json_writer *w, const struct field *f)
         put_type(w, f, "boolean");
         return;
     }
+    json_name(w, "type");
+    json_begin_array(w);
+    json_put_cstr(w, "boolean");
+    json_put_cstr(w, "string");
+    json_put_cstr(w, "null");
+    json_end_array(w);
     json_name(w, "enum");
     json_begin_array(w);
     json_put_bool(w, true);
