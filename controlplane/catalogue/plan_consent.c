@@ -162,7 +162,7 @@ static void opens_nobodys(const struct opening *o, struct slice pattern, const s
 }
 
 /* Permissions on a topic extend to its subjects, so a team cannot grant those that it does not own.
- * A prefix covers them whether or not the topic exists, and is left to opens_later. */
+ * A prefix covers them whether or not the topic exists, and is left to ask_for_subjects. */
 static void opens_subjects(const struct opening *o, const struct view_topic *t)
 {
     struct plan *p = o->p;
@@ -385,6 +385,28 @@ static void ask_former_owners(struct plan *p, const struct grant *now, const str
     }
 }
 
+/* A team with one topic under a prefix may grant that prefix, but not the removal of subjects that
+ * others have registered under it. */
+static void ask_for_subjects(const struct opening *o, const struct grant *g,
+                             const struct grant *was)
+{
+    const uint32_t changes = 1u << ACCESS_DELETE | 1u << ACCESS_ALTER | 1u << ACCESS_ALTER_CONFIGS;
+    struct plan *p = o->p;
+    if (g->deny || (g->role != ACCESS_ROLE_OWNER && !(g->operations & changes)))
+        return;
+    for (size_t i = 0; i < g->topics.n; i++) {
+        struct slice pattern = g->topics.item[i];
+        bool had = was && !was->deny && was->role == g->role && was->operations == g->operations &&
+                   covered(&was->topics, pattern);
+        if (pattern_is_prefix(pattern) && !had &&
+            consent_reaches_subjects(p, pattern_stem(pattern)))
+            wait_for(o, SLICE_NULL, NULL,
+                     arena_printf(&p->arena, "subjects named %.*s that no team owns",
+                                  SLICE_FMT(pattern)),
+                     NULL);
+    }
+}
+
 /* Approval does not widen what the requester may ask for. */
 void consent_ask_grant(struct plan *p, int index, const struct grant *now, const struct grant *was)
 {
@@ -400,6 +422,7 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
     ask_owners(&o, &now->topics);
     if (!checked)
         return;
+    ask_for_subjects(&o, now, was);
     ask_name_owners(&o, "groups", &now->groups);
     ask_name_owners(&o, "transactional ids", &now->transactional_ids);
 }

@@ -26,6 +26,8 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g);
 void consent_tell_new_team(struct plan *p, struct slice team);
 /* plan_subjects.c: a new topic's team gets the subjects that are named after it. */
 void consent_ask_subjects(struct plan *p, struct slice topic);
+/* Does a subject that no team owns, and that the requester may not delete, have this prefix? */
+bool consent_reaches_subjects(struct plan *p, struct slice prefix);
 /* For a new topic that cannot wait for approval: if it has subjects already, no team owns them. */
 void consent_leave_subjects(struct plan *p, struct slice topic, struct slice id);
 

@@ -12,16 +12,37 @@ static bool is_in_use(const struct view_subject *s, bool topic_existed)
     return s->living_n || (s->versions_n && !topic_existed);
 }
 
+static const char *full_name(struct plan *p, const struct view_subject *s)
+{
+    return s->context.n
+               ? arena_printf(&p->arena, ":.%.*s:%.*s", SLICE_FMT(s->context), SLICE_FMT(s->name))
+               : arena_strdup(&p->arena, s->name);
+}
+
+static bool may_delete(struct plan *p, const char *subject)
+{
+    return viewer_may(plan_viewer(p), (struct access_need){ACCESS_DELETE, ACCESS_SUBJECT},
+                      slice_str(subject));
+}
+
+bool consent_reaches_subjects(struct plan *p, struct slice prefix)
+{
+    for (size_t i = 0; i < view_subjects_n(p->v); i++) {
+        const struct view_subject *s = view_subject_at(p->v, i);
+        bool is_key;
+        if (s->living_n && slice_starts(s->name, prefix) &&
+            !view_subject_topic(p->v, s->context, s->name, &is_key) &&
+            !view_subject_file_topic(p->v, s->context, s->name) && !may_delete(p, full_name(p, s)))
+            return true;
+    }
+    return false;
+}
+
 static void ask(struct plan *p, struct slice topic, const struct view_subject *s, void *arg)
 {
+    const char *name = full_name(p, s);
     (void)arg;
-    if (!is_in_use(s, view_topic_by_name(p->v, topic) != NULL))
-        return;
-    const char *name = s->context.n ? arena_printf(&p->arena, ":.%.*s:%.*s", SLICE_FMT(s->context),
-                                                   SLICE_FMT(s->name))
-                                    : arena_strdup(&p->arena, s->name);
-    if (viewer_may(plan_viewer(p), (struct access_need){ACCESS_DELETE, ACCESS_SUBJECT},
-                   slice_str(name)))
+    if (!is_in_use(s, view_topic_by_name(p->v, topic) != NULL) || may_delete(p, name))
         return;
     plan_impact(p, "needs-consent", DOCUMENT_TOPIC, topic, -1,
                 "takes over the subject %s, which no team owns: this change waits for an "

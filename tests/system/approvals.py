@@ -256,6 +256,21 @@ def test_a_retry_topic_does_not_take_over_a_subject() -> None:
         assert send(n, "sam", "DELETE", "/subjects/shop.r.dead.shop1-value")[0] == 200
 
 
+def test_a_prefix_does_not_take_over_a_subject() -> None:
+    def grant(name: str, role: str, prefix: str) -> dict[str, Any]:
+        return {"kind": "Grant", "name": name, "principals": ["sam"], "role": role, "topics": [prefix]}
+    with Node() as n:
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"))
+        assert send(n, None, "POST", "/subjects/shop.free-value/versions", {"schema": '"string"'})[0] == 200
+        apply(n, "sam", topic("shop.a", "shop"))
+        apply(n, "sam", grant("writes", "producer", "shop.*"))
+        apply(n, "sam", grant("narrow", "owner", "shop.a*"))
+        change = request(n, "sam", grant("wide", "owner", "shop.*"))
+        assert send(n, "sam", "DELETE", "/subjects/shop.free-value")[0] == 403
+        assert accept(n, "ada", change) == "done"
+        assert send(n, "sam", "DELETE", "/subjects/shop.free-value")[0] == 200
+
+
 def test_nobody_is_their_own_second_person() -> None:
     with Node() as n:
         set_up(n, "ada sam ann one two three", admins("ada"), team("shop", "sam", "ann"), WRITER, policy(True))
