@@ -3,6 +3,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "catalogue/team_names.h"
 
 static void put_time(struct json_writer *w, const char *name, int64_t ms)
 {
@@ -104,10 +105,7 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
         return true;
     const struct view_document *d =
         c->team.n ? view_document_by_name(x->view, DOCUMENT_TEAM, c->team) : NULL;
-    for (size_t i = 0; d && i < d->document->team.members.n; i++)
-        if (slice_eq(d->document->team.members.item[i], x->principal))
-            return true;
-    return false;
+    return d && team_has_member(&d->document->team, x->principal);
 }
 
 void api_list_changes(struct api_ctx *x)

@@ -163,8 +163,6 @@ const struct view_topic *view_topic_live(const struct view *v, struct slice name
 const struct view_topic *view_topic_row(const struct view *v, struct slice name);
 /* How many topics the view has; deleted ones that are kept stand last. */
 void view_count_topics(struct view *v);
-/* Where this name stands among the topics, or would stand. */
-size_t view_topic_find(const struct view *v, struct slice name);
 void leaf_topic_free(struct leaf_topic *leaf);
 void leaf_topic_unref(const struct view_topic *t);
 void leaf_document_unref(const struct view_document *d);

@@ -324,8 +324,7 @@ static bool is_beyond_teams(struct plan *p, const struct grant *g)
 {
     for (size_t i = 0; i < g->topics.n; i++) {
         struct slice pattern = g->topics.item[i];
-        bool prefix = pattern.n && pattern.p[pattern.n - 1] == '*';
-        size_t first = view_topic_find(p->v, slice_of(pattern.p, pattern.n - prefix));
+        size_t first = view_topic_find(p->v, pattern_stem(pattern));
         if (first >= p->v->topics_n ||
             !policy_grant_covers(pattern, view_topic_at(p->v, first)->name))
             return true;

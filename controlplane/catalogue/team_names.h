@@ -6,8 +6,6 @@
 #include "catalogue/view.h"
 
 bool team_has_member(const struct team *t, struct slice principal);
-/* NULL: the name begins with no team's. */
-const struct team *team_of_name(const struct view *v, struct slice name);
 /* The i-th team whose own name begins with the prefix; NULL: there are no more. */
 const struct team *team_with_prefix(const struct view *v, struct slice prefix, size_t i);
 

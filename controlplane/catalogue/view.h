@@ -247,6 +247,10 @@ void view_unref(const struct view *v);
 
 /* The i-th topic by name, of topics_n; the i-th team, producer or policy, by kind and then name. */
 const struct view_topic *view_topic_at(const struct view *v, size_t i);
+/* Where this name stands among the topics, or would stand. */
+size_t view_topic_find(const struct view *v, struct slice name);
+/* The team with the longest name that a group or transactional id begins with; NULL: none. */
+const struct team *team_of_name(const struct view *v, struct slice name);
 const struct view_document *view_document_at(const struct view *v, size_t i);
 /* How many documents of a kind there are, and where they begin. */
 size_t view_documents_of(const struct view *v, enum document_kind kind, size_t *from);

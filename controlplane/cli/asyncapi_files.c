@@ -3,6 +3,7 @@
 #include "asyncapi/read.h"
 #include "base/mem.h"
 #include "base/uri.h"
+#include "cli/bundle.h"
 #include "cli/internal.h"
 #include "cli/nearby.h"
 #include "cli/text.h"
@@ -24,16 +25,10 @@ struct asyncapi_file {
     bool unreadable;
 };
 
-static struct slice last_name(struct slice path)
-{
-    const uint8_t *slash = path.n > 0 ? memrchr(path.p, '/', path.n) : NULL;
-    return slash ? slice_of(slash + 1, (size_t)(slice_end(path) - slash) - 1) : path;
-}
-
 /* A name that needs no escape in JSON, in a pointer or in a URI. */
 static const char *key_of(struct asyncapi_files *f, const char *path)
 {
-    char *key = arena_strdup(&f->arena, last_name(slice_str(path)));
+    char *key = arena_strdup(&f->arena, path_last_name(slice_str(path)));
     for (char *p = key; *p != '\0'; p++)
         if (!((*p | 0x20) >= 'a' && (*p | 0x20) <= 'z') && !strchr("0123456789.-", *p))
             *p = '_';
@@ -175,7 +170,7 @@ static size_t file_of(struct asyncapi_files *f, size_t from, struct slice place,
     size_t troubles = f->trouble.n, found = url ? NO_FILE : file_beside(f, from, place);
     if (found == NO_FILE && f->trouble.n == troubles)
         found = file_with_id(f, from, place, pointer);
-    if (found == NO_FILE && url && (found = file_beside(f, from, last_name(place))) != NO_FILE)
+    if (found == NO_FILE && url && (found = file_beside(f, from, path_last_name(place))) != NO_FILE)
         (void)fprintf(stderr, "%s: %s is used in place of %.*s\n", f->file[from].name,
                       f->file[found].name, SLICE_FMT(place));
     return found;

@@ -15,6 +15,12 @@ bool path_ends_with(const char *name, const char *end)
     return n > e && strcasecmp(name + n - e, end) == 0; /* ORDERS.YML, as some systems write it */
 }
 
+struct slice path_last_name(struct slice path)
+{
+    const uint8_t *slash = path.n > 0 ? memrchr(path.p, '/', path.n) : NULL;
+    return slash ? slice_of(slash + 1, (size_t)(slice_end(path) - slash) - 1) : path;
+}
+
 void path_beside(const char *file, struct slice relative, struct bytes *out)
 {
     const char *slash = strrchr(file, '/');

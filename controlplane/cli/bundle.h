@@ -41,6 +41,8 @@ void bundles_put_message(const struct bundles *b, const char *message, struct by
 void bundles_free(struct bundles *b);
 
 bool path_ends_with(const char *name, const char *end); /* in any case of letters */
+/* What follows the last slash, or the whole path. */
+struct slice path_last_name(struct slice path);
 /* The path of a file that another one names. */
 void path_beside(const char *file, struct slice relative, struct bytes *out);
 

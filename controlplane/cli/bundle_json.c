@@ -215,17 +215,11 @@ struct nearby bundle_json_ids(const char *file)
     return (struct nearby){.file = file, .endings = endings, .index = index_file};
 }
 
-static struct slice after_last_slash(struct slice path)
-{
-    const uint8_t *slash = path.n > 0 ? memrchr(path.p, '/', path.n) : NULL;
-    return slash ? slice_of(slash + 1, (size_t)(slice_end(path) - slash) - 1) : path;
-}
-
 /* Without a file that has the $id, files are taken to be laid out like their URIs. */
 static int follow_layout(struct bundle *b, struct reference *r, struct slice uri)
 {
     static const char *const endings[] = {"", ".json", ".yaml", ".yml"};
-    size_t directory = r->base.n - after_last_slash(r->base).n;
+    size_t directory = r->base.n - path_last_name(r->base).n;
     int rc = 0;
     if (!slice_starts(uri, slice_of(r->base.p, directory)) || uri.n == directory)
         return 0;
@@ -260,7 +254,7 @@ static int follow_id(struct bundle *b, struct reference *r)
     if (rc != 0 || item.file == NULL)
         return rc != 0 ? rc : follow_layout(b, r, uri);
     struct slice path = arena_copy(&b->arena, slice_str(item.file));
-    return part_of(b, "", path, after_last_slash(path), &r->to);
+    return part_of(b, "", path, path_last_name(path), &r->to);
 }
 
 /* Ids are looked for only when no path is left, because a file that a path leads to may have it. */

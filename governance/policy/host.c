@@ -1,5 +1,7 @@
 #include "policy/host.h"
 
+#include "base/codec.h"
+
 #include <stdio.h>
 
 enum { BYTES = HOST_BITS / 8, IPV4_AT = 12, IPV4_BITS = 32 };
@@ -49,13 +51,10 @@ static bool parse_group(struct slice text, uint8_t out[2])
 {
     unsigned value = 0;
     for (size_t i = 0; i < text.n; i++) {
-        unsigned c = text.p[i], lower = c | 32;
-        if (c >= '0' && c <= '9')
-            value = value * 16 + c - '0';
-        else if (lower >= 'a' && lower <= 'f')
-            value = value * 16 + lower - 'a' + 10;
-        else
+        int digit = hex_digit(text.p[i]);
+        if (digit < 0)
             return false;
+        value = value * 16 + (unsigned)digit;
     }
     out[0] = (uint8_t)(value >> 8);
     out[1] = (uint8_t)value;

@@ -3,7 +3,6 @@
 #include "base/map.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum {
     RESPONSE_MAX_BYTES = 64 << 20,
@@ -39,8 +38,7 @@ static void wait_before_retry(struct registry_source *s, int status, int attempt
         (void)fprintf(stderr, "%s %s: waiting and retrying\n", https_host(s->server),
                       status == 429 ? "limits the rate of requests" : "is not available");
     }
-    const struct timespec time = {ms / 1000, ms % 1000 * 1000 * 1000};
-    (void)nanosleep(&time, NULL);
+    clock_pause_ms(ms);
 }
 
 static void request(struct registry_source *s, const char *path, bool optional, struct response *r)

@@ -7,15 +7,7 @@
 static bool covers_visible_topic(const struct broker *b, const struct request_row *row,
                                  struct slice prefix)
 {
-    size_t from = 0, to = b->view->topics_n;
-    while (from < to) {
-        size_t middle = from + (to - from) / 2;
-        if (slice_cmp(view_topic_at(b->view, middle)->name, prefix) < 0)
-            from = middle + 1;
-        else
-            to = middle;
-    }
-    for (; from < b->view->topics_n; from++) {
+    for (size_t from = view_topic_find(b->view, prefix); from < b->view->topics_n; from++) {
         const struct view_topic *t = view_topic_at(b->view, from);
         if (!slice_starts(t->name, prefix))
             break;
@@ -28,12 +20,8 @@ static bool covers_visible_topic(const struct broker *b, const struct request_ro
 /* Of the teams whose names it begins with, a group or transactional id belongs to the longest. */
 static bool belongs_to(const struct view *v, struct slice name, struct slice team)
 {
-    if (!slice_starts(name, team))
-        return false;
-    for (size_t n = team.n + 1; n <= name.n; n++)
-        if (view_document_by_name(v, DOCUMENT_TEAM, slice_of(name.p, n)))
-            return false;
-    return true;
+    const struct team *owner = team_of_name(v, name);
+    return owner && slice_eq(owner->name, team);
 }
 
 static bool names_principal(const struct acl *acl, struct slice type, struct slice name)

@@ -103,23 +103,17 @@ static void describe_named(const struct broker *b, struct request_row *row,
 static void describe_all(const struct broker *b, struct request_row *row,
                          struct describe_page *page)
 {
-    size_t i = 0, end = b->view->topics_n;
+    const struct wire_describe_topic_partitions_request *req = row->request;
+    size_t i = req->cursor ? view_topic_find(b->view, req->cursor->topic_name) : 0;
+    size_t end = b->view->topics_n;
     size_t most = (size_t)page->room + 2; /* the first and the last may bring no partition */
-    for (size_t to = end; i < to;) {
-        size_t middle = i + (to - i) / 2;
-        if (describe_from(row->request, view_topic_at(b->view, middle)->name) < 0)
-            i = middle + 1;
-        else
-            to = middle;
-    }
     page->resp.topics = arena_alloc(&row->arena, most * sizeof *page->resp.topics);
     for (; i < end; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
         if (t->deleted || access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name))
             continue;
         const struct topic_row *here = topic_by_name(b, t->name);
-        if (here &&
-            !describe_topic(b, row, page, t->name, here, describe_from(row->request, t->name)))
+        if (here && !describe_topic(b, row, page, t->name, here, describe_from(req, t->name)))
             break;
     }
 }
