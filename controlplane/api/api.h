@@ -21,7 +21,7 @@ struct api_field {
     struct slice value;
 };
 
-/* The shell copies a call with its texts (node/admin/flight.c). */
+/* The shell copies a call with its texts (node/admin/call_steps.c). */
 struct api_call {
     struct slice method, path, query, body;
     const struct api_field *field;

@@ -30,7 +30,7 @@ enum {
 struct api {
     struct api_config config;
     char ca_digest[48];    /* the last part of join tokens; "" before it is known */
-    int64_t nodes_know_ms; /* when every node was last found to know all (knowing.c) */
+    int64_t nodes_know_ms; /* when every node was last found to know all (features.c) */
     struct api_authorities authorities;
     int64_t nodes_ready_ms; /* when all were found ready for the next step (rotate.c) */
     struct schema_scratch *schema_scratch;
@@ -131,7 +131,7 @@ void api_problem_list(struct api_ctx *x, int status, const char *code, const cha
 void api_problem_result(struct api_ctx *x, const struct result *r);
 int api_status_of(enum err_code code, const char *reason);
 
-/* ---- words.c ---- */
+/* ---- query_choices.c ---- */
 /* The words that a query's parameter takes, and no others; *n 0: any text, or a form that its
  * handler checks. */
 const char *const *api_words(const char *parameter, size_t *n);
@@ -202,7 +202,7 @@ struct slice api_topics_seen(struct api_ctx *x, struct arena *a);
  * 403 otherwise. */
 bool api_may_back_up(struct api_ctx *x);
 
-/* ---- ask.c ---- */
+/* ---- delegate.c ---- */
 struct api_pending *api_pending_new(struct api_ctx *x);
 /* Asks the running node what the route's operation says, or p->question.operation. */
 void api_ask(struct api_ctx *x, struct api_pending *p);
@@ -214,7 +214,7 @@ void api_pass_on(struct api_ctx *x);
 struct request *api_request_new(struct api_ctx *x, enum request_kind kind);
 void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending *p);
 
-/* ---- knowing.c ---- */
+/* ---- features.c ---- */
 /* Would an older program stumble over what the request writes, and is it not certain that there is
  * none in the cluster? Then the nodes are asked, the request is freed, and the call begins again.
  */

@@ -1,5 +1,5 @@
 /* Avro schemas out of a document. */
-#include "asyncapi/taking.h"
+#include "asyncapi/import.h"
 
 #include "schema/bundle.h"
 

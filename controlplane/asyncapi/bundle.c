@@ -1,7 +1,7 @@
 /* JSON Schemas out of a document. A "$ref" within a schema stays one within it; what it refers to
  * elsewhere in the document is put into the schema's "definitions", once. The text is copied, and
  * changed only where JSON Schema would read it differently than AsyncAPI or OpenAPI. */
-#include "asyncapi/taking.h"
+#include "asyncapi/import.h"
 
 #include "base/mem.h"
 

@@ -1,7 +1,7 @@
 /* The headers of a channel's messages. A contract can require a header and no more, so everything
  * else that their schemas say is reported. */
+#include "asyncapi/import.h"
 #include "asyncapi/settings.h"
-#include "asyncapi/taking.h"
 
 enum { SOURCES_MAX = 64 };
 

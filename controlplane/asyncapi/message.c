@@ -1,7 +1,7 @@
 /* Messages of a channel: what a record's value, key and headers are. A topic has one type; several
  * messages become a schema that takes each of them. */
+#include "asyncapi/import.h"
 #include "asyncapi/settings.h"
-#include "asyncapi/taking.h"
 #include "schema/bundle.h"
 
 enum { EXAMPLES_MAX = 16 };

@@ -1,5 +1,5 @@
 /* The document's channels, one after the other. */
-#include "asyncapi/taking.h"
+#include "asyncapi/import.h"
 
 #include "asyncapi/settings.h"
 #include "base/mem.h"

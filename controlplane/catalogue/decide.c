@@ -12,10 +12,10 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/plan_grave.h"
 #include "catalogue/plan_quarantine.h"
 #include "catalogue/plan_waiting.h"
 #include "catalogue/secrets.h"
+#include "catalogue/soft_delete.h"
 
 /* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version
  * has read documents, and means those. */

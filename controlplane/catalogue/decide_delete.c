@@ -2,9 +2,9 @@
 #include "catalogue/document_row.h"
 #include "catalogue/plan_caller.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/plan_grave.h"
-#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
+#include "catalogue/plan_retry.h"
+#include "catalogue/soft_delete.h"
 #include "catalogue/sponsors.h"
 
 #include <inttypes.h>
@@ -23,8 +23,8 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
                    SLICE_FMT(t->name), f.records, plan_report_age_ms(p));
     }
     if (!f.known || f.records > 0)
-        consent_ask_second(p, t,
-                           grave_waived(p) ? "permanently delete the topic" : "delete the topic");
+        consent_ask_second(
+            p, t, soft_delete_waived(p) ? "permanently delete the topic" : "delete the topic");
 }
 
 void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)
@@ -35,8 +35,8 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     if (team.n)
         plan_owner(p, index, team);
     contract_versions_end(p, t);
-    if (!grave_keeps(p, t))
-        grave_end(p, t);
+    if (!soft_delete_keeps(p, t))
+        soft_delete_end(p, t);
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
     const struct view_topic *refused = quarantine_of_topic(p, t);
     if (refused)
@@ -54,7 +54,7 @@ static void check_team_free(struct plan *p, int index, struct slice team)
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
         if (!t->contract || !slice_eq(t->contract->team, team) ||
-            (plan_goes(p, DOCUMENT_TOPIC, t->name) && !grave_time(p, t->name)) ||
+            (plan_goes(p, DOCUMENT_TOPIC, t->name) && !soft_delete_time(p, t->name)) ||
             plan_document(p, DOCUMENT_TOPIC, t->name))
             continue;
         if (!plan_shows_topic(p, view_topic_name(t)))
@@ -145,7 +145,7 @@ void decide_delete(struct plan *p)
     p->action = "delete";
     if (r->target_kind == DOCUMENT_TOPIC) {
         const struct view_topic *t = view_topic_live(p->v, r->name);
-        if (!t && !grave_emptied(p))
+        if (!t && !soft_delete_emptied(p))
             not_found(p);
         else if (t && topic_not_internal(p, t->name) && quarantine_is_free(p, t) &&
                  plan_condition(p, t->version))

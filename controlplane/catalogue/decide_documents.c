@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/decide_level.h"
-#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
+#include "catalogue/plan_retry.h"
 #include "policy/limits.h"
 
 static void index_documents(struct plan *p)

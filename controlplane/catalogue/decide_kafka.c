@@ -8,9 +8,9 @@
 #include "catalogue/placing.h"
 #include "catalogue/plan_compaction.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/plan_grave.h"
-#include "catalogue/plan_ladder.h"
 #include "catalogue/plan_quarantine.h"
+#include "catalogue/plan_retry.h"
+#include "catalogue/soft_delete.h"
 
 #include <stdio.h>
 
@@ -135,7 +135,7 @@ static bool check_new_topic(struct plan *p)
         return false;
     }
     struct slice other = topic_collision(p, r->name);
-    const char *kept = grave_says(p, other);
+    const char *kept = soft_delete_says(p, other);
     if (kept) {
         outcome_set(out, ERR_CONFLICT, "topic.exists", "%s", kept);
         return false;

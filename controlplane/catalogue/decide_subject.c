@@ -1,7 +1,7 @@
 /* Changes of the schema registry: versions come (decide_register.c), and go; settings. */
 #include "catalogue/decide_adoption.h"
 #include "catalogue/decide_level.h"
-#include "catalogue/plan_grave.h"
+#include "catalogue/soft_delete.h"
 #include "catalogue/subject_plan.h"
 
 #include <stdio.h>
@@ -194,7 +194,7 @@ static bool is_kept(struct plan *p)
         const struct view_topic *t = view_topic_kept(p->v, slice_of(name.p, name.n - n));
         if (!t || !t->contract)
             continue;
-        outcome_set(p->out, ERR_DENIED, "subject.contract", "%s", grave_says(p, t->name));
+        outcome_set(p->out, ERR_DENIED, "subject.contract", "%s", soft_delete_says(p, t->name));
         return true;
     }
     return false;

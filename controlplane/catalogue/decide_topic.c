@@ -7,7 +7,7 @@
 #include "catalogue/placing.h"
 #include "catalogue/plan_compaction.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/plan_grave.h"
+#include "catalogue/soft_delete.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -39,7 +39,7 @@ static void check_name(struct plan *p, int index, struct slice name)
         return;
     }
     struct slice other = topic_collision(p, name);
-    const char *kept = grave_says(p, other);
+    const char *kept = soft_delete_says(p, other);
     if (kept)
         plan_violation(p, index, "topic.kept", "/name", "%s", kept);
     else if (other.p)

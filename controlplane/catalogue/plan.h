@@ -235,8 +235,8 @@ void topic_put_partitions(struct plan *p, struct slice id, const struct view_top
 /* Version of the first contract or state of a topic of this name. */
 int64_t topic_first_version(struct plan *p, struct slice name);
 struct topic_id topic_new_id(struct plan *p, struct slice name);
-/* same.c: where the schema or an example of `now` is the same JSON as in `old`, it gets the old
- * text (borrowed); whether any did. */
+/* same_text.c: where the schema or an example of `now` is the same JSON as in `old`, it gets the
+ * old text (borrowed); whether any did. */
 bool topic_keep_texts(struct plan *p, struct document *now, const struct contract *old);
 /* Writes the text that a row names by its digest, unless it is there. */
 void plan_text(struct plan *p, const struct text_part *part);

@@ -3,7 +3,7 @@
 
 #include "catalogue/placing.h"
 #include "catalogue/plan_consent.h"
-#include "catalogue/plan_grave.h"
+#include "catalogue/soft_delete.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>
@@ -25,8 +25,8 @@ static bool name_is_free(struct plan *p, int index, const struct contract *k, st
                        "leaves %zu for this topic's name",
                        SLICE_FMT(name), NAME_MAX_BYTES,
                        NAME_MAX_BYTES - (sizeof QUARANTINE_SUFFIX - 1));
-    else if (grave_says(p, other))
-        plan_violation(p, index, "topic.kept", "/mode", "%s", grave_says(p, other));
+    else if (soft_delete_says(p, other))
+        plan_violation(p, index, "topic.kept", "/mode", "%s", soft_delete_says(p, other));
     else if ((q && !view_is_quarantine(q)) || plan_document(p, DOCUMENT_TOPIC, name) || other.p)
         plan_violation(p, index, "quarantine.taken", "/mode",
                        "quarantine needs the name %.*s, but the topic %.*s uses it: delete that "

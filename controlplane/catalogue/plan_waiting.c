@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/plan_caller.h"
-#include "catalogue/plan_grave.h"
+#include "catalogue/soft_delete.h"
 #include "catalogue/sponsors.h"
 
 #include <inttypes.h>
@@ -154,7 +154,7 @@ static void add_content(struct plan *p, const struct effect_item *e, struct byte
     if (t)
         bytes_add_be64(out, (uint64_t)created_ms(p, t));
     if (t && !t->kept_until_ms && slice_eq_str(e->action, "delete"))
-        bytes_add_be64(out, (uint64_t)grave_time(p, e->name));
+        bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
 }
 
 static struct effect_list effect_of(struct plan *p)

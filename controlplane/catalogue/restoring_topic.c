@@ -3,8 +3,8 @@
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/config.h"
-#include "catalogue/plan_grave.h"
 #include "catalogue/restoring.h"
+#include "catalogue/soft_delete.h"
 #include "catalogue/subject_plan.h"
 #include "policy/quarantine.h"
 
@@ -265,8 +265,8 @@ static const char *obstacle(struct returning *t)
     struct plan *p = t->x->p;
     struct slice other = topic_collision(p, t->name);
     char why[160];
-    if (other.p && grave_says(p, other))
-        return grave_says(p, other);
+    if (other.p && soft_delete_says(p, other))
+        return soft_delete_says(p, other);
     if (other.p)
         return arena_printf(&p->arena, "its name collides with that of the topic %.*s",
                             SLICE_FMT(other));

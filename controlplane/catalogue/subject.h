@@ -28,7 +28,7 @@ struct leaf_schema {
     _Atomic(struct schema *) compiled[2]; /* references; by contract_variant */
     atomic_bool options_known;
     _Atomic uint64_t options;  /* view_schema_options */
-    _Atomic uint64_t relation; /* to the contract's schema that last asked (subject_takes.c) */
+    _Atomic uint64_t relation; /* to the contract's schema that last asked (subject_accepted.c) */
     uint64_t rev;
     uint8_t identity[DIGEST_BYTES];
     struct packed_text text; /* n 0: no version has it, and nobody finds it */

@@ -32,7 +32,7 @@ static inline bool view_token_is_revoked(const struct view_token *t)
 
 /* For connections and streams, which authenticate once: the reason why the caller's credential is
  * no longer valid in this view, as static text, or NULL if it is valid. Ask for each new view.
- * Certificates are revoked where TLS ends (front/trust.h). */
+ * Certificates are revoked where TLS ends (tlsproxy/trust.h). */
 struct caller;
 const char *view_caller_revoked(const struct view *v, const struct caller *c);
 /* The Unix time from which a credential that is not revoked has expired; 0: never. */

@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/assign.h"
 #include "catalogue/placing.h"
-#include "catalogue/plan_grave.h"
+#include "catalogue/soft_delete.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>
@@ -67,7 +67,7 @@ static struct slice claim_of(struct plan *p, struct slice name)
     return slice_of(s, name.n);
 }
 
-bool grave_waived(const struct plan *p)
+bool soft_delete_waived(const struct plan *p)
 {
     for (size_t i = 0; i < p->r->accept.n; i++)
         if (slice_eq_str(p->r->accept.item[i], "no-grace"))
@@ -75,10 +75,10 @@ bool grave_waived(const struct plan *p)
     return false;
 }
 
-int64_t grave_time(struct plan *p, struct slice name)
+int64_t soft_delete_time(struct plan *p, struct slice name)
 {
     struct slice of;
-    if (grave_waived(p))
+    if (soft_delete_waived(p))
         return 0;
     /* A quarantine goes with its topic, and as long; so do its ladders. */
     struct ladder_name l;
@@ -91,7 +91,7 @@ int64_t grave_time(struct plan *p, struct slice name)
     return rules.deletion_grace_ms > 0 ? rules.deletion_grace_ms : 0;
 }
 
-const char *grave_says(struct plan *p, struct slice name)
+const char *soft_delete_says(struct plan *p, struct slice name)
 {
     const struct view_topic *t = name.n ? view_topic_row(p->v, name) : NULL;
     char until[TIME_TEXT_SIZE];
@@ -115,7 +115,7 @@ struct slice topic_collision(struct plan *p, struct slice name)
     r.cell[CLAIM_CLAIM].b = claim;
     if (!rows_get(&p->c->rows, &r, &p->arena) || slice_eq(r.cell[CLAIM_NAME].b, name) ||
         (plan_goes(p, DOCUMENT_TOPIC, r.cell[CLAIM_NAME].b) &&
-         !grave_time(p, r.cell[CLAIM_NAME].b)))
+         !soft_delete_time(p, r.cell[CLAIM_NAME].b)))
         return SLICE_NULL;
     return r.cell[CLAIM_NAME].b;
 }

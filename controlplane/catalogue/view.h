@@ -10,8 +10,8 @@
 #include "policy/access.h"
 #include "policy/contract.h"
 #include "policy/judge.h"
-#include "policy/ladder.h"
 #include "policy/policy.h"
+#include "policy/retry.h"
 #include "schema/schema.h"
 
 struct topic_id {
@@ -326,7 +326,7 @@ bool view_topic_is_restoring(const struct view *v, const struct view_topic *t);
 /* Makes the id of a new topic that of such a topic, if such a restore is open. */
 void view_mark_restoring(const struct view *v, struct topic_id *id);
 
-/* ---- topics of retry ladders (view_ladder.c): they follow the contract of the topic that their
+/* ---- topics of retry ladders (view_retry.c): they follow the contract of the topic that their
  * records come from ---- */
 
 /* What makes a topic one of a ladder, and none that somebody happened to call so: this number, less

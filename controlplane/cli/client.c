@@ -4,8 +4,8 @@
 
 #include "base/codec.h"
 #include "base/version.h"
-#include "web/response.h"
-#include "web/url.h"
+#include "httpclient/response.h"
+#include "httpclient/url.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "web/stream.h"
+#include "httpclient/stream.h"
 
 enum { CLIENT_PINS_MAX = 100 }; /* the most nodes of a cluster */
 

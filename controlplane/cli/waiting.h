@@ -37,8 +37,8 @@ struct waiting_for {
 int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiting_node *out);
 /* node.c: the admin addresses of the other nodes, to be asked when this one is away. */
 void node_know_others(struct cli *c, const char *id);
-/* turn.c: the cluster's word that this node may restart now, waited for; a controller of a release
- * that gives none is no hindrance. */
+/* restart_turn.c: the cluster's word that this node may restart now, waited for; a controller of a
+ * release that gives none is no hindrance. */
 int turn_take(const struct cli *c, int32_t node, int64_t timeout_ms);
 /* The value of --to or --version. False: it is invalid, which has been reported. */
 bool waiting_release(const struct cli *c, const char *option, struct release *out);

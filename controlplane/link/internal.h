@@ -230,7 +230,7 @@ void link_flush_soon(struct link *l);               /* link_conn_flush before th
 struct peer *link_peer_find(const struct link *l, int32_t node_id);
 void link_complain(struct link *l, const char *remote, int32_t node, const char *why);
 
-/* where.c: the addresses of a peer's name, and which of them is dialled. */
+/* resolve.c: the addresses of a peer's name, and which of them is dialled. */
 void where_begin(struct peer *p); /* `address` is new: what was found before is of another */
 /* That lane's next address; NULL: its name has no answer yet, and is being looked up. */
 const struct address *where_next(struct lane *lane);

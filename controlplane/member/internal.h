@@ -8,12 +8,12 @@
  *   feed.c       entries besides Raft
  *   requests.c   requests to the catalogue, decided here
  *   forward.c    requests between nodes
- *   settle.c     answers that wait until what they say is in force
- *   slow.c       decisions in pieces, changes in parts
+ *   responses.c     answers that wait until what they say is in force
+ *   large_decision.c       decisions in pieces, changes in parts
  *   quorum.c     what DescribeQuorum shows
  *   entries.c    the catalogue as this node has it: entries, images, views
  *   lease.c      what a lease is worth, and when a change is in force
- *   who.c        nodes and numbers, effects */
+ *   nodes.c        nodes and numbers, effects */
 #ifndef MEMBER_INTERNAL_H
 #define MEMBER_INTERNAL_H
 
@@ -75,7 +75,7 @@ struct member {
     uint8_t digest[32];    /* of the catalogue at view->version */
     uint64_t digest_index; /* the last entry that it holds for */
 
-    /* requests.c, forward.c, settle.c */
+    /* requests.c, forward.c, responses.c */
     enum member_raft_state raft_state; /* by which the lists below are sorted */
     struct ask_list queue;             /* to be decided here; busy: the first is worked on */
     struct ask_list away;              /* to be sent to the controller, or sent */
@@ -102,7 +102,7 @@ struct member {
     struct votes *votes;
 };
 
-/* who.c */
+/* nodes.c */
 struct member_effect *do_put(struct member *m, enum member_effect_kind kind);
 uint64_t who_next_id(struct member *m);
 void who_random(struct member *m, void *out, size_t n); /* at most 64 bytes */
@@ -130,7 +130,7 @@ void entries_publish(struct member *m);
 int entries_judge(const struct member *m, struct slice image, bool *newer, struct err *err);
 int entries_restore(struct member *m, struct slice image, struct err *err);
 
-/* settle.c */
+/* responses.c */
 bool ask_list_put(struct ask_list *l, struct ask *a); /* false: full */
 struct ask *ask_list_take(struct ask_list *l);        /* the first, or NULL */
 void ask_list_remove(struct ask_list *l, struct ask *a);
@@ -144,22 +144,23 @@ void ask_refuse_stopping(struct member *m, struct ask *a);
 void ask_settle(struct member *m, struct ask *a);
 void ask_settle_enforced(struct member *m);
 
-/* slow.c */
-enum slow_state {
+/* large_decision.c */
+enum large_decision_state {
     SLOW_NONE,
     SLOW_DECIDES, /* a piece is due */
     SLOW_SENDS,   /* Raft has a part */
     SLOW_WAITS,   /* its last entry can be proposed */
     SLOW_ENDED,   /* nothing is to be written: the ask has its result */
 };
-enum slow_state slow_state(const struct member *m);
+enum large_decision_state large_decision_state(const struct member *m);
 /* false: decided; what is to be proposed is in *entry. Else the ask is taken. */
-bool slow_begin(struct member *m, struct ask *a, struct decision *d, struct bytes *entry);
-void slow_piece(struct member *m);
-bool slow_proposed(struct member *m, const struct member_event *ev); /* false: not of a part */
+bool large_decision_begin(struct member *m, struct ask *a, struct decision *d, struct bytes *entry);
+void large_decision_piece(struct member *m);
+bool large_decision_proposed(struct member *m,
+                             const struct member_event *ev); /* false: not of a part */
 /* Stops it; the last entry, if it waits, is the caller's. NULL: there is none. */
-struct ask *slow_take(struct member *m, struct bytes *entry);
-void slow_drop_parts(struct member *m); /* of a change that nobody ends any more */
+struct ask *large_decision_take(struct member *m, struct bytes *entry);
+void large_decision_drop_parts(struct member *m); /* of a change that nobody ends any more */
 
 /* forward.c */
 void forward_put(struct member *m, struct ask *a);

@@ -36,7 +36,7 @@ static void free_asks(struct ask_list *l)
 
 void member_free(struct member *m)
 {
-    struct ask *slow = slow_take(m, NULL);
+    struct ask *slow = large_decision_take(m, NULL);
     if (slow)
         ask_give(m, slow);
     free_asks(&m->queue);
@@ -193,8 +193,8 @@ static void on_tick(struct member *m)
 
 static void on_turn(struct member *m)
 {
-    if (!member_is_applying(m) && slow_state(m) == SLOW_DECIDES)
-        slow_piece(m);
+    if (!member_is_applying(m) && large_decision_state(m) == SLOW_DECIDES)
+        large_decision_piece(m);
 }
 
 static void on_message(struct member *m, const struct member_event *ev)
@@ -335,7 +335,7 @@ int member_restore(struct member *m, struct slice image, const struct member_now
 
 bool member_is_busy(const struct member *m)
 {
-    return member_is_applying(m) || slow_state(m) == SLOW_DECIDES;
+    return member_is_applying(m) || large_decision_state(m) == SLOW_DECIDES;
 }
 
 /* ---- Questions ---- */

@@ -131,7 +131,7 @@ void requests_proposed(struct member *m, const struct member_event *ev)
 {
     if (ev->outcome == MEMBER_REFUSED)
         m->again_ms = m->now.boot_ms + MEMBER_TICK_MS;
-    if (m->stopping || slow_proposed(m, ev) || !m->busy || ev->id != m->proposal)
+    if (m->stopping || large_decision_proposed(m, ev) || !m->busy || ev->id != m->proposal)
         return;
     if (ev->outcome == MEMBER_APPLIED) {
         m->done_index = ev->index;
@@ -212,7 +212,7 @@ static void decide(struct member *m, const struct report *report)
     set_facts(m, report);
     struct decision *d =
         catalogue_decide_begin(m->catalogue, a->request, part_bytes(m), &a->result);
-    bool slow = slow_begin(m, a, d, &m->facts);
+    bool slow = large_decision_begin(m, a, d, &m->facts);
     catalogue_set_report(m->catalogue, NULL);
     if (slow)
         take_first(m);
@@ -255,7 +255,7 @@ static bool next_ask(struct member *m)
 
 static void take_slow(struct member *m)
 {
-    struct ask *a = slow_take(m, &m->facts);
+    struct ask *a = large_decision_take(m, &m->facts);
     if (m->facts.n) {
         put_first(m, a);
         m->busy = true;
@@ -295,11 +295,12 @@ void requests_work(struct member *m)
     if (m->now.raft.state != MEMBER_READY || !m->now.raft.open || m->stopping ||
         member_is_applying(m))
         return;
-    if (slow_state(m) == SLOW_ENDED || (slow_state(m) == SLOW_WAITS && !m->busy))
+    if (large_decision_state(m) == SLOW_ENDED ||
+        (large_decision_state(m) == SLOW_WAITS && !m->busy))
         take_slow(m);
     if (!m->busy && m->now.boot_ms >= m->again_ms) {
         put_bootstrap(m);
-        slow_drop_parts(m);
+        large_decision_drop_parts(m);
     }
     while (!m->busy && next_ask(m) && begin(m))
         ;
@@ -375,7 +376,7 @@ static void move_all(struct member *m, struct ask_list *from)
 static void give_up_queue(struct member *m)
 {
     struct ask *first = m->busy && m->proposal ? ask_list_take(&m->queue) : NULL;
-    struct ask *slow = slow_take(m, NULL);
+    struct ask *slow = large_decision_take(m, NULL);
     struct ask_list rest = m->queue;
     m->queue = (struct ask_list){0};
     m->busy = first != NULL;
@@ -402,7 +403,7 @@ void requests_leadership(struct member *m)
 
 void requests_drop(struct member *m)
 {
-    struct ask *slow = slow_take(m, NULL);
+    struct ask *slow = large_decision_take(m, NULL);
     m->busy = false;
     if (slow)
         ask_refuse_stopping(m, slow);

@@ -13,7 +13,7 @@
 #define EXT_NAMES "typedata"
 
 enum {
-    FRONT_BYTES = 8,
+    TLSPROXY_BYTES = 8,
     TIMESTAMP = -1,    /* the type of an extension */
     TEXT_PER_BYTE = 5, /* texts are at most so much longer than what they stand for, ... */
     TEXT_ROOM = 64,    /* ... and this much */
@@ -32,7 +32,7 @@ static __attribute__((cold, noinline)) const uint8_t *fail(struct state *s, cons
                                                            const char *rule)
 {
     s->r->error = rule;
-    s->r->error_offset = (size_t)(at - s->text->p) - FRONT_BYTES;
+    s->r->error_offset = (size_t)(at - s->text->p) - TLSPROXY_BYTES;
     return NULL;
 }
 
@@ -384,12 +384,12 @@ bool reader_read(struct reader *r, struct slice value, struct json_doc *doc)
     if (r->text.cap > MSGPACK_KEEP_BYTES)
         bytes_free(&r->text);
     bytes_clear(&r->text);
-    bytes_reserve(&r->text, value.n * (1 + TEXT_PER_BYTE) + FRONT_BYTES + TEXT_ROOM);
-    bytes_add(&r->text, EXT_NAMES, FRONT_BYTES);
+    bytes_reserve(&r->text, value.n * (1 + TEXT_PER_BYTE) + TLSPROXY_BYTES + TEXT_ROOM);
+    bytes_add(&r->text, EXT_NAMES, TLSPROXY_BYTES);
     bytes_add_slice(&r->text, value);
     s.end = r->text.p + r->text.n;
     doc->text = bytes_slice(&r->text);
-    if (read_all(&s, r->text.p + FRONT_BYTES) == NULL)
+    if (read_all(&s, r->text.p + TLSPROXY_BYTES) == NULL)
         return false;
     doc->text = bytes_slice(&r->text);
     return true;

@@ -128,7 +128,7 @@ struct contract {
     int64_t record_limit_bytes;
     enum contract_flush flush;
     enum contract_mode mode;
-    struct name_list retry;                 /* delays, each a duration (ladder.h) */
+    struct name_list retry;                 /* delays, each a duration (retry.h) */
     struct name_list tag_names, tag_values; /* parallel */
 };
 
@@ -250,8 +250,8 @@ void document_free(struct document *d);
 /* The document as JSON with every field, in the order of the field table, defaults included; equal
  * documents give equal bytes, so comparing texts is comparing documents. */
 void document_write(const struct document *d, struct bytes *out);
-/* As the catalogue keeps it, for nodes of every release (later.c). False: as document_write has it,
- * and nothing is written. */
+/* As the catalogue keeps it, for nodes of every release (later_fields.c). False: as document_write
+ * has it, and nothing is written. */
 bool document_write_stored(const struct document *d, struct bytes *out);
 /* Is a text of the catalogue other than document_write has it? */
 bool document_is_stored_form(struct slice text);

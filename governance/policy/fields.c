@@ -1,8 +1,8 @@
 #include "policy/fields.h"
 
 #include "base/check.h"
-#include "policy/ladder.h"
 #include "policy/limits.h"
+#include "policy/retry.h"
 #include "sign/sign.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))

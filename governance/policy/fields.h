@@ -50,7 +50,7 @@ struct field {
     const char *form;
     const char *third; /* of a tristate: a word besides true and false, stored as 2; or NULL */
     bool repeats;      /* of a list: an item may stand in it twice */
-    bool later;        /* came after the first release: written only when it is set (later.c) */
+    bool later; /* came after the first release: written only when it is set (later_fields.c) */
 };
 
 struct field_table {

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "policy/ladder.h"
+#include "policy/retry.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-/* One value being judged: what judge.c and fault.c share. */
+/* One value being judged: what validate.c and fault.c share. */
 #ifndef PROTOBUF_RUN_H
 #define PROTOBUF_RUN_H
 

@@ -2,11 +2,11 @@
 #include "admin/internal.h"
 
 #include "address/address.h"
+#include "auditstore/refusals.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "records/refusals.h"
 #include "runtime/thread.h"
 
 #include <openssl/sha.h>

@@ -5,10 +5,10 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
+#include "auditstore/ledger.h"
 #include "control/control.h"
 #include "identity/identity.h"
 #include "policy/caller.h"
-#include "records/ledger.h"
 #include "runtime/folder.h"
 #include "runtime/histogram.h"
 #include "runtime/runtime.h"

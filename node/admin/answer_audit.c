@@ -1,9 +1,9 @@
 /* Refused records, and the audit log. */
 #include "admin/ask.h"
 
+#include "auditstore/auditlog.h"
+#include "auditstore/refusals.h"
 #include "base/check.h"
-#include "records/auditlog.h"
-#include "records/refusals.h"
 
 int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
 {

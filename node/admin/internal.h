@@ -109,7 +109,7 @@ void flight_read_body(struct flight *f, bool known);
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path);
 void flight_correlate(struct flight *f, struct slice id); /* one of our own if it is no id */
 
-/* flight.c */
+/* call_steps.c */
 /* Copies the call and runs it; time, random, controller and correlation id are filled in here. */
 void flight_begin(struct flight *f, const struct api_call *call);
 /* f->result (MESSAGE_RESULT) or f->reply (MESSAGE_REPLY) has come. */

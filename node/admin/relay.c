@@ -9,7 +9,7 @@
  * answered or their time is over. */
 #include "admin/internal.h"
 
-#include "admin/squeeze.h"
+#include "admin/compress.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -81,7 +81,7 @@ static void begin_again(struct flight *f, struct bytes *text)
 {
     struct api_field field[API_PASSED_FIELDS];
     struct api_call call;
-    bool ok = squeeze_undo(text) && api_call_decode(bytes_slice(text), &call, field);
+    bool ok = message_decompress(text) && api_call_decode(bytes_slice(text), &call, field);
     ASSERT(ok);
     call.own = !f->to;
     flight_begin(f, &call);
@@ -283,7 +283,7 @@ void relay_forward(struct flight *f, const struct api_call *call)
 {
     struct relay *r = &f->relay;
     relay_keep(f, call);
-    if (r->call.n > API_PASSED_MAX && !squeeze(&r->call)) {
+    if (r->call.n > API_PASSED_MAX && !message_compress(&r->call)) {
         struct api_response too_large;
         api_refuse(413, "body.too-large",
                    "the request is too large to forward: send it to the controller itself (GET "
@@ -318,7 +318,7 @@ static void relay_answered(struct admin *a, const struct passed *p)
     struct api_response r = {0};
     if (!f)
         return; /* it was given up, or another node has it */
-    if (p->code == ERR_UNAVAILABLE && squeeze_is(bytes_slice(&f->relay.call)) &&
+    if (p->code == ERR_UNAVAILABLE && message_is_compressed(bytes_slice(&f->relay.call)) &&
         slice_eq_str(bytes_slice(&p->body), CANNOT)) {
         char detail[200];
         snprintf(detail, sizeof detail,
@@ -350,7 +350,7 @@ static void relay_answered(struct admin *a, const struct passed *p)
 
 void relay_passed(struct admin *a, struct passed *p)
 {
-    if (!squeeze_undo(&p->body))
+    if (!message_decompress(&p->body))
         p->code = ERR_CORRUPT;
     if (p->gather) {
         struct api_response r = {0};
@@ -401,7 +401,7 @@ void relay_received(struct admin *a, struct received *got)
 {
     struct api_field field[API_PASSED_FIELDS];
     struct api_call call;
-    if (a->ended || !a->running || !squeeze_undo(&got->call) ||
+    if (a->ended || !a->running || !message_decompress(&got->call) ||
         !api_call_decode(bytes_slice(&got->call), &call, field)) {
         answer_node(a, got->to, ERR_UNAVAILABLE, SLICE_LIT(CANNOT));
     } else {
@@ -421,7 +421,7 @@ void relay_answer(struct flight *f, struct api_response *r)
 {
     struct bytes text = {0};
     api_response_encode(r, &text);
-    bool fits = text.n <= API_PASSED_MAX || squeeze(&text);
+    bool fits = text.n <= API_PASSED_MAX || message_compress(&text);
     answer_node(f->admin, f->to, fits ? ERR_OK : ERR_LIMIT,
                 fits ? bytes_slice(&text) : SLICE_LIT("the response is too large"));
     bytes_free(&text);

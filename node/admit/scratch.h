@@ -24,7 +24,7 @@ void admit_fail(struct admit_job *job, int16_t error, const char *message);
 /* Describes a record for which its batch is refused. */
 void admit_refuse(struct admit_job *job, const struct wire_record *record,
                   const struct verdict *verdict);
-/* The job's topic is one of a retry ladder (ladder.c): makes its `kept` and `away`, or its error.
+/* The job's topic is one of a retry ladder (retry.c): makes its `kept` and `away`, or its error.
  */
 void admit_ladder(struct admit_job *job, const struct wire_batch *batch, struct slice records,
                   struct admit_scratch *scratch);

@@ -3,7 +3,7 @@
 #ifndef BACKUP_BOUNDS_H
 #define BACKUP_BOUNDS_H
 
-#include "operator/kafka.h"
+#include "kafkaclient/kafka.h"
 
 enum {
     BOUNDS_FAILOVER_MS = 20000,  /* for a leader that does not respond to be replaced */

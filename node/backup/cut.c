@@ -1,7 +1,7 @@
 #include "backup/cut.h"
 
 #include "base/mem.h"
-#include "operator/records.h"
+#include "kafkaclient/records.h"
 
 #define SHARDS_TOPIC "__consumer_offsets"
 

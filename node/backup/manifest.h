@@ -3,7 +3,7 @@
 #ifndef BACKUP_MANIFEST_H
 #define BACKUP_MANIFEST_H
 
-#include "backup/place.h"
+#include "backup/location.h"
 #include "base/arena.h"
 #include "base/map.h"
 

@@ -6,7 +6,7 @@
 #include "backup/manifest.h"
 #include "backup/offsets.h"
 #include "backup/salvage.h"
-#include "operator/records.h"
+#include "kafkaclient/records.h"
 
 enum {
     CHUNK_BYTES = 32 << 20,      /* of records in one file, and in memory */
@@ -30,7 +30,7 @@ int parts_batches(struct place *place, const struct manifest_partition *p,
                   const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
                   struct err *err);
 
-/* same.c */
+/* compare.c */
 enum likeness {
     LIKE_UNKNOWN, /* no offset has a record in both */
     LIKE_SAME,

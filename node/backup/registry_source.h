@@ -3,7 +3,7 @@
 #define BACKUP_REGISTRY_SOURCE_H
 
 #include "cli/tool.h"
-#include "web/https.h"
+#include "httpclient/https.h"
 
 struct registry_source {
     struct https *server;

@@ -3,7 +3,7 @@
 #define BACKUP_S3_H
 
 #include "base/arena.h"
-#include "web/https.h"
+#include "httpclient/https.h"
 
 enum { S3_NAME_BYTES = 1100, S3_PATH_BYTES = 2200 };
 

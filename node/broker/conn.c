@@ -3,8 +3,8 @@
 #include "broker/catalogue_wait.h"
 #include "broker/fetch_session.h"
 #include "broker/login.h"
+#include "broker/permissions.h"
 #include "broker/quotas.h"
-#include "broker/rights.h"
 
 #include "base/log.h"
 #include "wire/describe.h"

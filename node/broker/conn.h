@@ -34,7 +34,7 @@ struct conn {
     struct quota_payer payer; /* quotas.h */
     struct deadline rest;     /* until then it is not read from */
     unsigned rest_kinds;      /* the quotas for which it pauses, as bits */
-    struct rights *rights;    /* owned; NULL: nothing was asked for yet (rights.c) */
+    struct rights *rights;    /* owned; NULL: nothing was asked for yet (permissions.c) */
     bool closing;             /* EFFECT_CLOSE was given: nothing more is sent */
     bool pumping;
 };

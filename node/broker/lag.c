@@ -1,8 +1,8 @@
 /* What is told of groups and of how far they are behind: steps of a walk over those that are
  * coordinated here, and how far the partitions are that are led here. */
 #include "broker/groups.h"
-#include "broker/ladder.h"
 #include "broker/quarantine.h"
+#include "broker/retry_delay.h"
 #include "broker/unread.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)

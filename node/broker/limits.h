@@ -86,8 +86,8 @@ enum {
     BROKER_AUTO_CREATE_WAIT_MS = 2000,
     /* A client that asks for a topic that is not there goes on asking: the ledger is told of each
      * name so often, and of no more names than that within the time. */
-    BROKER_VAIN_EVERY_MS = 60000,
-    BROKER_VAIN_TOPICS = 64,
+    BROKER_UNKNOWN_EVERY_MS = 60000,
+    BROKER_UNKNOWN_TOPICS = 64,
     /* Denied writes enter the ledger once in this time each; so many in all, and for a principal.
      */
     BROKER_DENIAL_EVERY_MS = 60000,

@@ -8,7 +8,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "broker/login_guard.h"
-#include "broker/rights.h"
+#include "broker/permissions.h"
 #include "catalogue/tokens.h"
 
 enum {

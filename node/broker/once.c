@@ -3,10 +3,10 @@
  * their producer is told, and the batch takes all its sequences, on every replica. Only repeats at
  * the front that are the very end of the log take no offsets: then all that is told is right. */
 #include "broker/once.h"
-#include "broker/fate.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
 #include "broker/sequence.h"
+#include "broker/txn_outcome.h"
 
 static const char no_room[] = "the memory for stored ids (once-memory) is full; try again";
 static const char loading[] = "the stored ids are being loaded; try again";
@@ -39,19 +39,21 @@ static size_t ids_count(const struct admit_job *job)
 
 /* In this partition, and earlier in the batch: for that, new ids are added as if they were stored.
  */
-static enum fate firsts_find(struct broker *b, const struct produce_part *part, struct firsts *f)
+static enum txn_outcome firsts_find(struct broker *b, const struct produce_part *part,
+                                    struct firsts *f)
 {
     struct partition *p = part->partition;
     const struct admit_job *job = part->job;
-    struct fate_asker asker = fate_asker_of(&part->batch);
+    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
     int64_t end = plog_end_offset(p->log);
-    enum fate worst = FATE_COUNTS;
-    for (size_t i = 0; i < job->signatures_n && worst == FATE_COUNTS; i++) {
+    enum txn_outcome worst = TXN_OUTCOME_COUNTS;
+    for (size_t i = 0; i < job->signatures_n && worst == TXN_OUTCOME_COUNTS; i++) {
         const struct admit_id *id = &job->id_of[i];
         int64_t at = id->present ? once_memory_find(b, p, id->bytes) : -1;
-        enum fate fate = at >= 0 && at < end ? fate_of(b, p, at, &asker) : FATE_COUNTS;
-        f->offset[i] = at = fate == FATE_ABORTED ? -1 : at;
-        worst = fate == FATE_ABORTED ? worst : fate;
+        enum txn_outcome fate =
+            at >= 0 && at < end ? txn_outcome_of(b, p, at, &asker) : TXN_OUTCOME_COUNTS;
+        f->offset[i] = at = fate == TXN_OUTCOME_ABORTED ? -1 : at;
+        worst = fate == TXN_OUTCOME_ABORTED ? worst : fate;
         f->repeats += at >= 0;
         f->most = at < end && at > f->most ? at : f->most;
         if (at >= 0 || !id->present)
@@ -64,8 +66,8 @@ static enum fate firsts_find(struct broker *b, const struct produce_part *part, 
     }
     txn_once_truncate(p->once->ids, end);
     int64_t front = f->offset[0] >= 0 ? end - f->offset[0] : 0;
-    while (worst == FATE_COUNTS && (int64_t)f->front < front && f->front < job->signatures_n &&
-           f->offset[f->front] == f->offset[0] + (int64_t)f->front)
+    while (worst == TXN_OUTCOME_COUNTS && (int64_t)f->front < front &&
+           f->front < job->signatures_n && f->offset[f->front] == f->offset[0] + (int64_t)f->front)
         f->front++;
     f->front = (int64_t)f->front == front ? f->front : 0;
     return worst;
@@ -132,10 +134,10 @@ static enum once_result once_find(struct broker *b, struct produce_part *part, s
                                   const char **why)
 {
     const struct view_topic *t = part->partition->topic->view;
-    enum fate fate = firsts_find(b, part, f);
+    enum txn_outcome fate = firsts_find(b, part, f);
     *why = in_open;
-    if (fate != FATE_COUNTS)
-        return fate == FATE_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
+    if (fate != TXN_OUTCOME_COUNTS)
+        return fate == TXN_OUTCOME_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
     if (f->news > 0 && t->contract->once.replay == REPLAY_TOPIC && t->partitions_n > 1) {
         enum once_result result = firsts_ask(b, part, f, why);
         if (result != ONCE_STORE)

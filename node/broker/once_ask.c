@@ -2,8 +2,8 @@
  * transaction's producer id (8), epoch (2) and number (8), then the ids in order. An answer: enum
  * answer (1), then for each id that is stored its number (4) and offset (8). */
 #include "broker/once_ask.h"
-#include "broker/fate.h"
 #include "broker/once_memory.h"
+#include "broker/txn_outcome.h"
 
 #include "base/codec.h"
 #include "txn/outcomes.h"
@@ -82,13 +82,13 @@ static bool partition_goes_first(struct partition *p, int32_t asker, struct slic
 
 /* What is open here of the asker's producer may be its transaction before, which has aborted: it is
  * the asker's own only when that very transaction may write here. */
-static struct fate_asker question_asker(const struct partition *p, struct slice question)
+static struct txn_outcome_asker question_asker(const struct partition *p, struct slice question)
 {
     int64_t id = (int64_t)be64_get(question.p + 28), number = (int64_t)be64_get(question.p + 38);
     int16_t epoch = (int16_t)be16_get(question.p + 36);
     bool same = id >= 0 && number >= 0 &&
                 txn_outcomes_permitted(p->outcomes, id, epoch, p->leader_epoch) == number;
-    return (struct fate_asker){.producer_id = same ? id : -1, .producer_epoch = epoch};
+    return (struct txn_outcome_asker){.producer_id = same ? id : -1, .producer_epoch = epoch};
 }
 
 static enum answer partition_answer(struct broker *b, struct partition *p, struct slice question,
@@ -99,7 +99,7 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
         once_memory_knows(b, p) != ONCE_KNOWS_ALL ||
         partition_goes_first(p, (int32_t)be32_get(question.p + 24), ids))
         return ANSWER_NOT_NOW;
-    struct fate_asker asker = question_asker(p, question);
+    struct txn_outcome_asker asker = question_asker(p, question);
     for (size_t at = 0; at < ids.n; at += ID) {
         uint8_t found[FOUND_BYTES];
         int64_t offset = once_memory_find(b, p, ids.p + at);
@@ -107,11 +107,11 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
             continue;
         if (offset >= p->high_watermark) /* it may be lost yet */
             return ANSWER_NOT_NOW;
-        enum fate fate = fate_of(b, p, offset, &asker);
-        if (fate == FATE_ABORTED)
+        enum txn_outcome fate = txn_outcome_of(b, p, offset, &asker);
+        if (fate == TXN_OUTCOME_ABORTED)
             continue;
-        if (fate != FATE_COUNTS)
-            return fate == FATE_OPEN ? ANSWER_OPEN : ANSWER_NOT_NOW;
+        if (fate != TXN_OUTCOME_COUNTS)
+            return fate == TXN_OUTCOME_OPEN ? ANSWER_OPEN : ANSWER_NOT_NOW;
         be32_put(found, (uint32_t)(at / ID));
         be64_put(found + 4, (uint64_t)offset);
         bytes_add(out, found, sizeof found);
@@ -157,7 +157,7 @@ static struct once_question *question_new(struct broker *b, struct produce_part 
     struct arena *a = &part->row->arena;
     const struct admit_job *job = part->job;
     const struct partition *p = part->partition;
-    struct fate_asker asker = fate_asker_of(&part->batch);
+    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
     struct once_question *q = arena_zalloc(a, 1, sizeof *q);
     q->version = p->topic->view->version;
     q->text = arena_alloc(a, QUESTION_HEAD + job->signatures_n * ID);

@@ -1,5 +1,5 @@
 #include "broker/once_memory.h"
-#include "broker/fate.h"
+#include "broker/txn_outcome.h"
 
 #include "base/log.h"
 
@@ -178,7 +178,8 @@ static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
     int64_t from = plog_start_offset(p->log), to = plog_stable_offset(p->log);
     while (from < to) {
         int64_t middle = from + (to - from) / 2;
-        if (fate_read_header(b, p, middle, &batch) && wire_batch_last_offset(&batch) >= middle &&
+        if (txn_outcome_read_header(b, p, middle, &batch) &&
+            wire_batch_last_offset(&batch) >= middle &&
             batch_stored_ms(b, &batch) < memory_since_ms(b, m))
             from = wire_batch_last_offset(&batch) + 1;
         else

@@ -75,7 +75,7 @@ void produce_room(struct broker *b);                       /* the store may have
 void produce_fail_all(struct broker *b, struct partition *p, int16_t error);
 void produce_forget(struct partition *p); /* at the end: frees what queued batches own */
 
-/* ---- produce_judge.c: to the pool and back ---- */
+/* ---- produce_validate.c: to the pool and back ---- */
 
 void produce_judge(struct broker *b, struct produce_part *part);
 /* Takes the job back. The part that may go on, or NULL: nobody waits for it, or it is judged once
@@ -96,7 +96,7 @@ void produce_acknowledge(struct broker *b, struct partition *p); /* those that h
 /* One that waits for others too long: REQUEST_TIMED_OUT. */
 void produce_expired(struct broker *b, struct produce_part *part);
 
-/* ---- produce_answer.c: outcomes, in the answer and in the ledger ---- */
+/* ---- produce_response.c: outcomes, in the answer and in the ledger ---- */
 
 /* The outcome of a part that stands in no queue any more; error 0: base_offset is set. The row goes
  * on when it was the last one that was left. */

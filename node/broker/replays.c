@@ -3,7 +3,7 @@
  * stored without it. Anything else that shows the same key id and jti is refused
  * (docs/reference/signatures.md). */
 #include "broker/replays.h"
-#include "broker/fate.h"
+#include "broker/txn_outcome.h"
 
 #include <stdio.h>
 
@@ -113,13 +113,13 @@ struct replay_found {
 
 /* What an aborted transaction has stored has not used its signature up. */
 static bool replay_is_void(struct broker *b, struct partition *p, int64_t offset,
-                           struct fate_asker *asker, struct replay_found *f)
+                           struct txn_outcome_asker *asker, struct replay_found *f)
 {
     if (offset >= plog_end_offset(p->log) || offset < plog_start_offset(p->log))
         return false;
-    enum fate fate = fate_of(b, p, offset, asker);
-    f->open |= fate == FATE_OPEN;
-    return fate == FATE_ABORTED;
+    enum txn_outcome fate = txn_outcome_of(b, p, offset, asker);
+    f->open |= fate == TXN_OUTCOME_OPEN;
+    return fate == TXN_OUTCOME_ABORTED;
 }
 
 static struct replay_found replay_insert_all(struct broker *b, struct produce_part *part,
@@ -127,7 +127,7 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
 {
     struct partition *p = part->partition;
     const struct admit_job *job = part->job;
-    struct fate_asker asker = fate_asker_of(&part->batch);
+    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
     int64_t base = plog_end_offset(p->log);
     int64_t end = base + (int64_t)job->signatures_n; /* as if the batch were stored */
     struct replay_found f = {.most = -1};

@@ -4,10 +4,10 @@
 #include "broker/fetch_wait.h"
 #include "broker/fetcher.h"
 #include "broker/groups.h"
-#include "broker/ladder.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
 #include "broker/produce.h"
+#include "broker/retry_delay.h"
 #include "broker/start.h"
 #include "broker/transactions.h"
 

@@ -56,7 +56,7 @@ struct node_left {
 };
 
 /* A name that a client asked for, and that no topic has (vain.c). */
-struct vain_topic {
+struct unknown_topic {
     uint64_t name;   /* its hash */
     int64_t told_ms; /* 0: the place is free */
 };
@@ -178,7 +178,7 @@ struct broker {
     /* For handlers (the room kafka). */
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
-    struct vain_topic vain[BROKER_VAIN_TOPICS];
+    struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];
     struct denial denial[BROKER_DENIALS];
 
     struct metrics metrics;

@@ -1,6 +1,6 @@
 /* How far consumers see a partition: the one place where that is decided. */
 #include "broker/visible.h"
-#include "broker/ladder.h"
+#include "broker/retry_delay.h"
 #include "broker/stable.h"
 
 int64_t visible_offset(const struct broker *b, const struct conn *c, struct partition *p,

@@ -4,13 +4,13 @@
  *
  *   control.c     life, messages from other threads, the turns of the loop
  *   link.c        the link to the other nodes, and who answers what comes over it
- *   carry.c       what the core says is carried out
+ *   effects.c       what the core says is carried out
  *   begin.c       what the core begins with
- *   facts.c       what status, metrics and the API are told
+ *   status.c       what status, metrics and the API are told
  *   raft.c        the state machine under Raft, Raft's messages over the link
  *   peers.c       who the other nodes are
  *   report.c      facts of the brokers, from all nodes
- *   lagging.c     how far consumer groups are behind (lag.c, group_list.c, group_tell.c)
+ *   lag_poll.c     how far consumer groups are behind (lag.c, group_list.c, group_describe.c)
  *   audit.c       audit records that a snapshot skipped
  *   join.c        nodes that join: what the cluster answers
  *   renew.c       the node's certificate
@@ -22,9 +22,9 @@
 
 #include "control/control.h"
 
+#include "auditstore/auditlog.h"
 #include "member/member.h"
 #include "placement/clock.h"
-#include "records/auditlog.h"
 #include "runtime/inbox.h"
 #include "runtime/thread.h"
 
@@ -80,7 +80,7 @@ struct control {
     struct gathering *gathering;
     struct lagging *lagging;
     struct peering *peering;
-    uint64_t kept_version; /* keep.c */
+    uint64_t kept_version; /* catalogue_image.c */
     int64_t keep_again_ms;
     struct renewing *renewing;
     struct telling *telling;
@@ -156,13 +156,13 @@ void state_free(struct control *c);
 void state_tick(struct control *c, int64_t now_ms);
 void state_ask(struct control *c, struct member_effect *e); /* PROPOSE, ADD, ... */
 
-/* facts.c */
+/* status.c */
 void control_show(struct control *c);
 void control_give_cluster(struct control *c,
                           void (*done)(void *arg, const struct control_cluster *cluster),
                           void *arg);
 
-/* carry.c */
+/* effects.c */
 /* The node cannot go on as this node: it stops in order and says why. */
 void control_end(struct control *c, const char *why, const char *what_to_do);
 void control_carry(struct control *c);
@@ -178,7 +178,7 @@ int link_begin(struct control *c, struct err *err);
 void peers_open(struct control *c); /* those known from before */
 void peers_free(struct control *c);
 void peers_view(struct control *c, const struct view *now);
-void keep_tick(struct control *c, int64_t now_ms); /* keep.c */
+void keep_tick(struct control *c, int64_t now_ms); /* catalogue_image.c */
 void peers_tick(struct control *c, int64_t now_ms);
 bool peers_is_gone(const struct control *c, int32_t node);
 
@@ -189,7 +189,7 @@ void report_asked(struct control *c, struct link_answer *to);
 void report_tick(struct control *c, int64_t now_ms);
 void report_free(struct control *c);
 
-/* lagging.c */
+/* lag_poll.c */
 void lagging_open(struct control *c);
 void lag_asked(struct control *c, struct slice body, struct link_answer *to);
 void lag_tick(struct control *c, int64_t now_ms);

@@ -1,7 +1,7 @@
 /* How far consumer groups are behind: the tables of one look at it, and their forms. Pure.
  *
  * A *lag* is what the groups of one node (or one group) have committed, and for each of these
- * partitions how far its leader is. lagging.c fills it: the rows come from the data thread, the
+ * partitions how far its leader is. lag_poll.c fills it: the rows come from the data thread, the
  * rest from the leaders. */
 #ifndef CONTROL_LAG_H
 #define CONTROL_LAG_H

@@ -132,7 +132,7 @@ static void run_end(struct run *r)
     for (size_t i = 0; i < r->n; i++) {
         struct member *m = r->share[i].member;
         parts_trim(&m->modern->target);
-        m->modern->fits = holding_fits(m);
+        m->modern->fits = ownership_fits(m);
     }
 }
 

@@ -43,7 +43,7 @@ static void describe_members(const struct group *g, struct arena *a,
         d->client_id = m->client_id;
         d->client_host = m->client_host;
         if (g->modern) {
-            d->member_assignment = holding_as_classic(m, a);
+            d->member_assignment = ownership_as_classic(m, a);
             d->member_metadata = modern_subscription_as_classic(m, a);
             continue;
         }

@@ -123,14 +123,14 @@ static enum claims hear_claims(struct beat *b)
     struct member *m = b->member;
     if (req->topic_partitions_n < 0 && req->member_epoch != EPOCH_JOIN)
         return CLAIMS_OLD;
-    holding_claim_begin(m);
+    ownership_claim_begin(m);
     for (int32_t i = 0; i < req->topic_partitions_n; i++) {
         const struct wire_consumer_group_heartbeat_request_topic *t = &req->topic_partitions[i];
-        holding_claim(m,
-                      map_get(&m->group->modern->by_id, slice_of(t->topic_id, sizeof t->topic_id)),
-                      t->partitions, t->partitions_n);
+        ownership_claim(
+            m, map_get(&m->group->modern->by_id, slice_of(t->topic_id, sizeof t->topic_id)),
+            t->partitions, t->partitions_n);
     }
-    holding_claim_end(m);
+    ownership_claim_end(m);
     return says_all(req) ? CLAIMS_FINAL : CLAIMS_NEW;
 }
 
@@ -252,7 +252,7 @@ static void tell_assignment(const struct member *m, struct arena *a,
                             struct wire_consumer_group_heartbeat_response *resp)
 {
     struct topic_parts *list;
-    int32_t n = holding_list(m, PARTS_ASSIGNED, a, &list);
+    int32_t n = ownership_list(m, PARTS_ASSIGNED, a, &list);
     struct wire_consumer_group_heartbeat_response_topic *t =
         arena_zalloc(a, (size_t)n + 1, sizeof *t);
     resp->assignment = arena_zalloc(a, 1, sizeof *resp->assignment);

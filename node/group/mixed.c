@@ -50,7 +50,7 @@ static bool take_over(struct member *m, struct slice topic, const int32_t *parti
     struct modern_topic *t = modern_topic_of(g, &fact, true);
     for (int32_t i = 0; t && i < n; i++)
         if (partition[i] >= 0 && partition[i] < t->slots_n && !t->slot[partition[i]].owner)
-            holding_give(m, (struct part){t, partition[i]}, g->generation, revoking);
+            ownership_give(m, (struct part){t, partition[i]}, g->generation, revoking);
     return t != NULL;
 }
 
@@ -151,7 +151,7 @@ int16_t mixed_upgrade(struct group *g, struct group_out *out, const char **why)
     slice_disown(&g->protocol_type);
     g->protocol_type = slice_own(SLICE_LIT("consumer"));
     for (struct member *m = g->first; m; m = m->next) {
-        holding_keep(m);
+        ownership_keep(m);
         if (m->modern->revoking_n > 0 || m->modern->syncs)
             reconcile_await(m);
         modern_write_member(m);
@@ -191,7 +191,7 @@ bool mixed_downgrade(struct group *g)
             return false;
     for (struct member *m = g->first; m; m = m->next) {
         arena_reset(&g->shard->arena);
-        member_assign(m, holding_as_classic(m, &g->shard->arena));
+        member_assign(m, ownership_as_classic(m, &g->shard->arena));
     }
     modern_end(g);
     g->protocol = slice_own(protocol_select(g));
@@ -209,7 +209,7 @@ static void answer(struct member *m, const struct group_call *call, bool is_sync
                    struct slice protocol, struct group_out *out)
 {
     struct group_shard *s = m->group->shard;
-    struct slice assignment = is_sync ? holding_as_classic(m, &s->arena) : SLICE_NULL;
+    struct slice assignment = is_sync ? ownership_as_classic(m, &s->arena) : SLICE_NULL;
     struct late_answer *late =
         late_answer_new(is_sync, m->modern->epoch, m->id, protocol, assignment);
     if (m->modern->seq > s->store->committed_seq)
@@ -244,12 +244,12 @@ static void joined(struct member *m, const struct group_call *call,
     struct group *g = m->group;
     struct modern_member *mm = m->modern;
     modern_member_rack(m, sub->rack_id);
-    holding_claim_begin(m);
+    ownership_claim_begin(m);
     for (int32_t i = 0; i < sub->owned_partitions_n; i++) {
         const struct wire_consumer_protocol_subscription_owned *t = &sub->owned_partitions[i];
-        holding_claim(m, map_get(&g->modern->by_name, t->topic), t->partitions, t->partitions_n);
+        ownership_claim(m, map_get(&g->modern->by_name, t->topic), t->partitions, t->partitions_n);
     }
-    holding_claim_end(m);
+    ownership_claim_end(m);
     mm->due_ms = g->shard->now_ms;
     modern_refresh(g, m, call);
     reconcile(m, CLAIMS_FINAL);

@@ -148,7 +148,7 @@ void subscription_presume(struct group *g, struct subscription *sub, const struc
 bool subscriptions_refresh(struct group *g, struct subscription *sub,
                            const struct group_call *call);
 
-/* ---- holding.c: the rows of such a group and its members; who holds what ---- */
+/* ---- ownership.c: the rows of such a group and its members; who holds what ---- */
 void modern_begin(struct group *g); /* its members, if any, get their rows by modern_member_begin */
 void modern_end(struct group *g);   /* the group is classic again; nothing is written */
 struct modern_member *modern_member_begin(struct member *m, struct subscription *sub);
@@ -163,21 +163,21 @@ bool modern_member_rack(struct member *m, struct slice rack); /* true: it is ano
 void modern_member_written(struct modern_member *mm, uint64_t seq, size_t record_bytes);
 void parts_add(struct parts *parts, struct part p);
 void parts_trim(struct parts *parts);
-/* A free partition becomes the member's. Then, once for all, holding_sort. */
-void holding_give(struct member *m, struct part p, int32_t since, bool revoking);
-void holding_sort(struct member *m);
+/* A free partition becomes the member's. Then, once for all, ownership_sort. */
+void ownership_give(struct member *m, struct part p, int32_t since, bool revoking);
+void ownership_sort(struct member *m);
 /* In its place for a member that is taken over, from the log or from a classic group: its client is
  * taken to own all that it was given, and what it is not to give back is its target. */
-void holding_keep(struct member *m);
+void ownership_keep(struct member *m);
 /* What its client says that it owns: begin, then each topic, then end. */
-void holding_claim_begin(struct member *m);
-void holding_claim(struct member *m, struct modern_topic *t, const int32_t *partition, int32_t n);
-void holding_claim_end(struct member *m);
+void ownership_claim_begin(struct member *m);
+void ownership_claim(struct member *m, struct modern_topic *t, const int32_t *partition, int32_t n);
+void ownership_claim_end(struct member *m);
 /* What it holds beside its target is to be given back. True: there is such. */
-bool holding_revoke(struct member *m);
+bool ownership_revoke(struct member *m);
 /* What it was to give back, and does not claim, is free. True: there was such. */
-bool holding_release(struct member *m);
-bool holding_fits(const struct member *m);
+bool ownership_release(struct member *m);
+bool ownership_fits(const struct member *m);
 
 enum which_parts { PARTS_ASSIGNED, PARTS_REVOKING, PARTS_TARGET };
 struct topic_parts {
@@ -186,10 +186,10 @@ struct topic_parts {
     int32_t n;
 };
 /* By topic, in `a`; returns how many topics. */
-int32_t holding_list(const struct member *m, enum which_parts which, struct arena *a,
-                     struct topic_parts **out);
+int32_t ownership_list(const struct member *m, enum which_parts which, struct arena *a,
+                       struct topic_parts **out);
 /* What it is assigned as the classic protocol says it, in `a`. */
-struct slice holding_as_classic(const struct member *m, struct arena *a);
+struct slice ownership_as_classic(const struct member *m, struct arena *a);
 void modern_check_invariants(const struct group *g);
 
 /* ---- assignor.c ---- */

@@ -30,7 +30,7 @@ static void describe_parts(const struct member *m, enum which_parts which, struc
                            struct wire_consumer_group_describe_response_assignment *out)
 {
     struct topic_parts *list;
-    int32_t n = out->topic_partitions_n = holding_list(m, which, a, &list);
+    int32_t n = out->topic_partitions_n = ownership_list(m, which, a, &list);
     out->topic_partitions = arena_zalloc(a, (size_t)n + 1, sizeof *out->topic_partitions);
     for (int32_t i = 0; i < n; i++) {
         struct wire_consumer_group_describe_response_topic *t = &out->topic_partitions[i];

@@ -116,7 +116,7 @@ static void load_parts(struct member *m, const struct wire_group_member_value_to
         struct modern_topic *t = modern_topic_of(m->group, &fact, true);
         for (int32_t k = 0; t && k < v->partitions_n; k++)
             if (t->slot[v->partitions[k]].owner == NULL)
-                holding_give(m, (struct part){t, v->partitions[k]}, v->epochs[k], revoking);
+                ownership_give(m, (struct part){t, v->partitions[k]}, v->epochs[k], revoking);
     }
 }
 
@@ -132,7 +132,7 @@ static void load_state(struct member *m, const struct wire_group_member_value *v
         load_parts(m, v->assigned, v->assigned_n, false);
     if (v->revoking_n > 0)
         load_parts(m, v->revoking, v->revoking_n, true);
-    holding_keep(m);
+    ownership_keep(m);
     subscription_presume(m->group, mm->subscription, &mm->held);
     if (mm->revoking_n > 0)
         reconcile_await(m);

@@ -19,7 +19,7 @@ static int32_t encode_parts(const struct member *m, enum which_parts which, stru
                             struct wire_group_member_value_topic **out)
 {
     struct topic_parts *list;
-    int32_t n = holding_list(m, which, a, &list);
+    int32_t n = ownership_list(m, which, a, &list);
     *out = arena_zalloc(a, (size_t)n + 1, sizeof **out);
     for (int32_t i = 0; i < n; i++) {
         struct wire_group_member_value_topic *t = &(*out)[i];

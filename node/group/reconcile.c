@@ -166,24 +166,24 @@ static bool take_free(struct member *m)
             break;
         }
         last = p.topic;
-        holding_give(m, p, mm->epoch, false);
+        ownership_give(m, p, mm->epoch, false);
     }
     if (mm->held.n > before)
-        holding_sort(m);
+        ownership_sort(m);
     return mm->held.n > before;
 }
 
 static bool give_back(struct member *m, enum claims claims)
 {
     struct modern_member *mm = m->modern;
-    bool changed = claims != CLAIMS_OLD && mm->revoking_n > 0 && holding_release(m);
+    bool changed = claims != CLAIMS_OLD && mm->revoking_n > 0 && ownership_release(m);
     if (mm->revoking_n > 0)
         return changed;
     deadlines_remove(&m->group->shard->overdue, &mm->overdue);
-    if (!holding_revoke(m))
+    if (!ownership_revoke(m))
         return changed;
     if (claims == CLAIMS_FINAL)
-        holding_release(m);
+        ownership_release(m);
     if (mm->revoking_n > 0)
         reconcile_await(m);
     mm->untold = true;
@@ -200,17 +200,17 @@ bool reconcile(struct member *m, enum claims claims)
         mm->epoch = epoch;
         changed = (!mm->fits && take_free(m)) || changed;
     }
-    mm->fits = mm->fits || holding_fits(m);
+    mm->fits = mm->fits || ownership_fits(m);
     return changed;
 }
 
 bool reconcile_away(struct member *m)
 {
-    holding_claim_begin(m);
-    holding_revoke(m);
+    ownership_claim_begin(m);
+    ownership_revoke(m);
     deadlines_remove(&m->group->shard->overdue, &m->modern->overdue);
-    bool changed = holding_release(m);
-    m->modern->fits = holding_fits(m);
+    bool changed = ownership_release(m);
+    m->modern->fits = ownership_fits(m);
     return changed;
 }
 

@@ -17,7 +17,7 @@
 #define CLUSTER_FILE "cluster.json"
 #define PEERS_FILE   "peers.json"
 #define EPOCH_FILE   "epoch"
-#define IMAGE_FILE   "catalogue.image" /* of a node that does not vote: control/keep.c */
+#define IMAGE_FILE   "catalogue.image" /* of a node that does not vote: control/catalogue_image.c */
 
 enum { CLUSTER_PEERS_MAX = 100, CLUSTER_FILE_MAX_BYTES = 64 * 1024 };
 

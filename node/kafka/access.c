@@ -3,8 +3,8 @@
 
 #include "access/rules.h"
 #include "broker/groups.h"
+#include "broker/permissions.h"
 #include "broker/restore.h"
-#include "broker/rights.h"
 #include "policy/quarantine.h"
 
 /* What each request declares, up to an empty place. */

@@ -1,5 +1,5 @@
 /* Changes that are refused go the way of failed logins: each node keeps its own, and counts like
- * ones together (records/refusals.h). */
+ * ones together (auditstore/refusals.h). */
 #include "kafka/audit.h"
 
 #include "access/rules.h"

@@ -5,7 +5,7 @@
 
 #include "broker/fetch_wait.h"
 
-/* ---- fetch_answer.c ---- */
+/* ---- fetch_response.c ---- */
 
 /* The topic that is meant, by name or id. */
 struct topic_row *fetch_topic(const struct broker *b, const struct request_row *row,

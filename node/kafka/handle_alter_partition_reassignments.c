@@ -2,7 +2,7 @@
  * topics with a contract too: where its replicas stand is the platform's matter, how many there are
  * is the contract's. */
 #include "kafka/handlers.h"
-#include "kafka/partitions_ask.h"
+#include "kafka/partition_requests.h"
 
 static void reassign_finish(struct broker *b, struct request_row *row)
 {

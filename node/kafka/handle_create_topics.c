@@ -4,7 +4,7 @@
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
-#include "kafka/partitions_ask.h"
+#include "kafka/partition_requests.h"
 #include "kafka/permits.h"
 
 static bool create_is_repeated(const struct wire_create_topics_request *req, int32_t i)

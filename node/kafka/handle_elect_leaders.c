@@ -1,7 +1,7 @@
 /* ElectLeaders (43): the preferred replica, or, where records may be lost, any (KIP-183, KIP-460).
  * An unclean election of a topic with a contract is not a Kafka client's to ask for. */
 #include "kafka/handlers.h"
-#include "kafka/partitions_ask.h"
+#include "kafka/partition_requests.h"
 
 enum { ELECT_PREFERRED = 0, ELECT_UNCLEAN = 1 };
 

@@ -7,12 +7,12 @@
  * Consumers see what is below visible_offset. Followers (on the replica port only) get all that
  * is written, also what is not synced yet; their request tells how far they are themselves. */
 #include "broker/fetch_session.h"
-#include "broker/ladder.h"
 #include "broker/lease.h"
 #include "broker/login.h"
 #include "broker/quotas.h"
 #include "broker/repair.h"
 #include "broker/restore.h"
+#include "broker/retry_delay.h"
 #include "broker/start.h"
 #include "broker/visible.h"
 #include "kafka/fetch.h"

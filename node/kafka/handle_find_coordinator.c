@@ -4,7 +4,7 @@
 #include "broker/groups.h"
 #include "broker/nodes.h"
 #include "kafka/handlers.h"
-#include "kafka/vain.h"
+#include "kafka/unknown_topics.h"
 
 #include "base/log.h"
 
@@ -75,7 +75,8 @@ static struct found find_one(struct broker *b, const struct request_row *row,
     int8_t key_type = ((const struct wire_find_coordinator_request *)row->request)->key_type;
     int16_t refused = find_refused(b, row, key);
     if (refused)
-        vain_refused(b, row, key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID, key);
+        unknown_topic_refused(b, row,
+                              key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID, key);
     if (refused)
         return (struct found){.error = refused, .message = ACCESS_REFUSED, .node = nowhere};
     if (key_type == KEY_GROUP)

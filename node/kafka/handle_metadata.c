@@ -5,7 +5,7 @@
 #include "broker/restore.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
-#include "kafka/vain.h"
+#include "kafka/unknown_topics.h"
 
 #include "base/log.h"
 
@@ -104,7 +104,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     memcpy(o->topic_id, in->topic_id, sizeof o->topic_id);
     o->error_code = refused;
     if (refused && in->name.p)
-        vain_refused(b, row, ACCESS_TOPIC, in->name);
+        unknown_topic_refused(b, row, ACCESS_TOPIC, in->name);
     if (refused)
         return true;
     if (!in->name.p)
@@ -117,7 +117,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     if (work && work->error[i] && in->name.p && view_ladder_is_wanted(b->view, in->name))
         return true; /* it needs no contract of its own; metadata_created logs the real reason */
     if (in->name.p && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
-        vain_tell(b, row, in->name);
+        unknown_topic_tell(b, row, in->name);
     return true;
 }
 
@@ -161,7 +161,8 @@ static void metadata_created(struct broker *b, struct request_row *row, uint32_t
         log_limit("broker", "topics that are created on first use", r->message,
                   LOG_S("topic", req->topics[part].name), LOG_S("client", row->header.client_id));
     else if (work->error[part] == WIRE_E_POLICY_VIOLATION)
-        vain_not_created(b, row, req->topics[part].name, catalogue_message(r, &row->arena));
+        unknown_topic_not_created(b, row, req->topics[part].name,
+                                  catalogue_message(r, &row->arena));
     if (--row->left == 0)
         metadata_answer(b, row);
 }

@@ -2,7 +2,7 @@
  * coordinator on this node. With require_stable an offset that a transaction may still change is
  * not told (KIP-447). */
 #include "broker/groups.h"
-#include "broker/ladder.h"
+#include "broker/retry_delay.h"
 #include "kafka/handlers.h"
 
 enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "cli/documents.h"
 #include "main/check_history.h"
-#include "main/stand_in.h"
+#include "main/check_references.h"
 
 #include <sodium.h>
 

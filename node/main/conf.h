@@ -63,7 +63,7 @@ struct config {
     int64_t segment_bytes, segment_ms;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
-    bool borrowed; /* not a key: the temporary node of alone.h */
+    bool borrowed; /* not a key: the temporary node of offline.h */
 };
 
 void conf_defaults(struct config *c);

@@ -3,11 +3,11 @@
 #ifndef MAIN_NODE_H
 #define MAIN_NODE_H
 
+#include "auditstore/ledger.h"
 #include "control/control.h"
 #include "identity/identity.h"
 #include "main/conf.h"
 #include "main/status_waiting.h"
-#include "records/ledger.h"
 #include "runtime/folder.h"
 #include "runtime/runtime.h"
 

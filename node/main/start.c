@@ -7,22 +7,22 @@
  *   API thread --request, question--> control, data thread, ledger --> API thread
  *
  * Every arrow is a message; nobody waits for anybody. */
+#include "auditstore/refusals.h"
 #include "main/node.h"
-#include "records/refusals.h"
 
 #include "address/address.h"
 #include "admin/admin.h"
+#include "auditstore/auditlog.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "broker/limits.h"
 #include "catalogue/limits.h"
 #include "identity/identity.h"
-#include "main/doors.h"
+#include "main/advertise.h"
 #include "main/issuer.h"
-#include "main/log_place.h"
-#include "main/reach.h"
+#include "main/listeners.h"
+#include "main/log_file.h"
 #include "policy/limits.h"
-#include "records/auditlog.h"
 #include "recover/install.h"
 #include "runtime/descriptors.h"
 #include "runtime/logger.h"

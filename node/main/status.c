@@ -1,8 +1,8 @@
 /* What the node says of itself: status, readiness, metrics. On the API thread. */
 #include "admin/admin.h"
 #include "main/damage_status.h"
-#include "main/doors.h"
 #include "main/issuer.h"
+#include "main/listeners.h"
 #include "main/node.h"
 #include "main/status_backup.h"
 #include "main/status_health.h"

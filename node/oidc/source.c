@@ -2,11 +2,11 @@
 
 #include "base/json.h"
 #include "base/version.h"
+#include "httpclient/https.h"
+#include "httpclient/keyfile.h"
+#include "httpclient/url.h"
 #include "jwt/jwt.h"
 #include "oidc/oidc.h"
-#include "web/https.h"
-#include "web/keyfile.h"
-#include "web/url.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "operator/records.h"
+#include "kafkaclient/records.h"
 
 #include <stdlib.h>
 

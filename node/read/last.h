@@ -2,7 +2,7 @@
 #ifndef READ_LAST_H
 #define READ_LAST_H
 
-#include "operator/reader.h"
+#include "kafkaclient/reader.h"
 
 /* Of partitions that are opened to be read whole: moves their `next` so that the last n records
  * that `wanted` takes come, and what stands between them. */

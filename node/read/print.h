@@ -2,7 +2,7 @@
 #ifndef READ_PRINT_H
 #define READ_PRINT_H
 
-#include "operator/reader.h"
+#include "kafkaclient/reader.h"
 #include "read/signer.h"
 #include "read/value.h"
 

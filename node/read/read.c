@@ -1,8 +1,8 @@
 #include "read/read.h"
 
 #include "base/codec.h"
-#include "policy/ladder.h"
 #include "policy/quarantine.h"
+#include "policy/retry.h"
 #include "read/last.h"
 #include "read/print.h"
 

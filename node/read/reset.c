@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "cli/table.h"
-#include "operator/kafka.h"
+#include "kafkaclient/kafka.h"
 #include "wire/client_ids.h"
 
 #include <errno.h>

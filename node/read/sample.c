@@ -1,8 +1,8 @@
 #include "read/sample.h"
 
 #include "base/mem.h"
+#include "read/accepted_schemas.h"
 #include "read/last.h"
-#include "read/taken.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000 };
 

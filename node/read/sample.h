@@ -2,7 +2,7 @@
 #ifndef READ_SAMPLE_H
 #define READ_SAMPLE_H
 
-#include "operator/reader.h"
+#include "kafkaclient/reader.h"
 #include "policy/contract.h"
 
 /* Does a change of this field ("/value/framing") change which records are refused? */

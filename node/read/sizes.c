@@ -2,7 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "operator/kafka.h"
+#include "kafkaclient/kafka.h"
 
 #include <stdlib.h>
 #include <strings.h>

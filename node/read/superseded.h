@@ -6,7 +6,7 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "cli/tool.h"
-#include "operator/reader.h"
+#include "kafkaclient/reader.h"
 
 struct superseded {
     bool compacted; /* otherwise no record is superseded, and only superseded_free may be called */

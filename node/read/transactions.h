@@ -3,7 +3,7 @@
 #ifndef READ_TRANSACTIONS_H
 #define READ_TRANSACTIONS_H
 
-#include "operator/kafka.h"
+#include "kafkaclient/kafka.h"
 
 struct transaction {
     struct slice id, state; /* empty if no coordinator tells the caller about it */

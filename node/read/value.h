@@ -5,7 +5,7 @@
 
 #include "cli/tool.h"
 #include "policy/contract.h"
-#include "read/named.h"
+#include "read/schema_cache.h"
 #include "sign/sign.h"
 
 enum shown {

@@ -4,7 +4,7 @@
 
 #include "catalogue/recover.h"
 #include "identity/cluster_file.h"
-#include "recover/shadow.h"
+#include "recover/temporary_copy.h"
 
 /* What the survivors tell each other, in a file. It has no secrets. */
 struct survivor {

@@ -15,7 +15,7 @@ static bool is_pressed(const struct watch *w)
 void background_rest(struct watch *w, uint64_t start_ns)
 {
     uint64_t now_ns = thread_clock_ns();
-    uint64_t rest_ns = pace_background_rest_ns(
+    uint64_t rest_ns = read_throttle_background_rest_ns(
         now_ns - start_ns, atomic_load_explicit(&w->synced_ns, memory_order_relaxed), now_ns);
     if (!rest_ns || is_pressed(w))
         return;

@@ -1,9 +1,9 @@
 /* The manners of disk work that nobody waits for: it goes in pieces, so that a sync of producers
- * meets one at most, and rests between them as long as pace.h says. */
+ * meets one at most, and rests between them as long as read_throttle.h says. */
 #ifndef RUNTIME_BACKGROUND_H
 #define RUNTIME_BACKGROUND_H
 
-#include "runtime/watch.h"
+#include "runtime/activity.h"
 
 /* A piece that began at start_ns is done. */
 void background_rest(struct watch *w, uint64_t start_ns);

@@ -11,10 +11,11 @@ struct fdcache_file {
     uint32_t refs;                      /* the cache's own counts */
     struct fdcache_file *newer, *older; /* NULL, NULL when not in the cache */
     bool cached;
-    uint64_t tag;      /* which file it was when it was opened; the caller's */
-    bool random;       /* the kernel reads nothing ahead */
-    uint64_t cold_to;  /* up to there it is being read from the disk; the caller's */
-    uint8_t *page;     /* owned, or NULL: the last one that went past the page cache (bypass.h) */
+    uint64_t tag;     /* which file it was when it was opened; the caller's */
+    bool random;      /* the kernel reads nothing ahead */
+    uint64_t cold_to; /* up to there it is being read from the disk; the caller's */
+    uint8_t
+        *page; /* owned, or NULL: the last one that went past the page cache (uncached_write.h) */
     uint64_t page_end; /* where that write ended; 0: the page says nothing */
     char path[];
 };

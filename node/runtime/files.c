@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "runtime/background.h"
-#include "runtime/borrowed.h"
 #include "runtime/limits.h"
+#include "runtime/linked_directory.h"
 #include "runtime/thread.h"
 
 #include <dirent.h>

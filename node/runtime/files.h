@@ -6,16 +6,16 @@
 #define RUNTIME_FILES_H
 
 #include "log/disk.h"
-#include "runtime/bypass.h"
+#include "runtime/activity.h"
 #include "runtime/fdcache.h"
-#include "runtime/watch.h"
+#include "runtime/uncached_write.h"
 
 #include <stdatomic.h>
 
 struct files_root {
     int dir_fd; /* the data folder, owned by whoever opened it */
     _Atomic uint64_t removals;
-    bool borrowed; /* borrowed.h */
+    bool borrowed; /* linked_directory.h */
 };
 
 struct files {
@@ -29,7 +29,8 @@ struct files {
 
 void files_init(struct files *f, struct files_root *root, unsigned cache_max);
 void files_free(struct files *f);
-/* As the disk's read, but brings nothing into the page cache where that can be done (bypass.h). */
+/* As the disk's read, but brings nothing into the page cache where that can be done
+ * (uncached_write.h). */
 int64_t files_read_past_cache(struct files *f, const char *path, uint64_t offset, void *p,
                               size_t n);
 int files_sync_all(struct disk *d, const struct disk_sync *v, size_t n,

@@ -3,11 +3,11 @@
 #ifndef RUNTIME_INTERNAL_H
 #define RUNTIME_INTERNAL_H
 
+#include "runtime/compaction_thread.h"
 #include "runtime/net.h"
 #include "runtime/pool.h"
 #include "runtime/reader.h"
 #include "runtime/runtime.h"
-#include "runtime/slow.h"
 #include "runtime/writer.h"
 
 enum message_kind {
@@ -73,7 +73,7 @@ struct runtime {
     struct files files; /* the data thread's own door to the disk */
     struct writer *writer[DISK_QUEUES_N];
     struct pool *pool;
-    struct slow *slow;
+    struct compaction_thread *slow;
     struct reader *reader;
     struct remover *remover;
     struct watch watch;

@@ -73,15 +73,17 @@ enum {
     REMOVER_PIECE_PAGES = 2048,          /* given back at once; larger files are the remover's */
     REMOVER_PATIENCE_MS = 3000,          /* until others have closed a file */
     REMOVER_LOOK_MS = 20,
-    SLOW_FILES = 4,                   /* that compaction keeps open */
-    SLOW_ALONE_PIECE_BYTES = 1 << 20, /* that it reads or writes at once while nobody produces */
-    SLOW_CACHED_BYTES = 8 << 20, /* of a file that it makes stay in memory: all of a small one */
-    SLOW_REST_TIMES = 3,         /* as long as a piece of it took, while producers sync */
+    COMPACTION_FILES = 4, /* that compaction keeps open */
+    COMPACTION_ALONE_PIECE_BYTES =
+        1 << 20, /* that it reads or writes at once while nobody produces */
+    COMPACTION_CACHED_BYTES =
+        8 << 20,               /* of a file that it makes stay in memory: all of a small one */
+    COMPACTION_REST_TIMES = 3, /* as long as a piece of it took, while producers sync */
     DIRECT_ALIGN_BYTES = 4096,
     DIRECT_STAGE_BYTES = 8 << 20, /* journal groups up to this go past the page cache */
     BYPASS_STAGE_BYTES = 2 << 20, /* of a run that does, in one write: a huge page */
 
-    /* Reading old records (reader.h); the pace is pace.h's */
+    /* Reading old records (reader.h); the pace is read_throttle.h's */
     READER_STREAMS = 64,          /* places from which somebody reads on */
     READER_NEAR_BYTES = 4 << 20,  /* who has read more in a row reads history */
     READER_AHEAD_BYTES = 1 << 20, /* most that is read before it is asked for, beside the journal */

@@ -57,7 +57,7 @@ struct reader {
     struct fdcache ahead; /* descriptors for which the kernel reads ahead, as much as it likes */
     struct fdcache exact; /* for which it does not */
     uint64_t removals_seen;
-    struct pace pace;
+    struct read_throttle pace;
     struct queue queue[PACE_READERS_N], checks;
     struct stream stream[READER_STREAMS];
     uint8_t chunk[PACE_IDLE_PIECE_BYTES];
@@ -98,7 +98,7 @@ static struct job *queue_take(struct queue *q)
 
 /* ---- streams ---- */
 
-static enum pace_reader stream_who(const struct stream *s)
+static enum read_throttle_reader stream_who(const struct stream *s)
 {
     if (s->first)
         return PACE_NODE;
@@ -146,7 +146,7 @@ static void sort_in(struct reader *r, uint64_t now_ns)
         s->used_ns = now_ns;
         s->ended = false;
         s->first = job->first;
-        if (pace_is_idle(&r->pace, now_ns)) {
+        if (read_throttle_is_idle(&r->pace, now_ns)) {
             s->drops = READER_DROPS;
             s->drop_at_ns = 0;
         }
@@ -162,12 +162,14 @@ static void sort_in(struct reader *r, uint64_t now_ns)
 
 static void look_at_syncs(struct reader *r, uint64_t now_ns)
 {
-    const struct pace *p = &r->pace;
-    struct pace_syncs beside = watch_syncs(r->config.watch, true);
+    const struct read_throttle *p = &r->pace;
+    struct read_throttle_syncs beside = watch_syncs(r->config.watch, true);
     uint64_t n = beside.n - p->seen[1].n;
-    pace_look(&r->pace, watch_syncs(r->config.watch, false), beside,
-              atomic_load_explicit(&r->config.watch->sync_since_ns, memory_order_relaxed), now_ns);
-    atomic_store_explicit(&r->stats.yielding, !pace_is_idle(p, now_ns), memory_order_relaxed);
+    read_throttle_look(&r->pace, watch_syncs(r->config.watch, false), beside,
+                       atomic_load_explicit(&r->config.watch->sync_since_ns, memory_order_relaxed),
+                       now_ns);
+    atomic_store_explicit(&r->stats.yielding, !read_throttle_is_idle(p, now_ns),
+                          memory_order_relaxed);
     if (n && p->mean_ns[0] > 0 && p->mean_ns[1] > p->mean_ns[0])
         atomic_fetch_add_explicit(&r->stats.delayed_ns,
                                   (uint64_t)((double)n * (p->mean_ns[1] - p->mean_ns[0])),
@@ -268,12 +270,12 @@ static int read_yielding(struct reader *r, const char *path, uint64_t from, uint
 }
 
 /* Brings n bytes into memory. As await_disk. */
-static int read_piece(struct reader *r, enum pace_reader who, const char *path, uint64_t from,
-                      uint64_t n)
+static int read_piece(struct reader *r, enum read_throttle_reader who, const char *path,
+                      uint64_t from, uint64_t n)
 {
     uint64_t start_ns = thread_clock_ns();
     look_at_syncs(r, start_ns); /* this thread may have waited long for a processor */
-    bool idle = pace_is_idle(&r->pace, start_ns), cold = false;
+    bool idle = read_throttle_is_idle(&r->pace, start_ns), cold = false;
     int rc = idle ? read_idle(r, path, from, n, &cold) : read_yielding(r, path, from, n, &cold);
     uint64_t end_ns = thread_clock_ns();
     look_at_syncs(r, end_ns);
@@ -281,7 +283,7 @@ static int read_piece(struct reader *r, enum pace_reader who, const char *path, 
         r->stream[i].was_cold |= !strcmp(r->stream[i].path, path);
     if (cold && !idle) {
         atomic_fetch_add_explicit(&r->stats.read_bytes[who], n, memory_order_relaxed);
-        pace_took(&r->pace, who, end_ns - start_ns, end_ns);
+        read_throttle_took(&r->pace, who, end_ns - start_ns, end_ns);
     }
     return rc;
 }
@@ -314,13 +316,13 @@ static void finish(struct reader *r, struct job *job, int status)
 }
 
 /* The next piece of the first in a queue. */
-static void serve(struct reader *r, enum pace_reader who, uint64_t now_ns)
+static void serve(struct reader *r, enum read_throttle_reader who, uint64_t now_ns)
 {
     struct job *job = r->queue[who].first;
     const struct plog_range *range = &job->range;
     uint64_t size = range->size_bytes + READER_BEYOND_BYTES;
     uint64_t left = (job->done < range->size_bytes ? range->size_bytes : size) - job->done;
-    uint64_t most = pace_piece_bytes(&r->pace, now_ns), n = left < most ? left : most;
+    uint64_t most = read_throttle_piece_bytes(&r->pace, now_ns), n = left < most ? left : most;
     bool asked = job->done < range->size_bytes;
     struct stream *s = NULL;
     for (int i = 0; i < READER_STREAMS && !s; i++)
@@ -371,7 +373,7 @@ static void check(struct reader *r, struct job *job, uint64_t now_ns)
 static void read_ahead(struct reader *r, struct stream *s, uint64_t now_ns)
 {
     uint64_t left = stream_until(s) - s->read_to;
-    uint64_t most = pace_piece_bytes(&r->pace, now_ns), n = left < most ? left : most;
+    uint64_t most = read_throttle_piece_bytes(&r->pace, now_ns), n = left < most ? left : most;
     s->ended = read_piece(r, stream_who(s), s->path, s->read_to, n) <= 0;
     s->read_to += n;
 }
@@ -452,8 +454,8 @@ static void forget_history(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 
 /* ---- whose turn it is ---- */
 
-/* Who has waited too long goes first, else the order of enum pace_reader counts. *wait_ns: until
- * somebody may go on. -1: nobody may. */
+/* Who has waited too long goes first, else the order of enum read_throttle_reader counts. *wait_ns:
+ * until somebody may go on. -1: nobody may. */
 static int next_queue(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 {
     int found = -1;
@@ -462,7 +464,8 @@ static int next_queue(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
         const struct job *job = r->queue[who].first;
         if (!job)
             continue;
-        uint64_t wait = pace_wait_ns(&r->pace, (enum pace_reader)who, job->since_ns, now_ns);
+        uint64_t wait =
+            read_throttle_wait_ns(&r->pace, (enum read_throttle_reader)who, job->since_ns, now_ns);
         if (!wait && (found < 0 || job->since_ns < oldest_ns)) {
             found = who;
             oldest_ns = job->since_ns < oldest_ns ? job->since_ns : oldest_ns;
@@ -476,7 +479,7 @@ static int next_queue(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 static struct stream *next_stream(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 {
     struct stream *found = NULL;
-    if (pace_is_idle(&r->pace, now_ns))
+    if (read_throttle_is_idle(&r->pace, now_ns))
         return NULL; /* the kernel does */
     for (int i = 0; i < READER_STREAMS; i++) {
         struct stream *s = &r->stream[i];
@@ -484,7 +487,7 @@ static struct stream *next_stream(struct reader *r, uint64_t now_ns, uint64_t *w
             continue;
         if (s->read_to < s->asked_to)
             s->read_to = s->asked_to; /* it was in memory, or has been given up */
-        uint64_t wait = pace_wait_ns(&r->pace, stream_who(s), now_ns, now_ns);
+        uint64_t wait = read_throttle_wait_ns(&r->pace, stream_who(s), now_ns, now_ns);
         if (!wait && (!found || s->read_to - s->asked_to < found->read_to - found->asked_to))
             found = s;
         *wait_ns = wait < *wait_ns ? wait : *wait_ns;
@@ -494,7 +497,7 @@ static struct stream *next_stream(struct reader *r, uint64_t now_ns, uint64_t *w
 
 static void stop_kernels(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 {
-    if (pace_is_idle(&r->pace, now_ns))
+    if (read_throttle_is_idle(&r->pace, now_ns))
         return;
     for (int i = 0; i < READER_STREAMS; i++) {
         struct stream *s = &r->stream[i];
@@ -518,7 +521,7 @@ static bool work(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
         check(r, queue_take(&r->checks), now_ns);
     int who = next_queue(r, now_ns, wait_ns);
     if (who >= 0)
-        serve(r, (enum pace_reader)who, now_ns);
+        serve(r, (enum read_throttle_reader)who, now_ns);
     if (who >= 0 || checks)
         return true;
     struct stream *s = next_stream(r, now_ns, wait_ns);

@@ -1,15 +1,15 @@
 /* The reader thread: brings ranges of segment files into the page cache, so that a cold disk never
- * holds the data thread. It reads in pieces and rests between them, as long as pace.h says, so that
- * the journal's syncs find the disk free; for who reads on and on it reads ahead. History that
- * it has brought in leaves memory again behind its reader, and so pushes nothing out.
+ * holds the data thread. It reads in pieces and rests between them, as long as read_throttle.h
+ * says, so that the journal's syncs find the disk free; for who reads on and on it reads ahead.
+ * History that it has brought in leaves memory again behind its reader, and so pushes nothing out.
  * The queue is bounded by the Fetch requests that are under way. */
 #ifndef RUNTIME_READER_H
 #define RUNTIME_READER_H
 
 #include "log/store.h"
+#include "runtime/activity.h"
 #include "runtime/files.h"
 #include "runtime/inbox.h"
-#include "runtime/watch.h"
 
 struct reader_config {
     struct files_root *root;

@@ -5,8 +5,8 @@
 #ifndef RUNTIME_REMOVER_H
 #define RUNTIME_REMOVER_H
 
+#include "runtime/activity.h"
 #include "runtime/files.h"
-#include "runtime/watch.h"
 
 struct remover;
 /* root and watch are borrowed. */

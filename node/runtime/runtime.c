@@ -324,9 +324,10 @@ static int start_threads(struct runtime *rt, struct err *err)
                                .worked_kind = MESSAGE_WORKED};
     if (!rc)
         rc = pool_start(&rt->pool, &pool, err);
-    struct slow_config slow = {rt->config.root, &rt->watch, &rt->inbox, MESSAGE_WORKED};
+    struct compaction_thread_config slow = {rt->config.root, &rt->watch, &rt->inbox,
+                                            MESSAGE_WORKED};
     if (!rc)
-        rc = slow_start(&rt->slow, &slow, err);
+        rc = compaction_thread_start(&rt->slow, &slow, err);
     struct reader_config reader = {.root = rt->config.root,
                                    .inbox = &rt->inbox,
                                    .watch = &rt->watch,
@@ -342,7 +343,7 @@ static void stop_threads(struct runtime *rt)
     if (rt->reader)
         reader_stop(rt->reader);
     if (rt->slow)
-        slow_stop(rt->slow);
+        compaction_thread_stop(rt->slow);
     if (rt->pool)
         pool_stop(rt->pool);
     for (int q = DISK_QUEUES_N - 1; q >= 0; q--)

@@ -241,7 +241,7 @@ static void execute(struct runtime *rt, struct effect *fx)
         break;
     case EFFECT_WORK:
         if (fx->work->disk)
-            slow_push(rt->slow, fx->work);
+            compaction_thread_push(rt->slow, fx->work);
         else
             pool_push_work(rt->pool, fx->work);
         fx->work = NULL;

@@ -3,11 +3,11 @@
 #ifndef RUNTIME_WRITER_H
 #define RUNTIME_WRITER_H
 
+#include "runtime/activity.h"
 #include "runtime/files.h"
 #include "runtime/histogram.h"
 #include "runtime/inbox.h"
 #include "runtime/remover.h"
-#include "runtime/watch.h"
 
 struct writer_config {
     const char *name; /* of the thread, at most 15 characters */

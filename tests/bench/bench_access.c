@@ -2,7 +2,7 @@
  * be searched for, and when the rules are made anew. bench_access [RULES] */
 #include "access/rules.h"
 #include "access/seen.h"
-#include "broker/rights.h"
+#include "broker/permissions.h"
 #include "catalogue/view.h"
 
 #include <stdio.h>

@@ -21,7 +21,7 @@ foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica
         quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset plog_truncate
         ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
-        reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade holding_give
+        reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade ownership_give
         groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step
         broker_check_invariants member_check_invariants check_failed)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
@@ -30,7 +30,7 @@ endforeach()
 target_sources(cluster_sim PRIVATE exact.c exact_ghost.c exact_ledger.c exact_once.c exact_plant_once.c
                exact_plant_txn.c exact_read.c exact_txn.c)
 foreach(name IN ITEMS admit_ids once_memory_truncated once_stamp once_ask once_ask_answer
-        gate_check gate_doom txn_check markers_hear partition_stable_offset txn_aborted_add_list fate_of
+        gate_check gate_doom txn_check markers_hear partition_stable_offset txn_aborted_add_list txn_outcome_of
         txn_init txn_end group_transaction_end group_offset_is_unstable)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

@@ -54,8 +54,8 @@ WRAPPED(bool, reconcile, struct member *m, enum claims claims)
 {
     if (!cluster_planted(PLANT_REVOCATION_NOT_AWAITED))
         return __real_reconcile(m, claims);
-    holding_claim_begin(m);
-    holding_claim_end(m);
+    ownership_claim_begin(m);
+    ownership_claim_end(m);
     return __real_reconcile(m, CLAIMS_FINAL);
 }
 
@@ -84,7 +84,7 @@ WRAPPED(int16_t, modern_may_commit, struct member *m, const struct group_commit 
 
 static bool forgets; /* during the call that has the bug */
 
-WRAPPED(void, holding_give, struct member *m, struct part p, int32_t since, bool revoking)
+WRAPPED(void, ownership_give, struct member *m, struct part p, int32_t since, bool revoking)
 {
     if (!forgets)
         __real_holding_give(m, p, since, revoking);

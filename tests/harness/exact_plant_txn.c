@@ -1,10 +1,10 @@
 /* Bugs of transactions; exact_plant.h lists them. */
 #include "harness/exact_plant.h"
 
-#include "broker/fate.h"
 #include "broker/stable.h"
 #include "broker/txn_gate.h"
 #include "broker/txn_markers.h"
+#include "broker/txn_outcome.h"
 #include "txn/coordinator.h"
 #include "txn/outcomes.h"
 
@@ -65,13 +65,13 @@ WRAPPED(void, txn_aborted_add_list, struct txn_aborted *a, struct slice list)
         __real_txn_aborted_add_list(a, list);
 }
 
-WRAPPED(enum fate, fate_of, struct broker *b, struct partition *p, int64_t offset,
-        struct fate_asker *asker)
+WRAPPED(enum txn_outcome, txn_outcome_of, struct broker *b, struct partition *p, int64_t offset,
+        struct txn_outcome_asker *asker)
 {
-    enum fate fate = __real_fate_of(b, p, offset, asker);
-    return (exact_planted(PLANT_ABORTED_ID_USED) && fate == FATE_ABORTED) ||
-                   (exact_planted(PLANT_OPEN_ID_COUNTS) && fate == FATE_OPEN)
-               ? FATE_COUNTS
+    enum txn_outcome fate = __real_fate_of(b, p, offset, asker);
+    return (exact_planted(PLANT_ABORTED_ID_USED) && fate == TXN_OUTCOME_ABORTED) ||
+                   (exact_planted(PLANT_OPEN_ID_COUNTS) && fate == TXN_OUTCOME_OPEN)
+               ? TXN_OUTCOME_COUNTS
                : fate;
 }
 

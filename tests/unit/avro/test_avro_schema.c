@@ -78,7 +78,7 @@ static void refused_schemas(void **state)
     }
 }
 
-static void taken_schemas(void **state)
+static void accepted_schemas(void **state)
 {
     static const char *const texts[] = {
         RECORD(""),
@@ -413,7 +413,7 @@ static void endless_default(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refused_schemas),  cmocka_unit_test(taken_schemas),
+        cmocka_unit_test(refused_schemas),  cmocka_unit_test(accepted_schemas),
         cmocka_unit_test(names_and_spaces), cmocka_unit_test(fingerprints),
         cmocka_unit_test(references),       cmocka_unit_test(warnings),
         cmocka_unit_test(default_bomb),     cmocka_unit_test(endless_default),

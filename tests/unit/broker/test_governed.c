@@ -139,7 +139,7 @@ static void test_a_topic_that_is_not_there(void **state)
     }
     assert_int_equal(world_rejections(s.w, &all), before + 1);
     assert_int_equal(all[before].code, VERDICT_TOPIC_UNKNOWN);
-    world_sleep_ms(s.w, BROKER_VAIN_EVERY_MS);
+    world_sleep_ms(s.w, BROKER_UNKNOWN_EVERY_MS);
     t.name = SLICE_LIT("shop.oders");
     req.allow_auto_topic_creation = false; /* who only looks is not told of */
     world_call(s.w, s.conn, WIRE_METADATA, 9, &req);
@@ -154,7 +154,7 @@ static void test_a_topic_that_is_not_there(void **state)
         t.name = slice_str(name);
         world_call(s.w, s.conn, WIRE_METADATA, 9, &req);
     }
-    assert_int_equal(world_rejections(s.w, &all), before + 1 + BROKER_VAIN_TOPICS);
+    assert_int_equal(world_rejections(s.w, &all), before + 1 + BROKER_UNKNOWN_TOPICS);
     world_free(s.w);
 }
 

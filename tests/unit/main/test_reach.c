@@ -1,5 +1,5 @@
 /* Where a node listens for the others when its configuration does not say. */
-#include "main/reach.h"
+#include "main/advertise.h"
 
 #include "base/mem.h"
 

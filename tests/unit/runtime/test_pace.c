@@ -1,6 +1,6 @@
 /* How fast old records are read beside the journal: transcripts, and a disk that is played. */
-#include "runtime/pace.h"
-#include "runtime/watch.h"
+#include "runtime/activity.h"
+#include "runtime/read_throttle.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,8 +17,8 @@ struct play {
     uint64_t pause_ns; /* between two */
     uint64_t piece_ns; /* of reading one piece */
     uint64_t delay_ns; /* of a sync that meets a read */
-    struct pace pace;
-    struct pace_syncs syncs[2];
+    struct read_throttle pace;
+    struct read_throttle_syncs syncs[2];
     uint64_t now_ns, pieces;
 };
 
@@ -45,10 +45,10 @@ static void play_for(struct play *p, uint64_t ns)
         if (read_end && p->now_ns >= read_end) {
             read_end = 0;
             p->pieces++;
-            pace_look(&p->pace, p->syncs[0], p->syncs[1], 0, p->now_ns);
-            pace_took(&p->pace, PACE_HISTORY, p->piece_ns, p->now_ns);
+            read_throttle_look(&p->pace, p->syncs[0], p->syncs[1], 0, p->now_ns);
+            read_throttle_took(&p->pace, PACE_HISTORY, p->piece_ns, p->now_ns);
         }
-        if (!read_end && !pace_wait_ns(&p->pace, PACE_HISTORY, p->now_ns, p->now_ns))
+        if (!read_end && !read_throttle_wait_ns(&p->pace, PACE_HISTORY, p->now_ns, p->now_ns))
             read_end = p->now_ns + p->piece_ns;
     }
 }
@@ -69,35 +69,39 @@ static uint64_t share(struct play *p, uint64_t *slower)
 static void test_idle_disk_is_the_readers(void **state)
 {
     (void)state;
-    struct pace p = {0};
-    assert_true(pace_is_idle(&p, 1000 * MS));
-    assert_int_equal(pace_piece_bytes(&p, 1000 * MS), PACE_IDLE_PIECE_BYTES);
-    pace_took(&p, PACE_HISTORY, MS, 1000 * MS);
-    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 0, 1000 * MS), 0);
+    struct read_throttle p = {0};
+    assert_true(read_throttle_is_idle(&p, 1000 * MS));
+    assert_int_equal(read_throttle_piece_bytes(&p, 1000 * MS), PACE_IDLE_PIECE_BYTES);
+    read_throttle_took(&p, PACE_HISTORY, MS, 1000 * MS);
+    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 0, 1000 * MS), 0);
     /* The node notes something for itself, once a second. */
-    pace_look(&p, (struct pace_syncs){1, MS}, (struct pace_syncs){0}, 0, 1001 * MS);
-    assert_true(pace_is_idle(&p, 1001 * MS));
-    pace_look(&p, (struct pace_syncs){2, 2 * MS}, (struct pace_syncs){0}, 0, 2001 * MS);
-    assert_true(pace_is_idle(&p, 2001 * MS));
+    read_throttle_look(&p, (struct read_throttle_syncs){1, MS}, (struct read_throttle_syncs){0}, 0,
+                       1001 * MS);
+    assert_true(read_throttle_is_idle(&p, 1001 * MS));
+    read_throttle_look(&p, (struct read_throttle_syncs){2, 2 * MS}, (struct read_throttle_syncs){0},
+                       0, 2001 * MS);
+    assert_true(read_throttle_is_idle(&p, 2001 * MS));
     /* Producers have come. */
-    pace_look(&p, (struct pace_syncs){12, 12 * MS}, (struct pace_syncs){0}, 0, 2021 * MS);
-    pace_took(&p, PACE_HISTORY, MS, 2022 * MS);
-    assert_int_equal(pace_piece_bytes(&p, 2022 * MS), PACE_PIECE_BYTES);
-    assert_true(pace_wait_ns(&p, PACE_HISTORY, 2022 * MS, 2022 * MS) > 0);
-    assert_false(pace_is_idle(&p, (2021 + PACE_IDLE_MS) * MS));
+    read_throttle_look(&p, (struct read_throttle_syncs){12, 12 * MS},
+                       (struct read_throttle_syncs){0}, 0, 2021 * MS);
+    read_throttle_took(&p, PACE_HISTORY, MS, 2022 * MS);
+    assert_int_equal(read_throttle_piece_bytes(&p, 2022 * MS), PACE_PIECE_BYTES);
+    assert_true(read_throttle_wait_ns(&p, PACE_HISTORY, 2022 * MS, 2022 * MS) > 0);
+    assert_false(read_throttle_is_idle(&p, (2021 + PACE_IDLE_MS) * MS));
     /* And gone. */
-    assert_true(pace_is_idle(&p, (2022 + PACE_IDLE_MS) * MS));
-    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 0, (2022 + PACE_IDLE_MS) * MS), 0);
+    assert_true(read_throttle_is_idle(&p, (2022 + PACE_IDLE_MS) * MS));
+    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 0, (2022 + PACE_IDLE_MS) * MS), 0);
 }
 
 static void test_switched_off(void **state)
 {
     (void)state;
-    struct pace p = {.off = true};
-    pace_look(&p, (struct pace_syncs){1000, 1000 * MS}, (struct pace_syncs){0}, 0, 1000 * MS);
-    pace_took(&p, PACE_HISTORY, MS, 1000 * MS);
-    assert_true(pace_is_idle(&p, 1000 * MS));
-    assert_int_equal(pace_wait_ns(&p, PACE_HISTORY, 1000 * MS, 1000 * MS), 0);
+    struct read_throttle p = {.off = true};
+    read_throttle_look(&p, (struct read_throttle_syncs){1000, 1000 * MS},
+                       (struct read_throttle_syncs){0}, 0, 1000 * MS);
+    read_throttle_took(&p, PACE_HISTORY, MS, 1000 * MS);
+    assert_true(read_throttle_is_idle(&p, 1000 * MS));
+    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 1000 * MS, 1000 * MS), 0);
 }
 
 /* A busy journal on a disk where a read costs a sync little, much, and very much. */
@@ -142,34 +146,36 @@ static void test_quiet_journal(void **state)
 static void test_nobody_starves(void **state)
 {
     (void)state;
-    struct pace p = {0};
+    struct read_throttle p = {0};
     uint64_t now = 1000 * MS;
     for (uint64_t i = 1; i < 200; i++) {
         now += 100 * MS;
-        pace_look(&p, (struct pace_syncs){i, i * MS}, (struct pace_syncs){i, i * 5000 * MS}, 0,
-                  now);
+        read_throttle_look(&p, (struct read_throttle_syncs){i, i * MS},
+                           (struct read_throttle_syncs){i, i * 5000 * MS}, 0, now);
         for (int who = 0; who < PACE_READERS_N; who++) {
-            pace_took(&p, (enum pace_reader)who, 20 * MS, now);
-            uint64_t wait = pace_wait_ns(&p, (enum pace_reader)who, now, now);
+            read_throttle_took(&p, (enum read_throttle_reader)who, 20 * MS, now);
+            uint64_t wait = read_throttle_wait_ns(&p, (enum read_throttle_reader)who, now, now);
             assert_true(wait <= (who == PACE_NODE ? 20 : PACE_REST_MOST_MS) * MS);
-            assert_int_equal(
-                pace_wait_ns(&p, (enum pace_reader)who, now - (PACE_PATIENCE_MS + 1) * MS, now), 0);
+            assert_int_equal(read_throttle_wait_ns(&p, (enum read_throttle_reader)who,
+                                                   now - (PACE_PATIENCE_MS + 1) * MS, now),
+                             0);
         }
     }
-    assert_int_equal(pace_share(&p), PACE_SHARE_LEAST);
+    assert_int_equal(read_throttle_share(&p), PACE_SHARE_LEAST);
 }
 
 /* One sync that does not end is a disk that is needed, not one that is idle. */
 static void test_a_sync_that_hangs(void **state)
 {
     (void)state;
-    struct pace p = {0};
+    struct read_throttle p = {0};
     uint64_t began = 1000 * MS;
     for (uint64_t now = began + 10 * MS; now < began + 60000 * MS; now += 30 * MS) {
-        pace_look(&p, (struct pace_syncs){0}, (struct pace_syncs){0}, began, now);
-        assert_true(now < began + 200 * MS || !pace_is_idle(&p, now));
-        pace_took(&p, PACE_HISTORY, 20 * MS, now);
-        assert_true(pace_wait_ns(&p, PACE_HISTORY, now, now) <= PACE_REST_MOST_MS * MS);
+        read_throttle_look(&p, (struct read_throttle_syncs){0}, (struct read_throttle_syncs){0},
+                           began, now);
+        assert_true(now < began + 200 * MS || !read_throttle_is_idle(&p, now));
+        read_throttle_took(&p, PACE_HISTORY, 20 * MS, now);
+        assert_true(read_throttle_wait_ns(&p, PACE_HISTORY, now, now) <= PACE_REST_MOST_MS * MS);
     }
 }
 
@@ -178,13 +184,13 @@ static void test_background_rests(void **state)
 {
     (void)state;
     uint64_t now = 9000 * MS;
-    assert_int_equal(pace_background_rest_ns(2 * MS, now - MS, now), 2 * MS);
-    assert_int_equal(pace_background_rest_ns(2 * MS, now + 1, now), 2 * MS);
-    assert_int_equal(pace_background_rest_ns(2 * MS, now - 1000 * MS, now), 0);
-    assert_int_equal(pace_background_rest_ns(2 * MS, 0, now), 0);
-    assert_int_equal(pace_background_rest_ns(10 * US, now, now), 0);
+    assert_int_equal(read_throttle_background_rest_ns(2 * MS, now - MS, now), 2 * MS);
+    assert_int_equal(read_throttle_background_rest_ns(2 * MS, now + 1, now), 2 * MS);
+    assert_int_equal(read_throttle_background_rest_ns(2 * MS, now - 1000 * MS, now), 0);
+    assert_int_equal(read_throttle_background_rest_ns(2 * MS, 0, now), 0);
+    assert_int_equal(read_throttle_background_rest_ns(10 * US, now, now), 0);
     /* Nobody could sync for all the time that the piece took. */
-    assert_int_equal(pace_background_rest_ns(3000 * MS, now - 3001 * MS, now),
+    assert_int_equal(read_throttle_background_rest_ns(3000 * MS, now - 3001 * MS, now),
                      PACE_REST_MOST_MS * MS);
 }
 

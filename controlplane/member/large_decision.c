@@ -1,0 +1,105 @@
+/* The decision over many documents, in pieces: heartbeats, votes and leases go on between them, and
+ * so do other requests, but for those about documents. What it writes may be too long for one
+ * entry: then it travels in parts (catalogue/facts.h), and takes effect with the last one. */
+#include "member/internal.h"
+
+#include "base/mem.h"
+
+/* One at a time. */
+struct slow {
+    struct ask *ask; /* owned */
+    struct decision *decision;
+    enum large_decision_state state;
+    struct bytes entry;
+    uint64_t proposal; /* SENDS */
+};
+
+enum large_decision_state large_decision_state(const struct member *m)
+{
+    return m->slow ? m->slow->state : SLOW_NONE;
+}
+
+static void end_decision(struct slow *s)
+{
+    catalogue_decide_end(s->decision);
+    s->decision = NULL;
+}
+
+struct ask *large_decision_take(struct member *m, struct bytes *entry)
+{
+    struct slow *s = m->slow;
+    if (!s)
+        return NULL;
+    struct ask *a = s->ask;
+    end_decision(s);
+    if (entry) {
+        bytes_free(entry);
+        *entry = s->entry;
+    } else {
+        bytes_free(&s->entry);
+    }
+    mem_free(s);
+    m->slow = NULL;
+    return a;
+}
+
+/* The next part to Raft. The last entry waits until nothing else is under way. */
+static void send_next(struct member *m)
+{
+    struct slow *s = m->slow;
+    if (!catalogue_decide_entry(s->decision, &s->entry)) {
+        end_decision(s);
+        s->state = s->entry.n ? SLOW_WAITS : SLOW_ENDED;
+        return;
+    }
+    struct member_effect *e = do_put(m, MEMBER_DO_PROPOSE);
+    s->state = SLOW_SENDS;
+    s->proposal = e->id = who_next_id(m);
+    bytes_add_slice(&e->body, bytes_slice(&s->entry));
+}
+
+void large_decision_piece(struct member *m)
+{
+    if (!catalogue_decide_more(m->slow->decision, MEMBER_PIECE))
+        send_next(m);
+}
+
+bool large_decision_proposed(struct member *m, const struct member_event *ev)
+{
+    if (ev->id == m->dropping) {
+        m->dropping = 0; /* if the parts are still there, the next look finds them */
+        return true;
+    }
+    if (large_decision_state(m) != SLOW_SENDS || ev->id != m->slow->proposal)
+        return false;
+    if (ev->outcome == MEMBER_APPLIED)
+        m->slow->state = SLOW_DECIDES;
+    else if (ev->outcome == MEMBER_REFUSED)
+        ask_refuse(m, large_decision_take(m, NULL), "controller.unavailable", ev->why);
+    else
+        ask_refuse(m, large_decision_take(m, NULL), "controller.moved",
+                   "this node is no longer the controller: nothing was changed, try again");
+    return true;
+}
+
+bool large_decision_begin(struct member *m, struct ask *a, struct decision *d, struct bytes *entry)
+{
+    if (!catalogue_decide_more(d, MEMBER_PIECE) && !catalogue_decide_staged(d)) {
+        catalogue_decide_entry(d, entry);
+        catalogue_decide_end(d);
+        return false;
+    }
+    m->slow = MEM_NEW(struct slow);
+    *m->slow = (struct slow){.ask = a, .decision = d, .state = SLOW_DECIDES};
+    return true;
+}
+
+void large_decision_drop_parts(struct member *m)
+{
+    uint64_t staged = catalogue_staged(m->catalogue);
+    if (!staged || m->slow || m->dropping)
+        return;
+    struct member_effect *e = do_put(m, MEMBER_DO_PROPOSE);
+    m->dropping = e->id = who_next_id(m);
+    catalogue_drop(staged, &e->body);
+}

@@ -1,1 +1,0 @@
-writ_room(NAME web SOURCES https.c keyfile.c response.c stream.c url.c USES base LIBS libssl libcrypto)

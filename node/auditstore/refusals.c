@@ -1,0 +1,292 @@
+/* Refusals at the doors: gathered here, written by the ledger's thread. */
+#include "auditstore/refusals.h"
+
+#include "base/codec.h"
+#include "base/json.h"
+#include "base/mem.h"
+
+#include <pthread.h>
+#include <sqlite3.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { TEXTS = 9, TEXT_MAX = 400, PAUSE_US = 20000 };
+
+/* In the column `code` of a change that was made. */
+static const char done_code[] = "(done)";
+
+/* The columns of text, in the order of the table. Those before DETAIL make two refusals the same.
+ */
+enum text { PRINCIPAL, VIA, ADDRESS, ACTION, TARGET, CODE, DETAIL, REASON, CORRELATION_ID };
+
+struct waiting {
+    char text[TEXTS][TEXT_MAX + 1];
+    int64_t first_ms, last_ms, times;
+};
+
+struct refusals {
+    struct ledger *ledger;
+    int32_t node_id;
+    pthread_mutex_t lock;
+    struct waiting *waiting; /* REFUSALS_WAITING_MAX */
+    size_t n;
+    bool asked; /* a task will take them */
+};
+
+struct refusals *refusals_new(struct ledger *l, int32_t node_id)
+{
+    struct refusals *r = MEM_NEW(struct refusals);
+    r->ledger = l;
+    r->node_id = node_id;
+    r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
+    pthread_mutex_init(&r->lock, NULL);
+    return r;
+}
+
+void refusals_free(struct refusals *r)
+{
+    if (!r)
+        return;
+    pthread_mutex_destroy(&r->lock);
+    mem_free(r->waiting);
+    mem_free(r);
+}
+
+/* ---- Writing ---- */
+
+static const char table[] =
+    "CREATE TABLE IF NOT EXISTS refusal(id INTEGER PRIMARY KEY AUTOINCREMENT, bucket INTEGER,"
+    " principal TEXT, via TEXT, address TEXT, action TEXT, target TEXT, code TEXT, detail TEXT,"
+    " reason TEXT, correlation_id TEXT, first_ms INTEGER, last_ms INTEGER, times INTEGER,"
+    " UNIQUE(bucket, principal, via, address, action, target, code))";
+
+static const char insert[] =
+    "INSERT INTO refusal(principal,via,address,action,target,code,detail,reason,correlation_id,"
+    "bucket,first_ms,last_ms,times) VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?) ON CONFLICT DO UPDATE SET"
+    " times=times+excluded.times, last_ms=excluded.last_ms";
+
+static int64_t number(sqlite3 *db, const char *sql, int64_t arg)
+{
+    sqlite3_stmt *s = NULL;
+    int64_t v = 0;
+    if (sqlite3_prepare_v2(db, sql, -1, &s, NULL) == SQLITE_OK) {
+        sqlite3_bind_int64(s, 1, arg);
+        if (sqlite3_step(s) == SQLITE_ROW)
+            v = sqlite3_column_int64(s, 0);
+    }
+    sqlite3_finalize(s);
+    return v;
+}
+
+/* Too many different ones: only their number is told. */
+static void make_common(struct waiting *w)
+{
+    static const char others[] = "(others)";
+    for (int i = 0; i < TEXTS; i++)
+        w->text[i][0] = 0;
+    memcpy(w->text[PRINCIPAL], others, sizeof others);
+}
+
+static void write_all(sqlite3 *db, struct waiting *w, size_t n)
+{
+    sqlite3_stmt *s = NULL;
+    sqlite3_exec(db, "BEGIN", NULL, NULL, NULL);
+    sqlite3_exec(db, table, NULL, NULL, NULL);
+    if (sqlite3_prepare_v2(db, insert, -1, &s, NULL) == SQLITE_OK)
+        for (size_t i = 0; i < n; i++) {
+            int64_t bucket = w[i].last_ms / REFUSALS_BUCKET_MS;
+            if (number(db, "SELECT count(*) FROM refusal WHERE bucket=?", bucket) >=
+                REFUSALS_BUCKET_MAX)
+                make_common(&w[i]);
+            for (int k = 0; k < TEXTS; k++)
+                sqlite3_bind_text(s, k + 1, w[i].text[k], -1, SQLITE_STATIC);
+            const int64_t numbers[] = {bucket, w[i].first_ms, w[i].last_ms, w[i].times};
+            for (int k = 0; k < 4; k++)
+                sqlite3_bind_int64(s, TEXTS + 1 + k, numbers[k]);
+            sqlite3_step(s);
+            sqlite3_reset(s);
+        }
+    sqlite3_finalize(s);
+    number(db, "DELETE FROM refusal WHERE id <= (SELECT max(id) FROM refusal) - ? RETURNING 1",
+           REFUSALS_ROWS_MAX);
+    sqlite3_exec(db, "COMMIT", NULL, NULL, NULL);
+}
+
+/* On the ledger's thread. */
+static int take(struct refusals *r, struct err *err, sqlite3 **db)
+{
+    struct waiting *w = NULL;
+    size_t n;
+    int rc = ledger_db(r->ledger, db, err);
+    pthread_mutex_lock(&r->lock);
+    n = r->n;
+    if (n) {
+        w = r->waiting;
+        r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
+    }
+    r->n = 0;
+    r->asked = false;
+    pthread_mutex_unlock(&r->lock);
+    if (!rc && n)
+        write_all(*db, w, n);
+    mem_free(w);
+    return rc;
+}
+
+static void task(void *arg, struct ledger *l)
+{
+    struct err err;
+    sqlite3 *db;
+    (void)l;
+    take(arg, &err, &db);
+    usleep(PAUSE_US); /* what comes meanwhile in a storm is gathered */
+}
+
+static void put(char out[TEXT_MAX + 1], struct slice s)
+{
+    size_t n = s.n < TEXT_MAX ? s.n : TEXT_MAX;
+    for (size_t i = 0; i < n; i++) /* a NUL byte would end it */
+        out[i] = s.p[i] ? (char)s.p[i] : ' ';
+    out[n] = 0;
+}
+
+static bool same(const struct waiting *a, const struct waiting *b)
+{
+    for (int i = 0; i < DETAIL; i++)
+        if (strcmp(a->text[i], b->text[i]) != 0)
+            return false;
+    return true;
+}
+
+/* The place where it is counted. */
+static struct waiting *place_of(struct refusals *r, struct waiting *w)
+{
+    if (r->n == REFUSALS_WAITING_MAX - 1)
+        make_common(w);
+    for (size_t i = 0; i < r->n; i++)
+        if (same(&r->waiting[i], w))
+            return &r->waiting[i];
+    r->waiting[r->n] = *w;
+    return &r->waiting[r->n++];
+}
+
+void refusals_add(struct refusals *r, const struct refusal *refusal)
+{
+    const struct slice text[TEXTS] = {refusal->principal, refusal->via,    refusal->address,
+                                      refusal->action,    refusal->target, refusal->code,
+                                      refusal->detail,    refusal->reason, refusal->correlation_id};
+    struct waiting w = {.first_ms = refusal->time_ms};
+    for (int i = 0; i < TEXTS; i++)
+        put(w.text[i], text[i]);
+    if (refusal->done)
+        put(w.text[CODE], slice_str(done_code));
+    pthread_mutex_lock(&r->lock);
+    struct waiting *at = place_of(r, &w);
+    at->times++;
+    at->last_ms = refusal->time_ms;
+    bool ask = !r->asked;
+    r->asked = true;
+    pthread_mutex_unlock(&r->lock);
+    if (ask && !ledger_run(r->ledger, task, r)) {
+        pthread_mutex_lock(&r->lock);
+        r->asked = false; /* the next one tries again */
+        pthread_mutex_unlock(&r->lock);
+    }
+}
+
+/* ---- Reading ---- */
+
+static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
+{
+    /* A target without a kind is one of any, as in the chained log. */
+    bool bare = q->target.n && !memchr(q->target.p, '/', q->target.n);
+    const char *const column[] = {"principal", "action",
+                                  bare ? "substr(target, instr(target, '/') + 1)" : "target",
+                                  "correlation_id"};
+    const struct slice value[] = {q->principal, q->action, q->target, q->correlation_id};
+    struct bytes sql = {0};
+    sqlite3_stmt *s = NULL;
+    bytes_printf(&sql,
+                 "SELECT principal,via,address,action,target,code,detail,reason,correlation_id,id,"
+                 "first_ms,last_ms,times FROM refusal WHERE last_ms >= ? AND first_ms < ? AND id %s"
+                 " ?",
+                 q->ascending ? ">" : "<");
+    for (int i = 0; i < 4; i++)
+        if (value[i].p)
+            bytes_printf(&sql, " AND %s = ?", column[i]);
+    bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
+    if (sqlite3_prepare_v2(db, bytes_cstr(&sql), -1, &s, NULL) == SQLITE_OK) {
+        int at = 1;
+        sqlite3_bind_int64(s, at++, q->since_ms);
+        sqlite3_bind_int64(s, at++, q->until_ms ? q->until_ms : INT64_MAX);
+        sqlite3_bind_int64(s, at++, q->after >= 0 ? q->after : q->ascending ? 0 : INT64_MAX);
+        for (int i = 0; i < 4; i++)
+            if (value[i].p)
+                sqlite3_bind_text(s, at++, (const char *)value[i].p, (int)value[i].n,
+                                  SQLITE_STATIC);
+        sqlite3_bind_int(s, at, q->limit + 1);
+    }
+    bytes_free(&sql);
+    return s;
+}
+
+static void put_time(struct json_writer *w, const char *name, int64_t ms)
+{
+    char text[TIME_TEXT_SIZE];
+    time_text(ms, text);
+    json_member_cstr(w, name, text);
+}
+
+static struct slice column_text(sqlite3_stmt *s, int i)
+{
+    const unsigned char *text = sqlite3_column_text(s, i);
+    return slice_of(text, (size_t)sqlite3_column_bytes(s, i));
+}
+
+static void put_row(const struct refusals *r, sqlite3_stmt *s, struct bytes *out)
+{
+    static const char *const names[TEXTS] = {"principal", "via",    "address",
+                                             "action",    "target", "code",
+                                             "detail",    "reason", "correlation_id"};
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_int(&w, "id", sqlite3_column_int64(s, TEXTS));
+    put_time(&w, "time", sqlite3_column_int64(s, TEXTS + 1));
+    json_member_int(&w, "node", r->node_id);
+    bool done = slice_eq_str(column_text(s, CODE), done_code);
+    json_member_cstr(&w, "result", done ? "done" : "refused");
+    for (int i = 0; i < TEXTS; i++)
+        json_member_text(&w, names[i], done && i == CODE ? SLICE_LIT("") : column_text(s, i));
+    json_member_int(&w, "times", sqlite3_column_int64(s, TEXTS + 3));
+    put_time(&w, "last_at", sqlite3_column_int64(s, TEXTS + 2));
+    json_end_object(&w);
+}
+
+int refusals_find(struct refusals *r, const struct refusals_query *q, struct bytes *out,
+                  int64_t *next, struct err *err)
+{
+    sqlite3 *db;
+    *next = -1;
+    int rc = take(r, err, &db);
+    if (rc)
+        return rc;
+    sqlite3_exec(db, table, NULL, NULL, NULL);
+    sqlite3_stmt *s = prepare_find(db, q);
+    if (!s)
+        return err_set(err, ERR_IO, "ledger: cannot search: %s", sqlite3_errmsg(db));
+    int32_t n = 0;
+    int64_t last = -1;
+    while (sqlite3_step(s) == SQLITE_ROW) {
+        if (n == q->limit) {
+            *next = last;
+            break;
+        }
+        if (n++)
+            bytes_add_u8(out, ',');
+        put_row(r, s, out);
+        last = sqlite3_column_int64(s, TEXTS);
+    }
+    sqlite3_finalize(s);
+    return 0;
+}

@@ -1,0 +1,119 @@
+/* Topics that clients ask for in vain. In a governed name space none is made by using it, so a
+ * producer never sends its record: it asks who leads the topic until the record's time is over, and
+ * shows a time-out. The ledger and the log say why, once in a while for each name. */
+#include "kafka/unknown_topics.h"
+#include "kafka/denied.h"
+#include "kafka/permits.h"
+
+#include "access/seen.h"
+#include "base/log.h"
+
+/* False: it was told a moment ago, or too many others were. */
+static bool unknown_topic_is_due(struct broker *b, struct slice name)
+{
+    uint64_t hash = hash_bytes(name, 0);
+    struct unknown_topic *free = NULL;
+    for (size_t i = 0; i < BROKER_UNKNOWN_TOPICS; i++) {
+        struct unknown_topic *v = &b->unknown[i];
+        bool due = v->told_ms == 0 || b->now_ms - v->told_ms >= BROKER_UNKNOWN_EVERY_MS;
+        if (v->told_ms && v->name == hash) {
+            v->told_ms = due ? b->now_ms : v->told_ms;
+            return due;
+        }
+        if (due && !free)
+            free = v;
+    }
+    if (free)
+        *free = (struct unknown_topic){hash, b->now_ms};
+    return free != NULL;
+}
+
+static void tell(struct broker *b, const struct request_row *row, struct slice name,
+                 const struct view_topic *deleted, const char *why)
+{
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    struct arena *a = &b->fx->arena;
+    struct rejection j = {
+        .time_ms = b->time_ms,
+        .topic = arena_copy(a, name),
+        .partition = -1,
+        .batch_index = -1,
+        .code = deleted ? VERDICT_TOPIC_DELETED : VERDICT_TOPIC_UNKNOWN,
+        .detail = arena_copy(a, slice_str(why)),
+        .principal = arena_copy(a, conn_principal(c)),
+        .client_id = arena_copy(a, row->header.client_id),
+        .contract_version = deleted ? deleted->version : 0,
+        .count = 1,
+    };
+    log_event(LOG_WARN, "broker", "a client asks for a topic that is not there",
+              LOG_S("topic", name), LOG_S("client", row->header.client_id),
+              LOG_S("principal", j.principal), LOG_T("why", why));
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void unknown_topic_tell(struct broker *b, const struct request_row *row, struct slice name)
+{
+    const struct view_topic *t = view_topic_kept(b->view, name);
+    bool adopted = view_adopting(b->view, name) != NULL;
+    bool allowed = view_name_ungoverned(b->view, name) || (adopted && b->config.auto_create_topics);
+    if (!topic_name_valid(name) || view_name_internal(name) || (!t && allowed) ||
+        !unknown_topic_is_due(b, name))
+        return;
+    const struct view_topic *named = view_topic_by_name(b->view, name);
+    if (!t && named && named->deleted)
+        t = named;
+    if (t)
+        tell(b, row, name, t, verdict_cause(VERDICT_TOPIC_DELETED));
+    else if (adopted)
+        tell(
+            b, row, name, NULL,
+            "a client requested it, but auto-create-topics is off: the application must create it");
+    else
+        tell(b, row, name, NULL,
+             arena_printf(&b->fx->arena,
+                          "a client requested it; topics in a governed namespace are not created "
+                          "on first use and need a contract: %s",
+                          policy_advice(name)));
+}
+
+void unknown_topic_not_created(struct broker *b, const struct request_row *row, struct slice name,
+                               const char *why)
+{
+    if (view_adopting(b->view, name) && unknown_topic_is_due(b, name))
+        tell(b, row, name, NULL, why);
+}
+
+static bool has_text(struct slice text, const char *part)
+{
+    return text.n && memmem(text.p, text.n, part, strlen(part));
+}
+
+/* A Metadata request does not say what it is for. The producers of librdkafka and of the Java
+ * client allow the creation of topics in it, and the Java client names its consumers as such. Other
+ * libraries send the same request for both, and a denied write must not be missed. */
+static bool is_lookup_of_reader(const struct conn *c, const struct request_row *row)
+{
+    const struct wire_metadata_request *req = row->request;
+    struct slice software = slice_str(c->software), id = row->header.client_id;
+    bool java = has_text(software, "apache-kafka-java");
+    bool known = java || has_text(software, "librdkafka") || has_text(software, "confluent-kafka");
+    return c->by_api || (known && !req->allow_auto_topic_creation) ||
+           (java && has_text(id, "consumer") && !has_text(id, "producer"));
+}
+
+void unknown_topic_refused(struct broker *b, const struct request_row *row,
+                           enum access_resource resource, struct slice name)
+{
+    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    if (!c)
+        return;
+    struct access_question q = {.principal = conn_principal(c),
+                                .need = {ACCESS_DESCRIBE, resource},
+                                .name = name,
+                                .host = access_host(c->peer)};
+    access_seen_add(b->seen, &q, 1, b->time_ms);
+    bool reads = resource == ACCESS_GROUP ||
+                 (row->header.api_key == WIRE_METADATA && is_lookup_of_reader(c, row));
+    if (!reads) /* a producer gets no further than this */
+        denied_tell(b, row, ACCESS_DESCRIBE, resource, name);
+}

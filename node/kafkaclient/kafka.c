@@ -1,0 +1,385 @@
+#include "kafkaclient/kafka.h"
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "wire/header.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+enum {
+    CALL_TIMEOUT_MS = 60000,
+    FRAME_MAX_BYTES = 128 << 20,
+    TROUBLE_MAX_MS = 120000, /* a node may be restarted meanwhile, or the controller change */
+    PAUSE_MS = 200,
+    METADATA_VERSION = 12, /* with topic ids */
+    FIND_COORDINATOR_VERSION = 3,
+    LIST_OFFSETS_VERSION = 7,
+};
+
+/* ---- nodes ---- */
+
+static struct kafka_node *find_node(struct kafka *k, int32_t id)
+{
+    for (size_t i = 0; i < k->nodes_n; i++)
+        if (k->node[i].id == id)
+            return &k->node[i];
+    return NULL;
+}
+
+static int take_node(struct kafka *k, const cJSON *item, int32_t own)
+{
+    const cJSON *id = cJSON_GetObjectItemCaseSensitive(item, "id");
+    const char *admin = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "admin"));
+    const char *state = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "state"));
+    struct err err;
+    if (!cJSON_IsNumber(id) || admin == NULL || (state != NULL && strcmp(state, "gone") == 0) ||
+        find_node(k, (int32_t)id->valuedouble) != NULL)
+        return 0;
+    if (k->nodes_n == KAFKA_NODES_MAX)
+        return cli_fail(CLI_REFUSED, "more than %d nodes", KAFKA_NODES_MAX);
+    struct kafka_node *n = &k->node[k->nodes_n++];
+    *n = (struct kafka_node){.id = (int32_t)id->valuedouble, .target = *k->c->target};
+    n->target.others[0] = '\0';
+    k->first = n->id == own ? k->nodes_n - 1 : k->first;
+    /* The one that was asked is reached as it was; its own word may be another network's. */
+    if (n->id != own && client_target_parse(&n->target, admin, &err) != 0)
+        return cli_fail(CLI_REFUSED, "node %d: %s", n->id, err.msg);
+    /* A node with admin-tls: optional advertises http://, and accepts TLS on the same port. */
+    n->target.tls |= k->c->target->tls;
+    return 0;
+}
+
+/* Those that are not known yet. */
+static int learn_nodes(struct kafka *k)
+{
+    struct answer health = {0};
+    struct bytes items = {0};
+    int rc = answer_list(k->c, "/v1/nodes", &items);
+    if (rc == 0)
+        rc = answer_get(k->c, "GET", "/healthz", NULL, &health);
+    if (rc == 0) {
+        const cJSON *own = cJSON_GetObjectItemCaseSensitive(health.json, "node");
+        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
+        const cJSON *item;
+        if (k->c->target->tls && cJSON_GetArraySize(list) > 1 && k->nodes_n == 0)
+            (void)client_learn_pins(k->c->target); /* the local node may stop meanwhile */
+        cJSON_ArrayForEach(item, list) if (rc == 0) rc =
+            take_node(k, item, cJSON_IsNumber(own) ? (int32_t)own->valuedouble : -1);
+        cJSON_Delete(list);
+    }
+    answer_free(&health);
+    bytes_free(&items);
+    return rc;
+}
+
+int kafka_open(struct kafka *k, const struct cli *c)
+{
+    *k = (struct kafka){.c = c, .trouble_max_ms = TROUBLE_MAX_MS};
+    (void)snprintf(k->client_id, sizeof k->client_id, "writ-%s", c->command->path);
+    arena_init(&k->arena, 0);
+    arena_init(&k->places, 0);
+    return learn_nodes(k);
+}
+
+static int connect_to(const struct kafka *k, struct kafka_node *n, struct err *err)
+{
+    int rc = client_upgrade(&n->target, k->backs_up ? "/v1/kafka?purpose=backup" : "/v1/kafka",
+                            "kafka", &n->stream, err);
+    if (rc == ERR_UNAVAILABLE &&
+        strstr(err->msg, "does not speak TLS") != NULL) /* no retry helps */
+        return err_set(
+            err, ERR_DENIED,
+            "node %d does not accept TLS on %s port %s, and a command that uses https:// "
+            "sends nothing in plain text: set admin-tls on that node",
+            n->id, n->target.host, n->target.port);
+    return rc;
+}
+
+int kafka_know_releases(struct kafka *k, struct err *err)
+{
+    for (size_t i = 0; i < k->nodes_n; i++) {
+        struct kafka_node *n = &k->node[i];
+        if (n->stream == NULL && connect_to(k, n, err) == ERR_UNSUPPORTED)
+            return ERR_UNSUPPORTED;
+    }
+    return 0;
+}
+
+static void hang_up(struct kafka_node *n)
+{
+    stream_close(n->stream);
+    n->stream = NULL;
+}
+
+bool kafka_read_as_backup(struct kafka *k)
+{
+    struct err err;
+    for (size_t i = 0; i < k->nodes_n; i++)
+        hang_up(&k->node[i]);
+    k->backs_up = true;
+    return kafka_metadata(k, true, &err) == 0;
+}
+
+void kafka_close(struct kafka *k)
+{
+    for (size_t i = 0; i < k->nodes_n; i++)
+        hang_up(&k->node[i]);
+    bytes_free(&k->frame);
+    arena_free(&k->arena);
+    arena_free(&k->places);
+}
+
+/* ---- frames ---- */
+
+static bool receive_all(struct stream *s, uint8_t *to, size_t n, int64_t deadline_ms)
+{
+    while (n > 0) {
+        ssize_t got = stream_read(s, to, n, deadline_ms);
+        if (got <= 0)
+            return false;
+        to += got;
+        n -= (size_t)got;
+    }
+    return true;
+}
+
+static bool exchange(struct kafka *k, struct kafka_node *n, struct slice request)
+{
+    int64_t deadline_ms = clock_monotonic_ms() + CALL_TIMEOUT_MS;
+    uint8_t head[4];
+    errno = 0;
+    if (!stream_write(n->stream, request, deadline_ms) ||
+        !receive_all(n->stream, head, sizeof head, deadline_ms))
+        return false;
+    uint32_t size = be32_get(head);
+    if (size > FRAME_MAX_BYTES)
+        return false;
+    bytes_clear(&k->frame);
+    bytes_reserve(&k->frame, size + 1);
+    k->frame.n = size;
+    return receive_all(n->stream, k->frame.p, size, deadline_ms);
+}
+
+int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, const void *request,
+               void **response, struct err *err)
+{
+    struct kafka_node *n = find_node(k, node);
+    struct bytes text = {0};
+    if (n == NULL && learn_nodes(k) == 0) /* it has joined since */
+        n = find_node(k, node);
+    if (n == NULL)
+        return err_set(err, ERR_UNAVAILABLE, "node %d is not known", node);
+    int rc = n->stream != NULL ? 0 : connect_to(k, n, err);
+    if (rc != 0)
+        return rc;
+    struct wire_request_header h = {.api_key = api,
+                                    .api_version = version,
+                                    .correlation_id = ++n->correlation_id,
+                                    .client_id = slice_str(k->client_id)};
+    size_t start = wire_begin_request(&text, &h);
+    rc = wire_encode_request(api, version, request, &text);
+    ASSERT(rc == 0);
+    wire_end_frame(&text, start, 0);
+    int32_t correlation_id;
+    struct slice body;
+    arena_reset(&k->arena);
+    if (!exchange(k, n, bytes_slice(&text)))
+        rc = err_set(err, ERR_UNAVAILABLE, "node %d: the connection broke%s%s", node,
+                     errno ? ": " : "", errno ? strerror(errno) : "");
+    if (rc == 0)
+        rc = wire_decode_response_header(bytes_slice(&k->frame), api, version, &correlation_id,
+                                         &body, err);
+    if (rc == 0)
+        rc = wire_decode_response(api, version, body, &k->arena, response, err);
+    if (rc != 0)
+        hang_up(n);
+    bytes_free(&text);
+    return rc;
+}
+
+/* ---- who leads what ---- */
+
+int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *request,
+                   void **response, struct err *err)
+{
+    int rc = err_set(err, ERR_UNAVAILABLE, "the cluster has no nodes");
+    for (size_t i = 0; i < k->nodes_n && rc == ERR_UNAVAILABLE; i++) {
+        size_t at = (k->first + i) % k->nodes_n;
+        rc = kafka_call(k, k->node[at].id, api, version, request, response, err);
+        k->first = rc == 0 ? at : k->first;
+    }
+    return rc;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct wire_metadata_response_topic *x = a, *y = b;
+    return slice_cmp(x->name, y->name);
+}
+
+int kafka_metadata(struct kafka *k, bool again, struct err *err)
+{
+    struct wire_metadata_request req = wire_metadata_request_default;
+    void *response;
+    if (k->metadata != NULL && !again)
+        return 0;
+    req.topics_n = -1; /* all */
+    req.allow_auto_topic_creation = false;
+    k->metadata = NULL;
+    int rc = kafka_call_any(k, WIRE_METADATA, METADATA_VERSION, &req, &response, err);
+    if (rc != 0)
+        return rc;
+    /* Decoded once more, to outlive the answer. */
+    struct bytes text = {0};
+    void *kept;
+    rc = wire_encode_response(WIRE_METADATA, METADATA_VERSION, response, &text);
+    ASSERT(rc == 0);
+    arena_reset(&k->places);
+    struct slice own = arena_copy(&k->places, bytes_slice(&text));
+    rc = wire_decode_response(WIRE_METADATA, METADATA_VERSION, own, &k->places, &kept, err);
+    k->metadata = rc == 0 ? kept : NULL;
+    if (rc == 0 && k->metadata->topics_n > 0) /* for kafka_topic */
+        qsort((void *)k->metadata->topics, (size_t)k->metadata->topics_n,
+              sizeof *k->metadata->topics, by_name);
+    bytes_free(&text);
+    return rc;
+}
+
+const struct wire_metadata_response_topic *kafka_topic(const struct kafka *k, struct slice name)
+{
+    const struct wire_metadata_response_topic key = {.name = name};
+    if (k->metadata == NULL || k->metadata->topics_n <= 0)
+        return NULL;
+    return bsearch(&key, k->metadata->topics, (size_t)k->metadata->topics_n, sizeof key, by_name);
+}
+
+int kafka_leader(struct kafka *k, struct slice topic, int32_t partition, int32_t *node,
+                 struct err *err)
+{
+    int rc = kafka_metadata(k, false, err);
+    const struct wire_metadata_response_topic *t = rc == 0 ? kafka_topic(k, topic) : NULL;
+    for (int32_t i = 0; t != NULL && i < t->partitions_n; i++) {
+        if (t->partitions[i].partition_index != partition || t->partitions[i].leader_id < 0)
+            continue;
+        *node = t->partitions[i].leader_id;
+        return 0;
+    }
+    return rc != 0 ? rc
+                   : err_set(err, t != NULL ? ERR_UNAVAILABLE : ERR_NOT_FOUND,
+                             t != NULL ? "%.*s/%d has no leader" : "%.*s/%d does not exist",
+                             SLICE_FMT(topic), partition);
+}
+
+int kafka_coordinator(struct kafka *k, struct slice group, int32_t *node, struct err *err)
+{
+    struct wire_find_coordinator_request req = wire_find_coordinator_request_default;
+    void *response;
+    req.key = group;
+    int rc =
+        kafka_call_any(k, WIRE_FIND_COORDINATOR, FIND_COORDINATOR_VERSION, &req, &response, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_find_coordinator_response *found = response;
+    *node = found->node_id;
+    return kafka_error(found->error_code, "group", group, -1, err);
+}
+
+/* ---- errors ---- */
+
+int kafka_error_of(const char *right, int16_t code, const char *what, struct slice name,
+                   int32_t partition, struct err *err)
+{
+    char number[16] = "";
+    if (code == 0)
+        return 0;
+    if (code == WIRE_E_TOPIC_AUTHORIZATION_FAILED || code == WIRE_E_GROUP_AUTHORIZATION_FAILED ||
+        code == WIRE_E_CLUSTER_AUTHORIZATION_FAILED)
+        return err_set(err, ERR_DENIED, "you lack the permission \"%s\" on %s %.*s", right, what,
+                       SLICE_FMT(name));
+    if (partition >= 0)
+        (void)snprintf(number, sizeof number, "/%d", partition);
+    return err_set(err, wire_error_is_retriable(code) ? ERR_UNAVAILABLE : ERR_CONFLICT,
+                   "%s %.*s%s: %s", what, SLICE_FMT(name), number, wire_error_name(code));
+}
+
+int kafka_error(int16_t code, const char *what, struct slice name, int32_t partition,
+                struct err *err)
+{
+    return kafka_error_of("describe", code, what, name, partition, err);
+}
+
+bool kafka_lacks_controller(struct kafka *k)
+{
+    enum { ELECTION_MS = 3000, ASK_EVERY_MS = 500 };
+    int64_t now_ms = clock_monotonic_ms();
+    if (now_ms - k->controller_asked_ms >= ASK_EVERY_MS) {
+        struct client_target target = *k->c->target;
+        struct bytes body = {0};
+        struct err err;
+        int status = 0;
+        (void)client_call(&target, "GET", "/v1/status?scope=node", NULL, &status, &body, &err);
+        cJSON *json = status == 200 ? cJSON_ParseWithLength((const char *)body.p, body.n) : NULL;
+        const cJSON *lease = cJSON_GetObjectItemCaseSensitive(json, "lease_left_ms");
+        bool lacks = *answer_text(json, "peer") && cJSON_IsNumber(lease) && lease->valuedouble <= 0;
+        if (!lacks || k->no_controller_since_ms == 0)
+            k->no_controller_since_ms = lacks ? now_ms : 0;
+        k->controller_asked_ms = now_ms;
+        cJSON_Delete(json);
+        bytes_free(&body);
+    }
+    return k->no_controller_since_ms != 0 &&
+           k->controller_asked_ms - k->no_controller_since_ms >= ELECTION_MS;
+}
+
+bool kafka_again(struct kafka *k, int rc, int64_t *since_ms)
+{
+    struct err err;
+    if (rc != ERR_UNAVAILABLE || (k->stop != NULL && *k->stop != 0))
+        return false;
+    int64_t now_ms = clock_monotonic_ms();
+    *since_ms = *since_ms != 0 ? *since_ms : now_ms;
+    if (now_ms - *since_ms > k->trouble_max_ms)
+        return false;
+    clock_pause_ms(PAUSE_MS);
+    (void)kafka_metadata(k, true, &err);
+    return true;
+}
+
+/* ---- offsets ---- */
+
+int kafka_offset(struct kafka *k, struct slice topic, int32_t partition, int64_t time,
+                 int64_t *offset, struct err *err)
+{
+    struct wire_list_offsets_request_partition p = wire_list_offsets_request_partition_default;
+    struct wire_list_offsets_request_topic t = wire_list_offsets_request_topic_default;
+    struct wire_list_offsets_request req = wire_list_offsets_request_default;
+    void *response;
+    int32_t node;
+    int rc = kafka_leader(k, topic, partition, &node, err);
+    if (rc != 0)
+        return rc;
+    p.partition_index = partition;
+    p.timestamp = time;
+    t.name = topic;
+    t.partitions = &p;
+    t.partitions_n = 1;
+    req.topics = &t;
+    req.topics_n = 1;
+    rc = kafka_call(k, node, WIRE_LIST_OFFSETS, LIST_OFFSETS_VERSION, &req, &response, err);
+    const struct wire_list_offsets_response *r = rc == 0 ? response : NULL;
+    if (rc != 0)
+        return rc;
+    if (r->topics_n != 1 || r->topics[0].partitions_n != 1)
+        return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
+    *offset = r->topics[0].partitions[0].offset;
+    return kafka_error(r->topics[0].partitions[0].error_code, "topic", topic, partition, err);
+}
+
+int kafka_offsets(struct kafka *k, struct slice topic, int32_t partition, int64_t *start,
+                  int64_t *end, struct err *err)
+{
+    enum { FIRST = -2, NEXT = -1 };
+    int rc = kafka_offset(k, topic, partition, FIRST, start, err);
+    return rc != 0 ? rc : kafka_offset(k, topic, partition, NEXT, end, err);
+}

@@ -1,0 +1,352 @@
+#include "main/listeners.h"
+
+#include "address/address.h"
+#include "admin/admin.h"
+#include "base/codec.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "main/node.h"
+#include "runtime/thread.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* ---- with TLS ---- */
+
+/* A certificate is a login, unless all must show one: then it is asked for besides. */
+static bool needs_login(const struct conf_listener *l, bool certified)
+{
+    return l->logins && !(certified && l->certificates == CERTIFICATES_OPTIONAL);
+}
+
+/* Nodes of earlier releases cannot handle a long principal in a forwarded request. */
+static bool accepts_principal(struct node *n, const struct tlsproxy_client *g)
+{
+    if (g->principal.n <= CALLER_NAME_MAX)
+        return true;
+    const struct view *v = admin_view(n->admin);
+    bool accepted = v && v->level >= VIEW_LEVEL_THIRD;
+    if (v)
+        view_unref(v);
+    if (accepted)
+        return true;
+    log_event(LOG_WARN, "front", "a client was not let in", LOG_S("from", g->peer),
+              LOG_T("why", "a principal of more than 127 bytes needs every node at this release "
+                           "or a later one"));
+    close(g->fd);
+    return false;
+}
+
+/* On a thread of the front's. */
+static void enter(void *arg, const struct tlsproxy_client *g)
+{
+    const struct tls_door *e = arg;
+    if (!accepts_principal(e->node, g))
+        return;
+    struct broker_visitor visitor = {.listener = e->listener,
+                                     .principal = g->principal,
+                                     .login_needed = needs_login(e->set, g->principal.n > 0)};
+    runtime_take_client(e->node->runtime, g->fd, g->peer, &visitor);
+}
+
+static void enter_admin(void *arg, const struct tlsproxy_client *g)
+{
+    struct node *n = arg;
+    if (accepts_principal(n, g))
+        admin_take(n->admin, g->fd, g->peer, g->principal);
+}
+
+bool doors_admin_is_plain(const struct node *n)
+{
+    return strcmp(n->config.admin_tls, "off") == 0;
+}
+
+/* Who logs in besides does that again, and may stay with its certificate. */
+static int64_t lifetime_ms(const struct config *c, const struct conf_listener *l)
+{
+    return needs_login(l, true) ? 0 : c->login_lifetime_ms;
+}
+
+static const enum tlsproxy_certificates wanted[] = {
+    TLSPROXY_CERTIFICATES_NONE, TLSPROXY_CERTIFICATES_OPTIONAL, TLSPROXY_CERTIFICATES_REQUIRED};
+
+static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *out)
+{
+    const struct config *c = &n->config;
+    enum conf_certificates certificates;
+    (void)conf_certificates(slice_str(c->admin_certificates), &certificates); /* checked */
+    *out = (struct tlsproxy_listener){.host = host,
+                                      .whom = "the admin API",
+                                      .waits = true,
+                                      .plain_too = strcmp(c->admin_tls, "optional") == 0,
+                                      .certificates = wanted[certificates],
+                                      .lifetime_ms = c->login_lifetime_ms,
+                                      .enter = enter_admin,
+                                      .arg = n};
+    address_split(c->admin_listen, host, &out->port);
+}
+
+static size_t add_kafka(struct node *n, struct tlsproxy_listener door[], size_t of[])
+{
+    struct doors *d = n->doors;
+    size_t count = 0;
+    for (size_t i = 0; i < d->n; i++) {
+        if (!d->set[i].tls)
+            continue;
+        d->entrance[i] = (struct tls_door){n, &d->set[i], (uint32_t)i + 1};
+        of[count] = i;
+        door[count] = (struct tlsproxy_listener){.host = d->listen_host[i],
+                                                 .whom = "Kafka clients",
+                                                 .waits = true,
+                                                 .certificates = wanted[d->set[i].certificates],
+                                                 .lifetime_ms = lifetime_ms(&n->config, &d->set[i]),
+                                                 .enter = enter,
+                                                 .arg = &d->entrance[i]};
+        address_split(d->set[i].listen, d->listen_host[i], &door[count++].port);
+    }
+    return count;
+}
+
+/* Symbolic links are not resolved: they often point to the current version of a certificate. */
+static char *absolute(const char *path)
+{
+    char here[PATH_MAX], whole[PATH_MAX + CONFIG_TEXT_MAX];
+    if (*path == '/' || !getcwd(here, sizeof here))
+        return mem_strdup(path);
+    (void)snprintf(whole, sizeof whole, "%s/%s", here, path);
+    return mem_strdup(whole);
+}
+
+static int start_front(struct node *n, const struct runtime_config *config, struct err *err)
+{
+    const struct config *c = &n->config;
+    struct doors *d = n->doors;
+    struct tlsproxy_listener door[CONF_LISTENERS_MAX + 1];
+    size_t of[CONF_LISTENERS_MAX];
+    char admin_host[256];
+    bool admin = !doors_admin_is_plain(n);
+    d->kafka_n = add_kafka(n, door, of);
+    if (admin)
+        add_admin(n, admin_host, &door[d->kafka_n]);
+    if (!d->kafka_n && !admin)
+        return 0;
+    struct tlsproxy_config front = {.certificate = c->tls_certificate,
+                                    .key = c->tls_key,
+                                    .password_file = c->tls_key_password_file,
+                                    .client_ca = c->tls_client_ca,
+                                    .client_crl = c->tls_client_crl,
+                                    .rules = c->certificate_principal,
+                                    .door = door,
+                                    .doors_n = d->kafka_n + admin,
+                                    .connections_max = config->max_connections};
+    int rc = tlsproxy_start(&d->front, &front, err);
+    for (size_t i = 0; i < d->kafka_n && !rc; i++)
+        d->port[of[i]] = tlsproxy_port(d->front, i);
+    if (admin && !rc) {
+        d->admin_port = tlsproxy_port(d->front, d->kafka_n);
+        d->certificate_path = absolute(c->tls_certificate);
+    }
+    return rc;
+}
+
+void doors_let_in_admin(struct node *n)
+{
+    if (n->doors->admin_port)
+        tlsproxy_open(n->doors->front, n->doors->kafka_n);
+}
+
+void doors_let_in(struct node *n)
+{
+    for (size_t i = 0; i < n->doors->kafka_n; i++)
+        tlsproxy_open(n->doors->front, i);
+}
+
+void doors_stop(struct node *n)
+{
+    if (n->doors && n->doors->front)
+        tlsproxy_stop(n->doors->front);
+}
+
+void doors_free(struct node *n)
+{
+    if (n->doors) {
+        tlsproxy_free(n->doors->front);
+        mem_free(n->doors->certificate_path);
+    }
+    mem_free(n->doors);
+}
+
+/* ---- all of them ---- */
+
+uint32_t doors_descriptors(const struct config *c)
+{
+    return strstr(c->listener, " tls=on") ? 3 : 1;
+}
+
+static void open_one(struct doors *d, size_t i, struct runtime_config *config)
+{
+    const struct conf_listener *l = &d->set[i];
+    int port = 0;
+    address_split(l->advertise, d->told_host[i], &port);
+    d->told[i] = (struct broker_listener){.name = slice_str(l->name),
+                                          .host = slice_str(d->told_host[i]),
+                                          .port = port,
+                                          .logins = l->logins,
+                                          .tls = l->tls};
+    if (l->tls)
+        return;
+    address_split(l->listen, d->listen_host[i], &port);
+    d->listen[config->listeners_n++] = (struct runtime_listener){
+        .address = d->listen_host[i],
+        .port = port,
+        .got = &d->port[i],
+        .visitor = {.listener = (uint32_t)i + 1, .login_needed = needs_login(l, false)}};
+}
+
+/* kafka-listen, or the first of the others when that is off: the address that `writ status` shows
+ * and that nodes of the first release tell their clients. */
+static void open_first(struct node *n, struct runtime_config *config)
+{
+    const struct config *c = &n->config;
+    struct doors *d = n->doors;
+    const char *told = *c->kafka_advertise ? c->kafka_advertise : c->kafka_listen;
+    config->kafka_address = NULL;
+    if (strcmp(c->kafka_listen, "off") != 0) {
+        config->kafka_address = d->first_host;
+        address_split(c->kafka_listen, d->first_host, &config->kafka_port);
+    } else if (!*c->kafka_advertise) {
+        told = d->set[0].advertise;
+    }
+    address_split(told, n->kafka_host, &n->kafka_port);
+    config->broker.advertised_host = slice_str(n->kafka_host);
+    config->broker.advertised_port = *c->kafka_advertise ? n->kafka_port : 0; /* 0: as it listens */
+}
+
+int doors_open(struct node *n, struct runtime_config *config, struct err *err)
+{
+    struct doors *d = n->doors = MEM_NEW(struct doors);
+    int rc = conf_listeners(&n->config, d->set, &d->n, err);
+    if (rc)
+        return rc;
+    open_first(n, config);
+    for (size_t i = 0; i < d->n; i++)
+        open_one(d, i, config);
+    config->listener = d->listen;
+    config->broker.listener = d->told;
+    config->broker.listeners_n = d->n;
+    return start_front(n, config, err);
+}
+
+void doors_opened(struct node *n)
+{
+    const struct config *c = &n->config;
+    struct doors *d = n->doors;
+    for (size_t i = 0, at = 0; i < d->n; i++) {
+        if (!d->told[i].port)
+            d->told[i].port = d->port[i];
+        at += (size_t)snprintf(d->others_told + at, sizeof d->others_told - at, "%s %d %s\n",
+                               d->set[i].name, d->told[i].port, d->told_host[i]);
+    }
+    if (strcmp(c->kafka_listen, "off") == 0)
+        n->kafka_port = n->kafka_port ? n->kafka_port : d->told[0].port;
+    else if (!*c->kafka_advertise || !n->kafka_port)
+        n->kafka_port = runtime_kafka_port(n->runtime);
+    address_join(n->kafka_host, n->kafka_port, n->kafka_address, sizeof n->kafka_address);
+}
+
+/* ---- told ---- */
+
+/* By these, commands with --data verify the other nodes (cli/client.h). */
+static void put_certificate(const struct doors *d, struct json_writer *w)
+{
+    uint8_t digest[TLSPROXY_DIGEST_BYTES];
+    struct bytes hex = {0};
+    tlsproxy_digest(d->front, digest);
+    hex_add(&hex, slice_of(digest, sizeof digest));
+    json_member_cstr(w, "tls_certificate", d->certificate_path);
+    json_member_text(w, "tls_certificate_sha256", bytes_slice(&hex));
+    bytes_free(&hex);
+}
+
+void doors_status(const struct node *n, struct json_writer *w)
+{
+    const struct doors *d = n->doors;
+    char address[300];
+    if (d->certificate_path)
+        put_certificate(d, w);
+    if (!d->n)
+        return;
+    json_name(w, "listeners");
+    json_begin_array(w);
+    for (size_t i = 0; i < d->n; i++) {
+        address_join(d->told_host[i], d->told[i].port, address, sizeof address);
+        json_begin_object(w);
+        json_member_cstr(w, "name", d->set[i].name);
+        json_member_cstr(w, "address", address);
+        json_member_bool(w, "tls", d->set[i].tls);
+        json_member_bool(w, "login", d->set[i].logins != 0);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+/* A controller of the first release does not write down what it is told of them. */
+static void alarm_unknown(const struct node *n, struct json_writer *w)
+{
+    const struct view *v = admin_view(n->admin);
+    const struct view_node *own = v ? view_node_by_id(v, n->folder.node_id) : NULL;
+    if (own && !own->fenced && !slice_eq_str(own->listeners, n->doors->others_told))
+        json_put_cstr(w,
+                      "the other nodes do not know this node's listeners, because the controller "
+                      "ran an older release when this node started: restart this node");
+    if (v)
+        view_unref(v);
+}
+
+static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const char *file,
+                      struct json_writer *w)
+{
+    int64_t now_ms = thread_wall_ms();
+    char text[2 * CONFIG_TEXT_MAX], end[TIME_TEXT_SIZE];
+    if (now_ms < due_ms)
+        return;
+    time_text(end_ms, end);
+    (void)snprintf(text, sizeof text,
+                   "%s %s at %s: replace %s; the new one is loaded without a restart", what,
+                   now_ms < end_ms ? "ends" : "has ended", end, file);
+    json_put_cstr(w, text);
+}
+
+static void alarm_not_loaded(const struct tlsproxy *front, struct json_writer *w)
+{
+    char problem[TLSPROXY_PROBLEM_BYTES], text[TLSPROXY_PROBLEM_BYTES + 200];
+    if (!tlsproxy_problem(front, problem))
+        return;
+    (void)snprintf(
+        text, sizeof text,
+        "the TLS certificate and key files cannot be loaded; the previous ones remain in "
+        "use, but the node would fail to restart: %s",
+        problem);
+    json_put_cstr(w, text);
+}
+
+void doors_alarm(const struct node *n, struct json_writer *w)
+{
+    const struct config *c = &n->config;
+    int64_t end_ms, due_ms;
+    alarm_unknown(n, w);
+    if (!n->doors->front)
+        return;
+    alarm_not_loaded(n->doors->front, w);
+    tlsproxy_certificate(n->doors->front, &end_ms, &due_ms);
+    alarm_end("the certificate for clients", end_ms, due_ms, c->tls_certificate, w);
+    tlsproxy_lists(n->doors->front, &end_ms, &due_ms);
+    alarm_end("a revocation list", end_ms, due_ms, c->tls_client_crl, w);
+}
+
+void doors_metrics(const struct node *n, struct bytes *out)
+{
+    if (n->doors->front)
+        tlsproxy_metrics(n->doors->front, out);
+}

@@ -1,2 +1,0 @@
-writ_room(NAME records SOURCES auditlog.c ledger.c refusals.c USES runtime policy audit catalogue base
-  LIBS sqlite3)

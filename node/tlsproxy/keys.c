@@ -1,0 +1,271 @@
+#include "tlsproxy/keys.h"
+
+#include "base/codec.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "httpclient/keyfile.h"
+#include "runtime/thread.h"
+#include "tlsproxy/limits.h"
+#include "tlsproxy/trust.h"
+
+#include <openssl/err.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
+
+enum { CERTIFICATE, KEY, PASSWORD, CLIENT_CA, CLIENT_CRL, FILES };
+
+/* As a file was when it was read. */
+struct mark {
+    struct timespec changed; /* contents, owner or mode */
+    ino_t inode;
+    off_t size;
+};
+
+/* How long something is good. */
+struct term {
+    _Atomic int64_t end_ms, due_ms;
+    int64_t warned_ms; /* when the log was last told that it ends */
+};
+
+struct keys {
+    char *file[FILES]; /* "": none */
+    struct mark mark[FILES];
+    SSL_CTX *ctx;
+    uint64_t edition; /* how often ctx has been made */
+    struct term certificate, lists;
+    pthread_mutex_t lock;                  /* for writing what follows, and for other threads */
+    char problem[TLSPROXY_PROBLEM_BYTES];  /* why the last reload failed; "": it did not */
+    uint8_t sha256[TLSPROXY_DIGEST_BYTES]; /* of the certificate in use */
+};
+
+static void set_term(struct term *t, int64_t end_ms, int64_t due_ms)
+{
+    atomic_store(&t->end_ms, end_ms);
+    atomic_store(&t->due_ms, due_ms);
+}
+
+/* Also of what stands between it and its authority. */
+static void note_end(struct keys *k, SSL_CTX *ctx)
+{
+    STACK_OF(X509) *chain = NULL;
+    const X509 *first = SSL_CTX_get0_certificate(ctx);
+    (void)SSL_CTX_get0_chain_certs(ctx, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        const X509 *its = sk_X509_value(chain, i);
+        if (trust_time_ms(X509_get0_notAfter(its)) < trust_time_ms(X509_get0_notAfter(first)))
+            first = its;
+    }
+    int64_t end_ms = trust_time_ms(X509_get0_notAfter(first));
+    int64_t quarter_ms = (end_ms - trust_time_ms(X509_get0_notBefore(first))) / 4;
+    set_term(&k->certificate, end_ms,
+             end_ms - (quarter_ms < TLSPROXY_DUE_MS ? quarter_ms : TLSPROXY_DUE_MS));
+}
+
+static void warn(struct term *t, const char *soon, const char *now, const char *file)
+{
+    int64_t now_ms = thread_wall_ms(), end_ms = atomic_load(&t->end_ms);
+    char end[TIME_TEXT_SIZE];
+    if (now_ms < atomic_load(&t->due_ms) || now_ms - t->warned_ms < TLSPROXY_WARN_EVERY_MS)
+        return;
+    t->warned_ms = now_ms;
+    time_text(end_ms, end);
+    log_event(LOG_WARN, "front", now_ms < end_ms ? soon : now, LOG_T("end", end),
+              LOG_T("file", file),
+              LOG_T("do", "replace it: the new one is loaded without a restart"));
+}
+
+static int read_file(const struct keys *k, int which, enum keyfile_part part, struct keyfile *out,
+                     struct err *err)
+{
+    static const char *const setting[FILES] = {
+        "tls-certificate", "tls-key", "tls-key-password-file", "tls-client-ca", "tls-client-crl"};
+    struct keyfile_password password = {k->file[PASSWORD], setting[PASSWORD]};
+    struct err why;
+    if (keyfile_read(k->file[which], part, &password, out, &why))
+        return err_set(err, ERR_INVALID, "%s %s", setting[which], why.msg);
+    return 0;
+}
+
+static int load_own(const struct keys *k, SSL_CTX *ctx, struct err *err)
+{
+    struct keyfile chain, key = {0};
+    int rc = read_file(k, CERTIFICATE, KEYFILE_CERTIFICATES, &chain, err);
+    if (!rc)
+        rc = read_file(k, KEY, KEYFILE_KEY, &key, err);
+    if (!rc && keyfile_present(ctx, chain.certificates, key.key, err))
+        rc =
+            err_wrap(err, "tls-key %s with tls-certificate %s", k->file[KEY], k->file[CERTIFICATE]);
+    keyfile_free(&chain);
+    keyfile_free(&key);
+    return rc;
+}
+
+static int load(const struct keys *k, SSL_CTX *ctx, int64_t *lists_end_ms, int64_t *lists_due_ms,
+                struct err *err)
+{
+    struct keyfile authorities, revoked = {0};
+    int rc = load_own(k, ctx, err);
+    if (rc || !*k->file[CLIENT_CA])
+        return rc;
+    /* Clients are not told the authorities' names: many show no certificate when theirs is of none
+     * of them, and then never hear why they are not let in. */
+    rc = read_file(k, CLIENT_CA, KEYFILE_CERTIFICATES, &authorities, err);
+    if (!rc)
+        keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
+    if (!rc && *k->file[CLIENT_CRL]) {
+        rc = read_file(k, CLIENT_CRL, KEYFILE_LISTS, &revoked, err);
+        trust_add_lists(SSL_CTX_get_cert_store(ctx), revoked.lists, lists_end_ms, lists_due_ms);
+    }
+    keyfile_free(&authorities);
+    keyfile_free(&revoked);
+    return rc;
+}
+
+static SSL_CTX *make_context(void)
+{
+    SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
+    if (!ctx)
+        return NULL;
+    SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
+    SSL_CTX_set_cipher_list(ctx, "ECDHE+AES128+AESGCM:ECDHE+AESGCM:ECDHE+CHACHA20");
+    /* The cheapest come first. TLS 1.2 also rejects a certificate whose curve is not listed. */
+    SSL_CTX_set1_groups_list(ctx, "X25519:P-256:P-384:P-521");
+    SSL_CTX_set_ciphersuites(
+        ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+    SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET |
+                                 SSL_OP_CIPHER_SERVER_PREFERENCE);
+    SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_num_tickets(ctx, 0);
+    SSL_CTX_set_max_cert_list(ctx, TLSPROXY_CERTIFICATES_BYTES);
+    /* What stands between certificate and authority is in the file, and not to be looked for with
+     * each handshake. */
+    SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+    return ctx;
+}
+
+static void mark_files(const struct keys *k, struct mark out[FILES])
+{
+    memset(out, 0, FILES * sizeof *out);
+    for (int i = 0; i < FILES; i++) {
+        struct stat s;
+        if (*k->file[i] && stat(k->file[i], &s) == 0)
+            out[i] = (struct mark){s.st_ctim, s.st_ino, s.st_size};
+    }
+}
+
+static int reload(struct keys *k, struct err *err)
+{
+    int64_t lists_end_ms = INT64_MAX, lists_due_ms = INT64_MAX;
+    mark_files(k, k->mark);
+    ERR_clear_error();
+    SSL_CTX *ctx = make_context();
+    int rc = ctx ? load(k, ctx, &lists_end_ms, &lists_due_ms, err)
+                 : err_set(err, ERR_IO, "TLS cannot be used");
+    ERR_clear_error();
+    if (rc) {
+        SSL_CTX_free(ctx);
+        return rc;
+    }
+    SSL_CTX_free(k->ctx);
+    k->ctx = ctx;
+    k->edition++;
+    note_end(k, ctx);
+    pthread_mutex_lock(&k->lock);
+    (void)X509_digest(SSL_CTX_get0_certificate(ctx), EVP_sha256(), k->sha256, NULL);
+    pthread_mutex_unlock(&k->lock);
+    set_term(&k->lists, lists_end_ms, lists_due_ms);
+    return 0;
+}
+
+int keys_new(struct keys **out, const struct tlsproxy_config *config, struct err *err)
+{
+    struct keys *k = MEM_NEW(struct keys);
+    const char *const file[FILES] = {config->certificate, config->key,
+                                     config->password_file ? config->password_file : "",
+                                     config->client_ca, config->client_crl};
+    pthread_mutex_init(&k->lock, NULL);
+    for (int i = 0; i < FILES; i++)
+        k->file[i] = mem_strdup(file[i]);
+    int rc = reload(k, err);
+    if (rc)
+        keys_free(k);
+    else
+        *out = k;
+    return rc;
+}
+
+void keys_free(struct keys *k)
+{
+    if (!k)
+        return;
+    SSL_CTX_free(k->ctx);
+    for (int i = 0; i < FILES; i++)
+        mem_free(k->file[i]);
+    pthread_mutex_destroy(&k->lock);
+    mem_free(k);
+}
+
+SSL_CTX *keys_context(struct keys *k)
+{
+    return k->ctx;
+}
+
+uint64_t keys_edition(const struct keys *k)
+{
+    return k->edition;
+}
+
+bool keys_look(struct keys *k)
+{
+    struct mark now[FILES];
+    struct err err;
+    warn(&k->certificate, "the certificate for clients ends soon",
+         "the certificate for clients has ended", k->file[CERTIFICATE]);
+    warn(&k->lists, "a revocation list is overdue soon", "a revocation list is overdue",
+         k->file[CLIENT_CRL]);
+    mark_files(k, now);
+    /* After a failure the cause may lie elsewhere, such as in the permissions of a directory. */
+    if (!*k->problem && memcmp(now, k->mark, sizeof now) == 0)
+        return false;
+    bool loaded = reload(k, &err) == 0;
+    if (loaded)
+        log_event(LOG_INFO, "front", "the certificate for clients has been read anew",
+                  LOG_T("file", k->file[CERTIFICATE]));
+    else if (strcmp(k->problem, err.msg) != 0)
+        log_event(LOG_WARN, "front", "the new certificate for clients cannot be used",
+                  LOG_T("why", err.msg), LOG_T("so", "the previous certificate remains in use"));
+    pthread_mutex_lock(&k->lock);
+    (void)snprintf(k->problem, sizeof k->problem, "%s", loaded ? "" : err.msg);
+    pthread_mutex_unlock(&k->lock);
+    return loaded;
+}
+
+bool keys_problem(struct keys *k, char out[TLSPROXY_PROBLEM_BYTES])
+{
+    pthread_mutex_lock(&k->lock);
+    memcpy(out, k->problem, sizeof k->problem);
+    pthread_mutex_unlock(&k->lock);
+    return *out != 0;
+}
+
+void keys_digest(struct keys *k, uint8_t out[TLSPROXY_DIGEST_BYTES])
+{
+    pthread_mutex_lock(&k->lock);
+    memcpy(out, k->sha256, sizeof k->sha256);
+    pthread_mutex_unlock(&k->lock);
+}
+
+void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms)
+{
+    *end_ms = atomic_load(&k->certificate.end_ms);
+    *due_ms = atomic_load(&k->certificate.due_ms);
+}
+
+void keys_lists(const struct keys *k, int64_t *end_ms, int64_t *due_ms)
+{
+    *end_ms = atomic_load(&k->lists.end_ms);
+    *due_ms = atomic_load(&k->lists.due_ms);
+}
