@@ -1,1 +1,1 @@
-writ_add_rooms(catalogue placement member raft address link http asyncapi registry generate api httpclient cli)
+writ_add_rooms(catalogue decide placement member raft address link http asyncapi registry generate api httpclient cli)

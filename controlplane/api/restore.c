@@ -2,8 +2,6 @@
  * rights, and the state in which records are taken at their old offsets. */
 #include "api/internal.h"
 
-#include "catalogue/decide_restore.h"
-
 /* What is answered to a connection that the shell has taken over goes nowhere. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {

@@ -2,7 +2,8 @@
 
 #include "base/codec.h"
 #include "catalogue/config.h"
-#include "catalogue/placing.h"
+#include "catalogue/internal.h"
+#include "catalogue/partition.h"
 #include "policy/limits.h"
 #include "policy/quarantine.h"
 #include "schema/bundle.h"
@@ -94,7 +95,7 @@ struct adoption adoption_of(const struct view *v, struct slice name, struct aren
     if (t && !t->deleted)
         return (struct adoption){.settings = t,
                                  .partitions = t->partitions_n,
-                                 .replicas = placing_replicas(&t->partition[0])};
+                                 .replicas = partition_replicas_wanted(&t->partition[0])};
     struct view_topic *settings = arena_alloc(a, sizeof *settings);
     int32_t nodes = 0;
     adoption_defaults(v, name, settings);

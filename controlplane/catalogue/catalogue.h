@@ -43,33 +43,8 @@ void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const
                                size_t n);
 /* The same for VIEW_LEVEL_LAST. */
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n);
-/* Are there contracts from before that the registry does not have yet? SUBJECT_ADOPT brings some.
- */
-bool catalogue_subjects_due(struct catalogue *c);
-
 /* The controller's node id for the views to come (-1 unknown): not part of the state. */
 void catalogue_set_controller(struct catalogue *c, int32_t node_id);
-
-/* Computes what a request would do. *facts stays empty when nothing is to be written (refused, a
- * plan, or no change): then *out is the final answer. Otherwise propose *facts through Raft, and
- * the answer is what apply returns. Leaves the state as it was. */
-void catalogue_decide(struct catalogue *c, const struct request *r, struct bytes *facts,
-                      struct result *out);
-
-/* The same in steps, for a thread that has other work: begin; more() until it says false, then *out
- * is as above; entry() until it says false. Each entry is proposed when the one before it was
- * applied; the last one, which is empty when nothing is to be written, has the answer. All others
- * are parts of a staged change: there are some when the writes are longer than part_bytes (0:
- * never; every node must be able to take them). `work` bounds one step: so many documents. r, out
- * and the report are borrowed until the end. Between the steps nodes and partitions may change, but
- * no document. */
-struct decision;
-struct decision *catalogue_decide_begin(struct catalogue *c, const struct request *r,
-                                        size_t part_bytes, struct result *out);
-bool catalogue_decide_more(struct decision *d, size_t work);
-bool catalogue_decide_entry(struct decision *d, struct bytes *entry);
-bool catalogue_decide_staged(const struct decision *d); /* decided, and there are parts */
-void catalogue_decide_end(struct decision *d);          /* at any time */
 
 /* Applies one committed entry at Raft index `index` (asserted to be the next applied or later).
  * Cannot fail: an entry that does not fit the state is a no-op. *out has the result for the one who
@@ -94,7 +69,6 @@ bool catalogue_is_applying(const struct catalogue *c);
 uint64_t catalogue_staged(const struct catalogue *c);
 /* Was there a change when every node could take parts? Then no older one is silent. */
 bool catalogue_had_parts(struct catalogue *c);
-void catalogue_drop(uint64_t staged, struct bytes *entry);
 
 uint64_t catalogue_version(const struct catalogue *c);
 /* Size of the state against CATALOGUE_STATE_MAX_BYTES (catalogue/limits.h), for metrics. */

@@ -75,4 +75,10 @@ void partition_complete(struct partition_state *s, int32_t min_insync);
  * `old`; false: nothing does. */
 bool partition_settle(struct partition_state *s, const struct partition_state *old);
 
+/* The number of replicas that a partition is to have, also during a reassignment. */
+static inline int32_t partition_replicas_wanted(const struct view_partition *p)
+{
+    return p->target_n ? p->target_n : p->replicas_n;
+}
+
 #endif

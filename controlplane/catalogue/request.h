@@ -113,6 +113,15 @@ struct request_document {
 
 struct recovery;
 
+/* request.count of REQUEST_RESTORE. With BEGIN, and in a dry run of UNITS, request.enable says that
+ * clients are kept out. */
+enum restore_step {
+    RESTORE_STEP_END,
+    RESTORE_STEP_BEGIN, /* name: the backup's id */
+    RESTORE_STEP_UNITS, /* units: a JSON array (saved.h) */
+    RESTORE_STEP_SAVED, /* a complete backup of this cluster has just finished */
+};
+
 struct request {
     enum request_kind kind;
     uint64_t id;            /* the sender's; comes back in the result */

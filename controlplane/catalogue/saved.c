@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/internal.h"
-#include "catalogue/placing.h"
+#include "catalogue/partition.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -152,7 +152,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
         if (id == TABLE_TOPIC) {
             const struct view_topic *t = view_topic_live(cat_view(c), r.cell[TOPIC_NAME].b);
             json_member_int(w, "partitions", t->partitions_n);
-            json_member_int(w, "replicas", placing_replicas(&t->partition[0]));
+            json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
         }
         json_end_object(w);
     }

@@ -17,6 +17,7 @@
 #ifndef MEMBER_INTERNAL_H
 #define MEMBER_INTERNAL_H
 
+#include "decide/decide.h"
 #include "member/member.h"
 
 enum { MEMBER_PIECE = 16 }; /* rows or documents in a piece of long work */

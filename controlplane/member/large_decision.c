@@ -1,6 +1,7 @@
 /* The decision over many documents, in pieces: heartbeats, votes and leases go on between them, and
  * so do other requests, but for those about documents. What it writes may be too long for one
  * entry: then it travels in parts (catalogue/facts.h), and takes effect with the last one. */
+#include "decide/decide.h"
 #include "member/internal.h"
 
 #include "base/mem.h"

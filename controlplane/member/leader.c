@@ -2,6 +2,7 @@
  * the clockwork (placement/controller.h) runs here. A node that follows Raft takes Raft's word; one
  * that does not sends its heartbeats to one node after the other: who is not the controller names
  * it, and only the controller itself is believed. Heartbeats carry leases back. */
+#include "decide/decide.h"
 #include "member/internal.h"
 
 #include "base/log.h"

@@ -1,5 +1,6 @@
 /* Requests to the catalogue: decided here when this node is the controller, one after the other,
  * each over everything that was applied before; else they go there (forward.c). */
+#include "decide/decide.h"
 #include "member/internal.h"
 
 #include "base/log.h"

@@ -7,7 +7,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>

@@ -7,11 +7,11 @@
 
 #include "auditstore/ledger.h"
 #include "control/control.h"
+#include "disk/folder.h"
 #include "identity/identity.h"
 #include "policy/caller.h"
-#include "runtime/folder.h"
-#include "runtime/histogram.h"
 #include "runtime/runtime.h"
+#include "threads/histogram.h"
 
 struct admin;
 

@@ -1,7 +1,7 @@
 /* The cluster's nodes as the controller sees them, its jobs, and changes of who belongs to it. */
 #include "admin/ask.h"
 #include "catalogue/tokens.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 static void put_node(struct json_writer *w, const struct controller_node *n)
 {

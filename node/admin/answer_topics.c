@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "broker/broker.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 static void put_followers(struct json_writer *w, const struct report_partition *p)
 {

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "broker/login_guard.h"
 #include "catalogue/users.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <openssl/crypto.h>
 #include <openssl/sha.h>

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <openssl/crypto.h>
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include "admin/sock.h"
 #include "api/api.h"
 #include "http/http.h"
-#include "runtime/inbox.h"
+#include "threads/inbox.h"
 
 struct gather;
 struct passed;

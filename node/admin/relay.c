@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <stdio.h>
 #include <string.h>

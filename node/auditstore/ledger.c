@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "policy/correlation.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <errno.h>
 #include <sqlite3.h>

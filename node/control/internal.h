@@ -25,8 +25,8 @@
 #include "auditstore/auditlog.h"
 #include "member/member.h"
 #include "placement/clock.h"
-#include "runtime/inbox.h"
-#include "runtime/thread.h"
+#include "threads/inbox.h"
+#include "threads/thread.h"
 
 #include <pthread.h>
 

@@ -8,8 +8,8 @@
 #ifndef IDENTITY_IDENTITY_H
 #define IDENTITY_IDENTITY_H
 
+#include "disk/folder.h"
 #include "identity/cluster_file.h"
-#include "runtime/folder.h"
 
 /* As the configuration has it; texts that are not set are "". */
 struct identity_wants {

@@ -1,6 +1,7 @@
 /* writ check: a folder of documents judged without a node. A catalogue of its own and the admin API
  * over it answer as a cluster would, so there is one set of rules, of words and of exit codes. */
 #include "main/check.h"
+#include "decide/decide.h"
 
 #include "api/api.h"
 #include "base/check.h"

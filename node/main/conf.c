@@ -8,7 +8,7 @@
 #include "main/conf_listener.h"
 #include "main/conf_table.h"
 #include "oidc/oidc.h"
-#include "runtime/logger.h"
+#include "threads/logger.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "oidc/oidc.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "main/node.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -5,10 +5,10 @@
 
 #include "auditstore/ledger.h"
 #include "control/control.h"
+#include "disk/folder.h"
 #include "identity/identity.h"
 #include "main/conf.h"
 #include "main/status_waiting.h"
-#include "runtime/folder.h"
 #include "runtime/runtime.h"
 
 struct admin;

@@ -9,8 +9,8 @@
 #include "main/log_file.h"
 #include "main/node.h"
 #include "oidc/oidc.h"
-#include "runtime/logger.h"
-#include "runtime/thread.h"
+#include "threads/logger.h"
+#include "threads/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

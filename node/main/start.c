@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "broker/limits.h"
 #include "catalogue/limits.h"
+#include "disk/descriptors.h"
 #include "identity/identity.h"
 #include "main/advertise.h"
 #include "main/issuer.h"
@@ -24,9 +25,8 @@
 #include "main/log_file.h"
 #include "policy/limits.h"
 #include "recover/install.h"
-#include "runtime/descriptors.h"
-#include "runtime/logger.h"
-#include "runtime/thread.h"
+#include "threads/logger.h"
+#include "threads/thread.h"
 #include "wire/error.h"
 
 #include <dirent.h>

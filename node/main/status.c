@@ -11,7 +11,7 @@
 #include "base/json.h"
 #include "base/version.h"
 #include "runtime/metrics.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <dirent.h>
 #include <fcntl.h>

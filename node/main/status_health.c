@@ -1,7 +1,7 @@
 #include "main/status_health.h"
 
 #include "runtime/metrics.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 enum { ELECTION_MS = 3000 }; /* an ordinary change of the controller takes less */
 

@@ -120,7 +120,7 @@ static int find_older(struct takens *t, const struct contract *k)
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, name);
     bytes_add_str(&path, "/history");
-    int rc = answer_list(t->schema_cache.c, bytes_cstr(&path), &list);
+    int rc = answer_list(t->named.c, bytes_cstr(&path), &list);
     if (rc == 0 && json_parse(&history, bytes_slice(&list), &limits, NULL) != 0)
         rc = cli_fail(CLI_UNREACHABLE, "the history of %s cannot be read", name);
     for (int is_key = 0; rc == 0 && is_key < 2; is_key++)

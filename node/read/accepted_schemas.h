@@ -1,5 +1,5 @@
 /* The schemas that a topic's values, or its keys, may have once a contract is applied. The node
- * decides that when it writes the subject's version (catalogue/decide_version.c); here it is
+ * decides that when it writes the subject's version (decide/decide_version.c); here it is
  * foreseen from what the registry and the topic's history tell. */
 #ifndef READ_ACCEPTED_SCHEMAS_H
 #define READ_ACCEPTED_SCHEMAS_H

@@ -40,7 +40,7 @@ int values_open(struct values *v, const struct cli *c, struct slice topic, bool 
     char *name = mem_strndup((const char *)topic.p, topic.n);
     struct bytes path = {0};
     struct answer a = {0};
-    *v = (struct values){.key.is_key = true, .schema_cache.c = c, .scratch = schema_scratch_new()};
+    *v = (struct values){.key.is_key = true, .named.c = c, .scratch = schema_scratch_new()};
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, name);
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);

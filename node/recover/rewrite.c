@@ -4,7 +4,7 @@
 #include "member/member.h"
 #include "raft/offline.h"
 #include "recover/install.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

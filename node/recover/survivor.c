@@ -1,12 +1,12 @@
 #include "recover/survivor.h"
 
 #include "base/mem.h"
+#include "disk/files.h"
+#include "disk/limits.h"
 #include "log/store.h"
 #include "member/member.h"
 #include "raft/offline.h"
-#include "runtime/files.h"
-#include "runtime/limits.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

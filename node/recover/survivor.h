@@ -2,7 +2,7 @@
 #ifndef RECOVER_SURVIVOR_H
 #define RECOVER_SURVIVOR_H
 
-#include "catalogue/recover.h"
+#include "decide/recover.h"
 #include "identity/cluster_file.h"
 #include "recover/temporary_copy.h"
 

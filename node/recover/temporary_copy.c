@@ -1,7 +1,7 @@
 #include "recover/temporary_copy.h"
 
+#include "disk/linked_directory.h"
 #include "identity/cluster_file.h"
-#include "runtime/linked_directory.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* A temporary stand-in for a data directory: its small files are copied, and its segments are
- * symbolic links (runtime/linked_directory.h). Whatever is done in it leaves the original
+ * symbolic links (disk/linked_directory.h). Whatever is done in it leaves the original
  * unchanged. */
 #ifndef RECOVER_TEMPORARY_COPY_H
 #define RECOVER_TEMPORARY_COPY_H

@@ -3,12 +3,12 @@
 #ifndef RUNTIME_INTERNAL_H
 #define RUNTIME_INTERNAL_H
 
-#include "runtime/compaction_thread.h"
-#include "runtime/net.h"
+#include "disk/compaction_thread.h"
+#include "disk/reader.h"
+#include "disk/writer.h"
+#include "net/net.h"
 #include "runtime/pool.h"
-#include "runtime/reader.h"
 #include "runtime/runtime.h"
-#include "runtime/writer.h"
 
 enum message_kind {
     MESSAGE_DISK_DONE,

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "runtime/limits.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 
 /* One of the two. */
 struct task {

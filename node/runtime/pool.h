@@ -6,8 +6,8 @@
 
 #include "admit/admit.h"
 #include "broker/work.h"
-#include "runtime/histogram.h"
-#include "runtime/inbox.h"
+#include "threads/histogram.h"
+#include "threads/inbox.h"
 
 struct pool_config {
     unsigned threads;

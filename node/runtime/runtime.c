@@ -3,9 +3,10 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/limits.h"
 #include "kafka/kafka.h"
-#include "runtime/limits.h"
-#include "runtime/thread.h"
+#include "net/limits.h"
+#include "threads/thread.h"
 
 #include <stdio.h>
 #include <sys/random.h>

@@ -15,7 +15,7 @@
 #include "broker/broker.h"
 #include "broker/damage.h"
 #include "broker/health.h"
-#include "runtime/files.h"
+#include "disk/files.h"
 
 struct runtime;
 
@@ -60,7 +60,7 @@ struct runtime_config {
     uint32_t frame_timeout_ms, idle_timeout_ms, write_timeout_ms;
     uint64_t memory_bytes; /* the budget of requests in memory */
     unsigned judge_threads;
-    bool journal_direct;      /* journal groups past the page cache (runtime/direct.h) */
+    bool journal_direct;      /* journal groups past the page cache (disk/direct.h) */
     bool reading_yields;      /* who reads old records leaves the disk to producers */
     uint64_t watermark_bytes; /* free space below which appends are refused */
     struct runtime_hooks hooks;

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 #include "tlsproxy/limits.h"
 #include "tlsproxy/subject.h"
 #include "tlsproxy/trust.h"

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "httpclient/keyfile.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 #include "tlsproxy/limits.h"
 #include "tlsproxy/trust.h"
 

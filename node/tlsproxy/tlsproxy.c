@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "runtime/metrics.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 #include "tlsproxy/keys.h"
 #include "tlsproxy/limits.h"
 #include "tlsproxy/worker.h"

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "runtime/thread.h"
+#include "threads/thread.h"
 #include "tlsproxy/limits.h"
 #include "tlsproxy/trust.h"
 

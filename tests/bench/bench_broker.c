@@ -1,6 +1,7 @@
 /* What one Produce costs the broker alone: no sockets, no disk (operations complete at once), one
  * thread. Prints nanoseconds for each request and for each record.
  *   bench_broker RECORDS_PER_BATCH REQUESTS */
+#include "decide/decide.h"
 #include "harness/sim_disk.h"
 #include "harness/world.h"
 

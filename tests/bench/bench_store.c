@@ -11,8 +11,8 @@
  *   bench_store DIR replay        that last row alone */
 #include "base/codec.h"
 #include "base/mem.h"
+#include "disk/files.h"
 #include "log/store.h"
-#include "runtime/files.h"
 #include "wire/batch.h"
 
 #include <fcntl.h>

@@ -5,7 +5,7 @@ target_link_libraries(writ_harness PUBLIC writ_log)
 
 # The deterministic world around one broker: tests say USES world.
 add_library(writ_world STATIC catalogue_play.c client.c client_play.c world.c)
-writ_link(writ_world USES harness kafka broker catalogue policy sign LIBS libsodium cmocka)
+writ_link(writ_world USES harness kafka broker decide catalogue policy sign LIBS libsodium cmocka)
 
 # Several brokers, the catalogue, placement and replication in one process. The functions that the
 # linker wraps are those that cluster_plant*.c break on request.
@@ -13,7 +13,7 @@ add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_cl
                cluster_control.c cluster_group.c cluster_group_check.c cluster_ladder.c cluster_link.c cluster_member.c
                cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_ladder.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
 target_sources(cluster_sim PRIVATE cluster_consumer.c cluster_invariants.c)
-writ_link(cluster_sim USES harness kafka broker member placement replica catalogue policy sign LIBS libsodium)
+writ_link(cluster_sim USES harness kafka broker member placement replica decide catalogue policy sign LIBS libsodium)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
         replica_leader_propose replica_leader_raise_start catalogue_decide_begin catalogue_decide_entry controller_enforced
         lease_end_ms requests_leadership lease_enforced ask_in_force feed_restored

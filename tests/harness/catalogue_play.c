@@ -1,4 +1,5 @@
 /* The catalogue of the world: the real one, with Raft replaced by nothing but delay. */
+#include "decide/decide.h"
 #include "harness/inside.h"
 
 #include <setjmp.h>

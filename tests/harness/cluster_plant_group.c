@@ -87,7 +87,7 @@ static bool forgets; /* during the call that has the bug */
 WRAPPED(void, ownership_give, struct member *m, struct part p, int32_t since, bool revoking)
 {
     if (!forgets)
-        __real_holding_give(m, p, since, revoking);
+        __real_ownership_give(m, p, since, revoking);
 }
 
 WRAPPED(void, modern_loaded, struct group_shard *s)

@@ -1,5 +1,6 @@
 /* Bugs in the control plane for the simulated cluster to find; cluster_plant.c lists them. And what
  * only a world of seconds needs: changes in small parts, leaders balanced often. */
+#include "decide/decide.h"
 #include "harness/cluster_plant.h"
 
 #include "base/check.h"

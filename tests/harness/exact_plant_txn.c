@@ -68,7 +68,7 @@ WRAPPED(void, txn_aborted_add_list, struct txn_aborted *a, struct slice list)
 WRAPPED(enum txn_outcome, txn_outcome_of, struct broker *b, struct partition *p, int64_t offset,
         struct txn_outcome_asker *asker)
 {
-    enum txn_outcome fate = __real_fate_of(b, p, offset, asker);
+    enum txn_outcome fate = __real_txn_outcome_of(b, p, offset, asker);
     return (exact_planted(PLANT_ABORTED_ID_USED) && fate == TXN_OUTCOME_ABORTED) ||
                    (exact_planted(PLANT_OPEN_ID_COUNTS) && fate == TXN_OUTCOME_OPEN)
                ? TXN_OUTCOME_COUNTS

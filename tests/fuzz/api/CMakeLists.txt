@@ -1,1 +1,1 @@
-writ_fuzzer(NAME api_pass SOURCES fuzz_pass.c USES api catalogue policy schema sign base)
+writ_fuzzer(NAME api_pass SOURCES fuzz_pass.c USES api decide catalogue policy schema sign base)

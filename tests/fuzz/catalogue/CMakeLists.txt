@@ -1,2 +1,2 @@
-writ_fuzzer(NAME catalogue_facts SOURCES fuzz_facts.c USES catalogue base)
+writ_fuzzer(NAME catalogue_facts SOURCES fuzz_facts.c USES decide catalogue base)
 add_subdirectory(code)

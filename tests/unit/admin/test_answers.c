@@ -2,6 +2,7 @@
  * some route. The routes are the table itself, over a real catalogue. */
 #include "admin/ask.h"
 #include "api/internal.h"
+#include "decide/decide.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "decide/decide.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

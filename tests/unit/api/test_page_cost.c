@@ -2,6 +2,7 @@
  * wraps the functions that read the view, so that the work is counted. */
 #include "api/api.h"
 #include "base/json.h"
+#include "decide/decide.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

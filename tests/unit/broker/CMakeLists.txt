@@ -32,7 +32,7 @@ set_tests_properties(broker_crash_long PROPERTIES TIMEOUT 900 LABELS "unit;slow"
 # Several brokers and the network between them.
 add_library(writ_trio STATIC trio.c)
 target_include_directories(writ_trio PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-writ_link(writ_trio USES harness kafka broker catalogue LIBS cmocka)
+writ_link(writ_trio USES harness kafka broker decide catalogue LIBS cmocka)
 writ_test(NAME broker_replicas SOURCES test_replicas.c USES trio)
 writ_test(NAME broker_transactions_replicas SOURCES test_transactions_replicas.c USES trio)
 writ_test(NAME broker_sessions SOURCES test_sessions.c USES trio)

@@ -1,18 +1,18 @@
-writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES catalogue base)
+writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES decide catalogue base)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects
           subject_edges threads users growth once)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES catalogue access sign base
+    writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES decide catalogue access sign base
               LIBS libsodium)
   endforeach()
   foreach(name archive random)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c history.c help.c USES catalogue sign base
+    writ_test(NAME catalogue_${name} SOURCES test_${name}.c history.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
   foreach(name nodes partitions code cluster recover)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES catalogue sign base
+    writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  writ_test(NAME catalogue_limits SOURCES test_limits.c help.c USES catalogue sign base
+  writ_test(NAME catalogue_limits SOURCES test_limits.c help.c USES decide catalogue sign base
             LIBS libsodium LABELS slow)
 endif()

@@ -1,4 +1,5 @@
 #include "help.h"
+#include "decide/decide.h"
 
 #include "base/codec.h"
 #include "base/mem.h"

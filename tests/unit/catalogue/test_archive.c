@@ -1,10 +1,11 @@
 /* The catalogue through a backup: after any history, a restore recreates every saved row. */
+#include "decide/decide.h"
 #include "history.h"
 
 #include "catalogue/archive.h"
-#include "catalogue/decide_restore.h"
 #include "catalogue/saved.h"
 #include "catalogue/tokens.h"
+#include "decide/decide_restore.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,5 @@
 /* What REQUEST_APPLY and REQUEST_DELETE accept, refuse and tell. */
+#include "decide/decide.h"
 #include "help.h"
 
 #include "../../lib/speed.h"

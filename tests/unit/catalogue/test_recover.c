@@ -2,7 +2,7 @@
  * gets its replicas and its min.insync.replicas back. */
 #include "cluster.h"
 
-#include "catalogue/recover.h"
+#include "decide/recover.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,6 @@
 /* Changes that are too long for one entry: they travel in parts, and count as a whole or not at
  * all. And what each step of them costs the thread that has heartbeats to answer. */
+#include "decide/decide.h"
 #include "help.h"
 
 #include "base/mem.h"

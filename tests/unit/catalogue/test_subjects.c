@@ -1,4 +1,5 @@
 /* The schema registry: versions, numbers for ever, deletion in two steps, settings. */
+#include "decide/decide.h"
 #include "help.h"
 
 #include "catalogue/subject.h"

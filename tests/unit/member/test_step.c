@@ -1,5 +1,6 @@
 /* The whole core (member_step) on one node, with Raft, brokers and the data thread played by hand:
  * what Raft refuses, and leadership that goes with requests under way. */
+#include "decide/decide.h"
 #include "member/member.h"
 
 #include "base/mem.h"

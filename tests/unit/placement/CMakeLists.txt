@@ -4,8 +4,8 @@ target_link_options(test_placement_controller PRIVATE "LINKER:--wrap=view_ref" "
 writ_test(NAME placement_heartbeat SOURCES test_heartbeat.c USES placement base)
 writ_test(NAME placement_clock SOURCES test_clock.c USES placement base)
 writ_test(NAME placement_random SOURCES test_random.c ../catalogue/cluster.c ../catalogue/help.c
-          USES placement catalogue sign base LIBS libsodium)
+          USES placement decide catalogue sign base LIBS libsodium)
 writ_test(NAME placement_rebalance SOURCES test_rebalance.c ../catalogue/cluster.c ../catalogue/help.c
-          USES placement catalogue sign base LIBS libsodium)
+          USES placement decide catalogue sign base LIBS libsodium)
 writ_test(NAME placement_turn SOURCES test_turn.c ../catalogue/cluster.c ../catalogue/help.c
-          USES placement catalogue sign base LIBS libsodium)
+          USES placement decide catalogue sign base LIBS libsodium)

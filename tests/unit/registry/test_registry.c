@@ -2,6 +2,7 @@
 #include "api/api.h"
 #include "base/mem.h"
 #include "catalogue/subject.h"
+#include "decide/decide.h"
 
 #include "../../lib/speed.h"
 

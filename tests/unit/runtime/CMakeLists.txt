@@ -10,7 +10,7 @@ writ_test(NAME runtime_peers SOURCES test_peers.c pair.c certificates.c
 writ_test(NAME runtime_tls SOURCES test_tls.c pair.c certificates.c
           USES runtime base LIBS libuv libcrypto LABELS threads)
 writ_test(NAME runtime_cluster SOURCES test_cluster.c certificates.c
-          USES runtime catalogue wire base LIBS libuv libcrypto LABELS threads)
+          USES runtime decide catalogue wire base LIBS libuv libcrypto LABELS threads)
 writ_test(NAME runtime_faults SOURCES test_faults.c pair.c certificates.c
           USES runtime base LIBS libuv libssl libcrypto LABELS threads)
 writ_test(NAME runtime_names SOURCES test_names.c pair.c certificates.c

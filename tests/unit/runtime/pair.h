@@ -5,8 +5,8 @@
 
 #include "base/mem.h"
 #include "certificates.h"
-#include "runtime/limits.h"
-#include "runtime/net.h"
+#include "net/limits.h"
+#include "net/net.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* Writes and reads past the page cache: the bytes are those of ordinary ones, whatever the file
  * system answers. The linker wraps pwritev. */
 #include "base/mem.h"
-#include "runtime/files.h"
-#include "runtime/limits.h"
+#include "disk/files.h"
+#include "disk/limits.h"
 
 #include <errno.h>
 #include <fcntl.h>

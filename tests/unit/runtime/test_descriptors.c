@@ -1,6 +1,6 @@
 /* Files have their descriptors before connections. */
-#include "runtime/descriptors.h"
-#include "runtime/fdcache.h"
+#include "disk/descriptors.h"
+#include "disk/fdcache.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,8 +1,7 @@
 /* The rule about heavy requests, and the lane that keeps it. */
-#include "runtime/fair.h"
-#include "runtime/limits.h"
-#include "runtime/net.h"
-#include "runtime/thread.h"
+#include "net/fair.h"
+#include "net/net.h"
+#include "threads/thread.h"
 
 #include "base/codec.h"
 #include "base/mem.h"

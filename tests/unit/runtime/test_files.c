@@ -1,6 +1,6 @@
 /* The data folder as a disk, and the descriptor cache. */
 #include "base/mem.h"
-#include "runtime/files.h"
+#include "disk/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

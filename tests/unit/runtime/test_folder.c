@@ -1,5 +1,5 @@
 /* The data folder: identity, lock, refusals that say what to do. */
-#include "runtime/folder.h"
+#include "disk/folder.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

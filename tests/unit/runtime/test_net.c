@@ -2,9 +2,9 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "runtime/limits.h"
-#include "runtime/net.h"
-#include "runtime/thread.h"
+#include "net/limits.h"
+#include "net/net.h"
+#include "threads/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

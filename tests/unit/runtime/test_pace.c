@@ -1,6 +1,6 @@
 /* How fast old records are read beside the journal: transcripts, and a disk that is played. */
-#include "runtime/activity.h"
-#include "runtime/read_throttle.h"
+#include "disk/activity.h"
+#include "disk/read_throttle.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 /* Inbox, writer and reader threads: order, completeness, failures; the histogram's text. */
 #include "base/mem.h"
-#include "runtime/histogram.h"
-#include "runtime/reader.h"
-#include "runtime/thread.h"
-#include "runtime/writer.h"
+#include "disk/reader.h"
+#include "disk/writer.h"
+#include "threads/histogram.h"
+#include "threads/thread.h"
 
 #include "../../lib/speed.h"
 

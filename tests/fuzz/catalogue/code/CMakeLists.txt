@@ -1,1 +1,1 @@
-writ_fuzzer(NAME catalogue_code SOURCES fuzz_code.c USES catalogue placement base)
+writ_fuzzer(NAME catalogue_code SOURCES fuzz_code.c USES decide catalogue placement base)

@@ -1,0 +1,10 @@
+writ_room(NAME decide PURE
+  SOURCES archive_trial.c assign.c decide.c decide_access.c decide_adoption.c decide_cluster.c decide_cut.c
+          decide_damage.c decide_delete.c decide_documents.c decide_files.c decide_group_settings.c decide_groups.c
+          decide_import.c decide_join.c decide_kafka.c decide_key.c decide_level.c decide_node.c decide_once.c
+          decide_partition.c decide_policy.c decide_producer.c decide_proposal.c decide_recover.c decide_register.c
+          decide_restart.c decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c
+          decide_topic.c decide_user.c decide_version.c placing.c plan.c plan_caller.c plan_compaction.c
+          plan_consent.c plan_producers.c plan_quarantine.c plan_retry.c plan_subjects.c plan_waiting.c recover.c
+          restoring.c restoring_topic.c same_text.c soft_delete.c sponsors.c subject_plan.c topic.c
+  USES catalogue access policy schema sign sasl audit base LIBS sqlite3 libzstd libsodium)

@@ -1,0 +1,195 @@
+/* How a decision is made: who decides on which kind of request, and in which steps. A folder may
+ * hold thousands of documents, and the thread that decides has heartbeats to answer. */
+#include "decide/decide.h"
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "catalogue/group_settings.h"
+#include "catalogue/part_tokens.h"
+#include "catalogue/secrets.h"
+#include "decide/decide_cut.h"
+#include "decide/decide_damage.h"
+#include "decide/decide_groups.h"
+#include "decide/decide_level.h"
+#include "decide/decide_recover.h"
+#include "decide/decide_restore.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_quarantine.h"
+#include "decide/plan_waiting.h"
+#include "decide/soft_delete.h"
+
+/* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version
+ * has read documents, and means those. */
+static bool version_holds(struct catalogue *c, const struct request *r, struct result *out)
+{
+    struct row documents = meta_row(META_KEY_DOCUMENTS, 0, SLICE_NULL);
+    uint64_t changed = rows_rev(&c->rows, &documents);
+    if (!r->if_version || (r->if_version >= changed && r->if_version <= c->version))
+        return true;
+    if (r->if_version > c->version)
+        outcome_set(out, ERR_CONFLICT, "if-version",
+                    "the catalogue is at version %llu and has never been at %llu: plan again",
+                    (unsigned long long)c->version, (unsigned long long)r->if_version);
+    else
+        outcome_set(out, ERR_CONFLICT, "if-version",
+                    "documents have changed at version %llu, after %llu: plan again",
+                    (unsigned long long)changed, (unsigned long long)r->if_version);
+    return false;
+}
+
+/* Answers at once what needs no look at the request's content: true. */
+static bool decide_answered(struct catalogue *c, const struct request *r, struct result *out)
+{
+    if (r->idempotency_key.n > CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES) {
+        outcome_set(out, ERR_INVALID, "idempotency.too-long",
+                    "an Idempotency-Key has at most %d bytes", CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES);
+        return true;
+    }
+    if (r->idempotency_key.n) {
+        uint8_t digest[DIGEST_BYTES];
+        outcome_request_digest(r, digest);
+        if (outcome_recorded(c, r->principal, r->idempotency_key, slice_of(digest, sizeof digest),
+                             out))
+            return true;
+    }
+    return !version_holds(c, r, out);
+}
+
+static void decide_kind(struct plan *p)
+{
+    static void (*const decide[REQUEST_KINDS])(struct plan * p) = {
+        [REQUEST_DELETE] = decide_delete,
+        [REQUEST_KEY_ADD] = decide_key_add,
+        [REQUEST_KEY_REVOKE] = decide_key_revoke,
+        [REQUEST_TOPIC_CREATE] = decide_topic_create,
+        [REQUEST_TOPIC_DELETE] = decide_topic_delete,
+        [REQUEST_PARTITIONS_ADD] = decide_partitions_add,
+        [REQUEST_CONFIG_SET] = decide_config_set,
+        [REQUEST_PRODUCER_IDS] = decide_producer_ids,
+        [REQUEST_NODE_REGISTER] = decide_node_register,
+        [REQUEST_BOOTSTRAP] = decide_bootstrap,
+        [REQUEST_NODE_FENCE] = decide_node_fence,
+        [REQUEST_NODE_UNFENCE] = decide_node_unfence,
+        [REQUEST_NODE_DEMOTE] = decide_node_demote,
+        [REQUEST_NODE_DRAIN] = decide_node_drain,
+        [REQUEST_NODE_REMOVE] = decide_node_remove,
+        [REQUEST_NODE_ROLE] = decide_node_role,
+        [REQUEST_JOIN_TOKEN] = decide_join_token,
+        [REQUEST_NODE_JOIN] = decide_node_join,
+        [REQUEST_PARTITION_ALTER] = decide_partitions,
+        [REQUEST_ELECT] = decide_partitions,
+        [REQUEST_REASSIGN] = decide_partitions,
+        [REQUEST_GROUPS_TOPIC] = decide_groups_topic,
+        [REQUEST_RESTORE] = decide_restore,
+        [REQUEST_NODE_TURN] = decide_node_turn,
+        [REQUEST_SUBJECT] = decide_subject,
+        [REQUEST_REDRIVE] = decide_redrive,
+        [REQUEST_ACCESS] = decide_access,
+        [REQUEST_GRANTS] = decide_grants,
+        [REQUEST_UNDELETE] = decide_undelete,
+        [REQUEST_EXPIRE] = decide_expired,
+        [REQUEST_CHANGE_REFUSE] = decide_change_refuse,
+        [REQUEST_CREDENTIALS] = decide_credentials,
+        [REQUEST_TOKEN_ADD] = decide_token_add,
+        [REQUEST_TOKEN_REVOKE] = decide_token_revoke,
+        [REQUEST_ADMIN_TOKEN] = decide_admin_token,
+        [REQUEST_AUTHORITY] = decide_authority,
+        [REQUEST_GROUP_SETTINGS] = decide_group_settings,
+        [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
+        [REQUEST_GROUP_RESET] = decide_audited,
+        [REQUEST_TRANSACTION_ABORTED] = decide_audited,
+        [REQUEST_LEVEL] = decide_level,
+        [REQUEST_DAMAGE] = decide_damage,
+        [REQUEST_RECOVER] = decide_recover,
+        [REQUEST_CUT] = decide_cut,
+    };
+    if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
+        decide[p->r->kind](p);
+    else
+        outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown",
+                    "this version does not support the request");
+}
+
+struct decision {
+    struct plan p;
+    bool decided; /* only the entries are left */
+    struct bytes last;
+    size_t part;
+};
+
+struct decision *catalogue_decide_begin(struct catalogue *c, const struct request *r,
+                                        size_t part_bytes, struct result *out)
+{
+    struct decision *d = MEM_NEW(struct decision);
+    *out = (struct result){.request_id = r->id, .version = c->version};
+    d->decided = decide_answered(c, r, out);
+    plan_open(&d->p, c, r, out);
+    d->p.facts.part_bytes = part_bytes;
+    arena_reset(&c->scratch);
+    return d;
+}
+
+bool catalogue_decide_more(struct decision *d, size_t work)
+{
+    struct plan *p = &d->p;
+    if (d->decided)
+        return false;
+    if (p->r->kind == REQUEST_APPLY && decide_documents(p, work)) {
+        arena_reset(&p->c->scratch);
+        return p->paused = true;
+    }
+    if (p->r->kind != REQUEST_APPLY)
+        decide_kind(p);
+    else
+        proposal_accepted(p);
+    grants_settle(p);
+    consent_ask_policies(p);
+    plan_finish(p, &d->last);
+    d->decided = true;
+    arena_reset(&p->c->scratch);
+    p->out->request_id = p->r->id;
+    return false;
+}
+
+bool catalogue_decide_staged(const struct decision *d)
+{
+    return d->p.staged && d->last.n;
+}
+
+bool catalogue_decide_entry(struct decision *d, struct bytes *entry)
+{
+    struct plan *p = &d->p;
+    bytes_clear(entry);
+    if (catalogue_decide_staged(d) && d->part < p->facts.cuts_n) {
+        facts_encode_part(p->staged, d->part++, &p->facts, entry);
+        return true;
+    }
+    bytes_free(entry);
+    *entry = d->last;
+    d->last = (struct bytes){0};
+    return false;
+}
+
+void catalogue_decide_end(struct decision *d)
+{
+    if (!d)
+        return;
+    bytes_free(&d->last);
+    plan_close(&d->p);
+    mem_free(d);
+}
+
+void catalogue_drop(uint64_t staged, struct bytes *entry)
+{
+    facts_encode_drop(staged, entry);
+}
+
+void catalogue_decide(struct catalogue *c, const struct request *r, struct bytes *facts,
+                      struct result *out)
+{
+    struct decision *d = catalogue_decide_begin(c, r, 0, out);
+    while (catalogue_decide_more(d, SIZE_MAX))
+        ;
+    catalogue_decide_entry(d, facts);
+    catalogue_decide_end(d);
+}

@@ -1,0 +1,300 @@
+/* Who may do what: grants, and the switch. */
+#include "access/rules.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "decide/plan_caller.h"
+
+#include <stdlib.h>
+
+static const enum meta_key row_key = META_KEY_ACCESS;
+
+/* One that Kafka's requests bring. NULL: it is none, and *errors or *err say why. */
+static struct document *parse_document(struct slice json, struct document_errors *errors,
+                                       struct err *err)
+{
+    struct json_doc doc = {0};
+    struct document *d =
+        json_parse(&doc, json, NULL, err) == 0 ? document_parse(&doc, 0, errors) : NULL;
+    json_free(&doc);
+    return d;
+}
+
+static bool stays(struct plan *p, const struct view_document *d)
+{
+    const struct request *r = p->r;
+    bool of_kind = r->target_kind == d->kind;
+    for (size_t i = 0; of_kind && r->kind == REQUEST_GRANTS && i < r->config_n; i++)
+        if (slice_eq(r->config[i].name, d->name))
+            return false;
+    return !(of_kind && r->kind == REQUEST_DELETE && slice_eq(r->name, d->name)) &&
+           !plan_document(p, d->kind, d->name) && !plan_goes(p, d->kind, d->name);
+}
+
+static bool names_administrators(enum document_kind kind)
+{
+    return kind == DOCUMENT_GRANT || kind == DOCUMENT_TEAM;
+}
+
+/* As the documents would be: by them, is there somebody but root who could change them? */
+static bool has_administrator(struct plan *p)
+{
+    const struct request *r = p->r;
+    size_t acls_n = r->kind == REQUEST_GRANTS ? r->config_n : 0;
+    struct document **acl = arena_zalloc(&p->arena, acls_n + 1, sizeof(struct document *));
+    struct access_builder *b = access_begin(NULL);
+    for (size_t i = 0; i < acls_n; i++) {
+        struct document_errors errors = {0};
+        acl[i] = r->config[i].value.p ? parse_document(r->config[i].value, &errors, NULL) : NULL;
+        if (acl[i])
+            access_add(b, acl[i]);
+        document_errors_free(&errors);
+    }
+    for (size_t i = 0; i < r->documents_n; i++)
+        if (names_administrators(r->documents[i].document->kind))
+            access_add(b, r->documents[i].document);
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        if (names_administrators(d->kind) && stays(p, d))
+            access_add(b, d->document);
+    }
+    struct access_rules *rules = access_end(b);
+    bool has = access_has_administrator(rules);
+    access_unref(rules);
+    for (size_t i = 0; i < acls_n; i++)
+        document_free(acl[i]);
+    return has;
+}
+
+static void guard(struct plan *p)
+{
+    if (!has_administrator(p))
+        plan_guard(
+            p, -1, "no-administrator", "",
+            "no Grant makes anyone an administrator, or another Grant denies it: permissions could "
+            "be changed only with the admin token or with access to a node's data directory");
+}
+
+void grants_settle(struct plan *p)
+{
+    if (p->grants_moved && access_has_administrator(p->v->access))
+        guard(p);
+}
+
+/* A scope must not reveal the names that it matches, to a token that only plans either. */
+static bool is_hidden(struct plan *p, enum document_kind kind, struct slice name)
+{
+    if (kind == DOCUMENT_TOPIC)
+        return !plan_shows_topic(p, name);
+    const struct document *d = view_document_by_name(p->v, kind, name)->document;
+    return viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT;
+}
+
+bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
+{
+    const struct view_token *t = plan_token(p);
+    const struct access_need need = {ACCESS_DELETE, access_resource_of(kind)};
+    bool hidden = is_hidden(p, kind, name);
+    if (hidden && !slice_eq(name, p->r->prune_scope)) {
+        if (!map_put(&p->marks, SLICE_LIT("p"), p))
+            plan_violation(
+                p, -1, "access.denied", "",
+                "the scope %.*s includes resources that %.*s may not view or delete: use "
+                "a longer prefix",
+                SLICE_FMT(p->r->prune_scope), SLICE_FMT(p->r->principal));
+        return false;
+    }
+    /* While access is off nobody looks whose a document is: then a token is held by topics' names.
+     */
+    bool held = !t || p->v->access || kind == DOCUMENT_TOPIC ||
+                (t->bounds.role == ACCESS_ROLE_ADMINISTRATOR && !t->bounds.topics_n);
+    if (t && kind == DOCUMENT_PRODUCER)
+        held &= access_bounds_cover(
+            &t->bounds, &view_document_by_name(p->v, kind, name)->document->producer.topics);
+    p->about = arena_printf(&p->arena, "the %s %.*s", document_kind_name(kind), SLICE_FMT(name));
+    if (!hidden && ((p->r->dry_run && t && view_token_only_looks(t)) ||
+                    (held && viewer_may(plan_viewer(p), need, name))))
+        return true;
+    plan_violation(p, -1, "access.denied", "",
+                   "%.*s lacks the permission to delete %s, which is not in the documents",
+                   SLICE_FMT(p->r->principal), p->about);
+    return false;
+}
+
+/* "ada, team:pay and 3 more" */
+static const char *some_of(struct arena *a, const struct name_list *names)
+{
+    enum { NAMED = 3 };
+    const char *text = "";
+    for (size_t i = 0; i < names->n && i < NAMED; i++)
+        text = arena_printf(a, "%s%s%.*s", text, i ? ", " : "", SLICE_FMT(names->item[i]));
+    return names->n > NAMED ? arena_printf(a, "%s and %zu more", text, names->n - NAMED) : text;
+}
+
+/* One of the documents that name a pattern. */
+struct opener {
+    size_t at; /* among the view's */
+    const struct opener *next;
+};
+
+/* A folder may bring thousands of topics, and the cluster have thousands of documents. */
+static void load_openers(struct plan *p)
+{
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        const struct name_list *topics = d->kind == DOCUMENT_PRODUCER ? &d->producer.topics
+                                         : d->kind == DOCUMENT_GRANT && !d->grant.deny
+                                             ? &d->grant.topics
+                                             : NULL;
+        for (size_t k = 0; topics && k < topics->n; k++) {
+            struct opener *o = arena_alloc(&p->arena, sizeof *o);
+            o->at = i;
+            o->next = map_put(&p->openers, topics->item[k], o);
+        }
+    }
+    p->openers_known = true;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    size_t x = *(const size_t *)a, y = *(const size_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* Their places in order, one for each pattern that fits; the caller's. */
+static size_t *openers_of(struct plan *p, struct slice topic, size_t *n)
+{
+    uint8_t *prefix = arena_alloc(&p->arena, topic.n + 1);
+    size_t *at = NULL, cap = 0;
+    if (!p->openers_known)
+        load_openers(p);
+    *n = 0;
+    for (size_t i = 0; i <= topic.n + 1; i++) {
+        if (i <= topic.n)
+            prefix[i] = '*';
+        struct slice pattern = i <= topic.n ? slice_of(prefix, i + 1) : topic;
+        for (const struct opener *o = map_get(&p->openers, pattern); o; o = o->next) {
+            MEM_ROOM(at, *n, cap, 8);
+            at[(*n)++] = o->at;
+        }
+        if (i < topic.n)
+            prefix[i] = topic.p[i];
+    }
+    if (*n)
+        qsort(at, *n, sizeof *at, by_place);
+    return at;
+}
+
+void plan_tell_opened(struct plan *p, const struct contract *k)
+{
+    enum { TOPICS_MAX = 500, WRITE = 1 << ACCESS_WRITE, READ = 1 << ACCESS_READ };
+    if (p->created > TOPICS_MAX) /* all documents may fit each */
+        return;
+    size_t n, *at = openers_of(p, k->name, &n);
+    for (size_t i = 0; i < n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
+        if (i && at[i] == at[i - 1])
+            continue;
+        const struct document *d = view_document_at(p->v, at[i])->document;
+        const struct grant *g = &d->grant;
+        uint32_t may = 0;
+        if (d->kind == DOCUMENT_PRODUCER && !slice_eq(d->producer.team, k->team))
+            may = WRITE;
+        else if (d->kind == DOCUMENT_GRANT)
+            may = g->role ? access_role_operations(g->role, ACCESS_TOPIC) : g->operations;
+        if (!(may & (WRITE | READ)) || plan_document(p, d->kind, d->name) ||
+            plan_goes(p, d->kind, d->name))
+            continue;
+        /* Without a Producer that names them, a contract takes from them only what is signed. */
+        bool by_signature = d->kind == DOCUMENT_GRANT && plan_is_judged(p, k);
+        const char *write = by_signature ? "write signed records to" : "write";
+        const char *both = by_signature ? "read it, and write signed records to" : "write and read";
+        plan_impact(p, "opened-by", DOCUMENT_TOPIC, k->name, -1,
+                    "the %s %.*s lets %s %s it from the start", document_kind_name(d->kind),
+                    SLICE_FMT(d->name),
+                    some_of(&p->arena,
+                            d->kind == DOCUMENT_GRANT ? &g->principals : &d->producer.principals),
+                    !(may & READ)    ? write
+                    : !(may & WRITE) ? "read"
+                                     : both);
+    }
+    mem_free(at);
+}
+
+struct slice plan_unchecked(const struct plan *p)
+{
+    bool checked = p->v->access || p->r->caller.via != CALLER_LISTENER;
+    return checked ? SLICE_LIT("") : p->r->principal;
+}
+
+/* Whoever reached a Kafka listener could have set an administrator's password. */
+static void guard_unchecked(struct plan *p)
+{
+    enum { NAMED = 3 };
+    struct view_unchecked u;
+    const char *named = "";
+    size_t n = 0;
+    for (size_t at = 0; view_next_unchecked(p->v, &at, &u); n++)
+        if (n < NAMED)
+            named = arena_printf(&p->arena, "%s%s%s/%.*s by %.*s", named, n ? ", " : "",
+                                 u.is_user ? "User" : "Grant", SLICE_FMT(u.name), SLICE_FMT(u.by));
+    if (n)
+        plan_guard(p, -1, "unchecked-changes", "",
+                   "%zu grant%s or password%s changed while access was off (writ access status "
+                   "lists them): %s%s",
+                   n, n == 1 ? "" : "s", n == 1 ? " was" : "s were", named,
+                   n > NAMED ? ", ..." : "");
+}
+
+/* request.enable: on or off. */
+void decide_access(struct plan *p)
+{
+    struct row now;
+    bool found = meta_get(p->c, meta_name(row_key), &now),
+         on = found && now.cell[META_NUMBER].i != 0;
+    p->action = p->r->enable ? "access.on" : "access.off";
+    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->enable || !plan_all_newer(p))
+        return;
+    if (p->r->enable) {
+        guard(p);
+        guard_unchecked(p);
+    }
+    struct row row = meta_row(row_key, p->r->enable, SLICE_LIT(""));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    p->target = SLICE_LIT("Access/cluster");
+}
+
+static void put_document(struct plan *p, struct slice json)
+{
+    struct document_errors errors = {0};
+    struct err err = {0};
+    struct document *d = parse_document(json, &errors, &err);
+    if (d && d->kind == p->r->target_kind)
+        plan_grant(p, -1, d);
+    else if (p->out->code == ERR_OK)
+        outcome_set(p->out, ERR_INVALID, "document.refused", "%s",
+                    errors.n ? errors.item[0].detail : err.msg);
+    document_errors_free(&errors);
+    document_free(d);
+}
+
+/* request.config: the name of each document, and its text or, to delete it, none. */
+void decide_grants(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "delete";
+    for (size_t i = 0; i < r->config_n; i++) {
+        const struct view_document *d =
+            view_document_by_name(p->v, r->target_kind, r->config[i].name);
+        bool repeated = false;
+        for (size_t k = 0; k < i && !repeated; k++)
+            repeated = slice_eq(r->config[k].name, r->config[i].name);
+        if (repeated)
+            continue;
+        if (r->config[i].value.p) {
+            p->action = "apply";
+            put_document(p, r->config[i].value);
+        } else if (d) {
+            plan_mark_gone(p, d->kind, d->name);
+            plan_document_delete(p, -1, d);
+        }
+    }
+}

@@ -1,0 +1,216 @@
+#include "decide/decide_adoption.h"
+
+#include "base/check.h"
+#include "base/log.h"
+#include "catalogue/adoption.h"
+#include "decide/decide_level.h"
+#include "decide/plan_quarantine.h"
+
+static const char action[] = "topic.adopt";
+
+/* Where contracts are optional, the topic goes on without one. */
+static void fail(struct plan *p, struct slice name, const struct document_error *why, bool fatal)
+{
+    const struct policy *policy = view_adopting(p->v, name);
+    if (fatal)
+        outcome_set(p->out, ERR_DENIED, "topic.governed",
+                    "the policy %.*s cannot give %.*s a contract: %s: %s (%s)",
+                    SLICE_FMT(policy->name), SLICE_FMT(name), why->pointer, why->detail, why->code);
+    else
+        log_event(LOG_WARN, "catalogue", "a policy cannot give a topic a contract",
+                  LOG_S("topic", name), LOG_S("policy", policy->name), LOG_T("at", why->pointer),
+                  LOG_T("why", why->detail));
+}
+
+/* Everything that can be checked before the plan is written to. The caller frees out's members. */
+static void prepare(struct plan *p, struct slice text, struct request_document *out,
+                    struct document_errors *errors)
+{
+    struct json_doc doc = {0};
+    struct bytes whole = {0};
+    struct schema *key = NULL;
+    int rc = json_parse(&doc, text, NULL, NULL);
+    ASSERT(rc == 0);
+    struct document *d = out->document = document_parse(&doc, 0, errors);
+    json_free(&doc);
+    if (!d)
+        return;
+    document_compile(d, &out->schema, errors);
+    document_compile_key(d, &key, errors);
+    schema_unref(key);
+    if (!plan_has(p, DOCUMENT_TEAM, d->topic.team))
+        document_errors_add(errors, "reference.team-unknown", "/team", "there is no team %.*s",
+                            SLICE_FMT(d->topic.team));
+    struct policy rules = policy_resolve(p->policy, p->policies_n, d->name);
+    document_write(d, &whole);
+    rc = json_parse(&doc, bytes_slice(&whole), NULL, NULL);
+    ASSERT(rc == 0);
+    policy_check(&rules, &d->topic, &doc, errors);
+    json_free(&doc);
+    bytes_free(&whole);
+}
+
+/* The policy acts for the team, whoever has sent the request. */
+static void apply(struct plan *p, const struct request_document *d)
+{
+    const struct request *asked = p->r;
+    struct request by_policy = *asked;
+    struct slice name = d->document->name;
+    by_policy.owner_checked = false;
+    p->r = &by_policy;
+    plan_topic(p, -1, d);
+    struct topic_id id = p->topic_id;
+    plan_quarantine(p, -1, &d->document->topic);
+    p->r = asked;
+    p->topic_id = p->out->topic_id = id;
+    p->action = action;
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(name)));
+    bytes_printf(&p->detail, ",\"policy\":\"%.*s\"", SLICE_FMT(view_adopting(p->v, name)->name));
+    if (p->out->violations.n && p->out->code == ERR_OK)
+        fail(p, name, &p->out->violations.item[0], true);
+}
+
+/* Some violations appear only while the contract is applied, and a plan cannot take back what it
+ * has written. This applies the contract to a plan that is discarded. */
+static void rehearse(const struct plan *p, const struct request_document *d,
+                     struct document_errors *errors)
+{
+    struct result result = {0};
+    struct plan trial;
+    plan_open(&trial, p->c, p->r, &result);
+    apply(&trial, d);
+    plan_close(&trial);
+    document_errors_free(errors);
+    *errors = result.violations;
+    result.violations = (struct document_errors){0};
+    result_free(&result);
+}
+
+/* These cannot be known before a schema is registered. */
+static bool needs_schema(const struct document_error *e)
+{
+    return strcmp(e->code, "policy.format") == 0 || strcmp(e->code, "policy.required") == 0;
+}
+
+/* Applies the contract if it has a value schema, and otherwise only checks it. True: that decides
+ * the request. */
+static bool adopt(struct plan *p, struct slice name, struct slice text)
+{
+    struct request_document d = {0};
+    struct document_errors errors = {0};
+    bool complete = adoption_version(p->v, name, false) != NULL;
+    bool required = !view_name_ungoverned(p->v, name);
+    size_t first = 0;
+    prepare(p, text, &d, &errors);
+    if (complete && !required && !errors.n)
+        rehearse(p, &d, &errors);
+    while (!complete && first < errors.n && needs_schema(&errors.item[first]))
+        first++;
+    bool good = first == errors.n;
+    if (good && complete)
+        apply(p, &d);
+    else if (!good && (complete || required))
+        fail(p, name, &errors.item[first], required);
+    document_errors_free(&errors);
+    schema_unref(d.schema);
+    document_free(d.document);
+    return good ? complete : required;
+}
+
+static bool adopt_topic(struct plan *p, struct adoption of)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    of.by_policy = true;
+    json_writer_init(&w, &text);
+    adoption_write(p->v, &of, &p->arena, &w);
+    bool decided = adopt(p, of.settings->name, bytes_slice(&text));
+    bytes_free(&text);
+    return decided;
+}
+
+/* The topic keeps a default that the policies have moved, so that its contract changes nothing. */
+static void add_default(struct plan *p, struct view_config *config, size_t *n, const char *name,
+                        int64_t value)
+{
+    for (size_t i = 0; i < *n; i++)
+        if (slice_eq_str(config[i].name, name) && config[i].value.p)
+            return;
+    config[(*n)++] = (struct view_config){
+        slice_str(name), slice_str(arena_printf(&p->arena, "%lld", (long long)value))};
+}
+
+bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *config_n)
+{
+    const struct request *r = p->r;
+    struct view_topic settings, standard = {0};
+    if (!view_adopting(p->v, r->name))
+        return false;
+    config_defaults(&standard);
+    adoption_defaults(p->v, r->name, &settings);
+    if (settings.retention_ms != standard.retention_ms)
+        add_default(p, config, config_n, "retention.ms", settings.retention_ms);
+    if (settings.min_insync_replicas != standard.min_insync_replicas &&
+        settings.min_insync_replicas <= r->replicas)
+        add_default(p, config, config_n, "min.insync.replicas", settings.min_insync_replicas);
+    for (size_t i = 0; i < *config_n; i++)
+        if (config[i].value.p)
+            config_apply(&config[i], &settings);
+    return adopt_topic(p, (struct adoption){.settings = &settings,
+                                            .partitions = r->partitions,
+                                            .replicas = r->replicas});
+}
+
+static void adopt_key(struct plan *p, const struct view_topic *t)
+{
+    static const enum contract_key_format formats[] = {[SCHEMA_JSON] = KEY_JSON,
+                                                       [SCHEMA_AVRO] = KEY_AVRO,
+                                                       [SCHEMA_PROTOBUF] = KEY_PROTOBUF,
+                                                       [SCHEMA_MSGPACK] = KEY_MSGPACK};
+    const struct view_version *key = adoption_version(p->v, t->name, true);
+    struct document d = *view_topic_document(t, &p->arena);
+    struct bytes text = {0};
+    d.topic.key.format = formats[key->schema->format];
+    d.topic.key.framing = FRAMING_CONFLUENT;
+    d.topic.key.schema_text = adoption_schema(p->v, key, &p->arena);
+    document_write(&d, &text);
+    adopt(p, t->name, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void adoption_at_registration(struct plan *p)
+{
+    const struct request_subject *r = p->r->subject;
+    struct slice name;
+    bool is_key;
+    bytes_add_str(&p->body, "\"adopted\":true}");
+    if (!adoption_topic_of(r->context, r->subject, &name, &is_key) ||
+        !adoption_is_due(p->v, name, is_key))
+        return;
+    const struct view_topic *t = view_topic_live(p->v, name);
+    if (t->contract)
+        adopt_key(p, t);
+    else
+        adopt_topic(p, adoption_of(p->v, name, &p->arena));
+}
+
+void adoption_check_policy(struct plan *p, int index, const struct policy *policy)
+{
+    if (!plan_needs_level(p, VIEW_LEVEL_THIRD, "\"adopt\" in a policy"))
+        return;
+    if (!plan_has(p, DOCUMENT_TEAM, policy->adopt.team))
+        plan_violation(p, index, "reference.team-unknown", "/adopt/team",
+                       "there is no team %.*s, neither in the catalogue nor in this set",
+                       SLICE_FMT(policy->adopt.team));
+    if (policy_governance(p->policy, p->policies_n, policy->prefix, p->v->governance) ==
+        GOVERNANCE_OFF)
+        plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+                    "governance is off for this prefix, so no topic is adopted; set governance to "
+                    "on or optional");
+    struct contract any = {
+        .name = slice_str(arena_printf(&p->arena, "%.*s*", SLICE_FMT(policy->prefix))),
+        .mode = slice_eq_str(policy->adopt.mode, "quarantine") ? MODE_QUARANTINE
+                : slice_eq_str(policy->adopt.mode, "shadow")   ? MODE_SHADOW
+                                                               : MODE_ENFORCE};
+    topic_tell_nobody(p, &any);
+}

@@ -1,0 +1,73 @@
+/* The cluster itself: its id and authority, and the ids that it gives to producers. */
+#include "base/codec.h"
+#include "decide/plan.h"
+
+static struct slice number(struct plan *p, int64_t v)
+{
+    return slice_str(arena_printf(&p->arena, "%lld", (long long)v));
+}
+
+enum { CLUSTER_ID_BYTES = 22, PEM_MAX_BYTES = 8192 };
+
+void decide_bootstrap(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "bootstrap";
+    struct row id;
+    if (meta_get(p->c, "cluster_id", &id))
+        return; /* it has been: nothing to change */
+    if ((r->name.n && r->name.n != CLUSTER_ID_BYTES) || r->ca_cert_pem.n > PEM_MAX_BYTES ||
+        r->ca_key_pem.n > PEM_MAX_BYTES) {
+        outcome_set(p->out, ERR_INVALID, "bootstrap.invalid",
+                    "a cluster id has %d characters, and a certificate at most %d bytes",
+                    CLUSTER_ID_BYTES, PEM_MAX_BYTES);
+        return;
+    }
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(r->random, 16));
+    struct slice name = r->name.n ? r->name : arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+    struct row rows[] = {
+        meta_row(META_KEY_CLUSTER_ID, 0, name),
+        meta_row(META_KEY_GOVERNANCE,
+                 r->governance_off + (r->governance_off && r->governance_optional), SLICE_LIT("")),
+        meta_row(META_KEY_NEXT_PRODUCER_ID, 1, SLICE_LIT("")),
+        meta_row(META_KEY_CA_CERT, 0, r->ca_cert_pem),
+        meta_row(META_KEY_CA_KEY, 0, r->ca_key_pem),
+    };
+    size_t n = sizeof rows / sizeof rows[0] - (r->ca_cert_pem.n ? 0 : 2);
+    for (size_t i = 0; i < r->voters_n; i++)
+        if (!node_ok(p, &r->voter[i]))
+            return;
+    for (size_t i = 0; i < n; i++)
+        facts_put(&p->facts, &rows[i], 0);
+    if (r->enable) { /* whichever backup comes first */
+        struct row restoring = meta_row(META_KEY_RESTORING, RESTORE_ALONE, SLICE_LIT(""));
+        facts_put(&p->facts, &restoring, 0);
+    }
+    for (size_t i = 0; i < r->voters_n; i++)
+        node_awaited(p, &r->voter[i]);
+    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));
+}
+
+void decide_producer_ids(struct plan *p)
+{
+    p->action = "producer-ids.allocate";
+    int32_t n = p->r->count;
+    if (n < 1 || n > CATALOGUE_PRODUCER_IDS_MAX) {
+        outcome_set(p->out, ERR_INVALID, "count.invalid", "1 to %d producer ids at once, not %d",
+                    CATALOGUE_PRODUCER_IDS_MAX, n);
+        return;
+    }
+    struct row next;
+    bool found = meta_get(p->c, "next_producer_id", &next);
+    int64_t first = found ? next.cell[META_NUMBER].i : 1;
+    if (first > INT64_MAX - n) {
+        outcome_set(p->out, ERR_LIMIT, "producer-ids.exhausted", "no producer ids are left");
+        return;
+    }
+    struct row after = meta_row(META_KEY_NEXT_PRODUCER_ID, first + n, SLICE_LIT(""));
+    facts_put(&p->facts, &after, found ? next.rev : 0);
+    p->first_producer_id = first;
+    p->target = slice_str(arena_printf(&p->arena, "ProducerIds/%.*s", SLICE_FMT(number(p, first))));
+}

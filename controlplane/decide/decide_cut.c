@@ -1,0 +1,82 @@
+#include "decide/decide_cut.h"
+
+#include "decide/placing.h"
+#include "decide/plan_consent.h"
+
+/* What the brokers have reported of each partition; NULL: nothing. */
+static const struct report_partition **reports_of(struct plan *p, const struct view_topic *t)
+{
+    const struct report_partition **of = (const struct report_partition **)arena_zalloc(
+        &p->arena, (size_t)t->partitions_n, sizeof(void *));
+    for (size_t i = 0; p->report_known && i < p->report.partitions_n; i++) {
+        const struct report_partition *x = &p->report.partition[i];
+        if (x->partition >= 0 && x->partition < t->partitions_n && slice_eq(x->topic, t->name))
+            of[x->partition] = x;
+    }
+    return of;
+}
+
+/* The number of offsets that go; -1: rejected. An offset beyond the end would delete records that
+ * have not been written yet. */
+static int64_t count_lost(struct plan *p, const struct view_topic *t)
+{
+    const struct report_partition **of = reports_of(p, t);
+    int64_t lost = 0;
+    for (int32_t k = 0; k < p->r->count; k++) {
+        int64_t offset = p->r->cut[k];
+        if (offset && !of[k]) {
+            outcome_set(p->out, ERR_CONFLICT, "partition.leaderless",
+                        "partition %d of %.*s has no replica that responds", k, SLICE_FMT(t->name));
+            return -1;
+        }
+        if (offset && offset > of[k]->high_watermark) {
+            outcome_set(p->out, ERR_INVALID, "offset.invalid",
+                        "partition %d of %.*s ends at offset %lld", k, SLICE_FMT(t->name),
+                        (long long)of[k]->high_watermark);
+            return -1;
+        }
+        lost += offset && offset > of[k]->log_start_offset ? offset - of[k]->log_start_offset : 0;
+    }
+    return lost;
+}
+
+static void put_cut(struct plan *p, const struct view_topic *t)
+{
+    struct bytes text = {0};
+    bytes_add_str(&p->detail, ",\"before\":[");
+    for (int32_t k = 0; k < t->partitions_n; k++) {
+        struct view_cut cut = k < t->cuts_n ? t->cut[k] : (struct view_cut){0};
+        int64_t offset = k < p->r->count ? p->r->cut[k] : 0;
+        if (offset && (offset > cut.offset || cut.leader_epoch != t->partition[k].leader_epoch))
+            cut = (struct view_cut){offset, t->partition[k].leader_epoch};
+        bytes_printf(&text, "%lld:%d,", (long long)cut.offset, cut.leader_epoch);
+        bytes_printf(&p->detail, "%s%lld", k ? "," : "", (long long)offset);
+    }
+    bytes_add_str(&p->detail, "]");
+    placing_state(p, t, TOPIC_CUT, arena_strdup(&p->arena, bytes_slice(&text)));
+    placing_touch(p, t);
+    bytes_free(&text);
+}
+
+void decide_cut(struct plan *p)
+{
+    const struct view_topic *t = view_topic_live(p->v, p->r->name);
+    p->action = "topic.cut";
+    if (!t || !p->r->cut || p->r->count > t->partitions_n) {
+        outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no topic %.*s",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    int64_t lost = topic_not_internal(p, t->name) ? count_lost(p, t) : -1;
+    if (lost <= 0)
+        return;
+    struct slice team = view_topic_team(p->v, t);
+    if (team.n)
+        plan_owner(p, -1, team);
+    plan_guard(p, -1, "loses-records", "", "the cut deletes up to %lld records of %.*s",
+               (long long)lost, SLICE_FMT(t->name));
+    consent_ask_second(p, t, "delete the oldest records of");
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
+    bytes_printf(&p->detail, ",\"records\":%lld", (long long)lost);
+    put_cut(p, t);
+}

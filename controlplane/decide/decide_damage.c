@@ -1,0 +1,71 @@
+#include "decide/decide_damage.h"
+#include "decide/placing.h"
+
+/* Only a member of the ISR may take over, so no acknowledged record is lost by it. */
+static void hand_over(struct plan *p, const struct request_partition *asked)
+{
+    const struct view_topic *t = view_topic_by_id(p->v, &asked->topic);
+    struct partition_state old, now;
+    struct placing g;
+    if (!t || t->deleted || asked->partition < 0 || asked->partition >= t->partitions_n ||
+        asked->replicas_n != 1) {
+        outcome_set(p->out, ERR_NOT_FOUND, "partition.unknown", "the partition does not exist");
+        return;
+    }
+    placing_open(&g, p);
+    partition_load(&old, &t->partition[asked->partition]);
+    now = old;
+    now.leader = now.last_leader = asked->replica[0];
+    if (old.leader != p->r->node.id || old.leader_epoch != asked->leader_epoch)
+        outcome_set(p->out, ERR_CONFLICT, "leader-epoch", "the leader has changed meanwhile");
+    else if (!node_set_has(&old.isr, now.leader) || !members_serves(&g.members, now.leader) ||
+             members_find(&g.members, now.leader)->unfit)
+        outcome_set(p->out, ERR_CONFLICT, "no-eligible", "node %d cannot lead now", now.leader);
+    else
+        placing_put(&g, t, asked->partition, &old, &now);
+    placing_close(&g);
+}
+
+static void put_detail(struct plan *p, const struct request_partition *asked)
+{
+    const struct request *r = p->r;
+    struct json_writer w;
+    bytes_printf(&p->detail, ",\"node\":%d", r->node.id);
+    if (asked->replicas_n == 1)
+        bytes_printf(&p->detail, ",\"%s\":%d",
+                     r->count == DAMAGE_EVENT_HAND_OVER ? "leader" : "copied_from",
+                     asked->replica[0]);
+    for (size_t i = 0; i < r->config_n; i++) {
+        bool is_file = slice_eq_str(r->config[i].name, "file");
+        bytes_add_str(&p->detail, is_file ? ",\"file\":" : ",\"offsets\":");
+        json_writer_init(&w, &p->detail);
+        json_put_string(&w, r->config[i].value);
+    }
+}
+
+void decide_damage(struct plan *p)
+{
+    static const char *const actions[DAMAGE_EVENTS] = {[DAMAGE_EVENT_FOUND] = "damage.found",
+                                                       [DAMAGE_EVENT_REPAIRED] = "damage.repaired",
+                                                       [DAMAGE_EVENT_LOST] = "damage.lost",
+                                                       [DAMAGE_EVENT_SKIPPED] = "damage.skipped",
+                                                       [DAMAGE_EVENT_HAND_OVER] =
+                                                           "damage.leader-moved"};
+    const struct request *r = p->r;
+    struct row now;
+    if (r->count < 0 || r->count >= DAMAGE_EVENTS || r->partitions_n != 1) {
+        outcome_set(p->out, ERR_INVALID, "request.invalid", "the report of damage is malformed");
+        return;
+    }
+    p->action = actions[r->count];
+    put_detail(p, r->partition);
+    if (r->count == DAMAGE_EVENT_HAND_OVER) {
+        hand_over(p, r->partition);
+    } else { /* an entry without a fact would be no change, and leave no record */
+        bool found = meta_get(p->c, "audited", &now);
+        struct row row = meta_row(META_KEY_AUDITED, r->now_ms, SLICE_LIT(""));
+        facts_put(&p->facts, &row, found ? now.rev : 0);
+    }
+    p->target = slice_str(
+        arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name), r->partition->partition));
+}

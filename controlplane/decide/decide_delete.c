@@ -1,0 +1,162 @@
+#include "access/rules.h"
+#include "catalogue/document_row.h"
+#include "decide/plan_caller.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_quarantine.h"
+#include "decide/plan_retry.h"
+#include "decide/soft_delete.h"
+#include "decide/sponsors.h"
+
+#include <inttypes.h>
+
+static void guard_records(struct plan *p, int index, const struct view_topic *t)
+{
+    struct record_facts f = plan_records(p, t);
+    if (!f.known) {
+        plan_guard(p, index, "loses-records", "",
+                   "the number of records in %.*s has not been reported yet", SLICE_FMT(t->name));
+    } else if (f.records > 0) {
+        plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, f.records,
+                    "its records are deleted with it");
+        plan_guard(p, index, "loses-records", "",
+                   "%.*s holds %" PRId64 " records (as reported %" PRId64 " ms ago)",
+                   SLICE_FMT(t->name), f.records, plan_report_age_ms(p));
+    }
+    if (!f.known || f.records > 0)
+        consent_ask_second(
+            p, t, soft_delete_waived(p) ? "permanently delete the topic" : "delete the topic");
+}
+
+void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bool guarded)
+{
+    if (guarded)
+        guard_records(p, index, t);
+    struct slice team = t->contract ? t->contract->team : quarantine_team(p, t);
+    if (team.n)
+        plan_owner(p, index, team);
+    contract_versions_end(p, t);
+    if (!soft_delete_keeps(p, t))
+        soft_delete_end(p, t);
+    plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
+    const struct view_topic *refused = quarantine_of_topic(p, t);
+    if (refused)
+        plan_topic_delete(p, index, refused, guarded);
+    size_t at = 0;
+    for (const struct view_topic *back; (back = ladder_next(p, t, &at));)
+        plan_topic_delete(p, index, back, guarded);
+    p->topic_id = t->id;
+}
+
+/* Who would be left without the team. */
+static void check_team_free(struct plan *p, int index, struct slice team)
+{
+    bool hidden = false;
+    for (size_t i = 0; i < p->v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(p->v, i);
+        if (!t->contract || !slice_eq(t->contract->team, team) ||
+            (plan_goes(p, DOCUMENT_TOPIC, t->name) && !soft_delete_time(p, t->name)) ||
+            plan_document(p, DOCUMENT_TOPIC, t->name))
+            continue;
+        if (!plan_shows_topic(p, view_topic_name(t)))
+            hidden = true;
+        else
+            plan_violation(p, index, "team.in-use", "", "the %stopic %.*s belongs to the team %.*s",
+                           t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)),
+                           SLICE_FMT(team));
+    }
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        if (d->kind != DOCUMENT_PRODUCER || !slice_eq(d->document->producer.team, team) ||
+            plan_goes(p, DOCUMENT_PRODUCER, d->name) ||
+            plan_document(p, DOCUMENT_PRODUCER, d->name))
+            continue;
+        if (viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_NOT)
+            hidden = true;
+        else
+            plan_violation(p, index, "team.in-use", "",
+                           "the producer %.*s belongs to the team %.*s", SLICE_FMT(d->name),
+                           SLICE_FMT(team));
+    }
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (slice_eq(p->policy[i]->adopt.team, team))
+            plan_violation(p, index, "team.in-use", "",
+                           "the policy %.*s adopts topics for the team %.*s",
+                           SLICE_FMT(p->policy[i]->name), SLICE_FMT(team));
+    if (hidden)
+        plan_violation(p, index, "team.in-use", "",
+                       "the team %.*s owns topics or producers that %.*s may not view",
+                       SLICE_FMT(team), SLICE_FMT(p->r->principal));
+}
+
+void plan_document_delete(struct plan *p, int index, const struct view_document *d)
+{
+    struct row r = document_row(d->kind, d->name);
+    facts_delete(&p->facts, &r, d->version);
+    plan_change(p, "delete", d->kind, d->name, d->document, NULL);
+    switch (d->kind) {
+    case DOCUMENT_TEAM:
+        p->grants_moved = true;
+        plan_owner(p, index, d->name);
+        check_team_free(p, index, d->name);
+        sponsors_note_team(p, &d->document->team, NULL);
+        p->strict = true; /* nobody may come to refer to it meanwhile */
+        break;
+    case DOCUMENT_PRODUCER:
+        plan_owner(p, index, d->document->producer.team);
+        plan_producer_delete(p, d);
+        break;
+    case DOCUMENT_POLICY:
+        plan_owner(p, index, SLICE_NULL);
+        p->policies_moved = true;
+        break;
+    case DOCUMENT_GRANT:
+        p->grants_moved |= access_makes_administrators(&d->document->grant);
+        if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
+            consent_refuse_grant(p, index, &d->document->grant);
+        break;
+    case DOCUMENT_QUOTA:
+    case DOCUMENT_TOPIC:
+    case DOCUMENT_KINDS:
+        break;
+    }
+}
+
+/* The policies as they will be. */
+static void leave_out_policy(struct plan *p, struct slice name)
+{
+    const struct policy **list = arena_zalloc(&p->arena, p->policies_n, sizeof(void *));
+    size_t n = 0;
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (!slice_eq(p->policy[i]->name, name))
+            list[n++] = p->policy[i];
+    p->policy = list;
+    p->policies_n = n;
+}
+
+static void not_found(struct plan *p)
+{
+    outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no %s %.*s",
+                document_kind_name(p->r->target_kind), SLICE_FMT(p->r->name));
+}
+
+void decide_delete(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "delete";
+    if (r->target_kind == DOCUMENT_TOPIC) {
+        const struct view_topic *t = view_topic_live(p->v, r->name);
+        if (!t && !soft_delete_emptied(p))
+            not_found(p);
+        else if (t && topic_not_internal(p, t->name) && quarantine_is_free(p, t) &&
+                 plan_condition(p, t->version))
+            plan_topic_delete(p, -1, t, true);
+        return;
+    }
+    const struct view_document *d = view_document_by_name(p->v, r->target_kind, r->name);
+    if (d && d->kind == DOCUMENT_POLICY)
+        leave_out_policy(p, d->name);
+    if (!d)
+        not_found(p);
+    else if (plan_condition(p, d->version))
+        plan_document_delete(p, -1, d);
+}

@@ -1,0 +1,229 @@
+/* A set of documents, looked at in steps. */
+#include "base/check.h"
+#include "base/codec.h"
+#include "decide/decide_level.h"
+#include "decide/plan_quarantine.h"
+#include "decide/plan_retry.h"
+#include "policy/limits.h"
+
+static void index_documents(struct plan *p)
+{
+    const struct request *r = p->r;
+    for (size_t i = 0; i < r->documents_n; i++) {
+        const struct document *d = r->documents[i].document;
+        if (plan_document(p, d->kind, d->name)) {
+            plan_violation(p, (int)i, "document.duplicate", "/name",
+                           "%s %.*s appears twice in the set", document_kind_name(d->kind),
+                           SLICE_FMT(d->name));
+            continue;
+        }
+        uint8_t *key = arena_alloc(&p->arena, d->name.n + 1);
+        key[0] = (uint8_t)d->kind;
+        memcpy(key + 1, d->name.p, d->name.n);
+        map_put(&p->documents, slice_of(key, d->name.n + 1), &r->documents[i]);
+    }
+}
+
+static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
+{
+    return slice_starts(name, p->r->prune_scope) && !plan_document(p, kind, name);
+}
+
+/* The next topic of the scope, by name; NULL: that was the last. */
+static const struct view_topic *next_in_scope(const struct plan *p, size_t *i)
+{
+    const struct view_topic *t = *i < p->v->topics_n ? view_topic_at(p->v, (*i)++) : NULL;
+    return t && slice_starts(t->name, p->r->prune_scope) ? t : NULL;
+}
+
+/* What the scope has and the documents do not name. */
+static void mark_pruned(struct plan *p)
+{
+    size_t at = view_topic_find(p->v, p->r->prune_scope);
+    for (const struct view_topic *t; (t = next_in_scope(p, &at));)
+        if (t->contract && pruned(p, DOCUMENT_TOPIC, t->name))
+            plan_mark_gone(p, DOCUMENT_TOPIC, t->name);
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        if (pruned(p, d->kind, d->name))
+            plan_mark_gone(p, d->kind, d->name);
+    }
+}
+
+/* The policies as they will be: contracts of this request are judged by them. */
+static void lay_policies(struct plan *p)
+{
+    size_t cap = p->v->policies_n + p->r->documents_n + 1, n = 0;
+    const struct policy **list = arena_zalloc(&p->arena, cap, sizeof(void *));
+    for (size_t i = 0; i < p->v->policies_n; i++) {
+        struct slice name = p->v->policy[i]->name;
+        if (!plan_document(p, DOCUMENT_POLICY, name) && !plan_goes(p, DOCUMENT_POLICY, name))
+            list[n++] = p->v->policy[i];
+    }
+    for (size_t i = 0; i < p->r->documents_n; i++)
+        if (p->r->documents[i].document->kind == DOCUMENT_POLICY)
+            list[n++] = &p->r->documents[i].document->policy;
+    p->policy = list;
+    p->policies_n = n;
+}
+
+static uint64_t version_of(struct plan *p, const struct document *d)
+{
+    if (d->kind == DOCUMENT_TOPIC) {
+        const struct view_topic *t = view_topic_live(p->v, d->name);
+        return t ? t->version : 0;
+    }
+    const struct view_document *v = view_document_by_name(p->v, d->kind, d->name);
+    return v ? v->version : 0;
+}
+
+static bool has_long_principal(const struct document *d)
+{
+    const struct name_list *list = d->kind == DOCUMENT_TEAM       ? &d->team.members
+                                   : d->kind == DOCUMENT_PRODUCER ? &d->producer.principals
+                                   : d->kind == DOCUMENT_GRANT    ? &d->grant.principals
+                                                                  : NULL;
+    for (size_t i = 0; list && i < list->n; i++)
+        if (list->item[i].n > POLICY_SHORT_PRINCIPAL_MAX)
+            return true;
+    return d->kind == DOCUMENT_QUOTA && d->quota.principal.n > POLICY_SHORT_PRINCIPAL_MAX;
+}
+
+static bool limits_hold(struct plan *p)
+{
+    const struct request *r = p->r;
+    if (r->documents_n > CATALOGUE_DOCUMENTS_MAX) {
+        outcome_set(p->out, ERR_LIMIT, "documents.too-many", "%zu documents, more than %d",
+                    r->documents_n, CATALOGUE_DOCUMENTS_MAX);
+        return false;
+    }
+    if (r->prune && r->prune_scope.n == 0) {
+        outcome_set(p->out, ERR_INVALID, "scope.missing",
+                    "prune needs a scope: the prefix of the names that may be removed");
+        return false;
+    }
+    if (r->if_resource_version && r->documents_n != 1) {
+        outcome_set(p->out, ERR_INVALID, "if-match.several",
+                    "a condition on one resource requires exactly one document");
+        return false;
+    }
+    for (size_t i = 0; i < r->documents_n; i++)
+        if (has_long_principal(r->documents[i].document) &&
+            !plan_needs_level(p, VIEW_LEVEL_THIRD, "a principal of more than 120 bytes"))
+            return false;
+    uint64_t version = r->documents_n == 1 ? version_of(p, r->documents[0].document) : 0;
+    if (r->made_of && r->made_of != version) {
+        outcome_set(p->out, ERR_CONFLICT, "subject.moved",
+                    "the contract changed while its schema was being replaced: try again");
+        return false;
+    }
+    return r->documents_n != 1 || plan_condition(p, version);
+}
+
+static void plan_one(struct plan *p, size_t i)
+{
+    const struct request_document *d = &p->r->documents[i];
+    if (plan_document(p, d->document->kind, d->document->name) != d)
+        return; /* the second of two: a violation already */
+    switch (d->document->kind) {
+    case DOCUMENT_TEAM:
+        plan_team(p, (int)i, d->document);
+        break;
+    case DOCUMENT_POLICY:
+        plan_policy(p, (int)i, d->document);
+        break;
+    case DOCUMENT_PRODUCER:
+        plan_producer(p, (int)i, d->document);
+        break;
+    case DOCUMENT_GRANT:
+    case DOCUMENT_QUOTA:
+        plan_grant(p, (int)i, d->document);
+        break;
+    case DOCUMENT_KINDS:
+        break;
+    case DOCUMENT_TOPIC:
+        if (quarantine_is_named(p, (int)i, d->document->name) ||
+            ladder_is_named(p, (int)i, d->document->name))
+            break;
+        plan_topic(p, (int)i, d);
+        plan_quarantine(p, (int)i, &d->document->topic);
+        plan_ladders(p, (int)i, &d->document->topic);
+        break;
+    }
+}
+
+/* --- steps ---------------------------------------------------------------------------------------
+ */
+
+/* Each looks at the next one of its kind; false: there is none. */
+
+static bool next_document(struct plan *p)
+{
+    if (p->at == p->r->documents_n)
+        return false;
+    size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
+    plan_one(p, i);
+    const char *denied = p->r->documents[i].denied;
+    if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
+        plan_violation(p, (int)i, "access.denied", "", "%s", denied);
+    return true;
+}
+
+/* What new policies say of the topics that are there. */
+static bool next_policy_topic(struct plan *p)
+{
+    if (p->at == p->moved_n * p->v->topics_n)
+        return false;
+    plan_policy_topic(p, p->moved[p->at / p->v->topics_n],
+                      view_topic_at(p->v, p->at % p->v->topics_n));
+    p->at++;
+    return true;
+}
+
+static bool next_pruned_topic(struct plan *p)
+{
+    const struct view_topic *t = p->r->prune ? next_in_scope(p, &p->at) : NULL;
+    if (t && plan_goes(p, DOCUMENT_TOPIC, t->name) && plan_may_prune(p, DOCUMENT_TOPIC, t->name))
+        plan_topic_delete(p, -1, t, true);
+    return t != NULL;
+}
+
+static bool next_pruned_document(struct plan *p)
+{
+    if (!p->r->prune || p->at == p->v->documents_n)
+        return false;
+    const struct view_document *d = view_document_at(p->v, p->at++);
+    if (plan_goes(p, d->kind, d->name) && plan_may_prune(p, d->kind, d->name))
+        plan_document_delete(p, -1, d);
+    return true;
+}
+
+static bool (*const steps[])(struct plan *p) = {next_document, next_policy_topic, next_pruned_topic,
+                                                next_pruned_document};
+enum { STEPS_N = sizeof steps / sizeof *steps };
+
+static bool begin_documents(struct plan *p)
+{
+    p->action = "apply";
+    if (!limits_hold(p))
+        return false;
+    index_documents(p);
+    if (p->r->prune)
+        mark_pruned(p);
+    lay_policies(p);
+    return true;
+}
+
+bool decide_documents(struct plan *p, size_t work)
+{
+    if (p->step == 0 && p->at == 0 && !begin_documents(p))
+        return false;
+    while (work--) {
+        if (steps[p->step](p))
+            continue;
+        p->at = p->step == 1 && p->r->prune ? view_topic_find(p->v, p->r->prune_scope) : 0;
+        if (++p->step == STEPS_N)
+            return false;
+    }
+    return true;
+}

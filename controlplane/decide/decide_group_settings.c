@@ -1,0 +1,84 @@
+/* Settings of one consumer group are changed. */
+#include "catalogue/group_settings.h"
+#include "catalogue/internal.h"
+#include "decide/decide_level.h"
+
+enum { GROUPS_MAX = 10000, ID_MAX_BYTES = 1024, MS_MAX = 3600000 };
+
+/* -1: it is no number, or too large. */
+static int32_t ms_of(struct slice text)
+{
+    int32_t ms = text.n > 0 ? 0 : -1;
+    for (size_t i = 0; i < text.n && ms >= 0; i++)
+        ms = text.p[i] < '0' || text.p[i] > '9' || ms > MS_MAX ? -1 : ms * 10 + (text.p[i] - '0');
+    return ms > MS_MAX ? -1 : ms;
+}
+
+static bool change(struct plan *p, const struct view_config *config, struct view_group *g)
+{
+    static const int32_t least_ms[GROUP_SETTINGS] = {100, 10};
+    enum view_group_setting s = GROUP_SESSION_TIMEOUT;
+    while (s < GROUP_SETTINGS && !slice_eq_str(config->name, view_group_setting_name(s)))
+        s++;
+    if (s == GROUP_SETTINGS) {
+        outcome_set(p->out, ERR_INVALID, "config.invalid",
+                    "a group supports only the settings %s and %s",
+                    view_group_setting_name(GROUP_SESSION_TIMEOUT),
+                    view_group_setting_name(GROUP_HEARTBEAT_INTERVAL));
+        return false;
+    }
+    g->ms[s] = config->value.p ? ms_of(config->value) : 0;
+    if (config->value.p == NULL || g->ms[s] >= least_ms[s])
+        return true;
+    outcome_set(p->out, ERR_INVALID, "config.invalid", "%s must be a number from %d to %d",
+                view_group_setting_name(s), least_ms[s], MS_MAX);
+    return false;
+}
+
+static bool settings_ok(struct plan *p, const struct view_group *g, bool is_new)
+{
+    int32_t session_ms = g->ms[GROUP_SESSION_TIMEOUT];
+    if (g->id.n == 0 || g->id.n > ID_MAX_BYTES || slice_find(g->id, '\0'))
+        outcome_set(p->out, ERR_INVALID, "value.invalid",
+                    "a group with settings must have an id of 1 to %d bytes without NUL",
+                    ID_MAX_BYTES);
+    else if (session_ms && g->ms[GROUP_HEARTBEAT_INTERVAL] >= session_ms)
+        outcome_set(p->out, ERR_INVALID, "config.invalid",
+                    "a group's session timeout must be longer than its heartbeat interval");
+    else if (is_new && p->v->groups_n >= GROUPS_MAX)
+        outcome_set(p->out, ERR_LIMIT, "groups.too-many",
+                    "%d groups have settings of their own, which is the limit", GROUPS_MAX);
+    else
+        return true;
+    return false;
+}
+
+static int64_t number_of(const struct view_group *g)
+{
+    return (int64_t)g->ms[GROUP_SESSION_TIMEOUT] << 32 | g->ms[GROUP_HEARTBEAT_INTERVAL];
+}
+
+void decide_group_settings(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct view_group was = view_group_of(p->v, r->name), g = was;
+    p->action = "group.configure";
+    if (r->replace_configs)
+        memset(g.ms, 0, sizeof g.ms);
+    for (size_t i = 0; i < r->config_n; i++)
+        if (!change(p, &r->config[i], &g))
+            return;
+    if (number_of(&g) == number_of(&was) || !settings_ok(p, &g, number_of(&was) == 0) ||
+        !plan_needs_level(p, VIEW_LEVEL_ONCE, "a setting of a group"))
+        return;
+    p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->name)));
+    for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++)
+        if (g.ms[s])
+            bytes_printf(&p->detail, ",\"%s\":%d", view_group_setting_name(s), g.ms[s]);
+    struct row row = meta_row_named(arena_printf(&p->arena, META_GROUP "%.*s", SLICE_FMT(r->name)),
+                                    number_of(&g), SLICE_LIT(""));
+    if (number_of(&g))
+        facts_put_any(&p->facts, &row);
+    else
+        facts_delete_any(&p->facts, &row);
+}

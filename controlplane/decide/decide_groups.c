@@ -1,0 +1,56 @@
+/* Consumer groups are their coordinators'. The catalogue only hears that some were deleted, so that
+ * the audit log of every node has who did it. */
+#include "decide/decide_groups.h"
+
+void decide_groups_deleted(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct row now;
+    p->action = "group.delete";
+    if (!r->config_n || !plan_all_newer(p))
+        return;
+    for (size_t i = 0; i < r->config_n; i++) {
+        struct json_writer w;
+        if (i)
+            bytes_add_u8(&p->changes, ',');
+        json_writer_init(&w, &p->changes);
+        json_begin_object(&w);
+        json_member_cstr(&w, "action", "delete");
+        json_member_cstr(&w, "kind", "Group");
+        json_name(&w, "name");
+        json_put_string(&w, r->config[i].name);
+        json_name(&w, "fields");
+        json_begin_array(&w);
+        json_end_array(&w);
+        json_end_object(&w);
+    }
+    /* An entry without a fact would be no change, and leave no record. */
+    bool found = meta_get(p->c, "groups_deleted", &now);
+    struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    if (r->config_n == 1)
+        p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->config[0].name)));
+}
+
+void decide_audited(struct plan *p)
+{
+    const struct request *r = p->r;
+    const char *action = r->kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
+    struct json_writer w;
+    struct row now;
+    p->action = action;
+    if (!plan_all_newer(p))
+        return;
+    p->target = arena_copy(&p->arena, r->name);
+    bytes_add_str(&p->detail, ",\"values\":");
+    json_writer_init(&w, &p->detail);
+    json_begin_object(&w);
+    for (size_t i = 0; i < r->config_n; i++) {
+        json_name_slice(&w, r->config[i].name);
+        json_put_string(&w, r->config[i].value);
+    }
+    json_end_object(&w);
+    bool found = meta_get(p->c, "audited", &now);
+    struct row row = meta_row(META_KEY_AUDITED, r->now_ms, slice_str(action));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+}

@@ -1,0 +1,196 @@
+/* Tokens with which a node may join, and the join. */
+#include "base/codec.h"
+#include "catalogue/joins.h"
+#include "catalogue/secrets.h"
+#include "catalogue/tokens.h"
+#include "decide/placing.h"
+
+enum { TOKEN_ID_MAX = 32, TOKEN_DEFAULT_MS = 3600 * 1000 };
+
+struct token {
+    struct slice id;
+    uint8_t secret[TOKEN_SECRET_BYTES];
+};
+
+/* Takes the same time wherever they differ. */
+static bool same_secret(struct slice stored, const uint8_t given[TOKEN_SECRET_BYTES])
+{
+    unsigned differ = stored.n != TOKEN_SECRET_BYTES;
+    for (size_t i = 0; i < stored.n && i < TOKEN_SECRET_BYTES; i++)
+        differ |= (unsigned)(stored.p[i] ^ given[i]);
+    return differ == 0;
+}
+
+/* "<id>.<secret, base64url>" */
+static bool token_read(struct plan *p, struct token *t)
+{
+    struct slice s = p->r->token;
+    const uint8_t *dot = s.n ? memchr(s.p, '.', s.n) : NULL;
+    size_t n = 0;
+    if (dot) {
+        t->id = slice_of(s.p, (size_t)(dot - s.p));
+        struct slice rest = slice_of(dot + 1, s.n - t->id.n - 1);
+        if (t->id.n > 0 && t->id.n <= TOKEN_ID_MAX &&
+            base64url_get(rest, t->secret, sizeof t->secret, &n) && n == sizeof t->secret)
+            return true;
+    }
+    outcome_set(p->out, ERR_INVALID, "token.invalid", "this is not a join token");
+    return false;
+}
+
+/* The lowest number that neither a node nor a token has. */
+static int32_t free_number(struct plan *p)
+{
+    for (int32_t id = 1;; id++) {
+        sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT 1 FROM node WHERE id=?1 UNION ALL"
+                                                   " SELECT 1 FROM join_token WHERE node=?1");
+        sqlite3_bind_int(st, 1, id);
+        bool taken = rows_step(st);
+        sqlite3_finalize(st);
+        if (!taken)
+            return id;
+    }
+}
+
+static bool number_free(struct plan *p, int32_t id)
+{
+    const struct view_node *n = view_node_by_id(p->v, id);
+    if (!n || n->fenced)
+        return true;
+    outcome_set(p->out, ERR_CONFLICT, "node.in-use",
+                "node %d is running: only a node that is down can be replaced", id);
+    return false;
+}
+
+static void revoke(struct plan *p)
+{
+    struct row row = row_new(TABLE_TOKEN);
+    p->action = "node.token.revoke";
+    row.cell[TOKEN_ID].b = p->r->name;
+    if (!plan_owner(p, -1, SLICE_NULL))
+        return;
+    if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
+        outcome_set(p->out, ERR_NOT_FOUND, "token.unknown",
+                    "there is no join token %.*s: it is used up, has expired or was revoked",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    node_target(p, (int32_t)row.cell[TOKEN_NODE].i);
+    facts_delete_any(&p->facts, &row);
+}
+
+static void record_join_role(struct plan *p)
+{
+    bool reserved = p->r->count == JOIN_ROLE_ADMINISTRATOR;
+    if (p->r->count == JOIN_ROLE_UNSET || reserved == view_joins_are_reserved(p->v))
+        return;
+    struct row row = meta_row(META_KEY_JOINS_RESERVED, reserved, SLICE_LIT(""));
+    facts_put_any(&p->facts, &row);
+    bytes_printf(&p->detail, ",\"join_role\":\"%s\"", reserved ? "administrator" : "operator");
+}
+
+void decide_join_token(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct token t;
+    if (r->name.n) {
+        revoke(p);
+        return;
+    }
+    p->action = "node.token";
+    if (!plan_owner(p, -1, SLICE_NULL) || !authority_stands(p) || !token_read(p, &t))
+        return;
+    int64_t lifetime_ms = r->lifetime_ms ? r->lifetime_ms : TOKEN_DEFAULT_MS;
+    if (lifetime_ms < 0 || lifetime_ms > CATALOGUE_JOIN_TOKEN_MAX_MS || r->node.id < 0) {
+        outcome_set(p->out, ERR_INVALID, "token.invalid",
+                    "a join token must be valid for at most 7 days and for a node id of 1 or more");
+        return;
+    }
+    int32_t id = r->node.id ? r->node.id : free_number(p);
+    if (!number_free(p, id))
+        return;
+    if (tokens_sweep(p, id) >= CATALOGUE_JOIN_TOKENS_MAX) {
+        outcome_set(p->out, ERR_LIMIT, "limit.tokens", "more than %d join tokens",
+                    CATALOGUE_JOIN_TOKENS_MAX);
+        return;
+    }
+    struct row row = row_new(TABLE_TOKEN);
+    row.cell[TOKEN_ID].b = t.id;
+    row.cell[TOKEN_SECRET].b = arena_copy(&p->arena, slice_of(t.secret, sizeof t.secret));
+    row.cell[TOKEN_NODE].i = id;
+    row.cell[TOKEN_EXPIRES].i = r->now_ms + lifetime_ms;
+    facts_put(&p->facts, &row, 0);
+    record_join_role(p);
+    node_target(p, id);
+    char until[TIME_TEXT_SIZE];
+    time_text(row.cell[TOKEN_EXPIRES].i, until);
+    bytes_printf(&p->body, "\"node\":%d,\"expires\":\"%s\"}", id, until);
+}
+
+/* The join was made and its answer lost: asked again, it is the same. With another key it is a new
+ * process on that folder, and joins anew. */
+static bool joined_already(struct plan *p)
+{
+    const struct view_node *n = &p->r->node;
+    for (size_t i = 0; i < p->v->nodes_n; i++) {
+        const struct view_node *old = &p->v->node[i];
+        if (old->incarnation != n->incarnation || old->raft_id != n->raft_id ||
+            memcmp(old->link_key, n->link_key, sizeof n->link_key) != 0 ||
+            !slice_eq_str(old->state, "joining"))
+            continue;
+        p->out->node_id = old->id;
+        p->out->broker_epoch = old->broker_epoch;
+        return true;
+    }
+    return false;
+}
+
+static bool raft_id_free(struct plan *p, int32_t id)
+{
+    for (size_t i = 0; p->r->node.raft_id && i < p->v->nodes_n; i++)
+        if (p->v->node[i].raft_id == p->r->node.raft_id && p->v->node[i].id != id) {
+            outcome_set(p->out, ERR_CONFLICT, "raft-id.used", "node %d has this Raft id",
+                        p->v->node[i].id);
+            return false;
+        }
+    return true;
+}
+
+void decide_node_join(struct plan *p)
+{
+    struct token t;
+    const struct view_node *n = &p->r->node;
+    p->action = "node.join";
+    if (n->incarnation == 0) {
+        outcome_set(p->out, ERR_INVALID, "node.invalid",
+                    "a joining node must send its incarnation");
+        return;
+    }
+    if (joined_already(p) || !authority_stands(p) || !token_read(p, &t))
+        return;
+    struct row row = row_new(TABLE_TOKEN);
+    row.cell[TOKEN_ID].b = t.id;
+    if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
+        outcome_set(p->out, ERR_DENIED, "token.unknown",
+                    "the token is unknown, used up, revoked or has expired: create a new one (writ "
+                    "node add)");
+        return;
+    }
+    if (!same_secret(row.cell[TOKEN_SECRET].b, t.secret)) {
+        outcome_set(p->out, ERR_DENIED, "token.wrong", "the token's secret is wrong");
+        return;
+    }
+    int32_t id = (int32_t)row.cell[TOKEN_NODE].i;
+    struct view_node checked = *n;
+    checked.id = id;
+    if (n->id && n->id != id) {
+        outcome_set(p->out, ERR_CONFLICT, "token.other-node", "the token is for node %d, not %d",
+                    id, n->id);
+        return;
+    }
+    if (!node_ok(p, &checked) || !number_free(p, id) || !raft_id_free(p, id))
+        return;
+    /* The token stays until the node has registered: the answer may be lost, and the process with
+     * its folder, too. */
+    node_joins(p, id);
+}

@@ -1,0 +1,427 @@
+/* What Kafka's admin requests ask of ungoverned topics. The reasons tell the broker which error to
+ * answer: topic.exists 36, topic.unknown 3, topic.governed 44, name.invalid and name.collision 17,
+ * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
+#include "base/check.h"
+#include "catalogue/config.h"
+#include "decide/assign.h"
+#include "decide/decide_adoption.h"
+#include "decide/placing.h"
+#include "decide/plan_compaction.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_quarantine.h"
+#include "decide/plan_retry.h"
+#include "decide/soft_delete.h"
+
+#include <stdio.h>
+
+/* Of the topic of consumer groups: small segments, because what is old in them is dropped soon. */
+#define GROUPS_SEGMENT_BYTES "8388608"
+enum { GROUPS_REPLICAS = 3 };
+
+/* The ungoverned topic that is meant, or NULL with the reason set. */
+static const struct view_topic *ungoverned(struct plan *p, const char *instead)
+{
+    const struct view_topic *t = view_topic_live(p->v, p->r->name);
+    if (!t) {
+        outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no topic %.*s",
+                    SLICE_FMT(p->r->name));
+        return NULL;
+    }
+    if (t->contract) {
+        outcome_set(p->out, ERR_DENIED, "topic.governed", "the topic %.*s has a contract: use `%s`",
+                    SLICE_FMT(t->name), instead);
+        return NULL;
+    }
+    return topic_not_internal(p, t->name) && plan_condition(p, t->version) ? t : NULL;
+}
+
+/* The request's settings as they are kept, in the plan's arena; NULL with the reason set. */
+static struct view_config *read_configs(struct plan *p)
+{
+    const struct request *r = p->r;
+    if (r->config_n > CONFIG_NAMES_MAX) {
+        outcome_set(p->out, ERR_INVALID, "config.invalid", "more than %d settings",
+                    CONFIG_NAMES_MAX);
+        return NULL;
+    }
+    struct view_config *list =
+        arena_zalloc(&p->arena, r->config_n + ADOPTION_CONFIGS, sizeof *list);
+    for (size_t i = 0; i < r->config_n; i++) {
+        struct err err = {0};
+        if (config_read(&r->config[i], &p->arena, &list[i], &err) != 0) {
+            outcome_set(p->out, ERR_INVALID, "config.invalid", "%s", err.msg);
+            return NULL;
+        }
+        for (size_t k = 0; k < i; k++)
+            if (slice_eq(list[k].name, list[i].name)) {
+                outcome_set(p->out, ERR_INVALID, "config.invalid", "%.*s is given twice",
+                            SLICE_FMT(list[i].name));
+                return NULL;
+            }
+    }
+    return list;
+}
+
+/* min.insync.replicas as the request would have it. */
+static int32_t min_insync_of(const struct request *r, const struct view_config *config, int32_t now)
+{
+    struct view_topic t;
+    config_defaults(&t);
+    if (!r->replace_configs)
+        t.min_insync_replicas = now;
+    for (size_t i = 0; i < r->config_n; i++) {
+        if (!slice_eq_str(config[i].name, "min.insync.replicas"))
+            continue;
+        if (config[i].value.p)
+            config_apply(&config[i], &t);
+        else
+            config_defaults(&t);
+    }
+    return t.min_insync_replicas;
+}
+
+static bool check_min_insync(struct plan *p, const struct view_config *config, int32_t now,
+                             int32_t replicas)
+{
+    int32_t asked = min_insync_of(p->r, config, now);
+    if (asked <= replicas || asked == now)
+        return true;
+    outcome_set(p->out, ERR_INVALID, "config.invalid",
+                "min.insync.replicas=%d, but the topic has %d replica%s", asked, replicas,
+                replicas == 1 ? "" : "s");
+    return false;
+}
+
+static void put_config(struct plan *p, struct slice id, const struct view_config *config)
+{
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = id;
+    r.cell[CONFIG_NAME].b = config->name;
+    r.cell[CONFIG_VALUE].b = config->value;
+    if (config->value.p)
+        facts_put_any(&p->facts, &r);
+    else
+        facts_delete_any(&p->facts, &r);
+}
+
+/* Can the new partitions from `from` on be placed, or are they where the request has them? */
+static bool placeable(struct plan *p, int32_t from, int32_t replicas)
+{
+    const struct request *r = p->r;
+    char why[160];
+    if (r->partitions_n) {
+        if (topic_placed_ok(p, from, r->partitions, replicas, why))
+            return true;
+        outcome_set(p->out, ERR_INVALID, "assignment.invalid", "%s", why);
+        return false;
+    }
+    if (topic_replicas_ok(p, replicas, why))
+        return true;
+    outcome_set(p->out, ERR_INVALID, "replicas.too-many", "%s", why);
+    return false;
+}
+
+static bool check_new_topic(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct result *out = p->out;
+    char why[128];
+    if (!catalogue_name_ok(r->name, why)) {
+        outcome_set(out, ERR_INVALID, "name.invalid", "%s", why);
+        return false;
+    }
+    if (view_topic_live(p->v, r->name)) {
+        outcome_set(out, ERR_CONFLICT, "topic.exists", "the topic %.*s exists", SLICE_FMT(r->name));
+        return false;
+    }
+    struct slice other = topic_collision(p, r->name);
+    const char *kept = soft_delete_says(p, other);
+    if (kept) {
+        outcome_set(out, ERR_CONFLICT, "topic.exists", "%s", kept);
+        return false;
+    }
+    if (other.p) {
+        outcome_set(out, ERR_CONFLICT, "name.collision",
+                    "%.*s differs from the topic %.*s only in '.' and '_'", SLICE_FMT(r->name),
+                    SLICE_FMT(other));
+        return false;
+    }
+    if (!view_name_ungoverned(p->v, r->name) && !view_adopting(p->v, r->name) &&
+        !quarantine_returns(p->v, r->name)) {
+        outcome_set(out, ERR_DENIED, "topic.governed", "%.*s is in a governed namespace: %s",
+                    SLICE_FMT(r->name), policy_advice(r->name));
+        return false;
+    }
+    if (r->partitions < 1 || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+        outcome_set(out, ERR_INVALID, "partitions.invalid", "%d partitions: 1 to %d are possible",
+                    r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+        return false;
+    }
+    if (r->replicas < 1) {
+        outcome_set(out, ERR_INVALID, "replication.invalid", "%d replicas: at least 1 is needed",
+                    r->replicas);
+        return false;
+    }
+    if (!placeable(p, 0, r->replicas))
+        return false;
+    if (p->v->topics_all_n >= CATALOGUE_TOPICS_MAX) {
+        outcome_set(out, ERR_LIMIT, "limit.topics", "more than %d topics", CATALOGUE_TOPICS_MAX);
+        return false;
+    }
+    return true;
+}
+
+/* `"pointer":..,"old":..,"new":..` for a number. */
+static struct slice number_field(struct plan *p, const char *pointer, const char *old, int64_t now)
+{
+    return slice_str(arena_printf(&p->arena, "{\"pointer\":\"%s\",\"old\":%s,\"new\":%lld}",
+                                  pointer, old, (long long)now));
+}
+
+static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
+                          const struct view_config *config, size_t config_n)
+{
+    const struct request *r = p->r;
+    p->topic_id = topic_new_id(p, name);
+    p->out->topic_id = p->topic_id;
+    p->policies_checked = true; /* that the name is ungoverned follows from them */
+    struct row t = row_new(TABLE_TOPIC);
+    t.cell[TOPIC_NAME].b = name;
+    t.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16));
+    t.cell[TOPIC_VERSION].i = topic_first_version(p, name);
+    t.cell[TOPIC_CREATED].i = t.cell[TOPIC_UPDATED].i = r->now_ms;
+    if (quarantine_returns(p->v, name))
+        t.cell[TOPIC_SCHEMA_ID].i = VIEW_QUARANTINE_SCHEMA_ID;
+    facts_put(&p->facts, &t, 0);
+    topic_put_claim(p, name);
+    topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->partitions, replicas);
+    for (size_t i = 0; i < config_n; i++)
+        if (config[i].value.p)
+            put_config(p, t.cell[TOPIC_ID].b, &config[i]);
+    plan_change_fields(p, "create", DOCUMENT_TOPIC, name,
+                       number_field(p, "/partitions", "null", r->partitions));
+}
+
+void decide_topic_create(struct plan *p)
+{
+    p->action = "topic.create";
+    if (decide_ladder(p))
+        return;
+    struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
+    size_t config_n = p->r->config_n;
+    if (!config || !check_min_insync(p, config, 1, p->r->replicas) ||
+        adoption_at_creation(p, config, &config_n))
+        return;
+    put_new_topic(p, p->r->name, p->r->replicas, config, config_n);
+    struct view_config mark = compaction_mark(p, NULL, config);
+    if (mark.name.p)
+        put_config(p, arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16)), &mark);
+}
+
+void decide_topic_delete(struct plan *p)
+{
+    p->action = "topic.delete";
+    const struct view_topic *t = ungoverned(p, "writ delete topic NAME");
+    if (t && consent_for_loss(p, t->name))
+        outcome_set(p->out, ERR_DENIED, "topic.governed",
+                    "a policy requires a second person's approval to delete %.*s: use writ delete "
+                    "topic %.*s",
+                    SLICE_FMT(t->name), SLICE_FMT(t->name));
+    else if (t && quarantine_is_free(p, t))
+        plan_topic_delete(p, -1, t, false);
+}
+
+void decide_partitions_add(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "partitions.add";
+    const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
+    if (!t || !ladder_is_not(p, t))
+        return;
+    if (r->partitions <= t->partitions_n || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+        outcome_set(p->out, ERR_INVALID, "partitions.invalid",
+                    "the topic has %d partitions: the new count %d must be larger, and at most %d",
+                    t->partitions_n, r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+        return;
+    }
+    int32_t replicas = partition_replicas_wanted(&t->partition[0]);
+    if (!placeable(p, t->partitions_n, replicas))
+        return;
+    struct row row = topic_row_of(p, t);
+    facts_put(&p->facts, &row, leaf_of(t)->rev);
+    topic_put_partitions(p, row.cell[TOPIC_ID].b, t, r->partitions, replicas);
+    p->topic_id = t->id;
+    char old[16];
+    snprintf(old, sizeof old, "%d", t->partitions_n);
+    plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name,
+                       number_field(p, "/partitions", old, r->partitions));
+}
+
+static const struct view_config *config_of(const struct view_topic *t, struct slice name)
+{
+    for (size_t i = 0; i < t->config_n; i++)
+        if (slice_eq(t->config[i].name, name))
+            return &t->config[i];
+    return NULL;
+}
+
+static void put_text(struct json_writer *w, const struct view_config *config)
+{
+    if (config && config->value.p)
+        json_put_string(w, config->value);
+    else
+        json_put_null(w);
+}
+
+/* One setting, if it differs; adds to the list of changed fields. */
+static void change_config(struct plan *p, const struct view_topic *t, const struct view_config *now,
+                          struct bytes *fields)
+{
+    const struct view_config *old = config_of(t, now->name);
+    if (now->value.p == NULL ? !old : old && slice_eq(old->value, now->value))
+        return;
+    put_config(p, slice_of(t->id.bytes, sizeof t->id.bytes), now);
+    struct json_writer w;
+    if (fields->n)
+        bytes_add_str(fields, ",");
+    json_writer_init(&w, fields);
+    json_begin_object(&w);
+    json_name(&w, "pointer");
+    json_put_cstr(&w, arena_printf(&p->arena, "/configs/%.*s", SLICE_FMT(now->name)));
+    json_name(&w, "old");
+    put_text(&w, old);
+    json_name(&w, "new");
+    put_text(&w, now);
+    json_end_object(&w);
+}
+
+/* It was made when there were fewer nodes, and has got more replicas since (placement): that two
+ * are in sync is required when all are. */
+static void groups_require_two(struct plan *p, const struct view_topic *t)
+{
+    struct view_config config = {SLICE_LIT("min.insync.replicas"), SLICE_LIT("2")};
+    bool in_sync = t->min_insync_replicas < 2;
+    for (int32_t i = 0; i < t->partitions_n; i++)
+        in_sync &= t->partition[i].target_n == 0 && t->partition[i].isr_n >= GROUPS_REPLICAS;
+    p->topic_id = p->out->topic_id = t->id;
+    if (!in_sync)
+        return;
+    struct bytes fields = {0};
+    p->action = "config.set";
+    change_config(p, t, &config, &fields);
+    struct row row = topic_row_of(p, t);
+    facts_put(&p->facts, &row, leaf_of(t)->rev);
+    placing_topic(p, t, 2, 0);
+    plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
+    bytes_free(&fields);
+}
+
+/* What groups have read must outlive a node: as many replicas as there are nodes, up to three, also
+ * where one of them does not serve right now. */
+void decide_groups_topic(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct slice name = SLICE_LIT(VIEW_GROUPS_TOPIC);
+    struct view_config config[] = {
+        {SLICE_LIT("retention.ms"), SLICE_LIT("-1")},
+        {SLICE_LIT("segment.bytes"), SLICE_LIT(GROUPS_SEGMENT_BYTES)},
+        {SLICE_LIT("min.insync.replicas"), SLICE_LIT("2")},
+    };
+    const struct view_topic *t = view_topic_live(p->v, name);
+    int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
+    p->action = "topic.create";
+    if (t) {
+        groups_require_two(p, t);
+        return;
+    }
+    if (r->partitions < 1 || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+        outcome_set(p->out, ERR_INVALID, "partitions.invalid",
+                    "%d partitions: 1 to %d are possible", r->partitions,
+                    CATALOGUE_TOPIC_PARTITIONS_MAX);
+        return;
+    }
+    if (serving == 0) {
+        outcome_set(p->out, ERR_UNAVAILABLE, "nodes.none", "no node is available: try again");
+        return;
+    }
+    if (nodes > GROUPS_REPLICAS)
+        nodes = GROUPS_REPLICAS;
+    /* With fewer than three, one that is away would stop all groups. */
+    put_new_topic(p, name, nodes, config, sizeof config / sizeof config[0] - (nodes < 3));
+}
+
+static bool shortens(int64_t old, int64_t now)
+{
+    return now >= 0 && (old < 0 || now < old);
+}
+
+/* Would the topic keep less, where a policy asks for a second person? Kafka's clients cannot wait
+ * for one. */
+static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct view_config *config)
+{
+    const struct request *r = p->r;
+    struct view_topic now = *t;
+    config_defaults(&now);
+    for (size_t i = 0; i < t->config_n && !r->replace_configs; i++)
+        config_apply(&t->config[i], &now);
+    for (size_t i = 0; i < r->config_n; i++) {
+        struct view_topic fresh;
+        config_defaults(&fresh);
+        if (config[i].value.p)
+            config_apply(&config[i], &now);
+        else if (slice_eq_str(config[i].name, "retention.ms"))
+            now.retention_ms = fresh.retention_ms;
+        else if (slice_eq_str(config[i].name, "retention.bytes"))
+            now.retention_bytes = fresh.retention_bytes;
+        else if (slice_eq_str(config[i].name, "cleanup.policy"))
+            now.cleanup = fresh.cleanup;
+        else if (slice_eq_str(config[i].name, "min.compaction.lag.ms"))
+            now.compaction.min_lag_ms = fresh.compaction.min_lag_ms;
+    }
+    if ((!shortens(t->retention_ms, now.retention_ms) &&
+         !shortens(t->retention_bytes, now.retention_bytes) && !compaction_keeps_less(t, &now)) ||
+        !consent_for_loss(p, t->name))
+        return false;
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "a policy requires a second person's approval to reduce the retention of %.*s: "
+                "apply a contract with that retention (writ apply) and have the change approved",
+                SLICE_FMT(t->name));
+    return true;
+}
+
+void decide_config_set(struct plan *p)
+{
+    const struct request *r = p->r;
+    p->action = "config.set";
+    const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
+    const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
+    if (!config ||
+        !check_min_insync(p, config, t->min_insync_replicas,
+                          partition_replicas_wanted(&t->partition[0])) ||
+        cuts_alone(p, t, config) || !compaction_may_begin(p, t, config))
+        return;
+    struct bytes fields = {0};
+    struct view_config mark = compaction_mark(p, t, config);
+    if (mark.name.p)
+        change_config(p, t, &mark, &fields);
+    for (size_t i = 0; i < r->config_n; i++)
+        change_config(p, t, &config[i], &fields);
+    for (size_t i = 0; r->replace_configs && i < t->config_n; i++) {
+        bool named = slice_eq_str(t->config[i].name, CONFIG_COMPACTION); /* nobody sees it */
+        for (size_t k = 0; k < r->config_n; k++)
+            named |= slice_eq(config[k].name, t->config[i].name);
+        struct view_config gone = {.name = t->config[i].name};
+        if (!named)
+            change_config(p, t, &gone, &fields);
+    }
+    if (fields.n) {
+        struct row row = topic_row_of(p, t);
+        facts_put(&p->facts, &row, leaf_of(t)->rev);
+        p->topic_id = t->id;
+        int32_t min_insync = min_insync_of(r, config, t->min_insync_replicas);
+        if (min_insync != t->min_insync_replicas)
+            placing_topic(p, t, min_insync, 0);
+        plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
+    }
+    bytes_free(&fields);
+}

@@ -1,0 +1,44 @@
+/* The level rises when every node has said that it can, and never goes back: from then on logs hold
+ * what an older program cannot follow. */
+#include "decide/decide_level.h"
+
+#include "schema/files.h"
+
+static enum view_level highest_common_level(const struct catalogue *c)
+{
+    enum view_level level = VIEW_LEVEL_LAST;
+    while (level > VIEW_LEVEL_FIRST && (!c->below_level[level].known || c->below_level[level].n))
+        level--;
+    return level;
+}
+
+bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
+{
+    if (p->v->level >= level || p->raised_to >= level)
+        return true;
+    if (!plan_none_older(p, &p->c->below_level[level], what))
+        return false;
+    p->raised_to = highest_common_level(p->c);
+    struct row row = meta_row(META_KEY_LEVEL, p->raised_to, SLICE_LIT(""));
+    facts_put_any(&p->facts, &row);
+    return true;
+}
+
+bool plan_takes_protobuf(struct plan *p, struct slice text)
+{
+    return p->v->level >= VIEW_LEVEL_THIRD || !schema_files_are_newer(text) ||
+           plan_needs_level(
+               p, VIEW_LEVEL_THIRD,
+               "a Protobuf schema with an edition or with options such as debug_redact");
+}
+
+/* A broker asks for this when it needs VIEW_LEVEL_ONCE, and the controller when more is possible.
+ */
+void decide_level(struct plan *p)
+{
+    enum view_level level = highest_common_level(p->c);
+    level = level > VIEW_LEVEL_ONCE ? level : VIEW_LEVEL_ONCE;
+    p->action = "cluster.level";
+    if (plan_needs_level(p, level, "this"))
+        bytes_printf(&p->detail, ",\"level\":%d", (int)level);
+}

@@ -1,0 +1,292 @@
+/* What leaders, operators and the controller ask of single partitions: a new ISR, a leader, other
+ * replicas. Each partition is judged alone; the others of the request go on without it. */
+#include "base/check.h"
+#include "decide/placing.h"
+
+#include <stdio.h>
+
+/* One partition being judged. */
+struct judged {
+    const struct request_partition *asked;
+    const struct view_topic *t;
+    struct partition_state old, now;
+    struct result_partition *out;
+};
+
+static void refuse(struct judged *j, enum err_code code, const char *reason)
+{
+    j->out->code = code;
+    snprintf(j->out->reason, sizeof j->out->reason, "%s", reason);
+}
+
+static void answer(struct judged *j, const struct partition_state *s)
+{
+    j->out->leader = s->leader;
+    j->out->leader_epoch = s->leader_epoch;
+    j->out->partition_epoch = s->partition_epoch;
+}
+
+/* The partition that is meant; false: answered. */
+static bool find(struct placing *g, struct judged *j)
+{
+    j->out->leader = -1;
+    j->t = view_topic_by_id(g->p->v, &j->asked->topic);
+    if (!j->t || j->t->deleted || j->asked->partition < 0 ||
+        j->asked->partition >= j->t->partitions_n) {
+        refuse(j, ERR_NOT_FOUND, "partition.unknown");
+        return false;
+    }
+    partition_load(&j->old, &j->t->partition[j->asked->partition]);
+    j->now = j->old;
+    answer(j, &j->old);
+    return true;
+}
+
+/* The list in the request as a set: no node twice, not too many. */
+static bool asked_set(struct judged *j, struct node_set *s)
+{
+    s->n = 0;
+    for (int32_t i = 0; i < j->asked->replicas_n; i++) {
+        if (s->n >= CATALOGUE_REPLICAS_MAX * 2 || node_set_has(s, j->asked->replica[i]))
+            return false;
+        node_set_add(s, j->asked->replica[i]);
+    }
+    return true;
+}
+
+/* --- a new ISR (KIP-497) -------------------------------------------------------------------------
+ */
+
+/* May this replica come into the ISR? KIP-903: what it has fetched, it has fetched in the life that
+ * the catalogue knows; a restart since would have lost what was not synced, or everything. */
+static const char *unfit(struct placing *g, const struct judged *j, int32_t i)
+{
+    const struct member *m = members_find(&g->members, j->asked->replica[i]);
+    if (!m || !m->member || m->fenced)
+        return "fenced";
+    if (!j->asked->broker_epoch || j->asked->broker_epoch[i] != m->broker_epoch)
+        return "broker-epoch";
+    return NULL;
+}
+
+static bool alter_allowed(struct placing *g, struct judged *j, const struct node_set *isr)
+{
+    const struct request_partition *a = j->asked;
+    if (a->leader_epoch != j->old.leader_epoch || j->old.leader != g->p->r->node.id) {
+        refuse(j, ERR_CONFLICT, "leader-epoch");
+        return false;
+    }
+    if (a->partition_epoch != j->old.partition_epoch) {
+        refuse(j, ERR_CONFLICT, "partition-epoch");
+        return false;
+    }
+    if (!node_set_has(isr, j->old.leader)) {
+        refuse(j, ERR_INVALID, "replicas.invalid");
+        return false;
+    }
+    for (int32_t i = 0; i < a->replicas_n; i++) {
+        if (!node_set_has(&j->old.replicas, a->replica[i])) {
+            refuse(j, ERR_INVALID, "replicas.invalid");
+            return false;
+        }
+        const char *why = node_set_has(&j->old.isr, a->replica[i]) ? NULL : unfit(g, j, i);
+        if (why) {
+            refuse(j, ERR_CONFLICT, why);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void alter(struct placing *g, struct judged *j)
+{
+    struct node_set isr;
+    int32_t min_insync = j->t->min_insync_replicas;
+    if (!asked_set(j, &isr)) {
+        refuse(j, ERR_INVALID, "replicas.invalid");
+        return;
+    }
+    if (!alter_allowed(g, j, &isr))
+        return;
+    partition_set_isr(&j->now, &isr, min_insync);
+    partition_complete(&j->now, min_insync);
+    partition_elect(&j->now, &g->members, min_insync);
+}
+
+/* Is the sender who it says, in its present life? Else all of it is refused. */
+static bool sender_ok(struct placing *g)
+{
+    const struct plan *p = g->p;
+    const struct member *m = members_find(&g->members, p->r->node.id);
+    if (!m || !m->member || m->fenced) {
+        outcome_set(p->out, ERR_CONFLICT, "fenced", "node %d is fenced", p->r->node.id);
+        return false;
+    }
+    if (m->broker_epoch != p->r->node.broker_epoch) {
+        outcome_set(p->out, ERR_CONFLICT, "broker-epoch",
+                    "node %d has registered again since: its broker epoch is %llu, not %llu",
+                    p->r->node.id, (unsigned long long)m->broker_epoch,
+                    (unsigned long long)p->r->node.broker_epoch);
+        return false;
+    }
+    return true;
+}
+
+/* --- a leader ------------------------------------------------------------------------------------
+ */
+
+static void elect_preferred(struct placing *g, struct judged *j)
+{
+    int32_t first = j->old.replicas.id[0];
+    const struct member *m = members_find(&g->members, first);
+    if (j->old.leader == first)
+        refuse(j, ERR_OK, "not-needed");
+    else if (!node_set_has(&j->old.isr, first) || !members_serves(&g->members, first))
+        refuse(j, ERR_UNAVAILABLE, "preferred-unavailable");
+    else if (m->draining)
+        refuse(j, ERR_UNAVAILABLE, "draining");
+    else if (m->unfit)
+        refuse(j, ERR_UNAVAILABLE, "unfit");
+    else
+        j->now.leader = j->now.last_leader = first;
+}
+
+static void elect(struct placing *g, struct judged *j)
+{
+    if (!j->asked->unclean && j->old.leader >= 0) {
+        elect_preferred(g, j);
+        return;
+    }
+    if (j->old.leader >= 0) {
+        refuse(j, ERR_OK, "not-needed");
+        return;
+    }
+    partition_elect(&j->now, &g->members, j->t->min_insync_replicas);
+    if (j->now.leader >= 0)
+        return;
+    if (!j->asked->unclean || !partition_elect_unclean(&j->now, &g->members)) {
+        refuse(j, ERR_UNAVAILABLE, "no-eligible");
+        return;
+    }
+    /* A new replica may lead now; where it is the only one nobody will report another ISR. */
+    partition_complete(&j->now, j->t->min_insync_replicas);
+    g->p->action = "partition.elect-unclean";
+}
+
+/* --- other replicas (KIP-455) --------------------------------------------------------------------
+ */
+
+static const char *target_unfit(struct placing *g, const struct judged *j,
+                                const struct node_set *target)
+{
+    if (target->n > CATALOGUE_REPLICAS_MAX || j->t->min_insync_replicas > target->n)
+        return "replicas.invalid";
+    for (int32_t i = 0; i < target->n; i++) {
+        const struct member *m = members_find(&g->members, target->id[i]);
+        bool there = node_set_has(&j->old.replicas, target->id[i]);
+        if (!m || !m->member)
+            return "replicas.invalid";
+        if (m->draining && !there)
+            return "draining";
+    }
+    return NULL;
+}
+
+static void reassign(struct placing *g, struct judged *j)
+{
+    struct node_set target;
+    int32_t min_insync = j->t->min_insync_replicas;
+    if (!asked_set(j, &target)) {
+        refuse(j, ERR_INVALID, "replicas.invalid");
+        return;
+    }
+    if (target.n == 0) {
+        if (j->old.target.n == 0)
+            refuse(j, ERR_NOT_FOUND, "no-reassignment");
+        else if (!partition_cancel(&j->now))
+            refuse(j, ERR_UNAVAILABLE, "would-be-unclean");
+    } else {
+        const char *why = target_unfit(g, j, &target);
+        if (why)
+            refuse(j, ERR_INVALID, why);
+        else if (j->old.target.n ? node_set_same(&target, &j->old.target)
+                                 : node_set_same(&target, &j->old.replicas))
+            refuse(j, ERR_OK, "not-needed");
+        else if (!partition_reassign(&j->now, &target))
+            refuse(j, ERR_UNAVAILABLE, "would-be-unclean");
+    }
+    if (j->out->reason[0]) {
+        j->now = j->old;
+        return;
+    }
+    if (target.n && target.n < j->t->replicas_wanted &&
+        target.n < j->old.replicas.n - j->old.adding) {
+        placing_want(g->p, j->t, target.n); /* or the controller would add the replica again */
+        placing_touch(g->p, j->t);
+    }
+    partition_complete(&j->now, min_insync);
+    partition_elect(&j->now, &g->members, min_insync);
+}
+
+/* --- all of a request ----------------------------------------------------------------------------
+ */
+
+/* Whoever names a partition twice would have both judged by the state before. */
+static bool request_ok(struct plan *p)
+{
+    const struct request *r = p->r;
+    if (r->partitions_n > CATALOGUE_REQUEST_PARTITIONS_MAX) {
+        outcome_set(p->out, ERR_LIMIT, "partitions.too-many",
+                    "%zu partitions in one request: at most %d", r->partitions_n,
+                    CATALOGUE_REQUEST_PARTITIONS_MAX);
+        return false;
+    }
+    struct map seen;
+    bool twice = false;
+    map_init(&seen, 0);
+    for (size_t i = 0; i < r->partitions_n && !twice; i++) {
+        uint8_t key[20];
+        memcpy(key, r->partition[i].topic.bytes, 16);
+        memcpy(key + 16, &r->partition[i].partition, 4);
+        twice = map_put(&seen, slice_of(key, sizeof key), p) != NULL;
+    }
+    map_free(&seen);
+    if (twice)
+        outcome_set(p->out, ERR_INVALID, "partitions.twice", "a partition appears twice");
+    return !twice;
+}
+
+static void judge_all(struct placing *g, void (*judge)(struct placing *g, struct judged *j))
+{
+    struct plan *p = g->p;
+    struct judged *j = arena_alloc(&p->arena, sizeof *j);
+    result_partitions_new(p->out, p->r->partitions_n);
+    for (size_t i = 0; i < p->r->partitions_n; i++) {
+        j->asked = &p->r->partition[i];
+        j->out = &p->out->partition[i];
+        if (!find(g, j))
+            continue;
+        judge(g, j);
+        if (placing_put(g, j->t, j->asked->partition, &j->old, &j->now))
+            answer(j, &j->now);
+    }
+    if (p->r->partitions_n == 1 && g->partitions)
+        p->target = slice_str(
+            arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(j->t->name), j->asked->partition));
+}
+
+void decide_partitions(struct plan *p)
+{
+    static void (*const judges[])(struct placing *, struct judged *) = {alter, elect, reassign};
+    static const char *const actions[] = {"partition.alter-isr", "partition.elect",
+                                          "partition.reassign"};
+    unsigned k = (unsigned)p->r->kind - REQUEST_PARTITION_ALTER;
+    p->action = actions[k];
+    if (!request_ok(p) || (p->r->kind != REQUEST_PARTITION_ALTER && !plan_owner(p, -1, SLICE_NULL)))
+        return;
+    struct placing g;
+    placing_open(&g, p);
+    if (p->r->kind != REQUEST_PARTITION_ALTER || sender_ok(&g))
+        judge_all(&g, judges[k]);
+    placing_close(&g);
+}

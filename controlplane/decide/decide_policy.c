@@ -1,0 +1,190 @@
+/* Teams, policies, grants and quotas. */
+#include "access/rules.h"
+#include "base/check.h"
+#include "catalogue/document_row.h"
+#include "decide/decide_adoption.h"
+#include "decide/decide_level.h"
+#include "decide/plan_consent.h"
+#include "decide/sponsors.h"
+#include "policy/approval.h"
+#include "policy/host.h"
+
+static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
+                      struct slice *text)
+{
+    struct bytes x = {0}, y = {0};
+    document_write(a, &x);
+    if (b)
+        document_write(b, &y);
+    bool same = b && slice_eq(bytes_slice(&x), bytes_slice(&y));
+    *text = arena_copy(arena, bytes_slice(&x));
+    bytes_free(&x);
+    bytes_free(&y);
+    return same;
+}
+
+/* One row of the same form each. */
+static bool put_document(struct plan *p, const struct document *d)
+{
+    const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
+    struct slice text;
+    if (same_text(d, old ? old->document : NULL, &p->arena, &text)) {
+        plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
+        return false;
+    }
+    struct row row = document_row(d->kind, d->name);
+    document_row_updated(&row)->i = p->r->now_ms;
+    document_row_text(&row)->b = text;
+    if (row.table->id == TABLE_DOCUMENT)
+        row.cell[DOCUMENT_ROW_UNCHECKED].b = plan_unchecked(p);
+    facts_put(&p->facts, &row, old ? old->version : 0);
+    plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, d);
+    return true;
+}
+
+void plan_team(struct plan *p, int index, const struct document *d)
+{
+    const struct view_document *old = view_document_by_name(p->v, DOCUMENT_TEAM, d->name);
+    bool exists = old != NULL;
+    if (!put_document(p, d))
+        return;
+    sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
+    if (!exists)
+        consent_tell_new_team(p, d->name);
+    p->grants_moved = true; /* those for the team are for other people now */
+    plan_owner(p, index, exists ? d->name : SLICE_NULL);
+    if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
+        plan_violation(p, index, "limit.teams", "", "more than %d teams", CATALOGUE_TEAMS_MAX);
+}
+
+/* A contract or topic that the new policies would not let in any more: it stays as it is. */
+void plan_policy_topic(struct plan *p, const struct policy *policy, const struct view_topic *t)
+{
+    if (!slice_starts(t->name, policy->prefix) || plan_document(p, DOCUMENT_TOPIC, t->name) ||
+        plan_goes(p, DOCUMENT_TOPIC, t->name))
+        return;
+    enum governance now = policy_governance(p->policy, p->policies_n, t->name, p->v->governance);
+    if (!t->contract) {
+        if (now == GOVERNANCE_ON && !t->internal && !view_is_quarantine(t) && !view_is_ladder(t))
+            plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
+                        "has no contract: writes to it are rejected until it has one (writ adopt "
+                        "prints one)");
+        return;
+    }
+    if (t->governed && now == GOVERNANCE_OFF)
+        plan_impact(p, "topic.unchecked", DOCUMENT_TOPIC, t->name, -1,
+                    "its contract is no longer enforced");
+    if (!t->governed && t->contract->mode != MODE_OFF && now != GOVERNANCE_OFF) {
+        plan_impact(p, "topic.checked", DOCUMENT_TOPIC, t->name, -1,
+                    "its contract was not enforced, and is enforced from now on");
+        topic_tell_nobody(p, t->contract);
+    }
+    struct policy resolved = policy_resolve(p->policy, p->policies_n, t->name);
+    struct document_errors errors = {0};
+    struct bytes text = {0};
+    struct json_doc json = {0};
+    struct arena whole;
+    arena_init(&whole, 0);
+    document_write(view_topic_document(t, &whole), &text);
+    arena_free(&whole);
+    int rc = json_parse(&json, bytes_slice(&text), NULL, NULL);
+    ASSERT(rc == 0);
+    policy_check(&resolved, t->contract, &json, &errors);
+    for (size_t k = 0; k < errors.n; k++)
+        plan_impact(p, "policy.existing", DOCUMENT_TOPIC, t->name, -1,
+                    "would not be accepted now: %s %s (%s)", errors.item[k].pointer,
+                    errors.item[k].detail, errors.item[k].code);
+    document_errors_free(&errors);
+    json_free(&json);
+    bytes_free(&text);
+}
+
+static void note_moved(struct plan *p, const struct policy *policy)
+{
+    if (!p->moved)
+        p->moved = arena_zalloc(&p->arena, p->r->documents_n, sizeof(void *));
+    p->moved[p->moved_n++] = policy;
+}
+
+void plan_policy(struct plan *p, int index, const struct document *d)
+{
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (slice_eq(p->policy[i]->prefix, d->policy.prefix) &&
+            !slice_eq(p->policy[i]->name, d->policy.name)) {
+            plan_violation(p, index, "policy.prefix-taken", "/prefix",
+                           "the policy %.*s already has this prefix",
+                           SLICE_FMT(p->policy[i]->name));
+            break;
+        }
+    if (!put_document(p, d))
+        return;
+    plan_owner(p, index, SLICE_NULL);
+    if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"deletion.approval: independent\"");
+    p->policies_moved = true;
+    if (d->policy.adopt.team.n)
+        adoption_check_policy(p, index, &d->policy);
+    if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)
+        plan_violation(p, index, "limit.policies", "", "more than %d policies",
+                       CATALOGUE_POLICIES_MAX);
+    note_moved(p, &d->policy);
+}
+
+/* A team may come later, but mostly it is a slip of the pen. */
+static void tell_unknown_teams(struct plan *p, const struct grant *g)
+{
+    for (size_t i = 0; i < g->principals.n; i++) {
+        struct slice who = g->principals.item[i], prefix = SLICE_LIT("team:");
+        struct slice team =
+            slice_starts(who, prefix) ? slice_of(who.p + prefix.n, who.n - prefix.n) : SLICE_NULL;
+        if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
+            plan_impact(p, "grant.nobody", DOCUMENT_GRANT, g->name, -1,
+                        "there is no team %.*s: it grants no permissions to anyone",
+                        SLICE_FMT(team));
+    }
+}
+
+/* Only a warning: earlier releases have stored such values, and they must apply again. */
+static void tell_unmatched_host(struct plan *p, const struct document *d, struct slice host)
+{
+    const char *why = host_why_unmatched(host);
+    struct host h;
+    bool is_range = !why && host_parse(host, &h) && h.bits < HOST_BITS;
+    if (is_range && d->kind == DOCUMENT_QUOTA)
+        why = "a quota applies to one address, or to each address with \"*\"";
+    if (why)
+        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+                    "the host %.*s can match no client: %s", SLICE_FMT(host), why);
+    else if (is_range && p->v->level < VIEW_LEVEL_THIRD)
+        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+                    "the range %.*s matches no client on nodes that run a release before 0.3.0",
+                    SLICE_FMT(host));
+}
+
+/* Only then is it necessary to look at all Grants for an administrator. */
+static bool may_end_administrator(const struct grant *was, const struct grant *now)
+{
+    size_t names = now->topics.n + now->groups.n + now->transactional_ids.n;
+    return (was && access_makes_administrators(was)) || (now->deny && (now->cluster || !names));
+}
+
+void plan_grant(struct plan *p, int index, const struct document *d)
+{
+    const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
+    if (!put_document(p, d))
+        return;
+    if (d->kind == DOCUMENT_GRANT) { /* quotas are for who has the right to set them */
+        const struct grant *was = old ? &old->document->grant : NULL;
+        tell_unknown_teams(p, &d->grant);
+        p->grants_moved |= may_end_administrator(was, &d->grant);
+        consent_ask_grant(p, index, &d->grant, was);
+        sponsors_note_grant(p, &d->grant);
+    }
+    for (size_t i = 0; d->kind == DOCUMENT_GRANT && i < d->grant.hosts.n; i++)
+        tell_unmatched_host(p, d, d->grant.hosts.item[i]);
+    if (d->kind == DOCUMENT_QUOTA && d->quota.address.n)
+        tell_unmatched_host(p, d, d->quota.address);
+    if (plan_count(p, d->kind) > CATALOGUE_GRANTS_MAX)
+        plan_violation(p, index, "limit.grants", "", "more than %d %ss", CATALOGUE_GRANTS_MAX,
+                       document_kind_name(d->kind));
+}

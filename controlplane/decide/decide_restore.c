@@ -1,0 +1,160 @@
+/* The cluster is filled from a backup: one row says so, for as long as it takes. It outlives the
+ * program that restores, so an interrupted restore leaves nobody with half of the records. */
+#include "decide/decide_restore.h"
+
+#include "base/codec.h"
+#include "decide/decide_level.h"
+#include "decide/restoring.h"
+
+enum {
+    BACKUP_ID_MAX_BYTES = 64,
+    UNITS_MAX = 2000, /* in one request, texts not counted */
+    /* Producer ids start again at the time of a restore times this, so they are above those of any
+     * cluster that was restored earlier, and still exact in a JSON number. */
+    PRODUCER_IDS_PER_MS = 1024,
+};
+
+static const enum meta_key row_key = META_KEY_RESTORING;
+
+static bool is_empty(const struct view *v)
+{
+    for (size_t i = 0; i < v->topics_n; i++)
+        if (!view_topic_at(v, i)->internal)
+            return false;
+    return v->documents_n == 0;
+}
+
+static bool has_room(struct plan *p)
+{
+    if (p->v->restore != RESTORE_NONE || !p->r->enable || is_empty(p->v))
+        return true;
+    outcome_set(p->out, ERR_CONFLICT, "cluster.not-empty",
+                "the cluster already has topics or documents, which clients may be using");
+    return false;
+}
+
+static bool may_begin(struct plan *p, const struct row *now, enum view_restore state)
+{
+    const struct request *r = p->r;
+    if (r->name.n == 0 || r->name.n > BACKUP_ID_MAX_BYTES) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "a backup's id has 1 to %d bytes",
+                    BACKUP_ID_MAX_BYTES);
+        return false;
+    }
+    struct slice other = now->cell[META_CONTENT].b; /* empty: any is waited for */
+    if (state != RESTORE_NONE && other.n && !slice_eq(other, r->name)) {
+        outcome_set(p->out, ERR_CONFLICT, "restore.other",
+                    "another backup is being restored (%.*s): finish that restore, or end it with "
+                    "writ restore --give-up",
+                    SLICE_FMT(other));
+        return false;
+    }
+    return has_room(p);
+}
+
+static void begin_or_end(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct row now;
+    bool found = meta_get(p->c, meta_name(row_key), &now);
+    enum view_restore state = found ? (enum view_restore)now.cell[META_NUMBER].i : RESTORE_NONE;
+    enum view_restore wanted = !r->count   ? RESTORE_NONE
+                               : r->enable ? RESTORE_ALONE
+                                           : RESTORE_BESIDE;
+    p->action = r->count ? "restore.begin" : "restore.end";
+    if (r->count && !may_begin(p, &now, state))
+        return;
+    bool named = state && now.cell[META_CONTENT].b.n;
+    if (r->count ? named : state == wanted)
+        return; /* it goes on, with its clients out or in as it began; or there is none */
+    if (state && r->count)
+        wanted = state;
+    struct row row = meta_row(row_key, wanted, r->count ? r->name : SLICE_LIT(""));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    p->target = slice_str(arena_printf(&p->arena, "Backup/%.*s",
+                                       SLICE_FMT(r->count ? r->name : now.cell[META_CONTENT].b)));
+    if (r->count)
+        restoring_raise_producer_ids(p, r->now_ms * PRODUCER_IDS_PER_MS);
+}
+
+static bool restore_unit(struct restoring *x)
+{
+#define UNIT(table, restore) [table] = (restore),
+#define NOTHING(...)
+    static bool (*const restore[TABLE_ID_END])(struct restoring * x, struct row * r) = {
+        SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHING)};
+#undef UNIT
+#undef NOTHING
+    const struct table *table = saved_table_of(x->doc, x->unit);
+    struct row r;
+    return table &&
+           saved_row_read(x->doc, json_get(x->doc, x->unit, "row"), table->id, &x->p->arena, &r) &&
+           restore[table->id](x, &r);
+}
+
+static void restore_units(struct restoring *x)
+{
+    const struct json_doc *d = x->doc;
+    size_t n = 0;
+    for (x->unit = json_first(d, 0); x->unit != JSON_NONE; x->unit = json_sibling(d, 0, x->unit)) {
+        if (++n > UNITS_MAX + x->texts.n) {
+            outcome_set(x->p->out, ERR_LIMIT, "units.too-many", "a request has at most %d units",
+                        UNITS_MAX);
+            return;
+        }
+        if (!restore_unit(x)) {
+            outcome_set(x->p->out, ERR_INVALID, "units.invalid",
+                        "unit %zu is not part of a saved catalogue, or is out of order", n - 1);
+            return;
+        }
+    }
+}
+
+static void add_units(struct plan *p)
+{
+    static const char *const governances[] = {
+        [GOVERNANCE_ON] = "on", [GOVERNANCE_OFF] = "off", [GOVERNANCE_OPTIONAL] = "optional"};
+    const struct view *v = p->v;
+    struct json_doc doc = {0};
+    struct restoring x = {
+        .p = p, .doc = &doc, .fresh = v->restore ? v->restore == RESTORE_ALONE : p->r->enable};
+    struct map *maps[] = {&x.written, &x.texts, &x.parents};
+    p->action = "restore.catalogue";
+    if (v->restore == RESTORE_NONE && !p->r->dry_run) {
+        outcome_set(p->out, ERR_CONFLICT, "restore.none", "no restore is open: begin one first");
+        return;
+    }
+    /* A saved contract may use anything that this release has. */
+    if (!has_room(p) || !plan_needs_level(p, VIEW_LEVEL_LAST, "a restore"))
+        return;
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
+        map_init(maps[i], be64_get(p->r->random));
+    if (json_parse(&doc, p->r->units, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_ARRAY)
+        restore_units(&x);
+    else
+        outcome_set(p->out, ERR_INVALID, "units.invalid", "the units are not a JSON array");
+    bytes_printf(&p->body, "\"governance\":\"%s\",\"items\":[%.*s]}", governances[v->governance],
+                 SLICE_FMT(bytes_slice(&x.items)));
+    bytes_printf(&p->detail, ",\"items\":[%.*s]", SLICE_FMT(bytes_slice(&x.items)));
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
+        map_free(maps[i]);
+    bytes_free(&x.items);
+    json_free(&doc);
+}
+
+static void note_backup(struct plan *p)
+{
+    struct row row = meta_row(META_KEY_BACKUP_COMPLETED, p->r->now_ms, SLICE_LIT(""));
+    p->action = "backup.complete";
+    facts_put_any(&p->facts, &row);
+}
+
+void decide_restore(struct plan *p)
+{
+    if (p->r->count == RESTORE_STEP_UNITS)
+        add_units(p);
+    else if (p->r->count == RESTORE_STEP_SAVED)
+        note_backup(p);
+    else
+        begin_or_end(p);
+}

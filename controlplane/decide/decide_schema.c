@@ -1,0 +1,425 @@
+/* A contract's schema changes: whom that leaves behind, and whether the contract or a policy lets
+ * it. */
+#include "decide/decide_level.h"
+#include "decide/plan_producers.h"
+#include "decide/subject_plan.h"
+
+#include <stdio.h>
+
+enum { CONFLICTS_MAX = 10, TEXT_MAX = 50 };
+
+/* A version that the new schema stands beside. */
+struct beside {
+    const struct schema *schema;
+    char name[40]; /* "the contract's version 3" */
+};
+
+/* The schema of a contract's values, or keys, takes the place of another. */
+struct change {
+    struct plan *p;
+    int index; /* of the document */
+    const struct contract *k;
+    bool is_key;
+    const struct schema *now;
+    struct beside was;
+    int32_t was_id;
+    const struct view_subject *subject; /* may be NULL */
+};
+
+static const char guard[] = "breaks-schema";
+
+static const char *pointer_of(const struct change *of)
+{
+    return of->is_key ? "/key/schema" : "/value/schema";
+}
+
+/* "now ["a","b"], was ["a"]", or nothing where neither says anything. */
+static void add_texts(const struct schema_conflict *c, struct bytes *out)
+{
+    const char *now = c->forward ? c->other_text : c->text;
+    const char *was = c->forward ? c->text : c->other_text;
+    if (*now)
+        bytes_printf(out, "; now %.*s%s", TEXT_MAX, now, strlen(now) > TEXT_MAX ? "..." : "");
+    if (*was)
+        bytes_printf(out, "%s was %.*s%s", *now ? "," : ";", TEXT_MAX, was,
+                     strlen(was) > TEXT_MAX ? "..." : "");
+}
+
+static const char *place_of(const struct schema_conflict *c)
+{
+    return c->path[0] && strcmp(c->path, "/") != 0 ? c->path : "the root";
+}
+
+/* True: it was accepted by name. */
+static bool tell_conflicts(const struct change *of, enum schema_level level, const struct beside *b,
+                           const struct schema_conflicts *found)
+{
+    const char *name = schema_level_name(level), *pointer = pointer_of(of);
+    struct plan *p = of->p;
+    int index = of->index;
+    if (found->unknown || found->n == 0)
+        return plan_guard(p, index, guard, pointer,
+                          "%s: comparing it with %s exceeds the work limit", name, b->name);
+    for (size_t i = 0; i < found->n && i < found->cap; i++) {
+        const struct schema_conflict *c = &found->item[i];
+        struct bytes text = {0};
+        bytes_printf(&text, "%s: at %s%s%s: %s", name, place_of(c), c->forward ? " of " : "",
+                     c->forward ? b->name : "", c->message);
+        add_texts(c, &text);
+        bytes_printf(&text, "; %s", c->remedy);
+        bool accepted = false;
+        if (i == 0)
+            accepted = plan_guard(p, index, guard, pointer, "%s", bytes_cstr(&text));
+        else
+            plan_violation(p, index, guard, pointer, "%s", bytes_cstr(&text));
+        bytes_free(&text);
+        if (accepted)
+            return true;
+    }
+    if (found->n > found->cap)
+        plan_violation(p, index, guard, pointer, "and %zu more", found->n - found->cap);
+    return false;
+}
+
+/* False: it does not keep what the level asks, and that was said. */
+static bool is_kept(const struct change *of, enum schema_level level, const struct beside *b)
+{
+    struct schema_conflict item[CONFLICTS_MAX];
+    struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
+    if (schema_compatible(level, of->now, &b->schema, 1, &found, NULL))
+        return true;
+    tell_conflicts(of, level, b, &found);
+    return false;
+}
+
+static struct beside version_beside(const struct change *of, const struct view_version *v)
+{
+    struct beside b = {.schema = version_compiled(of->p, v, of->k)};
+    snprintf(b.name, sizeof b.name, "schema version %d", v->version);
+    return b;
+}
+
+/* The schema before, then for the transitive levels those before it. */
+static void check_level(const struct change *of, enum schema_level level)
+{
+    const struct view_subject *s = of->subject;
+    size_t bytes = 0;
+    if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
+        return;
+    if (!s)
+        plan_impact(of->p, "schema.unchecked", DOCUMENT_TOPIC, of->k->name, -1,
+                    "%s is checked only against the previous %sschema, because the older versions "
+                    "are not known here and may still reject the change; writ check --against "
+                    "finds them in the output of writ export",
+                    schema_level_name(level), of->is_key ? "key " : "");
+    for (size_t i = s ? s->versions_n : 0; i-- > 0;) {
+        const struct view_version *v = &s->version[i];
+        if (v->deleted || v->schema->id == of->was_id)
+            continue;
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        if (bytes > CATALOGUE_COMPARED_MAX_BYTES) {
+            tell_conflicts(of, level, &(struct beside){.name = "all versions before"},
+                           &(struct schema_conflicts){.unknown = true});
+            return;
+        }
+        struct beside b = version_beside(of, v);
+        if (b.schema && !is_kept(of, level, &b))
+            return;
+    }
+}
+
+static enum framing framing_of(const struct change *of)
+{
+    return of->is_key ? of->k->key.framing : of->k->value.framing;
+}
+
+/* A Protobuf value that does not name its message is read as the first of the schema. */
+static void check_root(const struct change *of, enum schema_level level)
+{
+    struct schema_conflict first = {0};
+    struct schema_conflicts found = {.item = &first, .cap = 1};
+    if (schema_format_of(of->now) != SCHEMA_PROTOBUF || framing_of(of) != FRAMING_NONE ||
+        schema_takes(of->now, of->was.schema, &found) || strcmp(first.rule, SCHEMA_RULE_ROOT) != 0)
+        return;
+    found.n = 1;
+    tell_conflicts(of, level, &of->was, &found);
+}
+
+/* What the contract says and what a policy asks, both. */
+static enum schema_level level_of(struct plan *p, const struct contract *k)
+{
+    struct policy resolved = policy_resolve(p->policy, p->policies_n, k->name);
+    enum schema_level own = LEVEL_NONE, floor = LEVEL_NONE;
+    schema_level_parse(k->value.compatibility, &own);
+    schema_level_parse(resolved.compatibility, &floor);
+    return schema_level_both(own, floor);
+}
+
+typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
+                                  struct schema_conflicts *);
+
+/* The first reason why not, and how many more. A comparison that takes too much work says nothing.
+ */
+static bool breaks(schema_comparison fits, const struct schema *a, const struct schema *b,
+                   struct schema_conflict *first, char more[32])
+{
+    struct schema_conflict item[CONFLICTS_MAX];
+    struct schema_conflicts found = {.item = item, .cap = CONFLICTS_MAX};
+    more[0] = '\0';
+    if (fits(a, b, &found) || found.unknown || found.n == 0)
+        return false;
+    *first = item[0];
+    if (found.n > 1)
+        snprintf(more, 32, " (and %zu more)", found.n - 1);
+    return true;
+}
+
+/* "the schema of version 3" */
+static const char *old_name(const struct change *of)
+{
+    return arena_printf(&of->p->arena, "the %sschema of %s", of->is_key ? "key " : "",
+                        of->was.name);
+}
+
+/* Whatever its version, as view_topic_takes decides. */
+static bool is_still_accepted(const struct change *of, const struct schema *older)
+{
+    return (of->p->v->level >= VIEW_LEVEL_THIRD && schema_interchangeable(older, of->now)) ||
+           (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
+}
+
+/* Values that name their schema are judged by that, or refused with it. */
+static void tell_senders(const struct change *of)
+{
+    struct schema_conflict c = {0};
+    char more[32];
+    if (is_still_accepted(of, of->was.schema))
+        return;
+    if (of->k->value.accept == ACCEPT_LATEST)
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s will be rejected; value.accept: compatible "
+                    "accepts them as long as the new schema can read it",
+                    old_name(of));
+    else if (breaks(schema_reads, of->now, of->was.schema, &c, more))
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s will be rejected, because the new schema cannot "
+                    "read it: at %s: %s%s",
+                    old_name(of), place_of(&c), c.message, more);
+    else if (!schema_reads(of->now, of->was.schema, NULL))
+        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                    "producers that still send %s will be rejected, because comparing it exceeds "
+                    "the work limit",
+                    old_name(of));
+}
+
+/* `v` and the versions before it, back to `oldest`, are not accepted any more. */
+static void tell_retired(const struct change *of, int32_t oldest, const struct view_version *v)
+{
+    struct schema_conflict c = {0};
+    struct arena *a = &of->p->arena;
+    const struct schema *older = version_compiled(of->p, v, of->k);
+    const char *why = "which is too far back to be compared";
+    char more[32];
+    if (of->k->value.accept == ACCEPT_LATEST)
+        why = "which value.accept: latest does not accept";
+    else if (older && breaks(schema_reads, of->now, older, &c, more))
+        why = arena_printf(a, "because the new schema cannot read version %d: at %s: %s%s",
+                           v->version, place_of(&c), c.message, more);
+    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                "producers that still send %s of the subject %.*s will be rejected, %s",
+                oldest < v->version ? arena_printf(a, "versions %d to %d", oldest, v->version)
+                                    : arena_printf(a, "version %d", v->version),
+                SLICE_FMT(v->subject->name), why);
+}
+
+/* Of the versions that were accepted beside the contract's own, `before`. */
+static void tell_older(const struct change *of, const struct view_version *before)
+{
+    const struct view_version *v = NULL;
+    if (schema_reads(of->now, of->was.schema, NULL))
+        v = version_unreadable(of->p, before, of->now, of->k);
+    else if (before > before->subject->version && before[-1].version >= before->since)
+        v = before - 1;
+    if (v)
+        tell_retired(of, before->since, v);
+}
+
+/* Of the versions that applications registered before the topic's first contract, other than the
+ * latest. */
+static void tell_registered(const struct change *of)
+{
+    const struct view_subject *s = of->subject;
+    bool reads = of->k->value.accept != ACCEPT_LATEST;
+    if (framing_of(of) == FRAMING_NONE || !of->now || !registered_latest(s))
+        return;
+    for (size_t i = s->versions_n - 1, n = 1; i-- > 0; n++) {
+        const struct view_version *v = &s->version[i];
+        const struct schema *older =
+            n < TAKEN_OVER_MAX && !v->deleted ? version_compiled(of->p, v, of->k) : NULL;
+        reads = reads && older && schema_reads(of->now, older, NULL);
+        if (!reads && !v->deleted && !(older && is_still_accepted(of, older))) {
+            tell_retired(of, s->version[0].version, v);
+            return;
+        }
+    }
+}
+
+static void tell_writers(const struct change *of, const struct view_topic *old)
+{
+    const struct view_subject *s = view_topic_writers(of->p->v, old, of->is_key);
+    size_t bytes = 0;
+    for (size_t i = s ? s->versions_n : 0; i-- > 0 && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+        const struct view_version *v = &s->version[i];
+        const struct schema *writer = v->deleted ? NULL : version_compiled(of->p, v, of->k);
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        if (writer && schema_resolves(of->was.schema, writer) && !schema_resolves(of->now, writer))
+            plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                        "producers that send the schema %d (version %d of the subject %.*s) will "
+                        "be rejected, because it does not resolve to the new schema without loss",
+                        v->schema->id, v->version, SLICE_FMT(s->name));
+    }
+}
+
+/* Partitioning and compaction use the bytes of a key, including a schema id in front. */
+static void tell_keys_move(const struct change *of, const char *why)
+{
+    plan_impact(of->p, "key.moves", DOCUMENT_TOPIC, of->k->name, -1,
+                "%s, so the same key is written as other bytes: its new records may go to another "
+                "partition, lose their order relative to the old ones, and do not replace them in "
+                "compaction",
+                why);
+}
+
+static void tell_users(const struct change *of)
+{
+    struct schema_conflict c = {0}, other = {0};
+    struct plan *p = of->p;
+    const struct contract *k = of->k;
+    const struct schema *now = of->now, *known = of->was.schema;
+    char more[32];
+    bool framed = framing_of(of) != FRAMING_NONE;
+    bool kept = p->r->keeps_versions;
+    bool producers = !framed && !kept && breaks(schema_takes, now, known, &c, more);
+    if (framed && !kept)
+        tell_senders(of);
+    if (producers)
+        plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
+                    "%s written with %s will be rejected or misread: at %s: %s%s; change the "
+                    "producers at the same time, or create a new topic",
+                    of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
+    /* of JSON the two are one question */
+    if (breaks(schema_reads, now, known, &other, more) &&
+        !(producers && strcmp(c.message, other.message) == 0))
+        plan_impact(p, "schema.backward", DOCUMENT_TOPIC, k->name, -1,
+                    "the new %sschema cannot read the existing records: at %s: %s%s",
+                    of->is_key ? "key " : "", place_of(&other), other.message, more);
+    if (breaks(schema_reads, known, now, &c, more))
+        plan_impact(p, "schema.forward", DOCUMENT_TOPIC, k->name, -1,
+                    "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
+                    place_of(&c), c.message, more);
+}
+
+static void tell_other_format(const struct change *of, enum schema_level level)
+{
+    const char *was = schema_format_name(schema_format_of(of->was.schema));
+    if (level != LEVEL_NONE)
+        plan_guard(of->p, of->index, guard, pointer_of(of),
+                   "%s: %s is %s, which this format does not read", schema_level_name(level),
+                   old_name(of), was);
+    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+                "producers that still send %s will be rejected: it is %s", old_name(of), was);
+}
+
+/* old: the topic if its contract had such a schema. Else what counts is the latest that
+ * applications have registered. */
+static void plan_change_of(struct change *of, const struct view_topic *old)
+{
+    const struct view_version *v =
+        old ? view_contract_version(of->subject) : registered_latest(of->subject);
+    struct schema *known = NULL;
+    if (old && (of->is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
+        of->was.schema = known;
+        /* As the registry and rejections number it. */
+        snprintf(of->was.name, sizeof of->was.name, "version %llu",
+                 (unsigned long long)(v ? (uint64_t)v->version : old->version));
+    } else if (!old && v) {
+        of->was.schema = version_compiled(of->p, v, of->k);
+        snprintf(of->was.name, sizeof of->was.name, "the registry's version %d", v->version);
+    }
+    of->was_id = v ? v->schema->id : 0;
+    if (!of->now || !of->was.schema)
+        return;
+    enum schema_level level = level_of(of->p, of->k);
+    if (schema_format_of(of->now) != schema_format_of(of->was.schema)) {
+        tell_other_format(of, level);
+        return;
+    }
+    if (level != LEVEL_NONE) {
+        check_level(of, level);
+        check_root(of, level);
+    }
+    tell_users(of);
+    if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
+        of->k->value.accept != ACCEPT_LATEST)
+        tell_older(of, v);
+    if (old && of->k->value.accept == ACCEPT_RESOLVABLE)
+        tell_writers(of, old);
+}
+
+static bool is_same(const struct contract *was, const struct contract *now)
+{
+    return slice_eq(was->value.schema_text, now->value.schema_text) &&
+           was->value.check_formats == now->value.check_formats && slice_eq(was->type, now->type);
+}
+
+static void plan_values(struct change of, int32_t id, const struct view_topic *old)
+{
+    const struct view_version *latest = registered_latest(of.subject);
+    if (old ? !is_same(&view_topic_document(old, &of.p->arena)->topic, of.k)
+            : latest && latest->schema->id != id)
+        plan_change_of(&of, old);
+    if (!old)
+        tell_registered(&of);
+}
+
+static void plan_keys(struct change of, const struct view_topic *old)
+{
+    const struct view_version *latest = registered_latest(of.subject);
+    if (old && contract_key_schema(old->contract) == SCHEMA_BYTES)
+        old = NULL;
+    bool has_id = of.k->key.framing == FRAMING_CONFLUENT;
+    bool reframed = old && has_id != (old->contract->key.framing == FRAMING_CONFLUENT);
+    if (reframed)
+        tell_keys_move(&of, "key.framing changes");
+    if (old ? !contract_key_changes(old->contract, of.k) : !latest)
+        return;
+    struct schema *now = contract_key_compile(of.k);
+    of.now = now;
+    if (old || latest->schema->id != contract_key_id(of.p, of.subject, of.k, now))
+        plan_change_of(&of, old);
+    if (now && of.was.schema && !reframed && (has_id || !schema_takes(now, of.was.schema, NULL)))
+        tell_keys_move(&of, has_id ? "the key's schema gets a new id" : "the key's schema changes");
+    if (!old)
+        tell_registered(&of);
+    schema_unref(now);
+}
+
+void plan_schemas(struct plan *p, int index, const struct document *d, const struct schema *now,
+                  int32_t id, const struct view_topic *old)
+{
+    const struct view_topic named = {.name = d->name};
+    struct change values = {.p = p, .index = index, .k = &d->topic, .now = now}, keys = values;
+    values.subject = view_topic_subject(p->v, &named, false);
+    keys.subject = view_topic_subject(p->v, &named, true);
+    keys.is_key = true;
+    if (old && !old->contract)
+        old = NULL;
+    if (d->topic.value.accept == ACCEPT_RESOLVABLE)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.accept: resolvable\"");
+    if (old)
+        plan_producers(p, old->contract, &d->topic);
+    if (now)
+        plan_values(values, id, old);
+    if (contract_key_schema(&d->topic) != SCHEMA_BYTES)
+        plan_keys(keys, old);
+}

@@ -1,0 +1,113 @@
+/* The cluster's own secrets, changed in service: the admin token and the authority of its nodes.
+ * Both stand in `meta`, which programs of every release carry along. The old one goes on beside the
+ * new one for a time, so that nobody is shut out. */
+#include "catalogue/secrets.h"
+#include "decide/plan.h"
+
+enum {
+    TOKEN_KEEP_MAX_DAYS = 30,
+    PEM_MAX = 3000, /* two certificates go into one file of a node (LINK_PEM_MAX) */
+};
+static const char token_row[] = SECRETS_TOKEN, next_row[] = SECRETS_NEXT,
+                  key_row[] = SECRETS_NEXT_KEY, id_row[] = SECRETS_NEXT_ID;
+
+bool authority_stands(struct plan *p)
+{
+    if (!meta_number(p->c, next_row, 0))
+        return true;
+    outcome_set(p->out, ERR_CONFLICT, "authority.changes",
+                "the nodes' certificate authority is being rotated: nodes can join when that is "
+                "finished (writ rotate authority)");
+    return false;
+}
+
+void decide_admin_token(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct row now;
+    bool found = meta_get(p->c, token_row, &now);
+    p->action = r->token.n ? "token.rotate" : "token.end-old";
+    p->target = SLICE_LIT("Token/admin");
+    if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
+        return;
+    if (r->lifetime_ms < 0 || r->lifetime_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
+        (r->token.n && r->token.n != 2 * SECRETS_BYTES)) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid",
+                    "the previous token can be kept for at most 30d");
+        return;
+    }
+    if (!r->token.n && !found)
+        return; /* there is no old one */
+    struct row row =
+        meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->lifetime_ms,
+                 r->token.n ? r->token : arena_copy(&p->arena, now.cell[META_CONTENT].b));
+    if (!r->token.n && now.cell[META_NUMBER].i <= r->now_ms)
+        return;
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+}
+
+static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t rev)
+{
+    struct row row = meta_row(META_KEY_AUTHORITY_NEXT, step, cert);
+    facts_put(&p->facts, &row, rev);
+}
+
+/* Beside the old one: who shows a certificate of either is one of us. */
+static void begin_authority(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct row key = meta_row(META_KEY_AUTHORITY_NEXT_KEY, 0, r->ca_key_pem),
+               id = meta_row(META_KEY_AUTHORITY_NEXT_ID, 0, r->name);
+    if (!r->ca_cert_pem.n || !r->ca_key_pem.n || r->ca_cert_pem.n > PEM_MAX ||
+        r->ca_key_pem.n > PEM_MAX || r->name.n > 24) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid",
+                    "the request contains no certificate authority");
+        return;
+    }
+    put_next(p, AUTHORITY_TRUSTED, r->ca_cert_pem, 0);
+    facts_put(&p->facts, &key, rows_rev(&p->c->rows, &key));
+    facts_put(&p->facts, &id, rows_rev(&p->c->rows, &id));
+}
+
+/* The old one is forgotten. */
+static void end_authority(struct plan *p, const struct row *next)
+{
+    static const char *const gone[] = {next_row, key_row, id_row};
+    struct row key;
+    struct slice cert_pem = arena_copy(&p->arena, next->cell[META_CONTENT].b);
+    bool found = meta_get(p->c, key_row, &key);
+    if (!found)
+        return;
+    struct row to[] = {
+        meta_row(META_KEY_CA_CERT, 0, cert_pem),
+        meta_row(META_KEY_CA_KEY, 0, arena_copy(&p->arena, key.cell[META_CONTENT].b))};
+    for (size_t i = 0; i < 2; i++)
+        facts_put(&p->facts, &to[i], rows_rev(&p->c->rows, &to[i]));
+    for (size_t i = 0; i < 3; i++) {
+        struct row row = meta_row_named(gone[i], 0, SLICE_NULL);
+        facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
+    }
+}
+
+void decide_authority(struct plan *p)
+{
+    struct row next;
+    bool found = meta_get(p->c, next_row, &next);
+    int64_t step = found ? next.cell[META_NUMBER].i : 0;
+    p->action = "authority.rotate";
+    p->target = SLICE_LIT("Cluster/authority");
+    if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
+        return;
+    if (p->r->count != step + 1) {
+        outcome_set(p->out, ERR_CONFLICT, "authority.moved",
+                    "the rotation of the authority has advanced in the meantime: try again");
+        return;
+    }
+    bytes_printf(&p->detail, ",\"step\":%d", p->r->count);
+    if (!found)
+        begin_authority(p);
+    else if (step == AUTHORITY_TRUSTED)
+        put_next(p, AUTHORITY_SIGNS, arena_copy(&p->arena, next.cell[META_CONTENT].b), next.rev);
+    else
+        end_authority(p, &next);
+}

@@ -1,0 +1,158 @@
+/* Named tokens of the admin API come and go. */
+#include "base/codec.h"
+#include "catalogue/part_tokens.h"
+#include "decide/sponsors.h"
+#include "policy/caller.h"
+
+enum { TOKEN_TOPICS_MAX = 100 };
+
+static struct slice setting(const struct request *r, const char *name)
+{
+    for (size_t i = 0; i < r->config_n; i++)
+        if (slice_eq_str(r->config[i].name, name))
+            return r->config[i].value;
+    return SLICE_LIT("");
+}
+
+static bool refuse(struct plan *p, const char *why)
+{
+    outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", why);
+    return false;
+}
+
+static bool topics_ok(struct slice text)
+{
+    size_t lines = 1;
+    for (size_t i = 0; i < text.n; i++)
+        lines += text.p[i] == '\n';
+    if (lines > TOKEN_TOPICS_MAX)
+        return false;
+    for (size_t i = 0; i < text.n; i++)
+        if ((text.p[i] < '!' && text.p[i] != '\n') || text.p[i] > '~')
+            return false;
+    return true;
+}
+
+static bool refuse_role(struct plan *p, struct slice given)
+{
+    struct bytes list = {0};
+    for (int r = ACCESS_ROLE_NONE + 1; r < ACCESS_ROLE_END; r++)
+        bytes_printf(&list, "%s%s", r > ACCESS_ROLE_NONE + 1 ? ", " : "",
+                     access_role_name((enum access_role)r));
+    outcome_set(p->out, ERR_INVALID, "value.invalid", "there is no role \"%.*s\"; the roles are %s",
+                (int)(given.n > 64 ? 64 : given.n), (const char *)given.p, bytes_cstr(&list));
+    bytes_free(&list);
+    return false;
+}
+
+static bool token_ok(struct plan *p)
+{
+    const struct request *r = p->r;
+    enum access_role role;
+    char why[128];
+    if (!catalogue_name_ok(r->name, why) || r->name.n > CALLER_TOKEN_MAX)
+        return refuse(p, "a token's name has 1 to 63 of the characters A-Z a-z 0-9 . _ -");
+    if (!caller_name_ok(setting(r, TOKEN_SET_PRINCIPAL)))
+        return refuse(p, "the token's principal is not a valid name");
+    if (!access_role_parse(setting(r, TOKEN_SET_ROLE), &role))
+        return refuse_role(p, setting(r, TOKEN_SET_ROLE));
+    if (!topics_ok(setting(r, TOKEN_SET_TOPICS)))
+        return refuse(p, "a token can list at most 100 topic names or prefixes");
+    if (r->token.n != VIEW_TOKEN_DIGEST_BYTES || r->lifetime_ms < 0)
+        return refuse(p, "a token needs a digest and an expiry time in the future");
+    return true;
+}
+
+static void about_token(struct plan *p, const char *action)
+{
+    p->action = action;
+    p->target = slice_str(arena_printf(&p->arena, "Token/%.*s", SLICE_FMT(p->r->name)));
+}
+
+/* False: answered. One that is over gives its place to another. */
+static bool is_free(struct plan *p)
+{
+    const struct request *r = p->r;
+    const struct view_token *old = view_token_by_name(p->v, r->name), *over = NULL;
+    const struct view_token *same = view_token_by_digest(p->v, r->token.p);
+    char when[TIME_TEXT_SIZE];
+    if (same && view_token_is_revoked(same)) { /* out of a backup */
+        time_text(same->expires_ms, when);
+        outcome_set(p->out, ERR_CONFLICT, "token.revoked", "the token %.*s was revoked on %s",
+                    SLICE_FMT(same->name), when);
+        return false;
+    }
+    if (old && view_token_is_good(old, r->now_ms)) {
+        outcome_set(p->out, ERR_CONFLICT, "token.exists",
+                    "a token named %.*s already exists: choose another name, or revoke that one",
+                    SLICE_FMT(r->name));
+        return false;
+    }
+    if (old || p->v->tokens_n < CATALOGUE_ACCESS_TOKENS_MAX)
+        return true;
+    for (size_t i = 0; i < p->v->tokens_n; i++) {
+        const struct view_token *t = &p->v->token[i];
+        if (!view_token_is_good(t, r->now_ms) && (!over || t->expires_ms < over->expires_ms))
+            over = t;
+    }
+    if (!over) {
+        outcome_set(p->out, ERR_LIMIT, "limit.tokens", "more than %d named tokens",
+                    CATALOGUE_ACCESS_TOKENS_MAX);
+        return false;
+    }
+    struct row row = row_new(TABLE_ACCESS_TOKEN);
+    row.cell[ACCESS_TOKEN_NAME].b = over->name;
+    facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
+    sponsors_forget_token(p, over->name);
+    return true;
+}
+
+void decide_token_add(struct plan *p)
+{
+    const struct request *r = p->r;
+    about_token(p, "token.add");
+    if (!plan_owner(p, -1, SLICE_NULL) || !token_ok(p) || !is_free(p))
+        return;
+    enum access_role role = ACCESS_ROLE_NONE;
+    (void)access_role_parse(setting(r, TOKEN_SET_ROLE), &role);
+    struct row row = row_new(TABLE_ACCESS_TOKEN);
+    row.cell[ACCESS_TOKEN_NAME].b = r->name;
+    uint64_t rev = p->c->rows.newer ? rows_rev(&p->c->rows, &row) : 0;
+    row.cell[ACCESS_TOKEN_SHA256].b = r->token;
+    row.cell[ACCESS_TOKEN_PRINCIPAL].b = setting(r, TOKEN_SET_PRINCIPAL);
+    row.cell[ACCESS_TOKEN_ROLE].b = slice_str(access_role_name(role));
+    row.cell[ACCESS_TOKEN_TOPICS].b = setting(r, TOKEN_SET_TOPICS);
+    row.cell[ACCESS_TOKEN_CREATED].i = r->now_ms;
+    row.cell[ACCESS_TOKEN_EXPIRES].i = r->lifetime_ms ? r->now_ms + r->lifetime_ms : 0;
+    row.cell[ACCESS_TOKEN_BY].b = r->principal;
+    facts_put(&p->facts, &row, rev);
+    sponsors_note_token(p, r->name);
+}
+
+/* The row stays without a role, so that whoever still shows the token is told, and no backup brings
+ * it back. */
+void decide_token_revoke(struct plan *p)
+{
+    const struct request *r = p->r;
+    about_token(p, "token.revoke");
+    if (!plan_owner(p, -1, SLICE_NULL))
+        return;
+    const struct view_token *t = view_token_by_name(p->v, r->name);
+    if (!t || view_token_is_revoked(t)) {
+        outcome_set(p->out, ERR_NOT_FOUND, "token.unknown", "there is no token %.*s",
+                    SLICE_FMT(r->name));
+        return;
+    }
+    struct row row = row_new(TABLE_ACCESS_TOKEN);
+    row.cell[ACCESS_TOKEN_NAME].b = t->name;
+    uint64_t rev = rows_rev(&p->c->rows, &row);
+    row.cell[ACCESS_TOKEN_SHA256].b = slice_of(t->sha256, sizeof t->sha256);
+    row.cell[ACCESS_TOKEN_PRINCIPAL].b = t->principal;
+    row.cell[ACCESS_TOKEN_ROLE].b = SLICE_LIT("");
+    row.cell[ACCESS_TOKEN_TOPICS].b = SLICE_LIT("");
+    row.cell[ACCESS_TOKEN_CREATED].i = t->created_ms;
+    row.cell[ACCESS_TOKEN_EXPIRES].i = r->now_ms;
+    row.cell[ACCESS_TOKEN_BY].b = r->principal;
+    facts_put(&p->facts, &row, rev);
+    sponsors_forget_token(p, t->name);
+}

@@ -1,0 +1,401 @@
+/* Contracts: a Topic document against the topic that stands under its name. */
+#include "base/check.h"
+#include "base/codec.h"
+#include "decide/assign.h"
+#include "decide/decide_level.h"
+#include "decide/decide_once.h"
+#include "decide/placing.h"
+#include "decide/plan_compaction.h"
+#include "decide/plan_consent.h"
+#include "decide/soft_delete.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+
+/* --- rules ---------------------------------------------------------------------------------------
+ */
+
+static void check_references(struct plan *p, int index, const struct contract *k)
+{
+    if (!plan_has(p, DOCUMENT_TEAM, k->team)) {
+        plan_violation(
+            p, index, "reference.team-unknown", "/team",
+            "there is no team %.*s, neither in the catalogue nor in this set; if that is its "
+            "name, add a document with kind: Team and name: %.*s",
+            SLICE_FMT(k->team), SLICE_FMT(k->team));
+    } else if (!plan_document(p, DOCUMENT_TEAM, k->team)) {
+        struct row r = row_new(TABLE_TEAM);
+        r.cell[TEAM_NAME].b = k->team;
+        facts_exists(&p->facts, &r);
+    }
+}
+
+static void check_name(struct plan *p, int index, struct slice name)
+{
+    char why[128];
+    if (!catalogue_name_ok(name, why)) {
+        plan_violation(p, index, "name.invalid", "/name", "%s", why);
+        return;
+    }
+    struct slice other = topic_collision(p, name);
+    const char *kept = soft_delete_says(p, other);
+    if (kept)
+        plan_violation(p, index, "topic.kept", "/name", "%s", kept);
+    else if (other.p)
+        plan_violation(p, index, "name.collision", "/name",
+                       "%.*s differs from the topic %.*s only in '.' and '_'", SLICE_FMT(name),
+                       SLICE_FMT(other));
+}
+
+static void check_placement(struct plan *p, int index, const struct contract *k,
+                            const struct view_topic *old)
+{
+    char why[160];
+    bool more = !old || k->partitions > old->partitions_n ||
+                (k->replicas > partition_replicas_wanted(&old->partition[0]) &&
+                 k->replicas > old->replicas_wanted);
+    if (more && !topic_replicas_ok(p, k->replicas, why))
+        plan_violation(p, index, "replicas.too-many", "/replicas", "%s", why);
+    if (k->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX)
+        plan_violation(p, index, "limit.partitions", "/partitions", "more than %d",
+                       CATALOGUE_TOPIC_PARTITIONS_MAX);
+    if (!old)
+        return;
+    if (k->partitions < old->partitions_n)
+        plan_violation(p, index, "partitions.shrink", "/partitions",
+                       "the topic has %d partitions; the number cannot be decreased",
+                       old->partitions_n);
+    if (old->contract && k->value.format != old->contract->value.format)
+        plan_violation(p, index, "value.format-changed", "/value/format",
+                       "a topic's format cannot change (it is %s); create a new topic",
+                       schema_format_name(old->contract->value.format));
+}
+
+static void check_policy(struct plan *p, int index, const struct document *d,
+                         const struct request_prepared *pre)
+{
+    struct policy resolved = policy_resolve(p->policy, p->policies_n, d->name);
+    struct document_errors errors = {0};
+    policy_check(&resolved, &d->topic, &pre->json, &errors);
+    plan_violations(p, index, &errors);
+    p->policies_checked = true;
+}
+
+/* The API's worker has compiled the schema and judged the examples; who brought none is served
+ * here, and the result kept for apply. */
+static const struct schema *check_schema(struct plan *p, int index,
+                                         const struct request_document *d)
+{
+    const struct contract *k = &d->document->topic;
+    if (d->schema || k->value.format == SCHEMA_BYTES)
+        return d->schema;
+    struct catalogue *c = p->c;
+    struct compiled made = {.check_formats = k->value.check_formats};
+    schema_key(k->value.format, k->value.schema_text, made.key);
+    struct document_errors errors = {0};
+    if (document_compile(d->document, &made.schema, &errors) != 0) {
+        plan_violations(p, index, &errors);
+        return NULL;
+    }
+    document_errors_free(&errors);
+    if (c->compiled_n == COMPILED_MAX) {
+        schema_unref(made.schema);
+        return NULL;
+    }
+    c->compiled[c->compiled_n++] = made;
+    return made.schema;
+}
+
+/* Is the new bound lower, -1 being none? */
+static bool cuts(int64_t old, int64_t now)
+{
+    return now >= 0 && (old < 0 || now < old);
+}
+
+static void check_retention(struct plan *p, int index, const struct contract *k,
+                            const struct view_topic *old)
+{
+    bool time = cuts(old->retention_ms, k->retention.time_ms);
+    bool size = cuts(old->retention_bytes, k->retention.size_bytes);
+    if (!time && !size)
+        return;
+    const char *pointer = time ? "/retention/time" : "/retention/bytes";
+    struct record_facts f = plan_records(p, old);
+    if (f.known && f.records == 0)
+        return;
+    if (!f.known) {
+        plan_guard(p, index, "loses-records", pointer,
+                   "a shorter retention may delete records, and the topic's record count has not "
+                   "been reported");
+        consent_ask_second(p, old, "shorten the retention of");
+        return;
+    }
+    /* The oldest record's time is not reported: with a shorter time any may go. */
+    bool fits = !time && f.bytes <= k->retention.size_bytes;
+    if (fits)
+        return;
+    plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.records,
+                "a shorter retention may delete up to %" PRId64 " records", f.records);
+    plan_guard(p, index, "loses-records", pointer,
+               "a shorter retention may delete up to %" PRId64 " records (%" PRId64
+               " bytes, as reported %" PRId64 " ms ago)",
+               f.records, f.bytes, plan_report_age_ms(p));
+    consent_ask_second(p, old, "shorten the retention of");
+}
+
+/* --- writing -------------------------------------------------------------------------------------
+ */
+
+static void put_history(struct plan *p, const struct row *topic, bool has_more)
+{
+    struct row r = row_new(TABLE_HISTORY);
+    r.cell[HISTORY_TOPIC].b = topic->cell[TOPIC_ID].b;
+    r.cell[HISTORY_VERSION].i = topic->cell[TOPIC_VERSION].i;
+    r.cell[HISTORY_DOCUMENT].b = topic->cell[TOPIC_DOCUMENT].b;
+    r.cell[HISTORY_SCHEMA].b = topic->cell[TOPIC_SCHEMA].b;
+    r.cell[HISTORY_EXAMPLES].b = topic->cell[TOPIC_EXAMPLES].b;
+    r.cell[HISTORY_SCHEMA_ID].i = topic->cell[TOPIC_SCHEMA_ID].i;
+    r.cell[HISTORY_PRINCIPAL].b = p->r->principal;
+    r.cell[HISTORY_TIME].i = p->r->now_ms;
+    facts_put_any(&p->facts, &r);
+    if (!has_more)
+        return;
+    if (!p->c->history)
+        p->c->history = rows_query(&p->c->rows, "SELECT * FROM topic_history WHERE topic=?"
+                                                " ORDER BY version DESC LIMIT -1 OFFSET ?");
+    sqlite3_stmt *st = p->c->history;
+    rows_bind_slice(st, 1, r.cell[HISTORY_TOPIC].b, false);
+    sqlite3_bind_int(st, 2, CATALOGUE_HISTORY_MAX - 1);
+    while (rows_step(st)) {
+        struct row old;
+        rows_column_row(st, TABLE_HISTORY, &old);
+        facts_delete_any(&p->facts, &old);
+    }
+    sqlite3_reset(st);
+}
+
+/* A contract takes over from the settings that were given through Kafka. */
+static void drop_configs(struct plan *p, const struct view_topic *old)
+{
+    for (size_t i = 0; i < old->config_n; i++) {
+        struct row r = row_new(TABLE_CONFIG);
+        r.cell[CONFIG_TOPIC].b = slice_of(old->id.bytes, sizeof old->id.bytes);
+        r.cell[CONFIG_NAME].b = old->config[i].name;
+        facts_delete_any(&p->facts, &r);
+    }
+}
+
+static struct slice digest_cell(const struct text_part *part)
+{
+    return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
+}
+
+/* Returns the number of its values' schema. */
+static int32_t put_topic(struct plan *p, const struct request_document *rd,
+                         const struct view_topic *old, struct request_prepared *pre)
+{
+    const struct document *d = rd->document;
+    bool has_schema = d->topic.value.format != SCHEMA_BYTES;
+    struct row r = old ? topic_row_of(p, old) : row_new(TABLE_TOPIC);
+    if (!old) {
+        struct topic_id id = topic_new_id(p, d->name);
+        r.cell[TOPIC_NAME].b = d->name;
+        r.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(id.bytes, sizeof id.bytes));
+        r.cell[TOPIC_VERSION].i = topic_first_version(p, d->name);
+        r.cell[TOPIC_CREATED].i = r.cell[TOPIC_UPDATED].i = p->r->now_ms;
+        p->topic_id = id;
+        topic_put_claim(p, d->name);
+    } else {
+        p->topic_id = old->id;
+        drop_configs(p, old);
+    }
+    r.cell[TOPIC_TEAM].b = d->topic.team;
+    r.cell[TOPIC_DOCUMENT].b = pre->skeleton;
+    r.cell[TOPIC_CONTENT].b = slice_of(pre->content, DIGEST_BYTES);
+    bool same_schema =
+        old && old->schema_id && slice_eq(r.cell[TOPIC_SCHEMA].b, digest_cell(&pre->schema));
+    r.cell[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
+    r.cell[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
+    int32_t id = !has_schema ? 0 : same_schema ? old->schema_id : contract_value_id(p, rd);
+    r.cell[TOPIC_SCHEMA_ID].i = id;
+    facts_put(&p->facts, &r, old ? leaf_of(old)->rev : 0);
+    prepared_compress(pre);
+    plan_text(p, &pre->schema);
+    plan_text(p, &pre->examples);
+    contract_version(p, rd, old, &pre->schema, id);
+    put_history(p, &r, old != NULL);
+    topic_put_partitions(p, r.cell[TOPIC_ID].b, old, d->topic.partitions, d->topic.replicas);
+    bool resized = old && (!old->contract || old->contract->replicas != d->topic.replicas);
+    if (resized || (old && old->min_insync_replicas != d->topic.min_insync_replicas))
+        placing_topic(p, old, d->topic.min_insync_replicas, resized ? d->topic.replicas : 0);
+    return id;
+}
+
+/* A word for who plans: retention goes by the records' own times, so old ones go right after they
+ * were acknowledged, unless the contract says something about times. */
+static void tell_times(struct plan *p, const struct contract *k, bool is_new)
+{
+    bool none = k->timestamp.source == TIMESTAMP_UNSET && k->timestamp.past_ms < 0;
+    bool wide = k->timestamp.past_ms > k->retention.time_ms;
+    if (!p->r->dry_run || p->times_told || k->retention.time_ms < 0 || !((none && is_new) || wide))
+        return;
+    p->times_told = true;
+    plan_impact(p, wide ? "timestamp.past" : "timestamp.unset", DOCUMENT_TOPIC, k->name, -1,
+                "records with a timestamp older than retention.time are accepted and deleted "
+                "minutes later; %s, or timestamp.source: append gives them the cluster's time",
+                wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
+}
+
+static void adopted(struct plan *p, const struct view_topic *old)
+{
+    struct record_facts f = plan_records(p, old);
+    plan_impact(p, "topic.adopted", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
+                "the topic gets a contract; its existing records were never validated");
+}
+
+/* A contract that nobody judges by looks like one that is in force. */
+static void tell_idle(struct plan *p, const struct contract *k)
+{
+    if (k->mode != MODE_OFF &&
+        policy_governance(p->policy, p->policies_n, k->name, p->v->governance) == GOVERNANCE_OFF)
+        plan_impact(p, "contract.idle", DOCUMENT_TOPIC, k->name, -1,
+                    "governance is off for this name: the contract is stored but not enforced; a "
+                    "Policy with governance: optional enforces it");
+}
+
+static void add_grants(struct plan *p, const struct producer *producer)
+{
+    for (size_t i = 0; i < producer->topics.n; i++)
+        map_put(&p->grants, producer->topics.item[i], p);
+}
+
+/* What the producers will be granted, in one map: a folder may bring thousands of topics, and the
+ * cluster have thousands of producers. */
+static void load_grants(struct plan *p)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_PRODUCER, &from);
+    for (size_t i = 0; i < p->r->documents_n; i++)
+        if (p->r->documents[i].document->kind == DOCUMENT_PRODUCER)
+            add_grants(p, &p->r->documents[i].document->producer);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(p->v, i);
+        if (!plan_document(p, DOCUMENT_PRODUCER, d->name) &&
+            !plan_goes(p, DOCUMENT_PRODUCER, d->name))
+            add_grants(p, &d->document->producer);
+    }
+    p->grants_known = true;
+}
+
+/* By its name, or by one of the prefixes that end in a star. */
+static bool is_granted(struct plan *p, struct slice topic)
+{
+    uint8_t *prefix = arena_alloc(&p->arena, topic.n + 1);
+    if (!p->grants_known)
+        load_grants(p);
+    bool found = map_get(&p->grants, topic) != NULL;
+    for (size_t n = 0; n <= topic.n && !found; n++) {
+        prefix[n] = '*';
+        found = map_get(&p->grants, slice_of(prefix, n + 1)) != NULL;
+        prefix[n] = n < topic.n ? topic.p[n] : 0;
+    }
+    return found;
+}
+
+/* Who gives a topic in use its first contract mostly forgets those who write to it. */
+void topic_tell_nobody(struct plan *p, const struct contract *k)
+{
+    if (p->impacts < CATALOGUE_IMPACTS_MAX && plan_is_judged(p, k) && !is_granted(p, k->name))
+        plan_impact(
+            p, "grant.none", DOCUMENT_TOPIC, k->name, -1,
+            "no Producer is granted this topic, so every record %s; for clients that do not sign, "
+            "grant it to one with principals: [anonymous]",
+            k->mode == MODE_SHADOW       ? "will count as a contract violation"
+            : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
+                                         : "will be rejected");
+}
+
+/* One replica is a choice for one node; among several it is mostly a field that was left out. */
+static void tell_replicas(struct plan *p, const struct contract *k, const struct view_topic *old)
+{
+    int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
+    if (k->replicas == 1 && nodes > 1 &&
+        (!old || partition_replicas_wanted(&old->partition[0]) > 1))
+        plan_impact(p, "replicas.one", DOCUMENT_TOPIC, k->name, -1,
+                    "has one replica in a cluster of %d nodes: it cannot be read or written while "
+                    "its node is down, and there is no second copy",
+                    nodes);
+}
+
+static void plan_changed(struct plan *p, int index, const struct request_document *rd,
+                         const struct view_topic *old, struct request_prepared *pre)
+{
+    const struct document *d = rd->document;
+    if (!old)
+        check_name(p, index, d->name);
+    check_references(p, index, &d->topic);
+    check_placement(p, index, &d->topic, old);
+    check_policy(p, index, d, pre);
+    const struct schema *schema = check_schema(p, index, rd);
+    if (old)
+        check_retention(p, index, &d->topic, old);
+    compaction_check_contract(p, index, &d->topic, old);
+    if (old && old->contract)
+        plan_owner(p, index, old->contract->team);
+    if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
+        plan_owner(p, index, d->topic.team);
+    int32_t schema_id = put_topic(p, rd, old, pre);
+    plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
+                old ? view_topic_document(old, &p->arena) : NULL, d);
+    if (old && !old->contract)
+        adopted(p, old);
+    plan_schemas(p, index, d, schema, schema_id, old);
+    if (!old || !old->contract)
+        topic_tell_nobody(p, &d->topic);
+    if (!old) {
+        plan_tell_opened(p, &d->topic);
+        consent_ask_subjects(p, d->name);
+    }
+    tell_replicas(p, &d->topic, old);
+    plan_once(p, &d->topic, old);
+    if (d->topic.value.format == SCHEMA_PROTOBUF)
+        (void)plan_takes_protobuf(p, d->topic.value.schema_text);
+    if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
+        (void)plan_takes_protobuf(p, d->topic.key.schema_text);
+    if (d->topic.value.tombstones != TOMBSTONES_UNSET)
+        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.tombstones\"");
+    tell_times(p, &d->topic, !old || !old->contract);
+    if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
+        plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);
+}
+
+void plan_topic(struct plan *p, int index, const struct request_document *rd)
+{
+    const struct view_topic *old = view_topic_live(p->v, rd->document->name);
+    if (old && old->internal) { /* as a new one it has no possible name */
+        plan_violation(p, index, "name.invalid", "/name",
+                       "%.*s is an internal topic and cannot have a contract",
+                       SLICE_FMT(rd->document->name));
+        return;
+    }
+    struct request_prepared *made = rd->prepared ? NULL : prepared_new(rd->document);
+    struct request_prepared *pre = rd->prepared ? rd->prepared : made;
+    bool governed = old && old->contract;
+    bool same = governed && memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+    struct document kept = *rd->document; /* the request's own stays as its sender made it */
+    struct request_document now = *rd;
+    if (governed && !same &&
+        topic_keep_texts(p, &kept, &view_topic_document(old, &p->arena)->topic)) {
+        prepared_free(made);
+        pre = made = prepared_new(&kept);
+        now.document = &kept;
+        same = memcmp(leaf_of(old)->content, pre->content, DIGEST_BYTES) == 0;
+    }
+    if (same)
+        plan_change(p, "unchanged", DOCUMENT_TOPIC, rd->document->name, NULL, NULL);
+    else
+        plan_changed(p, index, &now, old, pre);
+    if (!same || p->r->dry_run)
+        tell_idle(p, &rd->document->topic);
+    prepared_free(made); /* what was written has been copied into the entry */
+}

@@ -1,0 +1,174 @@
+/* Passwords are set and removed. Neither the answer nor the audit log says anything of them. */
+#include "decide/plan_waiting.h"
+
+#include "access/rules.h"
+#include "decide/sponsors.h"
+#include "policy/caller.h"
+
+static bool refuse(struct plan *p, const char *reason, const char *why)
+{
+    outcome_set(p->out, ERR_INVALID, reason, "%s", why);
+    return false;
+}
+
+static bool set_ok(struct plan *p, const struct request_credential *k)
+{
+    const struct scram_keys *keys = &k->keys;
+    if (!caller_name_ok(k->user))
+        return refuse(p, "user.invalid",
+                      "a user name must have 1 to 127 bytes of UTF-8 without control characters, "
+                      "and must not be * or begin with team:");
+    if (!scram_key_bytes(keys->hash))
+        return refuse(p, "mechanism.unknown",
+                      "the mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512");
+    if (keys->iterations < SCRAM_ITERATIONS_MIN || keys->iterations > SCRAM_ITERATIONS_MAX)
+        return refuse(p, "iterations.invalid",
+                      "the number of iterations must be from 4096 to 16384");
+    if (keys->salt_n == 0 || keys->salt_n > SCRAM_SALT_MAX)
+        return refuse(p, "salt.invalid", "a salt has 1 to 128 bytes");
+    if (view_credentials_n(p->v) >= CATALOGUE_CREDENTIALS_MAX &&
+        !view_credential(p->v, k->user, keys->hash)) {
+        outcome_set(p->out, ERR_LIMIT, "limit.credentials",
+                    "there are %d credentials already: remove users first",
+                    CATALOGUE_CREDENTIALS_MAX);
+        return false;
+    }
+    return true;
+}
+
+static void note(struct plan *p, const char *action, enum scram_hash hash)
+{
+    bytes_printf(&p->detail, "%s{\"%s\":\"SCRAM-SHA-%s\"}", p->created++ ? "," : "", action,
+                 hash == SCRAM_SHA_512 ? "512" : "256");
+}
+
+static void set(struct plan *p, const struct request_credential *k)
+{
+    const struct scram_keys *keys = &k->keys;
+    size_t n = scram_key_bytes(keys->hash);
+    struct row r = row_new(TABLE_CREDENTIAL);
+    r.cell[CREDENTIAL_USER].b = k->user;
+    r.cell[CREDENTIAL_MECHANISM].i = keys->hash;
+    r.cell[CREDENTIAL_ITERATIONS].i = keys->iterations;
+    r.cell[CREDENTIAL_SALT].b = slice_of(keys->salt, keys->salt_n);
+    r.cell[CREDENTIAL_STORED_KEY].b = slice_of(keys->stored_key, n);
+    r.cell[CREDENTIAL_SERVER_KEY].b = slice_of(keys->server_key, n);
+    r.cell[CREDENTIAL_UPDATED].i = p->r->now_ms;
+    r.cell[CREDENTIAL_UNCHECKED].b = plan_unchecked(p);
+    facts_put_any(&p->facts, &r);
+    note(p, "set", keys->hash);
+    sponsors_note_password(p, k->user);
+}
+
+static void drop(struct plan *p, const struct request_credential *k)
+{
+    for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
+        struct row r = row_new(TABLE_CREDENTIAL);
+        if ((k->keys.hash && (int)k->keys.hash != hash) ||
+            !view_credential(p->v, k->user, (enum scram_hash)hash))
+            continue;
+        r.cell[CREDENTIAL_USER].b = k->user;
+        r.cell[CREDENTIAL_MECHANISM].i = hash;
+        facts_delete_any(&p->facts, &r);
+        note(p, "removed", (enum scram_hash)hash);
+    }
+}
+
+/* When the user's password was last changed; 0: there is no such user. */
+static uint64_t version_of(const struct view *v, struct slice user)
+{
+    const struct view_credential *a = view_credential(v, user, SCRAM_SHA_256);
+    const struct view_credential *z = view_credential(v, user, SCRAM_SHA_512);
+    uint64_t old = a ? a->rev : 0, other = z ? z->rev : 0;
+    return old > other ? old : other;
+}
+
+static bool is_removed(const struct request *r, const struct view_credential *k)
+{
+    bool removed = false;
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        const struct request_credential *c = &r->credential[i];
+        if (!slice_eq(c->user, k->user))
+            continue;
+        if (!c->remove)
+            return false; /* the user gets another one */
+        removed |= !c->keys.hash || c->keys.hash == k->keys.hash;
+    }
+    return removed;
+}
+
+/* A user's sponsors end with its last password. */
+static void end_user(struct plan *p, struct slice user)
+{
+    const struct view_credential *a = view_credential(p->v, user, SCRAM_SHA_256);
+    const struct view_credential *z = view_credential(p->v, user, SCRAM_SHA_512);
+    if ((!a && !z) || (a && !is_removed(p->r, a)) || (z && !is_removed(p->r, z)))
+        return;
+    sponsors_forget_user(p, user);
+}
+
+/* Does this change the credentials of an existing user? A pending change does not record its
+ * mechanism, so a change to either one counts. */
+static bool changes_password(const struct view *v, const struct request_credential *k)
+{
+    return k->remove && k->keys.hash ? view_credential(v, k->user, k->keys.hash) != NULL
+                                     : version_of(v, k->user) != 0;
+}
+
+static bool removes_administrator(const struct plan *p)
+{
+    for (size_t i = 0; p->v->access && i < p->r->credentials_n; i++)
+        if (p->r->credential[i].remove &&
+            access_administers(p->v->access, p->r->credential[i].user))
+            return true;
+    return false;
+}
+
+/* Whether an administrator comes in by a certificate or an issuer's token is not known here. */
+static void guard_last_administrator(struct plan *p)
+{
+    struct slice last = SLICE_NULL;
+    for (size_t i = 0; i < view_credentials_n(p->v); i++) {
+        const struct view_credential *k = view_credential_at(p->v, i);
+        if (!access_administers(p->v->access, k->user))
+            continue;
+        if (!is_removed(p->r, k))
+            return;
+        last = k->user;
+    }
+    if (last.p)
+        plan_guard(p, -1, "no-administrator", "",
+                   "%.*s is the last administrator with a password: unless an administrator logs "
+                   "in another way, only the admin token could change permissions",
+                   SLICE_FMT(last));
+}
+
+void decide_credentials(struct plan *p)
+{
+    const struct request *r = p->r;
+    bool removes = true, one = r->credentials_n > 0;
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        removes &= r->credential[i].remove;
+        one &= slice_eq(r->credential[i].user, r->credential[0].user);
+        if (!r->credential[i].remove && !set_ok(p, &r->credential[i]))
+            return;
+    }
+    if (one && !plan_condition(p, version_of(p->v, r->credential[0].user)))
+        return;
+    if (removes_administrator(p))
+        guard_last_administrator(p);
+    p->action = removes ? "user.remove" : "user.password";
+    p->target =
+        one ? slice_str(arena_printf(&p->arena, "User/%.*s", SLICE_FMT(r->credential[0].user)))
+            : SLICE_LIT("");
+    bytes_add_str(&p->detail, ",\"credentials\":[");
+    for (size_t i = 0; i < r->credentials_n; i++)
+        (r->credential[i].remove ? drop : set)(p, &r->credential[i]);
+    bytes_add_str(&p->detail, "]");
+    for (size_t i = 0; i < r->credentials_n; i++) {
+        if (changes_password(p->v, &r->credential[i]))
+            waiting_withdraw(p, r->credential[i].user);
+        if (r->credential[i].remove)
+            end_user(p, r->credential[i].user);
+    }
+}

@@ -1,0 +1,49 @@
+/* Changing the placement of partitions within a decision: reads the view, writes rows, tells the
+ * audit record. Internal to the room. */
+#ifndef DECIDE_PLACING_H
+#define DECIDE_PLACING_H
+
+#include "catalogue/partition.h"
+#include "decide/plan.h"
+
+struct placing {
+    struct plan *p;
+    struct members members;     /* as they will be */
+    size_t partitions, leaders; /* written; those among them that have another leader */
+    struct bytes told;          /* JSON objects, separated by commas: the first few */
+};
+
+/* p is borrowed. */
+void placing_open(struct placing *g, struct plan *p);
+/* Writes what differs from `old` (epochs raised): true. */
+bool placing_put(struct placing *g, const struct view_topic *t, int32_t number,
+                 const struct partition_state *old, struct partition_state *now);
+/* Puts the summary into the plan's detail and frees. */
+void placing_close(struct placing *g);
+
+/* What happens to every partition when one node changes. */
+enum placing_event {
+    PLACING_LEAVE, /* it is fenced, and has what it had */
+    PLACING_LOSE,  /* it is fenced, and has lost it */
+    PLACING_SERVE, /* it serves again */
+    PLACING_YIELD, /* it leads no more, where another can */
+};
+void placing_node(struct placing *g, enum placing_event event, int32_t node);
+
+/* The partitions that there are when the topic's min.insync.replicas becomes `min_insync` and its
+ * number of replicas `replicas` (0: stays). Where the ISR is large enough now, the high watermark
+ * may move without the ELR: it is emptied. More replicas are a reassignment that starts; fewer end
+ * at once where enough of the rest is in the ISR. */
+void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insync,
+                   int32_t replicas);
+/* Sets view_topic.replicas_wanted. The view has it only if the topic's row is written too. */
+void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas);
+/* Writes a row of config that is state, not a setting. */
+void placing_state(struct plan *p, const struct view_topic *t, const char *name, const char *value);
+/* Writes the topic's row unchanged, so that the view takes up such a row. */
+void placing_touch(struct plan *p, const struct view_topic *t);
+
+struct row partition_row(struct plan *p, struct slice topic, int32_t number,
+                         const struct partition_state *s);
+
+#endif

@@ -1,0 +1,668 @@
+#include "decide/plan_waiting.h"
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "catalogue/team_names.h"
+#include "decide/plan_caller.h"
+#include "schema/difference.h"
+
+#include <stdio.h>
+
+enum { DETAIL_SIZE = 320 };
+
+void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out)
+{
+    *p = (struct plan){.c = c, .r = r, .out = out, .v = view_ref(cat_view(c))};
+    arena_init(&p->arena, 0);
+    p->report = c->report;
+    p->report_known = c->report_known;
+    p->report_arena = c->report_arena;
+    arena_init(&c->report_arena, 0);
+    c->report_known = false;
+    uint64_t seed = be64_get(r->random);
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
+        map_init(maps[i], seed);
+    p->policy = (const struct policy **)(uintptr_t)p->v->policy;
+    p->policies_n = p->v->policies_n;
+}
+
+void plan_close(struct plan *p)
+{
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
+        map_free(maps[i]);
+    if (p->report_known && !p->c->report_known) {
+        arena_free(&p->c->report_arena);
+        p->c->report = p->report;
+        p->c->report_arena = p->report_arena;
+        p->c->report_known = true;
+    } else {
+        arena_free(&p->report_arena);
+    }
+    view_unref(p->v);
+    facts_free(&p->facts);
+    bytes_free(&p->changes);
+    bytes_free(&p->same);
+    bytes_free(&p->impact);
+    bytes_free(&p->detail);
+    bytes_free(&p->body);
+    bytes_free(&p->waits);
+    bytes_free(&p->needs);
+    arena_free(&p->arena);
+}
+
+static struct slice resource_key(struct plan *p, enum document_kind kind, struct slice name)
+{
+    uint8_t *k = arena_alloc(&p->arena, name.n + 1);
+    k[0] = (uint8_t)kind;
+    memcpy(k + 1, name.p, name.n);
+    return slice_of(k, name.n + 1);
+}
+
+struct request_document *plan_document(struct plan *p, enum document_kind kind, struct slice name)
+{
+    return map_get(&p->documents, resource_key(p, kind, name));
+}
+
+bool plan_goes(struct plan *p, enum document_kind kind, struct slice name)
+{
+    return map_get(&p->gone, resource_key(p, kind, name)) != NULL;
+}
+
+void plan_mark_gone(struct plan *p, enum document_kind kind, struct slice name)
+{
+    map_put(&p->gone, resource_key(p, kind, name), p);
+}
+
+bool plan_has(struct plan *p, enum document_kind kind, struct slice name)
+{
+    if (plan_document(p, kind, name))
+        return true;
+    if (plan_goes(p, kind, name))
+        return false;
+    return kind == DOCUMENT_TOPIC ? view_topic_live(p->v, name) != NULL
+                                  : view_document_by_name(p->v, kind, name) != NULL;
+}
+
+size_t plan_count(struct plan *p, enum document_kind kind)
+{
+    size_t n = p->created_of[kind];
+    return n + (kind == DOCUMENT_TOPIC ? p->v->topics_all_n : view_documents_of(p->v, kind, NULL));
+}
+
+/* --- what is in the way --------------------------------------------------------------------------
+ */
+
+static void add_violation(struct plan *p, int index, const char *code, const char *pointer,
+                          const char *detail)
+{
+    if (p->out->violations.n >= CATALOGUE_VIOLATIONS_MAX)
+        return;
+    char full[160];
+    if (index >= 0)
+        snprintf(full, sizeof full, "/documents/%d%.120s", index, pointer);
+    else
+        snprintf(full, sizeof full, "%.150s", pointer);
+    document_errors_add(&p->out->violations, code, full, "%s", detail);
+}
+
+void plan_violation(struct plan *p, int index, const char *code, const char *pointer,
+                    const char *fmt, ...)
+{
+    char detail[DETAIL_SIZE];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(detail, sizeof detail, fmt, ap);
+    va_end(ap);
+    add_violation(p, index, code, pointer, detail);
+}
+
+void plan_violations(struct plan *p, int index, struct document_errors *errors)
+{
+    for (size_t i = 0; i < errors->n; i++)
+        add_violation(p, index, errors->item[i].code, errors->item[i].pointer,
+                      errors->item[i].detail);
+    document_errors_free(errors);
+}
+
+bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
+                ...)
+{
+    char detail[DETAIL_SIZE], facts[DETAIL_SIZE - 80];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(facts, sizeof facts, fmt, ap);
+    va_end(ap);
+    for (size_t i = 0; i < p->r->accept.n; i++)
+        if (slice_eq_str(p->r->accept.item[i], guard)) {
+            p->accepted = slice_str(guard);
+            return true;
+        }
+    snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts, guard);
+    add_violation(p, index, guard, pointer, detail);
+    return false;
+}
+
+bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
+{
+    const struct view_document *d =
+        team.n ? view_document_by_name(p->v, DOCUMENT_TEAM, team) : NULL;
+    return d && team_has_member(&d->document->team, principal);
+}
+
+bool plan_owner(struct plan *p, int index, struct slice team)
+{
+    if (!p->r->owner_checked)
+        return true;
+    /* Judged by the teams as they are, not as this very request would have them. */
+    if (plan_is_member(p, team, p->r->principal))
+        return true;
+    if (team.n)
+        plan_violation(p, index, "owner.required", "",
+                       "%.*s is not a member of the team %.*s, which owns %s",
+                       SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");
+    else
+        plan_violation(p, index, "owner.required", "", "only an administrator may %s%s",
+                       p->about ? "delete " : "do this", p->about ? p->about : "");
+    return false;
+}
+
+bool plan_condition(struct plan *p, uint64_t version)
+{
+    uint64_t want = p->r->if_resource_version;
+    if (want == 0 || want == version)
+        return true;
+    if (want == UINT64_MAX) {
+        if (version == 0)
+            return true;
+        outcome_set(p->out, ERR_CONFLICT, "if-none-match", "it already exists");
+    } else if (version == 0) {
+        outcome_set(p->out, ERR_CONFLICT, "if-match", "it does not exist");
+    } else {
+        outcome_set(p->out, ERR_CONFLICT, "if-match",
+                    "it has changed: its version is %llu, not %llu", (unsigned long long)version,
+                    (unsigned long long)want);
+    }
+    return false;
+}
+
+/* --- what is told --------------------------------------------------------------------------------
+ */
+
+static void put_value(struct json_writer *w, struct slice json)
+{
+    if (json.n <= CATALOGUE_DIFF_VALUE_MAX_BYTES) {
+        json_put_raw(w, json);
+        return;
+    }
+    uint8_t digest[DIGEST_BYTES];
+    struct bytes hex = {0};
+    digest_of(json, digest);
+    hex_add(&hex, slice_of(digest, sizeof digest));
+    json_begin_object(w);
+    json_name(w, "blake2b");
+    json_put_string(w, bytes_slice(&hex));
+    json_name(w, "bytes");
+    json_put_int(w, (int64_t)json.n);
+    json_end_object(w);
+    bytes_free(&hex);
+}
+
+static struct slice raw_json(const struct json_doc *doc, uint32_t i)
+{
+    struct slice s = json_raw(doc, i);
+    return json_type(doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
+}
+
+/* For who plans: what is another in the schema, as far as there is room. */
+static void put_difference(struct plan *p, struct json_writer *w, const struct json_doc *doc,
+                           uint32_t i)
+{
+    enum { LINES_MAX = 40 };
+    uint32_t pointer = json_get(doc, i, "pointer");
+    uint32_t old = json_get(doc, i, "old"), now = json_get(doc, i, "new");
+    bool is_schema = json_string_is(doc, pointer, SLICE_LIT("/value/schema")) ||
+                     json_string_is(doc, pointer, SLICE_LIT("/key/schema"));
+    if (!p->r->dry_run || !is_schema || p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX ||
+        json_type(doc, old) != JSON_STRING || json_type(doc, now) != JSON_STRING)
+        return;
+    struct arena a;
+    arena_init(&a, 0);
+    json_name(w, "difference");
+    json_begin_array(w);
+    p->difference_lines +=
+        schema_difference(json_string(doc, old, &a), json_string(doc, now, &a), LINES_MAX, w);
+    json_end_array(w);
+    arena_free(&a);
+}
+
+/* The differences, large values as digest and size. */
+static void put_fields(struct plan *p, struct json_writer *w, struct slice list)
+{
+    struct json_doc doc = {0};
+    int rc = json_parse(&doc, list, NULL, NULL);
+    ASSERT(rc == 0);
+    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
+        json_begin_object(w);
+        json_name(w, "pointer");
+        json_put_raw(w, raw_json(&doc, json_get(&doc, i, "pointer")));
+        json_name(w, "old");
+        put_value(w, raw_json(&doc, json_get(&doc, i, "old")));
+        json_name(w, "new");
+        put_value(w, raw_json(&doc, json_get(&doc, i, "new")));
+        put_difference(p, w, &doc, i);
+        json_end_object(w);
+    }
+    json_free(&doc);
+}
+
+static void begin_item(struct bytes *list, struct json_writer *w)
+{
+    if (list->n)
+        bytes_add_u8(list, ',');
+    json_writer_init(w, list);
+    json_begin_object(w);
+}
+
+/* false: nothing changes. */
+static bool count(struct plan *p, const char *action, enum document_kind kind, struct slice name)
+{
+    size_t *to = strcmp(action, "create") == 0   ? &p->created
+                 : strcmp(action, "update") == 0 ? &p->updated
+                 : strcmp(action, "delete") == 0 ? &p->deleted
+                                                 : &p->unchanged;
+    ++*to;
+    if (to == &p->unchanged)
+        return false;
+    p->created_of[kind] += to == &p->created;
+    bool only = p->created + p->updated + p->deleted == 1;
+    p->target = only ? slice_str(arena_printf(&p->arena, "%s/%.*s", document_kind_name(kind),
+                                              SLICE_FMT(name)))
+                     : SLICE_NULL;
+    return true;
+}
+
+void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
+                        struct slice name, struct slice fields)
+{
+    struct json_writer w;
+    bool same = !count(p, action, kind, name);
+    begin_item(same ? &p->same : &p->changes, &w);
+    json_name(&w, "action");
+    json_put_cstr(&w, action);
+    json_name(&w, "kind");
+    json_put_cstr(&w, document_kind_name(kind));
+    json_name(&w, "name");
+    json_put_string(&w, name);
+    json_name(&w, "fields");
+    json_begin_array(&w);
+    struct bytes list = {0};
+    bytes_printf(&list, "[%.*s]", SLICE_FMT(fields));
+    put_fields(p, &w, bytes_slice(&list));
+    bytes_free(&list);
+    json_end_array(&w);
+    json_end_object(&w);
+}
+
+/* What has no effect is no reason to refuse, but nobody finds it alone. */
+static void tell_warnings(struct plan *p, struct slice topic)
+{
+    const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, topic);
+    struct slice path, message;
+    for (size_t i = 0; d && d->schema && schema_warning(d->schema, i, &path, &message); i++)
+        plan_impact(p, "schema.warning", DOCUMENT_TOPIC, topic, -1, "schema at %.*s: %.*s",
+                    SLICE_FMT(path), SLICE_FMT(message));
+}
+
+void plan_change(struct plan *p, const char *action, enum document_kind kind, struct slice name,
+                 const struct document *old, const struct document *now)
+{
+    struct bytes diff = {0};
+    /* A plan does not reveal a document by its difference to a guess. */
+    if (old && now && old != now &&
+        (!p->r->dry_run || viewer_sees_document(plan_viewer(p), old) == VISIBLE_WHOLLY)) {
+        struct json_writer w;
+        json_writer_init(&w, &diff);
+        json_begin_array(&w);
+        document_diff(old, now, &w);
+        json_end_array(&w);
+    }
+    struct slice fields = diff.n >= 2 ? slice_of(diff.p + 1, diff.n - 2) : SLICE_NULL;
+    plan_change_fields(p, action, kind, name, fields);
+    bytes_free(&diff);
+    if (now && kind == DOCUMENT_TOPIC)
+        tell_warnings(p, name);
+}
+
+void plan_impact(struct plan *p, const char *code, enum document_kind kind, struct slice name,
+                 int64_t records, const char *fmt, ...)
+{
+    char detail[DETAIL_SIZE];
+    if ((kind == DOCUMENT_TOPIC && !plan_shows_topic(p, name)) ||
+        p->impacts++ >= CATALOGUE_IMPACTS_MAX)
+        return;
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(detail, sizeof detail, fmt, ap);
+    va_end(ap);
+    struct json_writer w;
+    begin_item(&p->impact, &w);
+    json_name(&w, "code");
+    json_put_cstr(&w, code);
+    json_name(&w, "kind");
+    json_put_cstr(&w, document_kind_name(kind));
+    json_name(&w, "name");
+    json_put_string(&w, name);
+    json_name(&w, "detail");
+    json_put_cstr(&w, detail);
+    if (records >= 0) {
+        json_name(&w, "records");
+        json_put_int(&w, records);
+    }
+    json_end_object(&w);
+}
+
+/* Everything of the body after `{"version":N,`. */
+static void write_body(struct plan *p, bool changed, struct bytes *out)
+{
+    bytes_printf(out,
+                 "\"changed\":%s,\"dry_run\":%s,\"summary\":{\"created\":%zu,\"updated\":%zu,"
+                 "\"deleted\":%zu,\"unchanged\":%zu},\"changes\":[%.*s%s%.*s],\"violations\":",
+                 changed ? "true" : "false", p->r->dry_run ? "true" : "false", p->created,
+                 p->updated, p->deleted, p->unchanged, SLICE_FMT(bytes_slice(&p->changes)),
+                 p->changes.n && p->same.n ? "," : "", SLICE_FMT(bytes_slice(&p->same)));
+    struct json_writer w;
+    json_writer_init(&w, out);
+    document_errors_write(&p->out->violations, &w);
+    bytes_printf(out, ",\"impact\":[%.*s]", SLICE_FMT(bytes_slice(&p->impact)));
+    if (p->impacts > CATALOGUE_IMPACTS_MAX)
+        bytes_printf(out, ",\"impact_omitted\":%zu", p->impacts - CATALOGUE_IMPACTS_MAX);
+    bytes_add_str(out, "}");
+}
+
+/* In the detail, and not beside it: nodes of every release make the same record of it. */
+static void write_caller(const struct request *r, struct bytes *out)
+{
+    struct caller c = r->caller;
+    struct json_writer w;
+    if (plan_is_by_policy(r)) {
+        bytes_add_str(out, ",\"registered_by\":");
+        json_writer_init(&w, out);
+        json_put_string(&w, caller_principal(&c));
+    } else if (c.via == CALLER_LISTENER && !slice_eq(r->principal, caller_principal(&c))) {
+        c.via = CALLER_NODE;
+    }
+    bytes_add_str(out, ",\"by\":");
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_cstr(&w, "via", caller_via_name(c.via));
+    if (c.token[0])
+        json_member_cstr(&w, "token", c.token);
+    char *port = strrchr(c.address, ':');
+    if (port)
+        *port = 0;
+    if (c.address[0])
+        json_member_cstr(&w, "address", c.address);
+    json_end_object(&w);
+    if (!r->reason.n)
+        return;
+    bytes_add_str(out, ",\"reason\":");
+    json_writer_init(&w, out);
+    json_put_string(&w, r->reason);
+}
+
+static void write_detail(struct plan *p, struct bytes *out)
+{
+    bytes_printf(out, "{\"changes\":[%.*s]", SLICE_FMT(bytes_slice(&p->changes)));
+    if (p->impact.n)
+        bytes_printf(out, ",\"impact\":[%.*s]", SLICE_FMT(bytes_slice(&p->impact)));
+    if (p->accepted.n)
+        bytes_printf(out, ",\"accepted\":[\"%.*s\"]", SLICE_FMT(p->accepted));
+    bytes_add_slice(out, bytes_slice(&p->detail));
+    write_caller(p->r, out);
+    bytes_add_str(out, "}");
+}
+
+/* --- the end -------------------------------------------------------------------------------------
+ */
+
+static void final_body(struct plan *p, bool changed)
+{
+    bytes_clear(&p->out->body);
+    bytes_printf(&p->out->body, "{\"version\":%llu,", (unsigned long long)p->c->version);
+    if (p->r->kind == REQUEST_SUBJECT || p->r->units.n)
+        bytes_add_slice(&p->out->body, bytes_slice(&p->body));
+    else
+        write_body(p, changed, &p->out->body);
+}
+
+/* New replicas lie where nodes serve: nothing may have happened to these since it was looked at,
+ * nor may it until the entry. Other changes come between the pieces of a decision, and between the
+ * parts of its entry. */
+static bool nodes_stand(struct plan *p)
+{
+    if (!(p->paused || p->facts.cuts_n) || !p->assign)
+        return true;
+    for (size_t i = 0; i < p->v->nodes_n; i++) {
+        struct row r = row_new(TABLE_NODE);
+        r.cell[NODE_ID].i = p->v->node[i].id;
+        facts_check(&p->facts, &r, rows_rev(&p->c->rows, &r));
+    }
+    return full_of(p->v)->parts.nodes == p->c->view->parts.nodes;
+}
+
+/* Each context of the registry has numbers of its own. */
+const char *schema_numbers_name(struct plan *p, struct slice context)
+{
+    return context.n ? arena_printf(&p->arena, "next_schema_id:%.*s", SLICE_FMT(context))
+                     : "next_schema_id";
+}
+
+int64_t plan_schema_number(struct plan *p)
+{
+    if (p->next_schema_id == 0) {
+        struct row next;
+        bool found = meta_get(p->c, schema_numbers_name(p, p->schema_context), &next);
+        p->next_schema_id = found ? next.cell[META_NUMBER].i : 1;
+        p->schema_ids_rev = found ? next.rev : 0;
+    }
+    return p->next_schema_id++;
+}
+
+/* Rows that hang on nothing else: ids given, results remembered. */
+static void put_bookkeeping(struct plan *p)
+{
+    if (p->next_schema_id) {
+        struct row r = meta_row_named(schema_numbers_name(p, p->schema_context), p->next_schema_id,
+                                      SLICE_LIT(""));
+        facts_put(&p->facts, &r, p->schema_ids_rev);
+    }
+    if (p->policies_moved || p->policies_checked) {
+        struct row r = meta_row(META_KEY_POLICIES, 0, SLICE_LIT(""));
+        uint64_t rev = rows_rev(&p->c->rows, &r);
+        if (p->policies_moved)
+            facts_put(&p->facts, &r, rev);
+        else
+            facts_check(&p->facts, &r, rev);
+    }
+    struct row documents = meta_row(META_KEY_DOCUMENTS, 0, SLICE_LIT(""));
+    if (p->r->if_version)
+        facts_check(&p->facts, &documents, rows_rev(&p->c->rows, &documents));
+    if (p->facts.documents)
+        facts_put_any(&p->facts, &documents);
+    /* All nodes take parts now. Later controllers need not hear each of them to know it. */
+    if (p->facts.part_bytes && !catalogue_had_parts(p->c)) {
+        struct row parts = meta_row(META_KEY_PARTS, 1, SLICE_LIT(""));
+        facts_put_any(&p->facts, &parts);
+    }
+    if (p->r->idempotency_key.n == 0)
+        return;
+    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM idempotency ORDER BY rev DESC"
+                                               " LIMIT -1 OFFSET ?");
+    sqlite3_bind_int(st, 1, CATALOGUE_IDEMPOTENCY_MAX - 1);
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, TABLE_IDEMPOTENCY, &r);
+        facts_delete_any(&p->facts, &r);
+    }
+    sqlite3_finalize(st);
+}
+
+/* What takes nothing more, or makes room, goes on when the state is full; and when it is larger
+ * than an older node would let it become, or nobody could take the place of a dead one. */
+static size_t state_limit(const struct request *r, size_t most)
+{
+    switch (r->kind) {
+    case REQUEST_SUBJECT:
+        if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
+            return CATALOGUE_REGISTRY_MAX_BYTES;
+        if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
+            return most;
+        return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
+    case REQUEST_DELETE:
+    case REQUEST_TOPIC_DELETE:
+    case REQUEST_EXPIRE:
+    case REQUEST_RECOVER:
+    case REQUEST_CUT:
+    case REQUEST_KEY_REVOKE:
+    case REQUEST_TOKEN_REVOKE:
+    case REQUEST_NODE_REGISTER:
+    case REQUEST_PRODUCER_IDS:
+    case REQUEST_LEVEL:
+    case REQUEST_NODE_FENCE:
+    case REQUEST_NODE_UNFENCE:
+    case REQUEST_NODE_DEMOTE:
+    case REQUEST_NODE_DRAIN:
+    case REQUEST_NODE_REMOVE:
+    case REQUEST_NODE_ROLE:
+    case REQUEST_NODE_JOIN:
+    case REQUEST_PARTITION_ALTER:
+    case REQUEST_ELECT:
+    case REQUEST_REASSIGN:
+    case REQUEST_DAMAGE:
+        return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
+    default:
+        return most;
+    }
+}
+
+static void check_size(struct plan *p, size_t entry_bytes)
+{
+    size_t have = catalogue_size_bytes(p->c);
+    size_t limit = state_limit(p->r, p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES
+                                                         : CATALOGUE_STATE_OLDER_MAX_BYTES);
+    if (have + entry_bytes > limit)
+        outcome_set(p->out, ERR_LIMIT, "catalogue.full",
+                    "the catalogue's state is %zu bytes and this adds up to %zu, exceeding its "
+                    "limit of %zu; delete something first",
+                    have, entry_bytes, limit);
+}
+
+static void encode(struct plan *p, struct bytes *entry)
+{
+    struct bytes detail = {0}, body = {0}, outcomes = {0};
+    uint8_t digest[DIGEST_BYTES];
+    write_detail(p, &detail);
+    if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE)
+        write_body(p, true, &body);
+    bytes_add_slice(&body, bytes_slice(&p->body));
+    outcome_pack_partitions(p->out, &outcomes);
+    put_bookkeeping(p);
+    struct facts_head head = {
+        .kind = p->r->kind,
+        .strict = p->strict,
+        .request_id = p->r->id,
+        .base_version = p->c->version,
+        .time_ms = p->r->now_ms,
+        .principal = p->r->principal,
+        .correlation_id = p->r->correlation_id,
+        .action = slice_str(p->action),
+        .target = p->target,
+        .detail = bytes_slice(&detail),
+        .message = slice_str(p->message ? p->message : ""),
+        .body = bytes_slice(&body),
+        .idempotency_key = p->r->idempotency_key,
+        .first_producer_id = p->first_producer_id,
+        .topic_id = p->topic_id,
+        .node_id = p->node_id,
+        .broker_epoch = p->broker_epoch,
+        .outcomes = bytes_slice(&outcomes),
+    };
+    if (p->r->idempotency_key.n) {
+        outcome_request_digest(p->r, digest);
+        head.request_digest = slice_of(digest, sizeof digest);
+    }
+    struct err err = {0};
+    if (p->facts.cuts_n) {
+        p->staged = head.staged = be64_get(p->r->random + 16) | 1;
+        head.staged_part = p->facts.cuts_n;
+    }
+    if (facts_encode(&head, &p->facts, entry, &err) != 0)
+        outcome_set(p->out, err.code, "entry.too-large", "%s", err.msg);
+    else
+        check_size(p, p->staged ? entry->n + p->facts.ops.n / 2 : entry->n);
+    if (p->out->code != ERR_OK)
+        bytes_clear(entry);
+    bytes_free(&detail);
+    bytes_free(&body);
+    bytes_free(&outcomes);
+}
+
+bool plan_none_older(struct plan *p, const struct older_nodes *older, const char *what)
+{
+    const char *which = "";
+    if (older->known && !older->n)
+        return true;
+    for (size_t i = 0; i < older->n; i++)
+        which = arena_printf(&p->arena, "%s%s%d", which,
+                             i ? ", " : " this is not confirmed for node ", older->id[i]);
+    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
+                "%s needs every node at this release or a later one;%s: upgrade, start or remove "
+                "it (writ node remove)",
+                what, which);
+    return false;
+}
+
+bool plan_all_newer(struct plan *p)
+{
+    return p->c->rows.newer || plan_none_older(p, &p->c->without_access, "this");
+}
+
+void plan_finish(struct plan *p, struct bytes *entry)
+{
+    struct result *out = p->out;
+    if (out->code != ERR_OK || !waiting_settle(p))
+        return;
+    bool changed = p->facts.ops_n > 0;
+    if (out->violations.n) {
+        outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed",
+                    out->violations.n, out->violations.n == 1 ? "" : "s");
+        final_body(p, false);
+        return;
+    }
+    if (!changed) {
+        snprintf(out->message, sizeof out->message,
+                 "nothing to change: the catalogue (version %llu) already matches",
+                 (unsigned long long)p->c->version);
+        final_body(p, false);
+        return;
+    }
+    if (p->facts.version >= FACTS_VERSION_NEWER && !plan_all_newer(p))
+        return;
+    if (!nodes_stand(p)) {
+        outcome_set(out, ERR_CONFLICT, "state.moved", "the set of nodes changed: try again");
+        return;
+    }
+    encode(p, entry); /* a plan too: what is too large is told now, not at the apply */
+    if (out->code == ERR_OK && p->r->dry_run) {
+        bytes_clear(entry);
+        out->changed = true;
+        snprintf(out->message, sizeof out->message, "%zu to create, %zu to update, %zu to delete",
+                 p->created, p->updated, p->deleted);
+        final_body(p, true);
+    }
+}

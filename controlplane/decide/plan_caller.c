@@ -1,0 +1,43 @@
+#include "decide/plan_caller.h"
+
+#include "access/rules.h"
+
+const struct view_token *plan_token(const struct plan *p)
+{
+    const struct caller *c = &p->r->caller;
+    return c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
+}
+
+struct viewer *plan_viewer(struct plan *p)
+{
+    if (p->viewer)
+        return p->viewer;
+    const struct view_token *t = plan_token(p);
+    const struct access_question q = {.principal = p->r->principal,
+                                      .host = access_host(slice_str(p->r->caller.address)),
+                                      .root = caller_is_root(&p->r->caller),
+                                      .bounds = t ? &t->bounds : NULL,
+                                      .rules = p->v->access,
+                                      .view = p->v};
+    p->viewer = arena_alloc(&p->arena, sizeof *p->viewer);
+    *p->viewer = viewer_of(&q, access_allows, &p->arena);
+    return p->viewer;
+}
+
+bool plan_by_administrator(struct plan *p)
+{
+    return !p->r->owner_checked &&
+           viewer_may(plan_viewer(p), (struct access_need){ACCESS_ALTER, ACCESS_POLICY},
+                      SLICE_NULL);
+}
+
+bool plan_shows_topic(struct plan *p, struct slice name)
+{
+    if (slice_eq(name, p->r->name) || viewer_sees_topic(plan_viewer(p), name))
+        return true;
+    uint8_t key[1 + TOPIC_NAME_MAX_BYTES] = {DOCUMENT_TOPIC}; /* as in plan.documents */
+    if (name.n == 0 || name.n > TOPIC_NAME_MAX_BYTES)
+        return true; /* no topic has such a name */
+    memcpy(key + 1, name.p, name.n);
+    return map_get(&p->documents, slice_of(key, name.n + 1)) != NULL;
+}

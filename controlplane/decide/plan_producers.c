@@ -1,0 +1,144 @@
+/* One check here corresponds to each rule in policy/judge.c. */
+#include "decide/plan_producers.h"
+
+#include "base/codec.h"
+
+struct tightening {
+    struct plan *p;
+    const struct contract *was, *now;
+};
+
+/* field: as in the document. which: the records that were valid and are not any more. */
+static void tell(const struct tightening *t, const char *field, const char *which)
+{
+    enum contract_mode mode = t->now->mode;
+    plan_impact(t->p, "producers.rejected", DOCUMENT_TOPIC, t->now->name, -1, "%s: %s will %s",
+                field, which,
+                mode == MODE_SHADOW       ? "count as contract violations"
+                : mode == MODE_QUARANTINE ? "go to the quarantine"
+                                          : "be rejected");
+}
+
+static const char *framed(struct plan *p, const char *what, enum framing framing)
+{
+    return arena_printf(&p->arena, "%s %s", what,
+                        framing == FRAMING_NONE        ? "without a schema id"
+                        : framing == FRAMING_CONFLUENT ? "with a schema id in front"
+                                                       : "that name their schema only in a header");
+}
+
+static void check_values(const struct tightening *t)
+{
+    const struct contract *was = t->was, *now = t->now;
+    if (was->value.framing != now->value.framing)
+        tell(t, "value.framing", framed(t->p, "values", was->value.framing));
+    if (was->value.accept == ACCEPT_RESOLVABLE && now->value.accept != ACCEPT_RESOLVABLE)
+        tell(t, "value.accept", "records whose schema only resolves to the contract's");
+    if (was->value.accept != ACCEPT_LATEST && now->value.accept == ACCEPT_LATEST)
+        tell(t, "value.accept", "records written with an older version of the schema");
+    if (now->value.check_formats && !was->value.check_formats)
+        tell(t, "value.formats", "records with a string that does not match its format");
+    if (now->value.format == SCHEMA_PROTOBUF && now->type.n && !slice_eq(was->type, now->type) &&
+        now->value.framing != FRAMING_NONE)
+        tell(t, "type",
+             arena_printf(&t->p->arena, "messages other than %.*s", SLICE_FMT(now->type)));
+    if (was->value.unknown_fields == UNKNOWN_ACCEPT && now->value.unknown_fields != UNKNOWN_ACCEPT)
+        tell(t, "value.unknown_fields", "records with a field that is not in the schema");
+    if (contract_allows_tombstones(was) && !contract_allows_tombstones(now))
+        tell(t,
+             was->value.tombstones != now->value.tombstones ? "value.tombstones"
+                                                            : "retention.cleanup",
+             "null values (tombstones)");
+}
+
+static bool needs_key(const struct contract *k)
+{
+    return k->key.required || k->retention.cleanup != CLEANUP_DELETE;
+}
+
+static void check_keys(const struct tightening *t)
+{
+    const struct contract *was = t->was, *now = t->now;
+    bool had_schema = contract_key_schema(was) != SCHEMA_BYTES;
+    bool has_schema = contract_key_schema(now) != SCHEMA_BYTES;
+    if (needs_key(now) && !needs_key(was))
+        tell(t, now->key.required ? "key.required" : "retention.cleanup", "records without a key");
+    if (now->key.format == KEY_STRING && was->key.format != KEY_STRING)
+        tell(t, "key.format", "keys that are not UTF-8 text");
+    if (has_schema && !had_schema)
+        tell(t, "key.schema", "keys that do not match the schema");
+    if (has_schema && had_schema && was->key.framing != now->key.framing)
+        tell(t, "key.framing", framed(t->p, "keys", was->key.framing));
+}
+
+static void check_names(const struct tightening *t, const char *field, const char *which,
+                        const struct name_list *was, const struct name_list *now)
+{
+    for (size_t i = 0; i < now->n; i++) {
+        size_t k = 0;
+        while (k < was->n && !slice_eq(was->item[k], now->item[i]))
+            k++;
+        if (k == was->n)
+            tell(t, field, arena_printf(&t->p->arena, "%s %.*s", which, SLICE_FMT(now->item[i])));
+    }
+}
+
+static void check_headers(const struct tightening *t)
+{
+    const struct contract *was = t->was, *now = t->now;
+    check_names(t, "headers.required", "records without the header", &was->headers_required,
+                &now->headers_required);
+    if (now->signing.required && !was->signing.required)
+        tell(t, "signing.required", "unsigned records");
+    check_names(t, "signing.headers", "records whose signature does not cover the header",
+                &was->signing.headers, &now->signing.headers);
+}
+
+/* -1: the time of a record is not checked. */
+static int64_t past_ms(const struct contract *k)
+{
+    return k->timestamp.source == TIMESTAMP_APPEND ? -1 : k->timestamp.past_ms;
+}
+
+static void check_limits(const struct tightening *t)
+{
+    const struct contract *was = t->was, *now = t->now;
+    struct arena *a = &t->p->arena;
+    char limit[TIME_TEXT_SIZE];
+    if (now->record_limit_bytes < was->record_limit_bytes) {
+        size_text(now->record_limit_bytes, limit);
+        tell(t, "limits.record", arena_printf(a, "records larger than %s", limit));
+    }
+    if (past_ms(now) >= 0 && (past_ms(was) < 0 || past_ms(now) < past_ms(was))) {
+        duration_text(past_ms(now), limit);
+        tell(t, "timestamp.past", arena_printf(a, "records older than %s", limit));
+    }
+    duration_text(now->signing.window_ms, limit);
+    if (now->signing.window_ms < was->signing.window_ms)
+        tell(t, "signing.window",
+             arena_printf(a, "records whose signature's time is off by more than %s", limit));
+    if (now->signing.required && was->timestamp.source == TIMESTAMP_APPEND &&
+        now->timestamp.source != TIMESTAMP_APPEND)
+        tell(t, "timestamp.source",
+             arena_printf(a, "records whose time is more than %s from their signature's", limit));
+}
+
+bool plan_is_judged(const struct plan *p, const struct contract *k)
+{
+    return k->mode != MODE_OFF &&
+           policy_governance(p->policy, p->policies_n, k->name, p->v->governance) != GOVERNANCE_OFF;
+}
+
+void plan_producers(struct plan *p, const struct contract *was, const struct contract *now)
+{
+    const struct tightening t = {p, was, now};
+    if (!plan_is_judged(p, now))
+        return;
+    if (now->mode != was->mode &&
+        (now->mode == MODE_ENFORCE || (now->mode == MODE_QUARANTINE && was->mode != MODE_ENFORCE)))
+        tell(&t, "mode", "records that violate the contract");
+    check_values(&t);
+    check_keys(&t);
+    check_headers(&t);
+    check_limits(&t);
+}

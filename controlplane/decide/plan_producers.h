@@ -1,0 +1,10 @@
+/* Changes of a contract, other than of its schemas, that affect running producers. */
+#ifndef DECIDE_PLAN_PRODUCERS_H
+#define DECIDE_PLAN_PRODUCERS_H
+
+#include "decide/plan.h"
+
+/* Adds an impact for each field by which `now` rejects records that `was` accepted. */
+void plan_producers(struct plan *p, const struct contract *was, const struct contract *now);
+
+#endif

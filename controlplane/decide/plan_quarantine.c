@@ -1,0 +1,201 @@
+/* `<topic>.quarantine`: a topic without a contract, that only the cluster writes. */
+#include "decide/plan_quarantine.h"
+
+#include "decide/placing.h"
+#include "decide/plan_consent.h"
+#include "decide/soft_delete.h"
+#include "policy/quarantine.h"
+
+#include <stdio.h>
+
+enum { NAME_MAX_BYTES = 249 };
+
+static struct slice name_for(struct plan *p, struct slice topic)
+{
+    return slice_str(arena_printf(&p->arena, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(topic)));
+}
+
+static bool name_is_free(struct plan *p, int index, const struct contract *k, struct slice name,
+                         const struct view_topic *q)
+{
+    struct slice other = q ? SLICE_NULL : topic_collision(p, name);
+    if (name.n > NAME_MAX_BYTES)
+        plan_violation(p, index, "quarantine.name", "/mode",
+                       "quarantine needs a topic %.*s, but names are limited to %d bytes, which "
+                       "leaves %zu for this topic's name",
+                       SLICE_FMT(name), NAME_MAX_BYTES,
+                       NAME_MAX_BYTES - (sizeof QUARANTINE_SUFFIX - 1));
+    else if (soft_delete_says(p, other))
+        plan_violation(p, index, "topic.kept", "/mode", "%s", soft_delete_says(p, other));
+    else if ((q && !view_is_quarantine(q)) || plan_document(p, DOCUMENT_TOPIC, name) || other.p)
+        plan_violation(p, index, "quarantine.taken", "/mode",
+                       "quarantine needs the name %.*s, but the topic %.*s uses it: delete that "
+                       "one, or choose another mode for %.*s",
+                       SLICE_FMT(name), SLICE_FMT(other.p ? other : name), SLICE_FMT(k->name));
+    else
+        return true;
+    return false;
+}
+
+static void put_min_insync(struct plan *p, struct slice id, int32_t min_insync)
+{
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = id;
+    r.cell[CONFIG_NAME].b = SLICE_LIT("min.insync.replicas");
+    r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&p->arena, "%d", min_insync));
+    facts_put_any(&p->facts, &r);
+}
+
+static void make(struct plan *p, const struct contract *k, struct slice name)
+{
+    struct topic_id id = topic_new_id(p, name);
+    struct row r = row_new(TABLE_TOPIC);
+    r.cell[TOPIC_NAME].b = name;
+    r.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(id.bytes, sizeof id.bytes));
+    r.cell[TOPIC_VERSION].i = topic_first_version(p, name);
+    r.cell[TOPIC_SCHEMA_ID].i = VIEW_QUARANTINE_SCHEMA_ID;
+    r.cell[TOPIC_CREATED].i = r.cell[TOPIC_UPDATED].i = p->r->now_ms;
+    facts_put(&p->facts, &r, 0);
+    topic_put_claim(p, name);
+    topic_put_partitions(p, r.cell[TOPIC_ID].b, NULL, k->partitions, k->replicas);
+    put_min_insync(p, r.cell[TOPIC_ID].b, k->min_insync_replicas);
+    plan_change_fields(p, "create", DOCUMENT_TOPIC, name,
+                       slice_str(arena_printf(&p->arena,
+                                              "{\"pointer\":\"/partitions\",\"old\":null,"
+                                              "\"new\":%d}",
+                                              k->partitions)));
+    consent_ask_subjects(p, name);
+}
+
+/* As many partitions and replicas as its topic has: what is stored there is as safe. */
+static void fit(struct plan *p, const struct contract *k, const struct view_topic *q)
+{
+    struct slice id = slice_of(q->id.bytes, sizeof q->id.bytes);
+    int32_t replicas = partition_replicas_wanted(&q->partition[0]);
+    bool grows = k->partitions > q->partitions_n, resized = k->replicas != replicas;
+    bool safer = k->min_insync_replicas != q->min_insync_replicas;
+    if (!grows && !resized && !safer)
+        return;
+    struct row row = topic_row_of(p, q);
+    facts_put(&p->facts, &row, leaf_of(q)->rev);
+    if (grows)
+        topic_put_partitions(p, id, q, k->partitions, k->replicas);
+    if (safer)
+        put_min_insync(p, id, k->min_insync_replicas);
+    if (resized || safer)
+        placing_topic(p, q, k->min_insync_replicas, resized ? k->replicas : 0);
+    plan_change_fields(
+        p, "update", DOCUMENT_TOPIC, q->name,
+        slice_str(arena_printf(&p->arena, "{\"pointer\":\"/partitions\",\"old\":%d,\"new\":%d}",
+                               q->partitions_n, grows ? k->partitions : q->partitions_n)));
+}
+
+void plan_quarantine(struct plan *p, int index, const struct contract *k)
+{
+    if (k->mode != MODE_QUARANTINE)
+        return;
+    struct slice name = name_for(p, k->name);
+    const struct view_topic *q = view_topic_live(p->v, name);
+    if (!name_is_free(p, index, k, name, q))
+        return;
+    if (q)
+        fit(p, k, q);
+    else
+        make(p, k, name);
+}
+
+/* The topic whose quarantine could not be made beside a topic of this name, where '.' and '_' count
+ * as the same. */
+static const struct view_topic *hindered_by(struct plan *p, struct slice name)
+{
+    size_t n = sizeof QUARANTINE_SUFFIX - 1;
+    if (name.n <= n || memcmp(name.p + name.n - n + 1, &QUARANTINE_SUFFIX[1], n - 1) != 0 ||
+        (name.p[name.n - n] != '.' && name.p[name.n - n] != '_'))
+        return NULL;
+    struct slice of = slice_of(name.p, name.n - n), other = topic_collision(p, of);
+    return view_topic_live(p->v, other.p ? other : of);
+}
+
+/* The name is kept for that topic's team. */
+static void check_hindered(struct plan *p, int index, struct slice name)
+{
+    const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
+    if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
+        plan_violation(
+            p, index, "owner.required", "/name",
+            "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
+            SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
+}
+
+bool quarantine_is_named(struct plan *p, int index, struct slice name)
+{
+    const struct view_topic *t = view_topic_live(p->v, name);
+    if (!t)
+        check_hindered(p, index, name);
+    if (!t || !view_is_quarantine(t))
+        return false;
+    plan_violation(p, index, "quarantine.taken", "/name",
+                   "%.*s is the quarantine of another topic and cannot have a contract",
+                   SLICE_FMT(name));
+    return true;
+}
+
+const struct view_topic *quarantine_of_topic(struct plan *p, const struct view_topic *t)
+{
+    const struct view_topic *q = view_topic_live(p->v, name_for(p, t->name));
+    return q && view_is_quarantine(q) ? q : NULL;
+}
+
+static const struct view_topic *topic_of(struct plan *p, const struct view_topic *t)
+{
+    struct slice of;
+    return view_is_quarantine(t) && quarantine_name(t->name, &of) ? view_topic_live(p->v, of)
+                                                                  : NULL;
+}
+
+bool quarantine_is_free(struct plan *p, const struct view_topic *t)
+{
+    const struct view_topic *of = topic_of(p, t);
+    if (!of || !of->contract || of->contract->mode != MODE_QUARANTINE)
+        return true;
+    outcome_set(p->out, ERR_DENIED, "quarantine.in-use",
+                "%.*s is the quarantine of %.*s: change that topic's mode first",
+                SLICE_FMT(t->name), SLICE_FMT(of->name));
+    return false;
+}
+
+struct slice quarantine_team(struct plan *p, const struct view_topic *t)
+{
+    return view_is_quarantine(t) || view_is_ladder(t) ? view_topic_team(p->v, t) : SLICE_NULL;
+}
+
+/* Who put refused records back, and when: the records themselves are the brokers'. */
+void decide_redrive(struct plan *p)
+{
+    struct ladder_name l;
+    const struct view_topic *of = view_ladder_origin(p->v, p->r->name, &l);
+    const struct view_topic *t = of ? of : view_topic_live(p->v, p->r->name);
+    struct row now;
+    p->action = "redrive";
+    if (!t || !t->contract || !view_topic_live(p->v, p->r->name)) {
+        outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no contract %.*s",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    plan_owner(p, -1, t->contract->team);
+    bool found = meta_get(p->c, "redriven", &now);
+    struct row row = meta_row(META_KEY_REDRIVEN, p->r->now_ms, t->name);
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
+    if (of) /* a group's dead letters; the name of a topic needs no escapes */
+        bytes_printf(&p->detail, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
+}
+
+bool quarantine_returns(const struct view *v, struct slice name)
+{
+    struct slice of;
+    if (v->restore == RESTORE_NONE || !quarantine_name(name, &of))
+        return false;
+    const struct view_topic *t = view_topic_live(v, of);
+    return t && t->contract;
+}

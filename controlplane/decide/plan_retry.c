@@ -1,0 +1,347 @@
+#include "decide/plan_retry.h"
+
+#include "catalogue/config.h"
+#include "decide/decide_level.h"
+#include "decide/placing.h"
+#include "decide/plan_consent.h"
+#include "decide/soft_delete.h"
+
+#include <inttypes.h>
+
+enum {
+    LADDER_GROUPS_MAX = 100, /* of one topic */
+    BATCH_BYTES = 1 << 20,   /* that clients send unless they are told otherwise */
+    HEADERS_BYTES = 64 << 10,
+    SETTINGS_N = 5,
+};
+
+/* ---- those that are there ---- */
+
+/* The next topic whose name has the form of one of this topic's ladders. Kept ones stand behind
+ * all others, and are few. */
+static const struct view_topic *next_named(struct plan *p, struct slice topic, bool kept,
+                                           size_t *at)
+{
+    size_t end = kept ? p->v->topics_all_n : p->v->topics_n;
+    if (*at == 0)
+        *at = kept ? p->v->topics_n : view_topic_find(p->v, topic);
+    while (*at < end) {
+        const struct view_topic *t = view_topic_at(p->v, (*at)++);
+        struct ladder_name l;
+        if (!kept &&
+            (!slice_starts(t->name, topic) || (t->name.n > topic.n && t->name.p[topic.n] > '.')))
+            break;
+        if (ladder_name_parse(view_topic_name(t), &l) && slice_eq(l.topic, topic))
+            return t;
+    }
+    return NULL;
+}
+
+const struct view_topic *ladder_next(struct plan *p, const struct view_topic *t, size_t *at)
+{
+    const struct view_topic *next = NULL;
+    while (t->contract && (next = next_named(p, view_topic_name(t), t->kept_until_ms > 0, at)))
+        if (view_is_ladder(next))
+            break;
+    return next;
+}
+
+/* ---- what follows from the contract ---- */
+
+/* A record is kept for as long after it can be read as it would be in its topic. */
+static int64_t retention_of(const struct contract *k, int64_t delay_ms)
+{
+    int64_t ms = k->retention.time_ms;
+    return ms < 0 || ms > INT64_MAX - delay_ms ? -1 : ms + delay_ms;
+}
+
+static struct view_config number(struct plan *p, const char *name, int64_t value)
+{
+    return (struct view_config){slice_str(name),
+                                slice_str(arena_printf(&p->arena, "%" PRId64, value))};
+}
+
+static bool has_setting(const struct view_config *list, size_t n, const struct view_config *c)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_eq(list[i].name, c->name))
+            return slice_eq(list[i].value, c->value);
+    return false;
+}
+
+static const struct view_config append_time = {
+    {(const uint8_t *)"message.timestamp.type", sizeof "message.timestamp.type" - 1},
+    {(const uint8_t *)"LogAppendTime", sizeof "LogAppendTime" - 1}};
+
+static void add_field(struct bytes *fields, const char *pointer, struct slice old, struct slice now)
+{
+    bytes_printf(fields, "%s{\"pointer\":\"%s\",\"old\":%.*s,\"new\":%.*s}", fields->n ? "," : "",
+                 pointer, SLICE_FMT(old), SLICE_FMT(now));
+}
+
+/* Writes those that `old` (NULL: a new topic) does not have, and tells them in `fields`. */
+static void put_settings(struct plan *p, const struct contract *k, int64_t delay_ms,
+                         struct slice id, const struct view_topic *old, struct bytes *fields)
+{
+    int64_t most = k->record_limit_bytes > BATCH_BYTES ? k->record_limit_bytes : BATCH_BYTES;
+    const struct view_config setting[SETTINGS_N] = {
+        number(p, VIEW_LADDER_DELAY, delay_ms),
+        number(p, "retention.ms", retention_of(k, delay_ms)),
+        number(p, "min.insync.replicas", k->min_insync_replicas),
+        number(p, "max.message.bytes", most + HEADERS_BYTES),
+        append_time,
+    };
+    for (size_t i = 0; i < SETTINGS_N; i++) {
+        if (old && has_setting(old->config, old->config_n, &setting[i]))
+            continue;
+        struct row r = row_new(TABLE_CONFIG);
+        r.cell[CONFIG_TOPIC].b = id;
+        r.cell[CONFIG_NAME].b = setting[i].name;
+        r.cell[CONFIG_VALUE].b = setting[i].value;
+        facts_put_any(&p->facts, &r);
+        if (!old)
+            continue;
+        const char *name = (const char *)setting[i].name.p; /* numbers: the time's never changes */
+        add_field(fields, arena_printf(&p->arena, "/configs/%s", name),
+                  number(p, name, config_own_number(old, name)).value, setting[i].value);
+    }
+}
+
+static void guard_retention(struct plan *p, int index, const struct view_topic *t, int64_t now_ms)
+{
+    if (now_ms < 0 || (t->retention_ms >= 0 && now_ms >= t->retention_ms))
+        return;
+    struct record_facts f = plan_records(p, t);
+    if (f.known && f.records == 0)
+        return;
+    plan_guard(p, index, "loses-records", "/retention/time",
+               "a shorter retention may delete retry records of %.*s", SLICE_FMT(t->name));
+    consent_ask_second(p, t, "shorten the retention of the topic");
+}
+
+/* As many partitions and replicas as its topic has: what is handed back is as safe. A rung that the
+ * contract does not have any more keeps its delay, for the records that are on their way. */
+static void fit(struct plan *p, int index, const struct contract *k, const struct view_topic *t,
+                int rung)
+{
+    struct slice id = slice_of(t->id.bytes, sizeof t->id.bytes);
+    const struct view_topic *of = view_topic_live(p->v, k->name);
+    bool named = rung != LADDER_DEAD && (size_t)rung <= k->retry.n;
+    int64_t delay_ms = named ? ladder_delay_ms(k, rung) : view_ladder_delay_ms(t);
+    int32_t replicas = partition_replicas_wanted(&t->partition[0]);
+    struct bytes fields = {0};
+    if (of && of->contract && k->retention.time_ms != of->contract->retention.time_ms)
+        guard_retention(p, index, t, retention_of(k, delay_ms));
+    put_settings(p, k, delay_ms, id, t, &fields);
+    if (k->partitions > t->partitions_n) {
+        topic_put_partitions(p, id, t, k->partitions, k->replicas);
+        add_field(&fields, "/partitions", number(p, "", t->partitions_n).value,
+                  number(p, "", k->partitions).value);
+    }
+    if (k->replicas != replicas)
+        add_field(&fields, "/replicas", number(p, "", replicas).value,
+                  number(p, "", k->replicas).value);
+    if (k->replicas != replicas || k->min_insync_replicas != t->min_insync_replicas)
+        placing_topic(p, t, k->min_insync_replicas, k->replicas != replicas ? k->replicas : 0);
+    if (fields.n) {
+        struct row row = topic_row_of(p, t);
+        facts_put(&p->facts, &row, leaf_of(t)->rev);
+        plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
+    }
+    bytes_free(&fields);
+}
+
+/* What the group has to know when the contract had another number of delays. */
+static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
+                       const struct view_topic *t, const struct ladder_name *l)
+{
+    char room[LADDER_NAME_SIZE];
+    if ((size_t)l->rung > k->retry.n && (size_t)l->rung <= before)
+        plan_impact(p, "retry.rung-left", DOCUMENT_TOPIC, t->name, -1,
+                    "the contract no longer has this delay: no new records are sent to this topic, "
+                    "and pending ones wait as before; delete it once it has been read");
+    if (l->rung == LADDER_DEAD && k->retry.n > before &&
+        !view_ladder_topic(p->v, l, (int)before + 1))
+        plan_impact(
+            p, "retry.rung-new", DOCUMENT_TOPIC, k->name, -1,
+            "a group gets the new delays when it subscribes to their topics, starting with %.*s",
+            SLICE_FMT(ladder_name_of(l, (int)before + 1, room)));
+}
+
+void plan_ladders(struct plan *p, int index, const struct contract *k)
+{
+    const struct view_topic *old = view_topic_live(p->v, k->name), *t;
+    size_t before = old && old->contract ? old->contract->retry.n : 0, at = 0;
+    if (k->retry.n > 0 && before == 0 && !plan_needs_level(p, VIEW_LEVEL_ONCE, "\"retry\""))
+        return;
+    while ((t = next_named(p, k->name, false, &at))) {
+        struct ladder_name l;
+        if (view_ladder_name(t, &l)) {
+            fit(p, index, k, t, l.rung);
+            tell_rungs(p, k, before, t, &l);
+        } else if (k->retry.n > 0 && !plan_goes(p, DOCUMENT_TOPIC, t->name)) {
+            plan_violation(p, index, "retry.taken", "/retry",
+                           "retry needs topic names such as %.*s, which is already in use: delete "
+                           "that topic first",
+                           SLICE_FMT(t->name));
+        }
+    }
+}
+
+bool ladder_is_named(struct plan *p, int index, struct slice name)
+{
+    struct ladder_name l;
+    if (!ladder_name_parse(name, &l))
+        return false;
+    const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, l.topic);
+    if (!view_ladder_origin(p->v, name, &l) && !(d && d->document->topic.retry.n > 0))
+        return false;
+    plan_violation(p, index, "retry.taken", "/name",
+                   "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
+                   SLICE_FMT(name), SLICE_FMT(l.topic));
+    return true;
+}
+
+bool ladder_is_not(struct plan *p, const struct view_topic *t)
+{
+    struct ladder_name l;
+    if (!view_ladder_name(t, &l))
+        return true;
+    outcome_set(p->out, ERR_DENIED, "topic.governed",
+                "%.*s follows the contract of %.*s: use `writ apply -f FILE`", SLICE_FMT(t->name),
+                SLICE_FMT(l.topic));
+    return false;
+}
+
+/* ---- a group asks for them ---- */
+
+static bool name_is_free(struct plan *p, struct slice name)
+{
+    struct slice other = name.p ? topic_collision(p, name) : SLICE_NULL;
+    char why[128];
+    if (!name.p)
+        outcome_set(p->out, ERR_INVALID, "name.invalid",
+                    "the group's name is too long: its retry topic names would exceed 249 bytes");
+    else if (!catalogue_name_ok(name, why))
+        outcome_set(p->out, ERR_INVALID, "name.invalid", "%s", why);
+    else if (soft_delete_says(p, other))
+        outcome_set(p->out, ERR_DENIED, "topic.governed", "%s", soft_delete_says(p, other));
+    else if (other.p || view_topic_live(p->v, name))
+        outcome_set(p->out, ERR_CONFLICT, "name.collision",
+                    "the name %.*s is needed, but the topic %.*s uses it", SLICE_FMT(name),
+                    SLICE_FMT(other.p ? other : name));
+    else
+        return true;
+    return false;
+}
+
+static bool make(struct plan *p, const struct contract *k, const struct ladder_name *l, int rung,
+                 int32_t partitions)
+{
+    struct slice name = ladder_name_of(l, rung, arena_alloc(&p->arena, LADDER_NAME_SIZE));
+    if (!name_is_free(p, name))
+        return false;
+    struct topic_id id = topic_new_id(p, name);
+    struct row r = row_new(TABLE_TOPIC);
+    struct bytes fields = {0};
+    /* A backup may bring a rung that the contract has lost: the last delay is the nearest. */
+    int nearest = (size_t)rung < k->retry.n ? rung : (int)k->retry.n;
+    r.cell[TOPIC_NAME].b = name;
+    r.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(id.bytes, sizeof id.bytes));
+    r.cell[TOPIC_VERSION].i = topic_first_version(p, name);
+    r.cell[TOPIC_SCHEMA_ID].i = VIEW_LADDER_SCHEMA_ID - rung;
+    r.cell[TOPIC_CREATED].i = r.cell[TOPIC_UPDATED].i = p->r->now_ms;
+    facts_put(&p->facts, &r, 0);
+    topic_put_claim(p, name);
+    topic_put_partitions(p, r.cell[TOPIC_ID].b, NULL, partitions, k->replicas);
+    put_settings(p, k, nearest ? ladder_delay_ms(k, nearest) : 0, r.cell[TOPIC_ID].b, NULL, NULL);
+    consent_leave_subjects(p, name, r.cell[TOPIC_ID].b);
+    add_field(&fields, "/partitions", SLICE_LIT("null"), number(p, "", partitions).value);
+    plan_change_fields(p, "create", DOCUMENT_TOPIC, name, bytes_slice(&fields));
+    bytes_free(&fields);
+    if (rung == l->rung)
+        p->topic_id = p->out->topic_id = id;
+    return true;
+}
+
+/* Is it new, this group? *groups: how many others have a ladder. */
+static bool is_first(struct plan *p, const struct view_topic *of, const struct ladder_name *l,
+                     size_t *groups)
+{
+    struct ladder_name other;
+    size_t at = 0;
+    *groups = 0;
+    for (const struct view_topic *t; (t = ladder_next(p, of, &at));) {
+        if (!view_ladder_name(t, &other))
+            continue;
+        if (slice_eq(other.group, l->group))
+            return false;
+        *groups += other.rung == LADDER_DEAD;
+    }
+    return true;
+}
+
+static bool has_room(struct plan *p, const struct contract *k, size_t groups, size_t topics)
+{
+    char why[160];
+    if (p->r->partitions_n)
+        outcome_set(p->out, ERR_INVALID, "assignment.invalid",
+                    "retry topics are placed by the cluster");
+    else if (groups >= LADDER_GROUPS_MAX)
+        outcome_set(
+            p->out, ERR_LIMIT, "topic.governed",
+            "%d groups have retry topics of %.*s: delete those of a group that is no longer used",
+            LADDER_GROUPS_MAX, SLICE_FMT(k->name));
+    else if (p->v->topics_all_n + topics > CATALOGUE_TOPICS_MAX ||
+             (size_t)p->v->partitions_n + topics * (size_t)k->partitions > CATALOGUE_PARTITIONS_MAX)
+        outcome_set(p->out, ERR_LIMIT, "limit.topics", "more than %d topics or %d partitions",
+                    CATALOGUE_TOPICS_MAX, CATALOGUE_PARTITIONS_MAX);
+    else if (!topic_replicas_ok(p, k->replicas, why))
+        outcome_set(p->out, ERR_INVALID, "replicas.too-many", "%s", why);
+    else
+        return true;
+    return false;
+}
+
+/* A group that is new gets all of the ladder. Later it gets only what it names: a rung that the
+ * contract has gained must not take records before the group reads it. */
+static void make_wanted(struct plan *p, const struct view_topic *of, const struct ladder_name *l)
+{
+    const struct contract *k = of->contract;
+    size_t groups;
+    bool all = is_first(p, of, l, &groups);
+    int from = all ? LADDER_DEAD : l->rung, to = all ? (int)k->retry.n : l->rung;
+    bool good = has_room(p, k, all ? groups : 0, (size_t)(to - from) + 1);
+    for (int rung = from; good && rung <= to; rung++)
+        good = make(p, k, l, rung, k->partitions);
+}
+
+/* A backup has each topic with the settings that it had. */
+static bool is_restored(const struct plan *p)
+{
+    const struct request *r = p->r;
+    return view_ladder_returns(p->v, r->name) && r->partitions >= 1 &&
+           r->partitions <= CATALOGUE_TOPIC_PARTITIONS_MAX &&
+           has_setting(r->config, r->config_n, &append_time);
+}
+
+bool decide_ladder(struct plan *p)
+{
+    struct ladder_name l;
+    const struct view_topic *of = view_ladder_origin(p->v, p->r->name, &l);
+    if (is_restored(p)) {
+        const struct contract *k = view_topic_live(p->v, l.topic)->contract;
+        if (has_room(p, k, 0, 1))
+            make(p, k, &l, l.rung, p->r->partitions);
+        return true;
+    }
+    if (!of || view_topic_live(p->v, p->r->name))
+        return false;
+    if ((size_t)l.rung > of->contract->retry.n)
+        outcome_set(p->out, ERR_DENIED, "topic.governed", "the contract of %.*s has %zu delays",
+                    SLICE_FMT(l.topic), of->contract->retry.n);
+    else
+        make_wanted(p, of, &l);
+    p->strict = true; /* what it is made of is the contract's */
+    return true;
+}

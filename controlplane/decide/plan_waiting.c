@@ -1,0 +1,397 @@
+/* A waiting change is a row with the call as it came. On approval the call is made again in the
+ * name of its requester, and the new plan is compared with the one that was shown: by a digest of
+ * each changed resource, and of each thing that needs approval. */
+#include "decide/plan_waiting.h"
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "decide/plan_caller.h"
+#include "decide/soft_delete.h"
+#include "decide/sponsors.h"
+
+#include <inttypes.h>
+
+enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20 };
+
+/* --- plan.marks --- */
+
+enum mark { MARK_SHOWN = 's', MARK_NAMED = 'n', MARK_LINE = 'l' };
+
+static struct slice mark_key(struct plan *p, enum mark mark, struct slice text)
+{
+    return slice_str(arena_printf(&p->arena, "%c%.*s", mark, SLICE_FMT(text)));
+}
+
+/* False: it was there already. */
+static bool set_mark(struct plan *p, enum mark mark, struct slice text)
+{
+    return !map_put(&p->marks, mark_key(p, mark, text), p);
+}
+
+static bool has_mark(struct plan *p, enum mark mark, struct slice text)
+{
+    return map_get(&p->marks, mark_key(p, mark, text)) != NULL;
+}
+
+static struct slice title_of(struct plan *p, enum document_kind kind, struct slice name)
+{
+    return slice_str(arena_printf(&p->arena, "%s %.*s", document_kind_name(kind), SLICE_FMT(name)));
+}
+
+/* Frees the text. */
+static struct slice digest_text(struct plan *p, struct bytes *text)
+{
+    uint8_t digest[DIGEST_BYTES];
+    digest_of(bytes_slice(text), digest);
+    bytes_clear(text);
+    hex_add(text, slice_of(digest, CHANGE_DIGEST_CHARS / 2));
+    struct slice hex = arena_copy(&p->arena, bytes_slice(text));
+    bytes_free(text);
+    return hex;
+}
+
+static bool was_shown(struct plan *p, const struct view_change *v, struct slice digest)
+{
+    const struct slice lists[] = {v->effects, v->needs};
+    bool first = set_mark(p, MARK_SHOWN, SLICE_LIT(""));
+    for (size_t i = 0; first && i < sizeof lists / sizeof *lists; i++)
+        for (size_t at = 0; at + CHANGE_DIGEST_CHARS <= lists[i].n; at += CHANGE_DIGEST_CHARS)
+            set_mark(p, MARK_SHOWN, slice_of(lists[i].p + at, CHANGE_DIGEST_CHARS));
+    return has_mark(p, MARK_SHOWN, digest);
+}
+
+/* Tells a topic from a later one of the same name. Unlike its id, a restore keeps this. */
+static int64_t created_ms(struct plan *p, const struct view_topic *t)
+{
+    struct row row = row_new(TABLE_TOPIC);
+    row.cell[TOPIC_NAME].b = t->name;
+    return rows_get(&p->c->rows, &row, &p->c->scratch) ? row.cell[TOPIC_CREATED].i : 0;
+}
+
+/* --- what needs approval --- */
+
+static bool is_approver(const struct plan *p, struct slice team)
+{
+    const struct consent *c = &p->r->consent;
+    return c->change && (c->may_all || plan_is_member(p, team, c->principal));
+}
+
+static bool is_approved(struct plan *p, const struct need *n)
+{
+    if (!is_approver(p, n->team) || slice_eq(p->r->consent.principal, p->r->principal))
+        return false;
+    const char *conflict = sponsors_conflict(p, n->team, n->strict);
+    if (conflict)
+        p->no_second = conflict;
+    return !conflict;
+}
+
+static bool has_line(struct slice text, const char *line)
+{
+    size_t n = strlen(line);
+    for (const uint8_t *end; text.n;
+         text = slice_of(end + 1, (size_t)(slice_end(text) - end - 1))) {
+        end = slice_find(text, '\n');
+        if (slice_eq(end ? slice_of(text.p, (size_t)(end - text.p)) : text, slice_of(line, n)))
+            return true;
+        if (!end)
+            break;
+    }
+    return false;
+}
+
+void waiting_need(struct plan *p, const struct need *n)
+{
+    const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
+    const char *shown = n->shown ? n->shown : n->what;
+    struct bytes text = {0};
+    bytes_add_str(&text, n->what);
+    if (n->topic)
+        bytes_add_be64(&text, (uint64_t)created_ms(p, n->topic));
+    struct slice digest = digest_text(p, &text);
+    bytes_add_slice(&p->needs, digest);
+    set_mark(p, MARK_NAMED, title_of(p, n->kind, n->name));
+    if (v && !p->not_shown &&
+        (v->has_terms ? !was_shown(p, v, digest) : n->topic && !has_line(v->summary, n->what)))
+        p->not_shown = shown;
+    if (is_approved(p, n) || !set_mark(p, MARK_LINE, slice_str(shown)))
+        return;
+    bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", shown);
+    if (!p->waits_team.n)
+        p->waits_team = n->team;
+}
+
+/* --- the effect --- */
+
+/* What happens to one resource. */
+struct effect_item {
+    struct slice action, name, digest;
+    enum document_kind kind;
+};
+
+struct effect_list {
+    struct effect_item *item; /* in the plan's arena */
+    size_t n;
+};
+
+static const struct view_topic *topic_or_kept(const struct plan *p, struct slice name)
+{
+    const struct view_topic *t = view_topic_live(p->v, name);
+    return t ? t : view_topic_kept(p->v, name);
+}
+
+/* A plan lists no fields for what is created or deleted. */
+static void add_content(struct plan *p, const struct effect_item *e, struct bytes *out)
+{
+    const struct request_document *now = plan_document(p, e->kind, e->name);
+    const struct view_topic *t = e->kind == DOCUMENT_TOPIC ? topic_or_kept(p, e->name) : NULL;
+    const struct view_document *old =
+        e->kind == DOCUMENT_TOPIC ? NULL : view_document_by_name(p->v, e->kind, e->name);
+    if (now)
+        document_write(now->document, out);
+    else if (old)
+        document_write(old->document, out);
+    if (t)
+        bytes_add_be64(out, (uint64_t)created_ms(p, t));
+    if (t && !t->kept_until_ms && slice_eq_str(e->action, "delete"))
+        bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
+}
+
+static struct effect_list effect_of(struct plan *p)
+{
+    struct effect_list list = {0};
+    struct json_doc doc = {0};
+    struct bytes all = {0};
+    bytes_printf(&all, "[%.*s]", SLICE_FMT(bytes_slice(&p->changes)));
+    int rc = json_parse(&doc, bytes_slice(&all), &(struct json_limits){.max_depth = 100}, NULL);
+    ASSERT(rc == 0);
+    list.item = arena_zalloc(&p->arena, doc.node[0].count + 1, sizeof *list.item);
+    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
+        struct effect_item *e = &list.item[list.n++];
+        struct bytes text = {0};
+        e->action = slice_str(json_cstr(&doc, json_get(&doc, i, "action"), &p->arena));
+        e->name = slice_str(json_cstr(&doc, json_get(&doc, i, "name"), &p->arena));
+        (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &e->kind);
+        bytes_add_slice(&text, json_raw(&doc, i));
+        if (json_first(&doc, json_get(&doc, i, "fields")) == JSON_NONE)
+            add_content(p, e, &text);
+        e->digest = digest_text(p, &text);
+    }
+    json_free(&doc);
+    bytes_free(&all);
+    return list;
+}
+
+static const char *effect_text(struct plan *p, const struct effect_item *e)
+{
+    return arena_printf(&p->arena, "%.*s %s %.*s", SLICE_FMT(e->action),
+                        document_kind_name(e->kind), SLICE_FMT(e->name));
+}
+
+/* Release 0.2.0 stored no effect: has the resource been written since the change was requested? */
+static bool is_newer(struct plan *p, const struct effect_item *e, int64_t since_ms)
+{
+    if (e->kind != DOCUMENT_TOPIC) {
+        const struct view_document *d = view_document_by_name(p->v, e->kind, e->name);
+        return d && d->updated_ms > since_ms;
+    }
+    const struct view_topic *t = topic_or_kept(p, e->name);
+    return t && (slice_eq_str(e->action, "delete") ? created_ms(p, t) : t->updated_ms) > since_ms;
+}
+
+/* How the plan differs from what was shown; NULL: it does not. */
+static const char *difference(struct plan *p, const struct view_change *v)
+{
+    struct effect_list now = effect_of(p);
+    for (size_t i = 0; i < now.n; i++) {
+        const struct effect_item *e = &now.item[i];
+        if (v->has_terms ? !was_shown(p, v, e->digest) : is_newer(p, e, v->created_ms))
+            return arena_printf(&p->arena, "this is new or differs: %s", effect_text(p, e));
+    }
+    if (p->not_shown)
+        return arena_printf(&p->arena, "this is new or differs: %s", p->not_shown);
+    return v->has_terms && now.n != v->effects.n / CHANGE_DIGEST_CHARS
+               ? "some of it has been done since"
+               : NULL;
+}
+
+/* --- waiting --- */
+
+static bool may_wait(struct plan *p)
+{
+    const struct request *r = p->r;
+    if (r->consent.change && p->no_second)
+        outcome_set(p->out, ERR_DENIED, "change.other-person",
+                    "%.*s does not count as a second person for this change, because %s",
+                    SLICE_FMT(r->consent.principal), p->no_second);
+    else if (r->consent.change)
+        outcome_set(p->out, ERR_DENIED, "change.other-person",
+                    "%.*s cannot approve this: it needs an authorized person other than %.*s. %.*s",
+                    SLICE_FMT(r->consent.principal), SLICE_FMT(r->principal),
+                    SLICE_FMT(bytes_slice(&p->waits)));
+    else if (!r->call.n)
+        outcome_set(
+            p->out, ERR_DENIED, "change.needs-consent",
+            "this change needs approval, but it is too large or was sent in a way that cannot "
+            "wait: use writ apply or writ delete, with fewer documents at once. %.*s",
+            SLICE_FMT(bytes_slice(&p->waits)));
+    else if (view_changes_n(p->v) >= CATALOGUE_CHANGES_MAX)
+        outcome_set(p->out, ERR_LIMIT, "limit.changes",
+                    "%d changes are already pending: accept or reject some", CATALOGUE_CHANGES_MAX);
+    return p->out->code == ERR_OK;
+}
+
+/* The summary also names what the request changes besides the things that need approval. */
+static void name_others(struct plan *p, const struct effect_list *effect)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < effect->n; i++) {
+        const struct effect_item *e = &effect->item[i];
+        if (!has_mark(p, MARK_NAMED, title_of(p, e->kind, e->name)) && others++ < OTHERS_NAMED_MAX)
+            bytes_printf(&p->waits, "\nalso: %s", effect_text(p, e));
+    }
+    if (others > OTHERS_NAMED_MAX)
+        bytes_printf(&p->waits, "\nalso: %zu more changes", others - OTHERS_NAMED_MAX);
+}
+
+/* The cell CHANGE_KIND, as changes.h describes it. */
+static struct slice terms_of(struct plan *p, const struct effect_list *effect)
+{
+    struct bytes text = {0};
+    bytes_printf(&text, "%s\n", p->action);
+    change_write_credential(p->v, &p->r->caller, &text);
+    bytes_add_u8(&text, '\n');
+    for (size_t i = 0; i < effect->n; i++)
+        bytes_add_slice(&text, effect->item[i].digest);
+    bytes_printf(&text, "\n%.*s\n[%.*s]", SLICE_FMT(bytes_slice(&p->needs)),
+                 SLICE_FMT(bytes_slice(&p->changes)));
+    struct slice terms = arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return terms;
+}
+
+/* Nothing of the plan is done but this. */
+static void put_change(struct plan *p)
+{
+    struct effect_list effect = effect_of(p);
+    name_others(p, &effect);
+    struct row next, row = row_new(TABLE_CHANGE);
+    bool found = meta_get(p->c, "next_change_id", &next);
+    int64_t id = found ? next.cell[META_NUMBER].i : 1;
+    uint64_t rev = found ? next.rev : 0;
+    size_t part_bytes = p->facts.part_bytes;
+    facts_free(&p->facts);
+    p->facts = (struct facts){.part_bytes = part_bytes};
+    next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
+    facts_put(&p->facts, &next, rev);
+    row.cell[CHANGE_ID].i = id;
+    row.cell[CHANGE_KIND].b = terms_of(p, &effect);
+    row.cell[CHANGE_PRINCIPAL].b = p->r->principal;
+    row.cell[CHANGE_TEAM].b = p->waits_team.n ? p->waits_team : SLICE_LIT("");
+    row.cell[CHANGE_CREATED].i = p->r->now_ms;
+    row.cell[CHANGE_EXPIRES].i = p->r->now_ms + LIFETIME_MS;
+    row.cell[CHANGE_REQUEST].b = p->r->call;
+    row.cell[CHANGE_SUMMARY].b = bytes_slice(&p->waits);
+    facts_put(&p->facts, &row, 0);
+    bytes_clear(&p->changes);
+    bytes_clear(&p->same);
+    bytes_clear(&p->impact);
+    bytes_clear(&p->detail);
+    bytes_printf(&p->detail, ",\"waits\":");
+    struct json_writer w;
+    json_writer_init(&w, &p->detail);
+    json_put_string(&w, bytes_slice(&p->waits));
+    p->next_schema_id = 0;
+    p->policies_moved = p->policies_checked = p->strict = false;
+    p->raised_to = VIEW_LEVEL_FIRST;
+    p->accepted = SLICE_NULL;
+    p->action = "change.ask";
+    p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
+    p->first_producer_id = id;
+    p->message = arena_printf(&p->arena,
+                              "nothing has changed yet: this is pending as change %" PRId64
+                              " until someone else approves it (writ change accept %" PRId64 ")",
+                              id, id);
+}
+
+static void take_away(struct plan *p, const struct view_change *v)
+{
+    struct row row = row_new(TABLE_CHANGE);
+    row.cell[CHANGE_ID].i = v->id;
+    facts_delete(&p->facts, &row, v->rev);
+}
+
+/* It is done, and waits no more; the audit record has both names. */
+static void end_change(struct plan *p)
+{
+    const struct consent *c = &p->r->consent;
+    const struct view_change *v = view_change_by_id(p->v, c->change);
+    struct json_writer w;
+    if (!v) {
+        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "change %d no longer exists",
+                    c->change);
+        return;
+    }
+    if (!is_approver(p, v->team)) { /* also when it would need nobody by now */
+        outcome_set(p->out, ERR_DENIED, "change.other-person",
+                    "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
+        return;
+    }
+    const char *differs = difference(p, v);
+    if (differs) {
+        outcome_set(p->out, ERR_CONFLICT, "change.stale",
+                    "change %d no longer has the effect that was shown, so nothing was changed. "
+                    "Reject it (writ change refuse %d) and have it requested again; %s",
+                    c->change, c->change, differs);
+        return;
+    }
+    take_away(p, v);
+    bytes_printf(&p->detail, ",\"change\":%d,\"accepted_by\":", c->change);
+    json_writer_init(&w, &p->detail);
+    json_put_string(&w, c->principal);
+}
+
+bool waiting_settle(struct plan *p)
+{
+    if (p->r->dry_run || p->out->violations.n)
+        return true;
+    if (p->waits.n && may_wait(p))
+        put_change(p);
+    else if (!p->waits.n && p->r->consent.change)
+        end_change(p);
+    return p->out->code == ERR_OK;
+}
+
+/* --- other ends --- */
+
+void waiting_withdraw(struct plan *p, struct slice user)
+{
+    for (size_t i = 0; i < view_changes_n(p->v); i++) {
+        const struct view_change *v = view_change_at(p->v, i);
+        if (slice_eq(v->principal, user) && view_change_is_by_password(v) &&
+            set_mark(p, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
+            take_away(p, v);
+    }
+}
+
+/* By who asked for it, who is asked, or an administrator. */
+void decide_change_refuse(struct plan *p)
+{
+    const struct view_change *v = view_change_by_id(p->v, p->r->count);
+    p->action = "change.refuse";
+    if (!v) {
+        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d", p->r->count);
+        return;
+    }
+    if (!slice_eq(v->principal, p->r->principal))
+        plan_owner(p, -1, v->team);
+    take_away(p, v);
+    p->target = slice_str(arena_printf(&p->arena, "Change/%d", v->id));
+}
+
+void changes_expire(struct plan *p)
+{
+    for (size_t i = 0; i < view_changes_n(p->v); i++)
+        if (view_change_at(p->v, i)->expires_ms <= p->r->now_ms)
+            take_away(p, view_change_at(p->v, i));
+}

@@ -1,0 +1,56 @@
+/* A cluster that has lost the majority of its voters goes on with the surviving nodes. The decision
+ * is made on a stopped node, over its own copy of the catalogue, and never travels through Raft. */
+#ifndef DECIDE_RECOVER_H
+#define DECIDE_RECOVER_H
+
+#include "catalogue/catalogue.h"
+
+/* The log of one replica, as found in a data directory. */
+struct recover_replica {
+    struct topic_id topic;
+    int32_t partition;
+    int32_t epoch;      /* leader epoch of its last record; -1: none */
+    int32_t last_epoch; /* the highest that it knows, with or without records */
+    int64_t start, end;
+};
+
+struct recover_node {
+    int32_t id;
+    const struct recover_replica *replica; /* sorted by recover_replica_compare */
+    size_t replicas_n;
+};
+
+struct recovery {
+    const struct recover_node *survivor;
+    size_t survivors_n;
+    int32_t first_voter; /* the survivor whose catalogue this is */
+    /* For a temporary copy that is only read: the replica lists stay as they are, and a partition
+     * without a surviving replica gets no leader. */
+    bool read_only;
+};
+
+enum recover_state {
+    RECOVER_IN_SYNC, /* a survivor is in the ISR or eligible to lead */
+    RECOVER_BEHIND,  /* only replicas that were out of sync survive */
+    RECOVER_LOST,    /* no replica survives */
+};
+
+struct recover_partition {
+    enum recover_state state;
+    int32_t leader;                    /* the survivor with the longest log; -1: none */
+    const struct recover_replica *log; /* of that node; NULL: none */
+    int32_t last_epoch;                /* the highest in the catalogue and in all surviving logs */
+};
+
+int recover_replica_compare(const void *a, const void *b);
+bool recover_survives(const struct recovery *r, int32_t node);
+struct recover_partition recover_partition(const struct recovery *r, const struct view_topic *t,
+                                           int32_t number);
+
+/* Decides and applies the recovery, as entries that follow the last one applied. `request` supplies
+ * principal, reason and time. The audit record is appended to *audit_line. The catalogue is then
+ * good for a snapshot only. */
+int catalogue_recover(struct catalogue *c, const struct recovery *r, struct request *request,
+                      struct bytes *audit_line, struct err *err);
+
+#endif

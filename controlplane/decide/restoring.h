@@ -1,0 +1,46 @@
+/* Adds the units of a backup (saved.h) to the catalogue. Nothing that is there is replaced, and no
+ * policy, ownership or guard is consulted: the units were admitted when they were first written.
+ * They are validated only as far as the catalogue's own invariants need. Internal to the module. */
+#ifndef DECIDE_RESTORING_H
+#define DECIDE_RESTORING_H
+
+#include "catalogue/saved.h"
+#include "decide/plan.h"
+
+struct restoring {
+    struct plan *p;
+    const struct json_doc *doc;
+    uint32_t unit;      /* the one at hand */
+    bool fresh;         /* the cluster was empty when the restore began */
+    struct map written; /* table and key -> anything: written by this request */
+    struct map texts;   /* digest -> struct slice *: sent with this request */
+    struct map parents; /* name -> anything: topics with a contract that this request adds */
+    size_t added[TABLE_ID_END];
+    struct bytes items; /* of the response: JSON objects, separated by commas */
+};
+
+/* Tells what has become of a unit. `outcome` is one of the ARCHIVE_ words of archive.h; `note` is a
+ * sentence or NULL. */
+void restoring_tell(struct restoring *x, const char *kind, struct slice name, const char *outcome,
+                    const char *note);
+/* Whether the catalogue, or this request, has a row with the key of `r`. */
+bool restoring_has(struct restoring *x, const struct row *r);
+void restoring_put(struct restoring *x, const struct row *r);
+/* Whether the team exists. In a dry run earlier requests have written nothing, so it does. */
+bool restoring_has_team(struct restoring *x, struct slice team);
+/* Parses the text of a document; NULL, and *why is set, if it is not a valid one of this name. */
+struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
+                                 struct slice name, const char **why);
+
+/* The functions that saved.h names. False: the unit is malformed, and the request is rejected. */
+#define RESTORING_DECLARE(table, restore) bool restore(struct restoring *x, struct row *r);
+#define RESTORING_NOTHING(...)
+// NOLINTNEXTLINE(readability-redundant-declaration): one function serves several tables
+SAVED_TABLES(RESTORING_DECLARE, RESTORING_NOTHING, RESTORING_NOTHING, RESTORING_NOTHING)
+#undef RESTORING_DECLARE
+#undef RESTORING_NOTHING
+
+/* No producer gets an id below `first` from now on. */
+void restoring_raise_producer_ids(struct plan *p, int64_t first);
+
+#endif

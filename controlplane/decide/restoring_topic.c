@@ -1,0 +1,363 @@
+/* A topic of a backup returns with its contract, history and settings, under a new id and on the
+ * nodes of this cluster. It keeps its time of creation, by which a later request recognises it. */
+#include "base/codec.h"
+#include "catalogue/archive.h"
+#include "catalogue/config.h"
+#include "decide/restoring.h"
+#include "decide/soft_delete.h"
+#include "decide/subject_plan.h"
+#include "policy/quarantine.h"
+
+#include <string.h>
+#include <zstd.h>
+
+enum { TEXT_MAX_BYTES = 64 << 20, SETTING_MAX_BYTES = 256 };
+
+struct returning {
+    struct restoring *x;
+    struct row *row;
+    struct slice name;
+    struct document *document; /* owned; NULL: it has no contract */
+    int64_t partitions, replicas;
+    bool hold;       /* its records are kept whatever their age */
+    bool deleted;    /* before the registry of the backup was saved */
+    bool registered; /* its subjects have been restored exactly as they were */
+    const char *note;
+};
+
+/* --- contracts --- */
+
+bool restore_text(struct restoring *x, struct row *r)
+{
+    struct slice *text = arena_alloc(&x->p->arena, sizeof *text);
+    uint8_t digest[DIGEST_BYTES];
+    int64_t size = r->cell[TEXT_SIZE].i;
+    if (size < 0 || size > TEXT_MAX_BYTES)
+        return false;
+    *text = r->cell[TEXT_CONTENT].b;
+    if (r->cell[TEXT_CODEC].i) {
+        if (ZSTD_getFrameContentSize(text->p, text->n) != (unsigned long long)size)
+            return false;
+        uint8_t *plain = arena_alloc(&x->p->arena, (size_t)size + 1);
+        if (ZSTD_decompress(plain, (size_t)size, text->p, text->n) != (size_t)size)
+            return false;
+        *text = slice_of(plain, (size_t)size);
+    }
+    digest_of(*text, digest);
+    map_put(&x->texts, slice_of(digest, sizeof digest), text);
+    return slice_eq(r->cell[TEXT_DIGEST].b, slice_of(digest, sizeof digest));
+}
+
+/* The contract of a row whose schema and examples were cut out. NULL, and *why, if it is invalid.
+ */
+static struct document *read_contract(struct returning *t, struct slice skeleton,
+                                      struct slice schema_digest, struct slice examples_digest,
+                                      const char **why)
+{
+    static const struct slice none;
+    const struct slice *schema = schema_digest.n ? map_get(&t->x->texts, schema_digest) : &none;
+    const struct slice *examples =
+        examples_digest.n ? map_get(&t->x->texts, examples_digest) : &none;
+    *why = "the backup lacks its schema";
+    if (!schema || !examples)
+        return NULL;
+    return restoring_parse(t->x, text_splice(skeleton, *schema, *examples, &t->x->p->arena),
+                           DOCUMENT_TOPIC, t->name, why);
+}
+
+static struct slice digest_cell(const struct text_part *part)
+{
+    return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
+}
+
+/* Writes a row of the history in today's canonical form, with its texts. */
+static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
+{
+    prepared_compress(pre);
+    plan_text(t->x->p, &pre->schema);
+    plan_text(t->x->p, &pre->examples);
+    r->cell[HISTORY_TOPIC].b = t->row->cell[TOPIC_ID].b;
+    r->cell[HISTORY_DOCUMENT].b = pre->skeleton;
+    r->cell[HISTORY_SCHEMA].b = digest_cell(&pre->schema);
+    r->cell[HISTORY_EXAMPLES].b = digest_cell(&pre->examples);
+    facts_put_any(&t->x->p->facts, r);
+}
+
+static void put_earlier(struct returning *t, struct row *r)
+{
+    const char *why;
+    struct document *d = read_contract(t, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
+                                       r->cell[HISTORY_EXAMPLES].b, &why);
+    if (!d) {
+        t->note = "an earlier version of its contract cannot be read, and was omitted";
+        return;
+    }
+    struct request_prepared *pre = prepared_new(d);
+    put_version(t, r, pre);
+    prepared_free(pre);
+    document_free(d);
+}
+
+/* Writes the earlier contracts. *now becomes the saved row of the present one, if there is one. */
+static bool put_history(struct returning *t, struct row *now)
+{
+    const struct json_doc *d = t->x->doc;
+    uint32_t list = json_get(d, t->x->unit, table_of(TABLE_HISTORY)->name);
+    int64_t version = t->row->cell[TOPIC_VERSION].i;
+    if (json_type(d, list) != JSON_ARRAY || d->node[list].count > CATALOGUE_HISTORY_MAX)
+        return false;
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        struct row r;
+        if (!saved_row_read(d, i, TABLE_HISTORY, &t->x->p->arena, &r) ||
+            r.cell[HISTORY_VERSION].i < 1 || r.cell[HISTORY_VERSION].i > version)
+            return false;
+        if (r.cell[HISTORY_VERSION].i == version)
+            *now = r;
+        else if (version - r.cell[HISTORY_VERSION].i < CATALOGUE_HISTORY_MAX)
+            put_earlier(t, &r);
+    }
+    return true;
+}
+
+/* The number that the registry has for the schema: in an empty cluster, the one that it had. */
+static int32_t schema_number(struct returning *t, const struct request_document *d)
+{
+    struct plan *p = t->x->p;
+    int64_t saved = t->row->cell[TOPIC_SCHEMA_ID].i;
+    if (d->document->topic.value.format == SCHEMA_BYTES)
+        return 0;
+    const char *subject = arena_printf(&p->arena, "%.*s-value", SLICE_FMT(t->name));
+    const struct view_subject *s = subject_open(p, SLICE_NULL, slice_str(subject)).is;
+    for (size_t i = 0; t->x->fresh && s && i < s->versions_n; i++)
+        if (s->version[i].schema->id == saved) {
+            t->registered = !t->deleted;
+            return (int32_t)saved;
+        }
+    /* The subject of a contract that is not in force may have been deleted; its number stays. */
+    int32_t id = contract_value_id(p, d);
+    t->registered = t->x->fresh && !t->deleted && id == saved && schema_leaf(p->v, SLICE_NULL, id);
+    return id;
+}
+
+static bool put_contract(struct returning *t)
+{
+    struct plan *p = t->x->p;
+    struct cell *c = t->row->cell;
+    struct request_document d = {.document = t->document};
+    struct row now = row_new(TABLE_HISTORY);
+    now.cell[HISTORY_VERSION].i = c[TOPIC_VERSION].i;
+    now.cell[HISTORY_PRINCIPAL].b = p->r->principal;
+    now.cell[HISTORY_TIME].i = c[TOPIC_UPDATED].i;
+    if (!put_history(t, &now))
+        return false;
+    struct request_prepared *pre = prepared_new(t->document);
+    int32_t id = schema_number(t, &d);
+    c[TOPIC_SCHEMA_ID].i = now.cell[HISTORY_SCHEMA_ID].i = id;
+    c[TOPIC_TEAM].b = t->document->topic.team;
+    c[TOPIC_DOCUMENT].b = pre->skeleton;
+    c[TOPIC_CONTENT].b = slice_of(pre->content, DIGEST_BYTES);
+    c[TOPIC_SCHEMA].b = digest_cell(&pre->schema);
+    c[TOPIC_EXAMPLES].b = digest_cell(&pre->examples);
+    put_version(t, &now, pre);
+    if (!t->registered)
+        contract_version_restore(p, &d, &pre->schema, id);
+    restoring_put(t->x, t->row);
+    prepared_free(pre);
+    map_put(&t->x->parents, t->name, t->x);
+    if (!t->x->fresh && t->document->topic.mode != MODE_OFF &&
+        view_governance(p->v, t->name) == GOVERNANCE_OFF)
+        t->note =
+            "governance is off for this name in this cluster, so its contract is not enforced";
+    return true;
+}
+
+/* --- topics without a contract --- */
+
+static void put_setting(struct returning *t, struct row *r)
+{
+    struct plan *p = t->x->p;
+    struct view_config given = {.name = r->cell[CONFIG_NAME].b}, read;
+    struct err err;
+    bool known = config_read(&given, &p->arena, &read, NULL) == 0;
+    given.value = r->cell[CONFIG_VALUE].b;
+    if (known && config_read(&given, &p->arena, &read, &err) == ERR_INVALID) {
+        t->note = arena_printf(&p->arena, "a setting was omitted: %s", err.msg);
+        return;
+    }
+    r->cell[CONFIG_TOPIC].b = t->row->cell[TOPIC_ID].b;
+    facts_put_any(&p->facts, r);
+}
+
+static bool put_settings(struct returning *t)
+{
+    const struct json_doc *d = t->x->doc;
+    uint32_t list = json_get(d, t->x->unit, table_of(TABLE_CONFIG)->name);
+    struct row r;
+    if (json_type(d, list) != JSON_ARRAY || d->node[list].count >= CONFIG_NAMES_MAX)
+        return false;
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r))
+            return false;
+        if (slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_CUT))
+            continue; /* a node of 0.2.0 exports it like a setting */
+        if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
+            r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
+            return false;
+        if (!t->hold || !slice_eq_str(r.cell[CONFIG_NAME].b, "retention.ms"))
+            put_setting(t, &r);
+    }
+    r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_NAME].b = SLICE_LIT("retention.ms");
+    r.cell[CONFIG_VALUE].b = SLICE_LIT("-1");
+    if (t->hold)
+        put_setting(t, &r);
+    return true;
+}
+
+/* In place of a schema's number, a quarantine and a retry topic have a mark (view.h). */
+static bool parent_of(struct slice name, int64_t mark, struct slice *parent)
+{
+    struct ladder_name l;
+    if (mark == VIEW_QUARANTINE_SCHEMA_ID)
+        return quarantine_name(name, parent);
+    if (!ladder_name_parse(name, &l) || mark != VIEW_LADDER_SCHEMA_ID - l.rung)
+        return false;
+    *parent = l.topic;
+    return true;
+}
+
+static bool put_plain(struct returning *t)
+{
+    struct cell *c = t->row->cell;
+    struct slice parent;
+    if (c[TOPIC_SCHEMA_ID].i != 0) {
+        if (!parent_of(t->name, c[TOPIC_SCHEMA_ID].i, &parent))
+            return false;
+        const struct view_topic *of = view_topic_live(t->x->p->v, parent);
+        if (of ? !of->contract : !map_get(&t->x->parents, parent) && !t->x->p->r->dry_run) {
+            t->note = "the contract that it belonged to is missing, so it is an ordinary topic now";
+            c[TOPIC_SCHEMA_ID].i = 0;
+        }
+    }
+    c[TOPIC_TEAM].b = c[TOPIC_CONTENT].b = SLICE_LIT("");
+    c[TOPIC_SCHEMA].b = c[TOPIC_EXAMPLES].b = SLICE_LIT("");
+    restoring_put(t->x, t->row);
+    return put_settings(t);
+}
+
+/* --- either --- */
+
+static const char *quarantine_obstacle(struct returning *t)
+{
+    struct plan *p = t->x->p;
+    struct slice name =
+        slice_str(arena_printf(&p->arena, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(t->name)));
+    const struct view_topic *q = view_topic_live(p->v, name);
+    struct slice other = q && !view_is_quarantine(q) ? name : topic_collision(p, name);
+    return other.p ? arena_printf(&p->arena, "the topic %.*s has the name of its quarantine",
+                                  SLICE_FMT(other))
+                   : NULL;
+}
+
+/* Why this cluster cannot hold the topic; NULL: it can. */
+static const char *obstacle(struct returning *t)
+{
+    struct plan *p = t->x->p;
+    struct slice other = topic_collision(p, t->name);
+    char why[160];
+    if (other.p && soft_delete_says(p, other))
+        return soft_delete_says(p, other);
+    if (other.p)
+        return arena_printf(&p->arena, "its name collides with that of the topic %.*s",
+                            SLICE_FMT(other));
+    if (p->v->topics_all_n + t->x->added[TABLE_TOPIC] >= CATALOGUE_TOPICS_MAX ||
+        p->v->partitions_n + (int64_t)p->partitions_added + t->partitions >
+            CATALOGUE_PARTITIONS_MAX + CATALOGUE_TOPIC_PARTITIONS_MAX)
+        return "the cluster has the maximum number of topics or partitions";
+    if (!topic_replicas_ok(p, (int32_t)t->replicas, why))
+        return arena_printf(&p->arena, "%s", why);
+    if (t->document && !restoring_has_team(t->x, t->document->topic.team))
+        return "its team does not exist";
+    return t->document && t->document->topic.mode == MODE_QUARANTINE ? quarantine_obstacle(t)
+                                                                     : NULL;
+}
+
+/* Applies what the backup's reader has asked for. A contract that changes gets a new version. */
+static void adjust(struct returning *t, int64_t least_partitions)
+{
+    struct cell *c = t->row->cell;
+    bool changed = false;
+    if (t->document) {
+        struct contract *k = &t->document->topic;
+        t->partitions = k->partitions;
+        t->replicas = k->replicas;
+        changed = (t->hold && k->retention.time_ms >= 0) || k->partitions < least_partitions;
+        if (t->hold)
+            k->retention.time_ms = -1;
+        if (k->partitions < least_partitions)
+            k->partitions = (int32_t)least_partitions;
+    }
+    if (t->partitions < least_partitions)
+        t->partitions = least_partitions;
+    c[TOPIC_VERSION].i += changed;
+    if (changed)
+        c[TOPIC_UPDATED].i = t->x->p->r->now_ms;
+    /* The version is the topic's ETag, which must not repeat one of a deleted topic. */
+    int64_t first = topic_first_version(t->x->p, t->name);
+    if (!t->x->fresh && c[TOPIC_VERSION].i < first)
+        c[TOPIC_VERSION].i = first;
+}
+
+static bool put_topic(struct returning *t)
+{
+    struct plan *p = t->x->p;
+    struct topic_id *id = arena_alloc(&p->arena, sizeof *id);
+    *id = topic_new_id(p, t->name);
+    view_mark_restoring(p->v, id);
+    t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
+    topic_put_claim(p, t->name);
+    topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,
+                         (int32_t)t->replicas);
+    return t->document ? put_contract(t) : put_plain(t);
+}
+
+static bool read_count(const struct restoring *x, const char *name, int64_t most, int64_t *out)
+{
+    uint32_t i = json_get(x->doc, x->unit, name);
+    return i != JSON_NONE && json_int64(x->doc, i, out) && *out >= 1 && *out <= most;
+}
+
+bool restore_topic(struct restoring *x, struct row *r)
+{
+    struct returning t = {.x = x, .row = r, .name = r->cell[TOPIC_NAME].b};
+    const char *kind = r->cell[TOPIC_DOCUMENT].b.n ? "Topic" : ARCHIVE_PLAIN_TOPIC, *why = NULL;
+    struct row now = *r;
+    int64_t least = 0;
+    char invalid[128];
+    if (!catalogue_name_ok(t.name, invalid) || x->added[TABLE_META] ||
+        r->cell[TOPIC_VERSION].i < 1 || r->cell[TOPIC_VERSION].i > INT32_MAX ||
+        !read_count(x, "partitions", CATALOGUE_TOPIC_PARTITIONS_MAX, &t.partitions) ||
+        !read_count(x, "replicas", CATALOGUE_REPLICAS_MAX, &t.replicas))
+        return false;
+    if (rows_get(&x->p->c->rows, &now, &x->p->arena)) {
+        bool related = now.cell[TOPIC_CREATED].i == r->cell[TOPIC_CREATED].i;
+        restoring_tell(x, kind, t.name, related ? ARCHIVE_RELATED : ARCHIVE_FOREIGN,
+                       !related && r->cell[TOPIC_DOCUMENT].b.n && !now.cell[TOPIC_DOCUMENT].b.n
+                           ? "it has no contract in this cluster, and the saved one is not applied"
+                           : NULL);
+        return true;
+    }
+    t.deleted = json_type(x->doc, json_get(x->doc, x->unit, "deleted")) == JSON_TRUE;
+    t.hold = json_type(x->doc, json_get(x->doc, x->unit, "hold")) == JSON_TRUE;
+    if (r->cell[TOPIC_DOCUMENT].b.n)
+        t.document = read_contract(&t, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
+                                   r->cell[TOPIC_EXAMPLES].b, &why);
+    if (t.document || !why) {
+        adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);
+        why = obstacle(&t);
+    }
+    bool sound = why || put_topic(&t);
+    restoring_tell(x, kind, t.name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why ? why : t.note);
+    document_free(t.document);
+    return sound;
+}

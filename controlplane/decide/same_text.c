@@ -1,0 +1,31 @@
+/* Line ends, white space and the order of members say nothing in JSON. A schema or an example that
+ * means what it meant keeps the text that is stored, and with it its version and schema id: two
+ * machines whose files differ in form do not undo each other's work. */
+#include "decide/plan.h"
+
+/* Takes `old` over where it means the same; returns whether anything was taken. */
+static bool keep(enum schema_format format, struct slice *text, struct slice old)
+{
+    if (slice_eq(*text, old) || !schema_same_text(format, *text, old))
+        return false;
+    *text = old;
+    return true;
+}
+
+bool topic_keep_texts(struct plan *p, struct document *now, const struct contract *old)
+{
+    struct contract *k = &now->topic;
+    enum schema_format format = k->value.format;
+    if (format != old->value.format || format == SCHEMA_BYTES)
+        return false;
+    bool kept = keep(format, &k->value.schema_text, old->value.schema_text);
+    struct name_list *examples = &k->value.examples;
+    struct slice *item = arena_alloc(&p->arena, (examples->n + 1) * sizeof *item);
+    for (size_t i = 0; i < examples->n; i++) {
+        item[i] = examples->item[i];
+        if (i < old->value.examples.n)
+            kept |= keep(SCHEMA_JSON, &item[i], old->value.examples.item[i]);
+    }
+    examples->item = item;
+    return kept;
+}

@@ -1,0 +1,241 @@
+/* A deleted topic's rows: gone at once, or kept for as long as a policy says (deletion.grace), so
+ * that it can be brought back. What is kept goes on as a topic, with its id, partitions, contract
+ * and history, under a name that nobody can ask for: replicas follow their leader, move and are
+ * counted as before. Only its subjects are deleted, softly, and come back with it. */
+#include "decide/soft_delete.h"
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "decide/plan_consent.h"
+#include "decide/plan_retry.h"
+#include "decide/plan_waiting.h"
+#include "policy/quarantine.h"
+
+#include <inttypes.h>
+
+enum { EXPIRED_MAX = 200 /* in one entry */ };
+
+/* --- for good ------------------------------------------------------------------------------------
+ */
+
+static void delete_versions(struct plan *p, struct slice id)
+{
+    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_history WHERE topic=?");
+    rows_bind_slice(st, 1, id, false);
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, TABLE_HISTORY, &r);
+        facts_delete_any(&p->facts, &r);
+    }
+    sqlite3_finalize(st);
+}
+
+/* The name and id are remembered, so that a client is told topic.deleted and not that it never was.
+ */
+static void put_tombstone(struct plan *p, const struct view_topic *t, struct slice id)
+{
+    struct row r = row_new(TABLE_DELETED);
+    if (p->tombstones++ >= CATALOGUE_TOMBSTONES_MAX)
+        return;
+    r.cell[DELETED_ID].b = id;
+    r.cell[DELETED_NAME].b = view_topic_name(t);
+    r.cell[DELETED_VERSION].i = (int64_t)t->version;
+    r.cell[DELETED_PRINCIPAL].b = p->r->principal;
+    r.cell[DELETED_TIME].i = p->r->now_ms;
+    facts_put_any(&p->facts, &r);
+    if (p->tombstones > 1)
+        return; /* the first one has made room */
+    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_deleted ORDER BY rev DESC, id"
+                                               " LIMIT -1 OFFSET ?");
+    sqlite3_bind_int(st, 1, CATALOGUE_TOMBSTONES_MAX - 1);
+    while (rows_step(st)) {
+        struct row old;
+        rows_column_row(st, TABLE_DELETED, &old);
+        facts_delete_any(&p->facts, &old);
+    }
+    sqlite3_finalize(st);
+}
+
+static struct row claim_row(struct plan *p, struct slice name)
+{
+    struct row r = row_new(TABLE_CLAIM);
+    uint8_t *s = arena_alloc(&p->arena, name.n + 1);
+    for (size_t i = 0; i < name.n; i++)
+        s[i] = name.p[i] == '.' ? '_' : name.p[i];
+    r.cell[CLAIM_CLAIM].b = slice_of(s, name.n);
+    return r;
+}
+
+void soft_delete_end(struct plan *p, const struct view_topic *t)
+{
+    struct slice id = slice_of(t->id.bytes, sizeof t->id.bytes);
+    struct row r = row_new(TABLE_TOPIC), claim = claim_row(p, view_topic_name(t));
+    r.cell[TOPIC_NAME].b = t->name;
+    facts_delete(&p->facts, &r, leaf_of(t)->rev);
+    if (!map_get(&p->claims, claim.cell[CLAIM_CLAIM].b)) /* else a new topic has taken it over */
+        facts_delete_any(&p->facts, &claim);
+    for (int32_t n = 0; n < t->partitions_n; n++) {
+        struct row part = row_new(TABLE_PARTITION);
+        part.cell[PARTITION_TOPIC].b = id;
+        part.cell[PARTITION_NUMBER].i = n;
+        facts_delete_any(&p->facts, &part);
+    }
+    for (size_t i = 0; i < t->config_n; i++) {
+        struct row config = row_new(TABLE_CONFIG);
+        config.cell[CONFIG_TOPIC].b = id;
+        config.cell[CONFIG_NAME].b = t->config[i].name;
+        facts_delete_any(&p->facts, &config);
+    }
+    const char *state[] = {t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL,
+                           t->cut ? TOPIC_CUT : NULL};
+    for (size_t i = 0; i < sizeof state / sizeof *state; i++) {
+        struct row config = row_new(TABLE_CONFIG);
+        config.cell[CONFIG_TOPIC].b = id;
+        config.cell[CONFIG_NAME].b = slice_str(state[i] ? state[i] : "");
+        if (state[i])
+            facts_delete_any(&p->facts, &config);
+    }
+    delete_versions(p, id);
+    put_tombstone(p, t, id);
+}
+
+/* --- for a while ---------------------------------------------------------------------------------
+ */
+
+/* The topic's row under another name, and the claim on its name with it. */
+static void rename_topic(struct plan *p, const struct view_topic *t, struct slice to)
+{
+    struct row r = row_new(TABLE_TOPIC), claim = claim_row(p, view_topic_name(t));
+    r.cell[TOPIC_NAME].b = t->name;
+    bool found = rows_get(&p->c->rows, &r, &p->arena);
+    ASSERT(found);
+    facts_delete(&p->facts, &r, leaf_of(t)->rev);
+    r.cell[TOPIC_NAME].b = to;
+    r.cell[TOPIC_UPDATED].i = p->r->now_ms;
+    facts_put(&p->facts, &r, 0);
+    uint64_t rev = rows_rev(&p->c->rows, &claim);
+    claim.cell[CLAIM_NAME].b = to;
+    facts_put(&p->facts, &claim, rev);
+}
+
+static struct row setting(const struct view_topic *t, const char *name)
+{
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
+    r.cell[CONFIG_NAME].b = slice_str(name);
+    return r;
+}
+
+bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
+{
+    int64_t keep_ms = t->internal ? 0 : soft_delete_time(p, t->name);
+    char until[TIME_TEXT_SIZE];
+    if (!keep_ms)
+        return false;
+    rename_topic(p, t,
+                 slice_str(arena_printf(&p->arena, "%c%.*s", TOPIC_KEPT_MARK, SLICE_FMT(t->name))));
+    struct row r = setting(t, TOPIC_KEPT_UNTIL), by = setting(t, TOPIC_KEPT_BY);
+    r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&p->arena, "%" PRId64, p->r->now_ms + keep_ms));
+    facts_put_any(&p->facts, &r);
+    by.cell[CONFIG_VALUE].b = p->r->principal;
+    facts_put_any(&p->facts, &by);
+    put_tombstone(p, t, r.cell[CONFIG_TOPIC].b);
+    time_text(p->r->now_ms + keep_ms, until);
+    plan_impact(p, "topic.kept", DOCUMENT_TOPIC, t->name, -1,
+                "it is kept until %s and can be restored with: writ topic undelete %.*s", until,
+                SLICE_FMT(t->name));
+    return true;
+}
+
+/* --- requests ------------------------------------------------------------------------------------
+ */
+
+/* The refused records of a kept topic, kept beside it. */
+static const struct view_topic *kept_quarantine(struct plan *p, const struct view_topic *t)
+{
+    const char *name =
+        arena_printf(&p->arena, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(view_topic_name(t)));
+    const struct view_topic *q = view_topic_kept(p->v, slice_str(name));
+    return q && view_is_quarantine(q) ? q : NULL;
+}
+
+static void end_kept(struct plan *p, const struct view_topic *t)
+{
+    soft_delete_end(p, t);
+    plan_change_fields(p, "delete", DOCUMENT_TOPIC, view_topic_name(t), SLICE_NULL);
+}
+
+bool soft_delete_emptied(struct plan *p)
+{
+    const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
+    if (!t)
+        return false;
+    if (!soft_delete_waived(p)) { /* whatever the policy says by now */
+        outcome_set(p->out, ERR_NOT_FOUND, "topic.kept", "%s", soft_delete_says(p, t->name));
+        return true;
+    }
+    if (t->contract)
+        plan_owner(p, -1, t->contract->team);
+    q = kept_quarantine(p, t);
+    /* Who agrees for a topic agrees for its quarantine, which may also have a policy of its own. */
+    consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,
+                       "permanently delete the topic");
+    end_kept(p, t);
+    if (q)
+        end_kept(p, q);
+    size_t at = 0;
+    while ((q = ladder_next(p, t, &at)))
+        end_kept(p, q);
+    return true;
+}
+
+static void bring_back(struct plan *p, const struct view_topic *t)
+{
+    struct slice name = view_topic_name(t);
+    struct row until = setting(t, TOPIC_KEPT_UNTIL), by = setting(t, TOPIC_KEPT_BY);
+    struct row tombstone = row_new(TABLE_DELETED);
+    rename_topic(p, t, name);
+    facts_delete_any(&p->facts, &until);
+    facts_delete_any(&p->facts, &by);
+    tombstone.cell[DELETED_ID].b = until.cell[CONFIG_TOPIC].b;
+    facts_delete_any(&p->facts, &tombstone);
+    contract_versions_return(p, t);
+    plan_change_fields(p, "create", DOCUMENT_TOPIC, name, SLICE_NULL);
+}
+
+void decide_undelete(struct plan *p)
+{
+    const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
+    p->action = "topic.undelete";
+    if (!t) {
+        outcome_set(p->out, ERR_NOT_FOUND, "topic.not-kept",
+                    "there is no restorable deleted topic %.*s: see writ topic list --deleted",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    if (t->contract)
+        plan_owner(p, -1, t->contract->team);
+    bring_back(p, t);
+    if ((q = kept_quarantine(p, t)))
+        bring_back(p, q);
+    size_t at = 0;
+    while ((q = ladder_next(p, t, &at)))
+        bring_back(p, q);
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(p->r->name)));
+    p->topic_id = t->id;
+}
+
+/* The controller asks from time to time: those whose time is over go. */
+void decide_expired(struct plan *p)
+{
+    size_t ended = 0;
+    p->action = "topic.expire";
+    for (size_t i = p->v->topics_n; i < p->v->topics_all_n && ended < EXPIRED_MAX; i++) {
+        const struct view_topic *t = view_topic_at(p->v, i);
+        if (t->kept_until_ms > p->r->now_ms)
+            continue;
+        end_kept(p, t);
+        ended++;
+    }
+    changes_expire(p);
+}

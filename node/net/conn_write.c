@@ -1,0 +1,226 @@
+/* Answers out: memory and ranges of files, plain or through TLS. */
+#include "net/conn.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "threads/thread.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/sendfile.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+static void count_sent(struct conn *c, bool file, size_t n)
+{
+    struct net_stats *s = &c->net->stats;
+    if (!file)
+        c->out_bytes -= n;
+    if (c->kind != CONN_CLIENT) {
+        s->replica_out_bytes += n;
+        return;
+    }
+    if (!file)
+        s->queued_bytes -= n;
+    *(file ? &s->file_bytes : &s->out_bytes) += n;
+}
+
+/* Takes n sent bytes off the head of the queue. */
+static void sent(struct conn *c, size_t n)
+{
+    while (n) {
+        struct out_part *o = conn_out(c, 0);
+        size_t take = n < o->n ? n : o->n;
+        count_sent(c, o->file != NULL, take);
+        if (o->file)
+            o->position += take;
+        else
+            o->p += take;
+        o->n -= take;
+        n -= take;
+        if (!o->n)
+            conn_pop(c);
+    }
+}
+
+static ssize_t send_bytes(struct conn *c)
+{
+    struct iovec iov[NET_OUT_IOV];
+    uint32_t k = 0;
+    while (k < NET_OUT_IOV && k < c->out_n && !conn_out(c, k)->file) {
+        struct out_part *o = conn_out(c, k);
+        iov[k++] = (struct iovec){(void *)(uintptr_t)o->p, o->n};
+    }
+    struct msghdr msg = {.msg_iov = iov, .msg_iovlen = k};
+    /* A range of a file follows its response's head: let them share a packet. */
+    int more = k < c->out_n ? MSG_MORE : 0;
+    return sendmsg(c->fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL | more);
+}
+
+/* Whether a part of a file can be sent without waiting for the disk: looks at single bytes with
+ * RWF_NOWAIT. What cannot be known (a file system without it) counts as there. */
+static bool resident(int fd, uint64_t position, size_t n)
+{
+    for (size_t i = 0; i < n; i += NET_WARM_STRIDE_BYTES) {
+        uint8_t byte;
+        struct iovec iov = {&byte, 1};
+        if (preadv2(fd, &iov, 1, (off_t)(position + i), RWF_NOWAIT) < 0 && errno == EAGAIN)
+            return false;
+    }
+    return true;
+}
+
+/* The kernel may read ahead for who reads on and on, while nobody else needs the disk. */
+static void advise(struct net *net, struct fdcache_file *f, uint64_t position)
+{
+    const struct net_handler *h = &net->handler;
+    bool random = position >= f->cold_to || !h->idle || !h->idle(h->arg);
+    if (random != f->random)
+        posix_fadvise(f->fd, 0, 0, random ? POSIX_FADV_RANDOM : POSIX_FADV_NORMAL);
+    f->random = random;
+}
+
+/* True: the next part of the head of the queue may be sent. False: the reader thread has been asked
+ * to bring it into the page cache, so that a cold disk does not hold the loop. */
+static bool warm(struct conn *c, struct out_part *o)
+{
+    if (o->position < o->warm_to)
+        return true;
+    size_t n = o->n < NET_WARM_BYTES ? o->n : NET_WARM_BYTES;
+    o->warm_to = o->position + n;
+    struct net *net = c->net;
+    struct fdcache_file *f = o->file;
+    advise(net, f, o->position);
+    bool there = resident(f->fd, o->position, n);
+    /* Said twice in what is read ahead, so that the disk does not stand still between two. */
+    bool follows =
+        there && o->position < f->cold_to && f->cold_to - o->position < NET_FOLLOW_BYTES / 2 + n;
+    if (!there || follows)
+        f->cold_to = o->warm_to + NET_FOLLOW_BYTES;
+    if (follows && net->handler.follow)
+        net->handler.follow(net->handler.arg, f->path, o->position, n);
+    if (there)
+        return true;
+    c->warming = true;
+    if (!c->cold_ns)
+        c->cold_ns = thread_clock_ns();
+    net->stats.warmed_bytes += n;
+    net->handler.warm(net->handler.arg, c->id, o->file->path, o->position, n);
+    return false;
+}
+
+static ssize_t send_file(struct conn *c)
+{
+    struct out_part *o = conn_out(c, 0);
+    off_t position = (off_t)o->position;
+    return sendfile(c->fd, o->file->fd, &position, o->warm_to - o->position);
+}
+
+/* Fills one record from the head of the queue, memory and files alike. 0: a cold range is first, or
+ * a file has no more; *gone says which. */
+static size_t fill_record(struct conn *c, uint8_t *p, bool *gone)
+{
+    size_t n = 0;
+    *gone = false;
+    for (uint32_t i = 0; i < c->out_n && n < TLS_RECORD_BYTES; i++) {
+        struct out_part *o = conn_out(c, i);
+        size_t take = o->n < TLS_RECORD_BYTES - n ? o->n : TLS_RECORD_BYTES - n;
+        if (!take)
+            continue;
+        if (!o->file) {
+            memcpy(p + n, o->p, take);
+            n += take;
+            continue;
+        }
+        if (!warm(c, o))
+            break;
+        take = take < o->warm_to - o->position ? take : o->warm_to - o->position;
+        ssize_t got = pread(o->file->fd, p + n, take, (off_t)o->position);
+        *gone = got <= 0;
+        if (*gone)
+            break;
+        n += (size_t)got;
+        if ((size_t)got < o->n)
+            break;
+    }
+    return n;
+}
+
+/* Sends one record. As sendmsg; 0 when a file range is not there any more. */
+static ssize_t send_record(struct conn *c)
+{
+    struct tls_session *s = c->tls;
+    struct out_part *o = conn_out(c, 0);
+    bool gone = false;
+    if (s->retry)
+        return tls_send(s, s->retry, s->retry_n);
+    if (!o->file && o->n >= TLS_RECORD_BYTES)
+        return tls_send(s, o->p, TLS_RECORD_BYTES);
+    size_t n = fill_record(c, s->stage, &gone);
+    if (n)
+        return tls_send(s, s->stage, n);
+    errno = EINTR; /* the loop looks again, and sees that it is being warmed */
+    return gone ? 0 : -1;
+}
+
+/* Sends something of the head of the queue. As sendmsg. */
+static ssize_t send_some(struct conn *c)
+{
+    if (c->tls)
+        return send_record(c);
+    return conn_out(c, 0)->file ? send_file(c) : send_bytes(c);
+}
+
+static void finish(struct conn *c)
+{
+    if (c->closing && !c->draining) {
+        /* Our side ends; what the peer still sends is thrown away until it closes, or its unread
+         * bytes would make the kernel reset the connection and eat the last answer. */
+        if (c->tls)
+            tls_end(c->tls);
+        shutdown(c->fd, SHUT_WR);
+        c->draining = true;
+        c->active_ms = uv_now(c->net->loop);
+    }
+}
+
+void conn_write(struct conn *c)
+{
+    size_t total = 0;
+    c->blocked = false;
+    while (c->out_n && !c->dead && !c->warming && !c->connecting && !c->proving) {
+        if (!conn_out(c, 0)->n) { /* an empty part: nothing to send */
+            conn_pop(c);
+            continue;
+        }
+        if (total >= (c->tls ? NET_TLS_PER_TURN_BYTES : NET_OUT_PER_TURN_BYTES)) {
+            c->blocked = true; /* others first; the socket is writable, so poll comes back */
+            break;
+        }
+        if (conn_out(c, 0)->file && !warm(c, conn_out(c, 0)))
+            break;
+        ssize_t got = send_some(c);
+        if (got < 0 && errno == EINTR)
+            continue;
+        if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
+            c->blocked = true;
+            break;
+        }
+        if (got <= 0) {
+            /* sendfile gives 0 at the end of the file: a range that is not there any more. */
+            conn_kill(c, got == 0 ? "file range is gone" : c->tls ? c->tls->why : NULL);
+            return;
+        }
+        sent(c, (size_t)got);
+        total += (size_t)got;
+        c->active_ms = c->progress_ms = uv_now(c->net->loop);
+    }
+    if (c->dead)
+        return;
+    if (!c->out_n)
+        c->cold_ns = 0;
+    if (!c->out_n && !c->connecting && !c->proving)
+        finish(c);
+    conn_arm(c);
+}

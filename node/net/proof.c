@@ -1,0 +1,42 @@
+/* Who is at the other end of a connection between nodes: the TLS handshake, within its time, and
+ * beside others that may never finish theirs. */
+#include "net/conn.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+
+#include <errno.h>
+
+void conn_prove(struct conn *c, const char *from)
+{
+    struct net *n = c->net;
+    struct tls *t = n->config.tls;
+    c->proving = true;
+    c->tls = c->kind == CONN_DIALLED ? tls_connect(t, c->fd, c->node) : tls_accept(t, c->fd);
+    c->tls->write_wants_read = c->kind != CONN_DIALLED;
+    if (from) {
+        c->from = mem_strdup(from);
+        c->older_proof = n->newest_proof;
+        *(c->older_proof ? &c->older_proof->newer_proof : &n->oldest_proof) = c;
+        n->newest_proof = c;
+        n->proofs_n++;
+    }
+    conn_arm(c);
+}
+
+bool conn_prove_on(struct conn *c)
+{
+    if (tls_handshake(c->tls) < 0) {
+        if (errno == EAGAIN)
+            conn_arm(c);
+        else
+            conn_kill(c, c->tls->why);
+        return false;
+    }
+    conn_proof_ended(c);
+    c->node = c->tls->node;
+    c->active_ms = uv_now(c->net->loop);
+    c->again = true; /* what came with the end of the handshake */
+    conn_mark(c);
+    return true;
+}

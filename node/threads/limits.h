@@ -1,0 +1,17 @@
+/* Limits of threads and the log. Those that an operator can set are in main/conf_table.h. */
+#ifndef THREADS_LIMITS_H
+#define THREADS_LIMITS_H
+
+enum {
+    INBOX_MESSAGES_KEPT = 4096, /* memory kept between turns */
+    THREAD_NICE = 5,            /* of threads that yield to others */
+    THREAD_STACK_BYTES = 512 * 1024,
+
+    LOG_LIMITS = 64,            /* limits whose events are counted separately */
+    LOG_LIMIT_LINES = 5,        /* written of each, */
+    LOG_LIMIT_EVERY_MS = 60000, /* within this time */
+    LOG_LINES_PER_S = 2000,     /* further lines of the second are counted, not written */
+    LOG_LINE_BYTES = 8192,
+};
+
+#endif
