@@ -1,6 +1,7 @@
-/* JSON Schema in several files. People refer to a file beside their own; a node never looks outside
- * of a schema. So the files go along under $defs, and references lead there, or to the $id that a
- * file has: where a base URI is known, RFC 3986 and the schema's own $id say what is meant. */
+/* Bundles a JSON Schema that spans several files. Authors refer to neighboring files, but a node
+ * never looks outside a schema. The files are therefore embedded under $defs, and references are
+ * rewritten to point there or to the file's $id. Where a base URI is known, references are
+ * resolved by RFC 3986 and the schema's own $id. */
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/uri.h"
@@ -13,18 +14,18 @@
 #include <sys/stat.h>
 
 struct part {
-    char *file, *real; /* as messages name it; which one it is */
-    struct slice key;  /* its name under $defs; of the first, the whole schema, NULL */
+    char *file, *real; /* name in messages; canonical path */
+    struct slice key;  /* name under $defs; NULL for the root schema */
     struct bytes text;
     struct json_doc doc;
-    struct slice uri; /* by its own $id, or by those who refer to it; NULL: none */
+    struct slice uri; /* from its $id or from a reference; NULL: none */
     bool names_itself;
 };
 
 struct reference {
-    size_t from, to;   /* parts; to REF_STAYS: it is no matter of files */
+    size_t from, to;   /* part indexes; REF_STAYS: target is not a file */
     uint32_t node;     /* the text of $ref */
-    struct slice base; /* where it stands; NULL: there is none */
+    struct slice base; /* base URI at the $ref; NULL: none */
     struct slice place, fragment;
 };
 
@@ -34,7 +35,7 @@ struct bundle {
     size_t parts_n, parts_cap;
     struct reference *ref;
     size_t refs_n, refs_cap;
-    struct slice *id; /* every resource that the parts have */
+    struct slice *id; /* URIs of all resources in the parts */
     size_t ids_n, ids_cap;
     const char *id_word; /* "$id", or "id" of draft 4 */
     struct nearby nearby;
@@ -45,7 +46,7 @@ enum { PARTS_MAX = 200 };
 static const struct json_limits limits = {.max_depth = 256};
 #define REF_STAYS SIZE_MAX
 
-/* ---- what refers to what ---- */
+/* ---- finding references ---- */
 
 static bool has_dialect(const struct json_doc *doc, const char *part)
 {
@@ -76,8 +77,8 @@ static void note_reference(struct bundle *b, size_t part, uint32_t node, struct 
     b->ref[b->refs_n++] = r;
 }
 
-/* Positions of schemas; `names`: the members are names of people's own. The reader has bounded how
- * deep a text is. */
+/* Collects IDs and references at schema positions. If `names` is set, the members are
+ * user-defined names, not keywords. The parser's depth limit bounds the recursion. */
 static void look_through(struct bundle *b, size_t part, uint32_t at, struct slice base, bool names)
 {
     static const char *const maps[] = {"properties",  "patternProperties", "$defs",
@@ -120,7 +121,7 @@ static struct slice key_of(struct bundle *b, struct slice path)
         path = slice_of(path.p + up, path.n - up);
     }
     for (size_t i = 1; i < b->parts_n; i++)
-        if (slice_eq(b->part[i].key, path)) /* two folders have such a file */
+        if (slice_eq(b->part[i].key, path)) /* same name in two directories */
             return slice_str(arena_printf(&b->arena, "%.*s-%zu", SLICE_FMT(path), b->parts_n));
     return path;
 }
@@ -133,7 +134,8 @@ static int read_part(struct bundle *b, const char *name, struct part *p)
     return rc;
 }
 
-/* The part that is this file; a new one is read. What is no file is the node's to judge. */
+/* Finds the part for this file, reading it if it is new. A path that is not a file is left for
+ * the node to validate. */
 static int part_of(struct bundle *b, const char *from, struct slice path, struct slice key,
                    size_t *out)
 {
@@ -172,7 +174,7 @@ static bool has_id(const struct bundle *b, struct slice uri)
     return false;
 }
 
-/* Where a reference of this part leads. */
+/* Resolves a reference as a file path. */
 static int follow(struct bundle *b, struct reference *r)
 {
     struct slice path;
@@ -215,7 +217,7 @@ struct nearby bundle_json_ids(const char *file)
     return (struct nearby){.file = file, .endings = endings, .index = index_file};
 }
 
-/* Without a file that has the $id, files are taken to be laid out like their URIs. */
+/* If no file has the $id, assumes that the files are laid out like their URIs. */
 static int follow_layout(struct bundle *b, struct reference *r, struct slice uri)
 {
     static const char *const endings[] = {"", ".json", ".yaml", ".yml"};
@@ -243,13 +245,13 @@ static bool is_open(struct bundle *b, const struct reference *r)
            !has_id(b, uri_resolve(r->base, r->place, &b->arena));
 }
 
-/* A reference that is no path of a file: it may be the $id of one. */
+/* Resolves a reference that is not a file path but may be the $id of a file. */
 static int follow_id(struct bundle *b, struct reference *r)
 {
     struct nearby_item item;
     struct slice uri = uri_resolve(r->base, r->place, &b->arena);
     int rc = nearby_find(&b->nearby, uri, &item, b->err);
-    if (rc == 0 && item.file == NULL) /* files may have relative ids */
+    if (rc == 0 && item.file == NULL) /* files may have relative IDs */
         rc = nearby_find(&b->nearby, r->place, &item, b->err);
     if (rc != 0 || item.file == NULL)
         return rc != 0 ? rc : follow_layout(b, r, uri);
@@ -257,7 +259,8 @@ static int follow_id(struct bundle *b, struct reference *r)
     return part_of(b, "", path, path_last_name(path), &r->to);
 }
 
-/* Ids are looked for only when no path is left, because a file that a path leads to may have it. */
+/* IDs are searched for only after all paths have been followed, because a file reached by a path
+ * may define the ID. */
 static int gather(struct bundle *b)
 {
     int rc = 0;
@@ -275,7 +278,8 @@ static int gather(struct bundle *b)
     return rc;
 }
 
-/* In draft 4 the keyword is "id". It matters only where another file has one and refers on. */
+/* In draft 4 the keyword is "id". This matters only if a reference is unresolved, or if another
+ * file has an "id" and contains references. */
 static int gather_in_dialect(struct bundle *b)
 {
     int rc = gather(b);
@@ -297,9 +301,9 @@ static int gather_in_dialect(struct bundle *b)
     return gather(b);
 }
 
-/* ---- the new text ---- */
+/* ---- writing the bundle ---- */
 
-/* A key as part of a pointer in a fragment. */
+/* Escapes a key for use in a JSON Pointer in a URI fragment. */
 static void put_key(struct bytes *out, struct slice key)
 {
     for (size_t i = 0; i < key.n; i++) {
@@ -327,7 +331,7 @@ static void put_reference(const struct bundle *b, const struct reference *r, con
     bytes_add_slice(out, r->fragment);
 }
 
-/* One part with its references as they are in the bundle. */
+/* Writes one part, with its references rewritten for the bundle. */
 static void put_part(struct bundle *b, size_t i, const char *defs, struct slice more,
                      struct bytes *out)
 {
@@ -384,7 +388,7 @@ static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out
     uint32_t has = json_get(doc, 0, defs);
     struct bytes others = {0}, more = {0};
     put_others(b, defs, made, &others);
-    if (json_type(doc, has) == JSON_OBJECT) { /* beside those that are there */
+    if (json_type(doc, has) == JSON_OBJECT) { /* add to the existing definitions */
         struct bytes first = {0};
         struct splice in = {0};
         struct json_doc now = {0};
@@ -418,7 +422,7 @@ int bundle_json(const char *file, struct bytes *text, struct bundles *made, stru
     free(real);
     int rc = 0;
     if (json_parse(&b.part[0].doc, bytes_slice(text), &limits, NULL) == 0)
-        rc = gather_in_dialect(&b); /* what is no JSON is told by others */
+        rc = gather_in_dialect(&b); /* invalid JSON is reported elsewhere */
     if (rc == 0 && b.parts_n > 1) {
         put_bundle(&b, made, &out);
         bytes_clear(text);

@@ -1,5 +1,5 @@
-/* Files that a .proto text imports. A node has one text for a schema, so they follow it, each
- * behind a line "//// file common/money.proto". */
+/* Bundles the files that a .proto file imports. A node stores one text per schema, so the files
+ * are appended to it, each after a line such as "//// file common/money.proto". */
 #include "base/mem.h"
 #include "cli/bundle.h"
 #include "cli/internal.h"
@@ -12,7 +12,7 @@
 enum { FILES_MAX = 256, FILE_MAX_BYTES = 1024 * 1024 };
 
 struct files {
-    char *name[FILES_MAX]; /* owned; as imports write them */
+    char *name[FILES_MAX]; /* owned; as written in the imports */
     size_t n;
 };
 
@@ -34,8 +34,8 @@ static void note_imports(struct files *f, struct slice text)
         note_import(f, name);
 }
 
-/* Beside the schema's file, or in a folder above: imports are written from the folder that the
- * compiler is told of. */
+/* Searches the schema's directory and then its ancestors, because imports are relative to the
+ * directory that is passed to the compiler. */
 static bool find_file(const char *file, const char *name, struct bytes *out)
 {
     char folder[PATH_MAX];
@@ -61,7 +61,7 @@ void bundle_protobuf(const char *file, struct bytes *text)
     struct bytes more = {0};
     note_imports(&f, bytes_slice(text));
     for (size_t i = 0; i < f.n; i++) {
-        if (find_file(file, f.name[i], &more)) { /* else the node says what is missing */
+        if (find_file(file, f.name[i], &more)) { /* otherwise the node reports it as missing */
             bytes_printf(text, "%s//// file %s\n",
                          text->n > 0 && text->p[text->n - 1] == '\n' ? "\n" : "\n\n", f.name[i]);
             bytes_add_slice(text, bytes_slice(&more));

@@ -1,4 +1,4 @@
-/* The certificates of the other nodes, for commands with --data. */
+/* Learns the certificate pins of the other nodes, for commands run with --data. */
 #include "cli/client.h"
 
 #include "cli/internal.h"

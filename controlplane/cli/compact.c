@@ -1,4 +1,4 @@
-/* topic compact: topics that were made before there was compaction are compacted from now on. */
+/* writ topic compact: enables compaction for topics created before Writ supported it. */
 #include "cli/internal.h"
 
 static int say(struct cli *c, const char *topic)
@@ -18,7 +18,7 @@ static int say(struct cli *c, const char *topic)
     return rc;
 }
 
-/* One that is refused does not keep the others waiting. */
+/* Continues with the remaining topics if one is rejected. */
 static int say_all(struct cli *c)
 {
     struct bytes items = {0};
