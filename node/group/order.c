@@ -1,5 +1,5 @@
-/* The groups of a shard in the order of their ids, for paged lists: a treap whose priorities are
- * seeded hashes, so that no choice of ids makes it deep. */
+/* Keeps a shard's groups sorted by ID, for paged listing. The structure is a treap whose
+ * priorities are seeded hashes, so that no choice of IDs can make it deep. */
 #include "group/internal.h"
 
 static struct group **child_towards(struct group *parent, const struct group *g)
@@ -13,7 +13,7 @@ void group_order_add(struct group *g)
     g->priority = hash_bytes(g->id, g->shard->groups.seed ^ 6);
     while (*at && (*at)->priority > g->priority)
         at = child_towards(*at, g);
-    for (struct group *rest = *at; rest;) { /* splits the subtree whose place g takes */
+    for (struct group *rest = *at; rest;) { /* split the subtree that g replaces */
         if (slice_cmp(rest->id, g->id) < 0) {
             *lower = rest;
             lower = &rest->higher;

@@ -1,9 +1,9 @@
-/* The rows of a group of the new protocol and of its members, and who holds which partition. */
+/* State of a group that uses the new consumer protocol, its members, and partition ownership. */
 #include "group/modern.h"
 
 #include <stdlib.h>
 
-/* ---- rows ---- */
+/* ---- group and member state ---- */
 
 void modern_begin(struct group *g)
 {
@@ -121,7 +121,7 @@ void modern_member_renew(struct member *m, const struct member_about *about,
     member_offer(m, p, n);
     g->modern->classic_n += member_is_classic(m);
     mm->away = mm->syncs = false;
-    if (mm->revoking_n == 0) /* else joining again and again would put that off for ever */
+    if (mm->revoking_n == 0) /* otherwise repeated joins would postpone the deadline forever */
         deadlines_remove(&g->shard->overdue, &mm->overdue);
 }
 
@@ -144,7 +144,7 @@ bool modern_member_rack(struct member *m, struct slice rack)
     return true;
 }
 
-/* ---- who holds what ---- */
+/* ---- partition ownership ---- */
 
 void parts_add(struct parts *parts, struct part p)
 {
@@ -152,7 +152,7 @@ void parts_add(struct parts *parts, struct part p)
     parts->at[parts->n++] = p;
 }
 
-/* The first member of a group has all for a moment, and should not keep the memory for it. */
+/* A group's first member briefly holds all partitions. Release that memory afterwards. */
 void parts_trim(struct parts *parts)
 {
     if (parts->cap <= 4 * parts->n + 4)
@@ -275,7 +275,7 @@ bool ownership_fits(const struct member *m)
     return true;
 }
 
-/* ---- as lists ---- */
+/* ---- conversion to lists ---- */
 
 int32_t ownership_list(const struct member *m, enum which_parts which, struct arena *a,
                        struct topic_parts **out)
@@ -339,7 +339,7 @@ static void check_member(const struct group *g, const struct member *m)
         ASSERT(slot_of(mm->target.at[i])->target == m);
     ASSERT(revoking == mm->revoking_n && unclaimed == mm->unclaimed_n);
     ASSERT(mm->fits == ownership_fits(m));
-    /* Invariant 29: nobody is waited for without an end. */
+    /* Invariant 29: every wait for a member has a deadline. */
     ASSERT((revoking == 0 && !mm->syncs) || mm->overdue.place != 0);
 }
 
@@ -368,5 +368,5 @@ void modern_check_invariants(const struct group *g)
         ASSERT(owned == t->held_n && t->partitions_n <= t->slots_n);
         held -= owned;
     }
-    ASSERT(held == 0 && targets == 0); /* no partition stands in two members' lists */
+    ASSERT(held == 0 && targets == 0); /* no partition is in two members' lists */
 }

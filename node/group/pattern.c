@@ -1,5 +1,6 @@
-/* Patterns of topics. Kafka matches them by RE2, whose time is linear. PCRE2 reads that language
- * and more: the rest is refused, and a match that backtracks too much is done without. */
+/* Topic patterns. Kafka matches them with RE2, which runs in linear time. PCRE2 accepts a
+ * superset of that syntax, so the extra features are rejected. A match that backtracks too much
+ * falls back to DFA matching. */
 #include "group/modern.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -8,10 +9,10 @@
 enum {
     NEST_MAX = 32,
     HEAP_KIB = 256,
-    STEPS_FIRST = 500, /* of backtracking: one unit of work */
+    STEPS_FIRST = 500, /* backtracking steps per unit of work */
     STEPS_SECOND = 20000,
     WORK_DFA = 1024,
-    DFA_INTS = 1000, /* for some 160 states at once; a name that needs more does not match */
+    DFA_INTS = 1000, /* about 160 active states; a name that needs more does not match */
     MATCH_DATA_BYTES = 24 << 10, /* PCRE2 keeps its frames there */
 };
 
@@ -21,7 +22,7 @@ struct pattern {
     pcre2_match_data *data;
 };
 
-/* What follows "(": a look around, an atomic or conditional group, a recursion, a verb. */
+/* Does the text after "(" start a lookaround, atomic or conditional group, recursion or verb? */
 static bool opens_beyond_re2(struct slice rest)
 {
     if (rest.n >= 1 && rest.p[0] == '*')

@@ -1,4 +1,4 @@
-/* Regular expressions as RE2 reads them, matched with whole names. */
+/* Regular expressions in RE2 syntax, matched against whole names. */
 #ifndef GROUP_PATTERN_H
 #define GROUP_PATTERN_H
 
@@ -7,11 +7,11 @@
 
 struct pattern;
 
-/* NULL: it is none; *why is a text in `a`. */
+/* Returns NULL if the pattern is invalid, with *why allocated in `a`. */
 struct pattern *pattern_new(struct slice source, struct arena *a, const char **why);
 void pattern_free(struct pattern *p);
 uint64_t pattern_bytes(const struct pattern *p);
-/* Adds to *work what it has cost: 1 for an ordinary match. */
+/* Adds the cost of the match to *work: 1 for an ordinary match. */
 bool pattern_matches(struct pattern *p, struct slice name, size_t *work);
 
 #endif

@@ -1,16 +1,16 @@
-/* Epochs, and members on their way to their targets. A member first gives back what is not its any
- * more, in its old epoch; then it gets the new epoch, and each partition of its target as soon as
- * that is free. */
+/* Group epochs, and reconciliation of members with their target assignments. A member first
+ * gives up its revoked partitions in its old epoch. It then receives the new epoch, and each
+ * target partition as soon as that is free. */
 #include "group/at_limit.h"
 #include "group/modern.h"
 
 #include <stddef.h>
 
 enum {
-    WORK_PER_MS = 2000,   /* of the assignor: so it takes a few hundredths of a thread's time */
-    BEATS_IN_SESSION = 3, /* at least, whatever the settings are */
+    WORK_PER_MS = 2000,   /* limits the assignor to a few percent of a thread */
+    BEATS_IN_SESSION = 3, /* minimum, regardless of the settings */
     PART_RECORD_BYTES = 8,
-    TOPIC_RECORD_BYTES = 32, /* beside its name */
+    TOPIC_RECORD_BYTES = 32, /* excluding the name */
 };
 
 bool modern_has_room(const struct group_shard *s)
@@ -32,7 +32,7 @@ struct group_timing modern_timing(const struct group *g)
     return t;
 }
 
-/* The epoch is in the log before any member that has it. */
+/* The new epoch is written to the log before any member record that carries it. */
 void modern_changed(struct group *g)
 {
     enum group_state state = g->members_n > 0 ? GROUP_STABLE : GROUP_EMPTY;
@@ -53,7 +53,7 @@ static void assign(struct group *g)
     g->modern->assign_from_ms = s->now_ms + (int64_t)(assignor_run(g) / WORK_PER_MS);
     g->modern->assigned_epoch = g->generation;
     s->stats.rebalances++;
-    /* Who is away reads nothing, and need not be waited for. */
+    /* A member that is away consumes nothing, so there is no need to wait for it. */
     for (struct member *m = g->first; m && modern_has_room(s); m = m->next)
         if (m->modern->away && reconcile_away(m))
             modern_write_member(m);
@@ -70,7 +70,7 @@ void modern_refresh(struct group *g, const struct member *m, const struct group_
         assign(g);
 }
 
-/* ---- members come and go ---- */
+/* ---- adding and removing members ---- */
 
 int16_t modern_subscribe(struct member *m, struct wish *wish, bool *changed, const char **why)
 {
@@ -127,7 +127,7 @@ void modern_tick(struct group_shard *s)
     }
 }
 
-/* ---- towards the target ---- */
+/* ---- reconciliation ---- */
 
 void reconcile_await(struct member *m)
 {
@@ -146,7 +146,7 @@ static uint64_t held_record_bytes(const struct parts *held)
     return bytes;
 }
 
-/* What is free of its target, as far as its record can say it. */
+/* Assigns the member's free target partitions, as many as fit in its log record. */
 static bool take_free(struct member *m)
 {
     struct modern_member *mm = m->modern;
@@ -228,7 +228,7 @@ bool reconcile_would_move(const struct member *m)
     return false;
 }
 
-/* ---- who may commit ---- */
+/* ---- validating commits ---- */
 
 static bool is_stale(const struct member *m, const struct group_commit_item *item, int32_t epoch)
 {
@@ -241,9 +241,10 @@ static bool is_stale(const struct member *m, const struct group_commit_item *ite
     return epoch < m->modern->epoch && (slot == NULL || slot->owner != m);
 }
 
-/* A commit may cross the heartbeat that brings a new epoch. It is good for partitions that the
- * member has held ever since its epoch (KIP-1251). And a member that stays in its epoch, because it
- * has more to give back, does not commit for what another one has got by now. */
+/* A commit can race with the heartbeat that delivers a new epoch. It is valid for partitions
+ * that the member has held since the commit's epoch (KIP-1251). A member that stays in its epoch
+ * because it has more to revoke may not commit for partitions that another member has since
+ * received. */
 int16_t modern_may_commit(struct member *m, const struct group_commit *c)
 {
     const struct modern_member *mm = m->modern;

@@ -1,4 +1,4 @@
-/* What the members of a group of the new protocol want, and the topics that this comes to. */
+/* Subscriptions of a group that uses the new consumer protocol, and their resolution to topics. */
 #include "group/modern.h"
 
 #include "base/codec.h"
@@ -6,14 +6,14 @@
 #include <stdlib.h>
 
 enum {
-    NAMES_PER_MS = 200, /* looked up: a few hundredths of a thread's time */
-    ENTRY_BYTES = 64,   /* of a map, beside the key */
-    /* With its places among what a member holds and is to hold. */
+    NAMES_PER_MS = 200, /* limits lookups to a few percent of a thread */
+    ENTRY_BYTES = 64,   /* size of a map entry, excluding the key */
+    /* Includes the slot's entries in a member's held and target lists. */
     SLOT_BYTES = sizeof(struct slot) + 2 * sizeof(struct part),
 };
 
-/* What somebody holds must be known, or it would be given to another one: that may go beyond the
- * limit, as far as a log that was written under a larger one needs. */
+/* Held partitions must be tracked, or they would be assigned to another member. They may
+ * therefore exceed the memory limit, for a log that was written under a larger one. */
 static bool has_room(const struct group *g, uint64_t bytes, bool held)
 {
     const struct group_shard *s = g->shard;
@@ -41,7 +41,7 @@ static void topic_name(struct group *g, struct modern_topic *t)
     if (map_get(&g->modern->by_name, t->name) == t)
         return;
     map_put(&g->modern->by_name, t->name, t);
-    g->assignments_n++; /* who walks that map must stop */
+    g->assignments_n++; /* invalidates iterations over that map */
 }
 
 struct modern_topic *modern_topic_of(struct group *g, const struct group_topic *fact, bool held)
@@ -103,7 +103,7 @@ static struct slice names_next(const uint8_t *list, size_t *at)
     return name;
 }
 
-/* ---- from names to topics ---- */
+/* ---- resolving names to topics ---- */
 
 static void subscription_account(struct group *g, struct subscription *sub)
 {
@@ -128,7 +128,7 @@ static void resolve_name(struct group *g, struct slice name, struct resolution *
     if (!config->topics || !config->topics->find(config->topics_arg, name, &fact))
         return;
     struct modern_topic *t = modern_topic_of(g, &fact, false);
-    if (t == NULL) { /* as many partitions as there are slots, until there is memory */
+    if (t == NULL) { /* out of memory: use only the existing slots for now */
         g->modern->topics_known = false;
         t = map_get(&g->modern->by_id, slice_of(fact.id, sizeof fact.id));
     }
@@ -158,7 +158,7 @@ static void unwant(struct subscription *sub)
     mem_free(sub->topic);
 }
 
-/* True: it comes to other partitions than before. */
+/* Returns true if the subscription now resolves to different partitions. */
 static bool resolve(struct group *g, struct subscription *sub)
 {
     struct resolution r = {0};
@@ -191,7 +191,8 @@ static int by_name(const void *a, const void *b)
     return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-/* Pattern, principal and names, each once. Returns how many names; SIZE_MAX: one is too long. */
+/* Builds the key from the pattern, the principal and the distinct names. Returns the number of
+ * names, or SIZE_MAX if one is too long. */
 static size_t make_key(struct wish *wish, struct bytes *key)
 {
     size_t n = 0;
@@ -300,8 +301,8 @@ void subscription_presume(struct group *g, struct subscription *sub, const struc
 
 /* ---- patterns ---- */
 
-/* The place of the first topic whose name comes after this one. Places move between the steps of a
- * scan, names do not. */
+/* Returns the index of the first topic that sorts after `name`. A scan resumes by name because
+ * indexes can change between its steps. */
 static size_t place_after(const struct group_config *config, struct slice name)
 {
     size_t low = 0, high = config->topics->count(config->topics_arg);
@@ -317,7 +318,7 @@ static size_t place_after(const struct group_config *config, struct slice name)
     return low;
 }
 
-/* True: it is through. */
+/* Returns true when the scan is complete. */
 static bool scan_step(struct group *g, struct subscription *sub, const struct group_call *call)
 {
     const struct group_config *config = &g->shard->config;

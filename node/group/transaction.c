@@ -1,5 +1,5 @@
-/* Offsets within transactions (KIP-98, KIP-447). Those of one producer wait in one entry; its
- * commit writes them as any other offsets, so the log never shows one that was aborted. */
+/* Transactional offset commits (KIP-98, KIP-447). A producer's pending offsets are kept in one
+ * entry. On commit they are written as ordinary offsets, so an aborted offset is never visible. */
 #include "group/at_limit.h"
 #include "group/internal.h"
 
@@ -11,14 +11,14 @@ typedef struct wire_txn_offsets_value_item item;
 
 struct waiting {
     int64_t producer_id, number;
-    item *item; /* owned, with their texts */
+    item *item; /* owned, including their strings */
     size_t n, cap, bytes;
     bool changed;       /* since its entry was written */
-    uint64_t until_seq; /* it has committed: its offsets are shown when this record is */
+    uint64_t until_seq; /* after commit: offsets are visible once this record is */
     struct waiting *next;
 };
 
-/* ---- which offsets may still change: a count for each ---- */
+/* ---- counts of pending commits per offset ---- */
 
 static struct slice place_key(struct store *st, struct slice group, struct slice topic,
                               int32_t partition)
@@ -45,7 +45,7 @@ static bool place_is_pending(struct store *st, struct slice group, struct slice 
            map_get(&st->waiting_offsets.places, place_key(st, group, topic, partition));
 }
 
-/* ---- one producer's ---- */
+/* ---- one producer's pending offsets ---- */
 
 static size_t item_bytes(const item *i)
 {
@@ -70,7 +70,7 @@ static void item_add(struct store *st, struct waiting *w, const item *from)
     place_count(st, i, 1);
 }
 
-/* NULL and -1 fit all. True: there were some. */
+/* NULL and -1 match everything. Returns true if any item was dropped. */
 static bool items_drop(struct store *st, struct waiting *w, struct slice group, struct slice topic,
                        int32_t partition)
 {
@@ -123,7 +123,7 @@ static uint64_t waiting_write(struct group_shard *s, const struct waiting *w, bo
         bytes_clear(value);
         bytes_add_be16(value, VALUE_VERSION);
         int code = wire_encode_data(WIRE_DATA_txn_offsets_value, VALUE_VERSION, &v, value);
-        ASSERT(code == 0); /* all texts are bounded */
+        ASSERT(code == 0); /* all strings are bounded */
     }
     return group_entry_put(s, GROUP_ENTRY_OFFSETS, slice_of(name, sizeof name),
                            lives ? bytes_slice(value) : SLICE_NULL);
@@ -147,7 +147,7 @@ int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c)
     struct waiting *w = waiting_find(st, c->producer_id);
     struct slice group = c->group_id.p ? c->group_id : SLICE_LIT("");
     size_t bytes = 0;
-    if (w && w->number != c->number) /* the marker of the one before comes again */
+    if (w && w->number != c->number) /* the previous transaction's marker will be resent */
         return WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     for (size_t k = 0; k < c->items_n; k++)
         bytes += ITEM_BYTES + group.n + c->item[k].topic.n + c->item[k].metadata.n;
@@ -194,7 +194,7 @@ void waiting_offsets_write(struct group_shard *s)
     s->store->waiting_offsets.changed = false;
 }
 
-/* The producer has been told that it has committed: nothing is refused. */
+/* The commit has already been acknowledged to the producer, so nothing may be rejected. */
 static void waiting_commit(struct group_shard *s, const struct waiting *w)
 {
     for (size_t k = 0; k < w->n; k++) {
@@ -243,7 +243,7 @@ bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct 
     return place_is_pending(s->store, group, topic, partition);
 }
 
-/* ---- life ---- */
+/* ---- loading and freeing ---- */
 
 static void pending_load(void *arg, struct slice name, struct slice value)
 {

@@ -1,4 +1,4 @@
-/* Who this node is: from its folder, a bundle, a join, or alone. */
+/* Establishes the node's identity from its data directory, a bundle, a join or a new cluster. */
 #include "identity/identity.h"
 
 #include "base/codec.h"
@@ -13,17 +13,17 @@
 #include <unistd.h>
 
 enum {
-    NODE_ALONE = 1,    /* the number of a node that begins a cluster, unless it is given */
-    NOTE_MS = 86400000 /* how long after it that is told */
+    NODE_ALONE = 1,    /* default ID of a node that starts a new cluster */
+    NOTE_MS = 86400000 /* how long identity_note reports a new cluster */
 };
 
-/* The bundle that the folder has, looked at before it is locked: only to know the node's number. */
+/* Reads the bundle in the data directory before it is locked, only to learn the node ID. */
 static int peek(const struct identity_wants *c, struct link_bundle *b, bool *found, struct err *err)
 {
     int fd = open(c->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     *found = false;
     if (fd < 0)
-        return 0; /* folder_open tells what is wrong with it */
+        return 0; /* folder_open reports the error */
     int rc = cluster_file_load(fd, b, found, err);
     close(fd);
     return rc;
@@ -46,7 +46,7 @@ static int check_number(const struct identity_wants *c, const struct link_bundle
                    (long long)c->node);
 }
 
-/* A cluster of this node alone. The token of a folder that was used before stays. */
+/* Creates a single-node cluster. A previously used data directory keeps its token. */
 static int begin_alone(const struct identity_wants *c, const struct folder *f,
                        struct link_bundle *b, struct err *err)
 {
@@ -66,7 +66,7 @@ static int begin_alone(const struct identity_wants *c, const struct folder *f,
     return 0;
 }
 
-/* The file of the peers has this node too: a later start without peer-listen finds it there. */
+/* The peers file also lists this node, so that a restart without peer-listen finds its address. */
 static void add_self(const struct identity_wants *c, const struct folder *f,
                      const struct link_bundle *b, struct cluster_peers *peers)
 {
@@ -115,8 +115,8 @@ static int set_token(struct folder *f, const struct link_bundle *b, struct err *
     return rc;
 }
 
-/* It may be the folder of a first try without --join, or of another cluster: who joins would wait
- * for the wrong one. */
+/* Rejects a join from the directory of a single-node cluster. It may come from a first attempt
+ * without --join or from another cluster, and the node would wait for the wrong cluster. */
 static int check_alone(const struct identity_wants *c, const struct link_bundle *b,
                        const struct cluster_peers *peers, struct err *err)
 {
@@ -132,9 +132,9 @@ static int check_alone(const struct identity_wants *c, const struct link_bundle 
                    c->data, b->identity.cluster_id);
 }
 
-/* A first try without --bundle made a cluster of one, which would go on for ever beside the one
- * that waits for this node. A bundle of the folder's own cluster, or one that was deleted, is no
- * matter. */
+/* Rejects a bundle of another cluster. A first attempt without --bundle creates a single-node
+ * cluster, which would otherwise keep running beside the cluster that waits for this node. A
+ * bundle of the directory's own cluster, or a deleted one, is ignored. */
 static int check_bundle(const struct identity_wants *c, const struct link_bundle *b,
                         struct err *err)
 {
@@ -152,9 +152,9 @@ static int check_bundle(const struct identity_wants *c, const struct link_bundle
     return rc;
 }
 
-/* Whether a node without bundle and join may begin a cluster alone. An empty folder may be a disk
- * that is not mounted, or was lost: then this node would take records that its cluster never sees.
- */
+/* Checks whether a node with neither bundle nor join may start a new cluster. An empty directory
+ * may mean an unmounted or lost disk, and the node would then accept records that its cluster
+ * never sees. */
 static int check_may_begin(const struct identity_wants *c, struct folder *f,
                            const struct cluster_peers *peers, struct err *err)
 {
@@ -168,7 +168,7 @@ static int check_may_begin(const struct identity_wants *c, struct folder *f,
             " of %s is lost: restore the whole data directory from one backup, or empty it and let "
             "the node join again with a token for its id (writ node replace %d, on a running node)",
             f->path, f->node_id);
-    if (*f->cluster_id) /* of before there were such files */
+    if (*f->cluster_id) /* the directory predates cluster files */
         return 0;
     if (*c->cluster_id) {
         folder_undo(f);
@@ -188,8 +188,8 @@ static int check_may_begin(const struct identity_wants *c, struct folder *f,
                    c->data, f->node_id, f->node_id);
 }
 
-/* The file is deleted after the first start, as it should be, and its name may stay in the
- * configuration: then it is the folder that is missing. */
+/* The bundle should be deleted after the first start, and the configuration may still name it. A
+ * missing bundle can therefore mean that the data directory was lost. */
 static int read_bundle(const struct identity_wants *c, struct link_bundle *b, struct err *err)
 {
     char node[16] = "ID";
@@ -268,7 +268,7 @@ void identity_note(const struct link_bundle *b, int64_t now_ms, char out[IDENTIT
 {
     char time[TIME_TEXT_SIZE];
     int64_t made_ms = link_identity_made_ms(b->identity.ca_cert_pem);
-    /* An authority that came later has signed later than it was made. */
+    /* A CA that replaced the original signed the node's certificate well after its own creation. */
     bool changed = link_identity_made_ms(b->identity.cert_pem) - made_ms > 5000;
     *out = 0;
     if (b->voters_n != 1 || b->voter[0].node_id != b->identity.node_id || made_ms < 0 || changed ||

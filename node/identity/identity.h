@@ -1,34 +1,34 @@
-/* Who this node is: opens the data folder and finds or makes the node's bundle, in this order:
+/* Node identity. Opens the data directory and finds or creates the node's bundle, in this order:
  *
- *   DIR/cluster.json   of an earlier start
- *   --bundle FILE      made by `writ init`: taken into the folder
- *   --join URL         keys are made, the cluster signs them: waits until a node answers
- *   none of them       a cluster of this node alone, with an authority of its own
- */
+ *   DIR/cluster.json   stored by an earlier start
+ *   --bundle FILE      created by `writ init`; copied into the data directory
+ *   --join URL         generates keys for the cluster to sign; waits until a node responds
+ *   none of them       starts a single-node cluster with its own certificate authority */
 #ifndef IDENTITY_IDENTITY_H
 #define IDENTITY_IDENTITY_H
 
 #include "disk/folder.h"
 #include "identity/cluster_file.h"
 
-/* As the configuration has it; texts that are not set are "". */
+/* Settings from the configuration. Unset strings are "". */
 struct identity_wants {
     const char *data, *bundle, *join, *join_token, *cluster_id;
     const char *peer_listen, *peer_advertise;
-    const char *log_name; /* of the log file or its folder, when that lies in the data folder */
-    int64_t node;         /* 0: whichever number it has */
+    const char *log_name; /* name of the log file or its directory, if in the data directory */
+    int64_t node;         /* 0: accept any node ID */
     bool new_cluster;
 };
 
-/* Fills folder (opened, to be closed by the caller also on error), bundle and peers. stopped(arg)
- * is asked between attempts to join; true ends with ERR_UNAVAILABLE. */
+/* Fills in folder, bundle and peers. The caller must close folder, even on error. stopped(arg)
+ * is called between join attempts; if it returns true, the result is ERR_UNAVAILABLE. */
 int identity_open(const struct identity_wants *c, struct folder *folder, struct link_bundle *bundle,
                   struct cluster_peers *peers, bool (*stopped)(void *arg), void *arg,
                   struct err *err);
 
 enum { IDENTITY_NOTE_BYTES = 256 };
-/* For some time after a node has begun a cluster alone: says so, since it may have lost its folder
- * and belong to another. "": nothing to say. */
+/* Writes a warning to `out` for some time after the node has started a new single-node cluster,
+ * because it may belong to another cluster and have lost its data directory. Otherwise writes
+ * "". */
 void identity_note(const struct link_bundle *b, int64_t now_ms, char out[IDENTITY_NOTE_BYTES]);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a handler asks before it acts on a resource. */
+/* Permission checks that request handlers perform before acting on a resource. */
 #include "kafka/access.h"
 
 #include "access/rules.h"
@@ -7,7 +7,7 @@
 #include "broker/restore.h"
 #include "policy/quarantine.h"
 
-/* What each request declares, up to an empty place. */
+/* The permissions that each request type declares, terminated by a zero entry. */
 enum { NEEDS_MAX = 4 };
 #define NEED(operation, resource) {ACCESS_##operation, ACCESS_##resource},
 #define ANYBODY                   {0, 0},
@@ -17,7 +17,7 @@ static const struct access_need declared[WIRE_API_KEYS][NEEDS_MAX + 1] = {
 #include "wire/api.def"
 };
 
-/* A row with an empty place would declare nothing by accident. */
+/* Catch rows that accidentally leave their list of permissions empty. */
 #define API(key, NAME, sname, name, first, last, served, codec_first, codec_last, flexible, needs) \
     _Static_assert(sizeof((const struct access_need[]){needs}) > 0, name " declares no need");
 #include "wire/api.def"
@@ -30,20 +30,20 @@ static bool is_declared(int16_t api_key, struct access_need need)
     return false;
 }
 
-/* Produce with acks=0 stands in no connection's line. NULL: the connection is gone. */
+/* A Produce with acks=0 is in no connection's queue. Returns NULL if the connection is gone. */
 static inline struct conn *conn_of(const struct broker *b, const struct request_row *row)
 {
     return row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
 }
 
-/* This node itself asks, or another one. */
+/* Does the request come from this node or from another node? */
 static inline bool is_of_node(const struct request_row *row, const struct conn *c)
 {
     return row->conn_id == 0 || (c && peer_is_node(c->node));
 }
 
-/* A backup fetches and describes. The permission to read would also let it join groups, commit
- * offsets and hand records back. */
+/* A backup only fetches and describes. Full read permission would also let it join groups,
+ * commit offsets and hand records back for retry. */
 static bool is_step_of_backup(const struct conn *c, const struct request_row *row,
                               struct access_need need)
 {
@@ -53,7 +53,7 @@ static bool is_step_of_backup(const struct conn *c, const struct request_row *ro
                                                row->header.api_key == WIRE_DESCRIBE_PRODUCERS)));
 }
 
-/* Inline: it is in the way of every Produce and Fetch. */
+/* Inline because every Produce and Fetch calls it. */
 static inline bool may_by_name(const struct broker *b, const struct request_row *row,
                                struct access_need need, struct slice name)
 {
@@ -82,7 +82,8 @@ static bool asker_may(void *arg, struct access_need need, struct slice name)
     return may_by_name(a->b, a->row, need, name);
 }
 
-/* A ladder's rights come from other names, but a Grant that denies its own name still counts. */
+/* Permissions on a retry topic derive from other names, but a deny on its own name still
+ * applies. */
 static bool is_denied(const struct broker *b, const struct request_row *row,
                       struct access_need need, struct slice name)
 {
@@ -97,7 +98,7 @@ static bool is_denied(const struct broker *b, const struct request_row *row,
     return !answer.allowed && answer.why == ACCESS_BY_GRANT;
 }
 
-/* Who may alter and read a topic redrives the dead letters of all its groups. */
+/* A client that may alter and read a topic may redrive the dead letters of all its groups. */
 static bool redrives_ladders(struct asker *a, const struct ladder_name *l)
 {
     return a->row->conn && a->row->conn->by_api &&
@@ -105,7 +106,7 @@ static bool redrives_ladders(struct asker *a, const struct ladder_name *l)
            asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic);
 }
 
-/* By the request too: the same operations would delete a topic, or have a ladder made. */
+/* Also checks the request type: the same operations could delete a topic or create retry topics. */
 static bool is_step_of_redrive(int16_t api_key, enum access_operation operation, int rung)
 {
     bool from = rung == LADDER_DEAD, to = rung == 1;
@@ -136,9 +137,9 @@ static bool may_on_ladder(const struct broker *b, const struct request_row *row,
            view_ladder_allows(l, need, name, asker_may, &a);
 }
 
-/* ---- restores and redrives of administrators ---- */
+/* ---- restores and redrives by administrators ---- */
 
-/* What a restore sends in addition to what a backup may: it writes every topic and group. */
+/* Requests that a restore needs beyond those of a backup, as it writes every topic and group. */
 static bool is_step_of_restore(int16_t api_key)
 {
     return api_key == WIRE_PRODUCE || api_key == WIRE_DELETE_RECORDS ||
@@ -164,8 +165,8 @@ static struct slice redriven_topic(const struct broker *b, const struct request_
     return view_is_quarantine(t) && quarantine_name(name, &l.topic) ? l.topic : SLICE_NULL;
 }
 
-/* Restoring and redriving are permissions of their own, which a deny on the records of a topic does
- * not withdraw. Neither of them allows a Fetch. */
+/* Restoring and redriving are separate permissions, which a deny on a topic's records does not
+ * revoke. Neither allows a Fetch. */
 static bool administrator_may(const struct broker *b, const struct request_row *row,
                               struct access_need need, struct slice name)
 {
@@ -239,7 +240,7 @@ bool access_may_list(const struct broker *b, const struct request_row *row, bool
     return all ? !is_denied(b, row, need, name) : may(b, row, need, name);
 }
 
-/* Not counted for the preview: the client has done none of this. */
+/* Not counted in the access preview, because the client has not attempted the operation. */
 static bool would_allow(void *arg, struct access_need need, struct slice name)
 {
     const struct asker *a = arg;
@@ -284,7 +285,7 @@ int16_t access_create_refused(const struct broker *b, const struct request_row *
                                                                                         : 0;
 }
 
-/* ---- what Kafka tells of rights ---- */
+/* ---- authorized operations in Kafka responses ---- */
 
 enum {
     READ = 1 << ACCESS_READ,
@@ -299,7 +300,7 @@ enum {
     IDEMPOTENT_WRITE = 1 << ACCESS_IDEMPOTENT_WRITE,
 };
 
-/* Those of `operations` that the client has. */
+/* Returns the subset of `operations` that the client is permitted. */
 static int32_t allowed(const struct broker *b, const struct request_row *row, int32_t operations,
                        enum access_resource resource, struct slice name)
 {
@@ -314,8 +315,7 @@ static int32_t allowed(const struct broker *b, const struct request_row *row, in
 int32_t access_to_topic(const struct broker *b, const struct request_row *row,
                         const struct view_topic *t)
 {
-    /* A topic with a contract, or of the cluster's own, is not to be changed by Kafka's requests.
-     */
+    /* Kafka requests cannot change an internal topic or one with a contract. */
     int32_t operations = READ | DESCRIBE | DESCRIBE_CONFIGS;
     if (!t->internal)
         operations |= WRITE;

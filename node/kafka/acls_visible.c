@@ -17,7 +17,7 @@ static bool covers_visible_topic(const struct broker *b, const struct request_ro
     return false;
 }
 
-/* Of the teams whose names it begins with, a group or transactional id belongs to the longest. */
+/* A group or transactional ID belongs to the team with the longest name that prefixes it. */
 static bool belongs_to(const struct view *v, struct slice name, struct slice team)
 {
     const struct team *owner = team_of_name(v, name);
