@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "generate/module.h"
 
-/* Made from python/ and the signing helper when Writ is built. */
+/* Generated at build time from python/ and the signing helper. */
 static const uint8_t runtime_text[] = {
 #include "runtime.inc"
 };
@@ -56,7 +56,7 @@ static bool is_true(const struct json_doc *doc, uint32_t i)
     return i != JSON_NONE && json_type(doc, i) == JSON_TRUE;
 }
 
-/* As a tuple. `more` is one name besides, or null. */
+/* Writes the list as a Python tuple. `more` is one additional name, or a null slice. */
 static void put_names(const struct json_doc *doc, uint32_t list, struct slice more,
                       const char *name, struct arena *a, struct bytes *out)
 {
@@ -77,7 +77,7 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
     bytes_add_str(out, n == 1 ? ",),\n" : "),\n");
 }
 
-/* What the producer checks of a record besides its value. */
+/* Writes the rules that the producer checks in addition to a record's value. */
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
     int64_t most;
@@ -132,7 +132,7 @@ static void put_head(const struct module *m, struct slice topic, struct slice ab
     bytes_printf(out, "%sfrom ._writ import Topic\n", m->runtime ? "from . import _writ\n" : "");
 }
 
-/* "com.example.shop.OrderPlaced" -> OrderPlaced; else the topic's name. */
+/* "com.example.shop.OrderPlaced" -> OrderPlaced. Falls back to the topic's name. */
 static struct slice root_name(struct slice type, struct slice topic)
 {
     size_t from = type.n;
@@ -141,9 +141,9 @@ static struct slice root_name(struct slice type, struct slice topic)
     return from < type.n ? slice_of(type.p + from, type.n - from) : topic;
 }
 
-/* How values, or keys, are written. */
+/* The encoding of a topic's values or keys. */
 struct coding {
-    struct slice format, framing, schema; /* framing, schema: empty where there is none */
+    struct slice format, framing, schema; /* framing and schema are empty if absent */
     const char *type;
 };
 
@@ -156,8 +156,8 @@ static struct coding coding_of(const struct json_doc *doc, uint32_t k, const cha
                        .schema = text_of(doc, schema, a),
                        .type = "bytes"};
     if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
-        c.schema = json_raw(doc, schema); /* JSON in place */
-    /* Protobuf's serializers name the message, too: their bytes stay as they are. */
+        c.schema = json_raw(doc, schema); /* the schema is inline JSON */
+    /* Protobuf's framing also identifies the message type, so its bytes are passed through. */
     if (slice_eq_str(c.framing, "none") || slice_eq_str(c.format, "protobuf"))
         c.framing = SLICE_NULL;
     if (!slice_eq_str(c.format, "json") && !slice_eq_str(c.format, "avro") && !c.framing.n) {
@@ -167,7 +167,7 @@ static struct coding coding_of(const struct json_doc *doc, uint32_t k, const cha
     return c;
 }
 
-/* Its classes are added to the module, and what it stands on to the package. */
+/* Sets c->type, adds its classes to the module, and notes which runtime files it needs. */
 static void find_type(struct package *p, struct module *m, struct coding *c, struct slice hint)
 {
     static const struct json_limits limits = {.max_depth = 512};
@@ -182,7 +182,7 @@ static void find_type(struct package *p, struct module *m, struct coding *c, str
     json_free(&tree);
 }
 
-/* The first arguments of a Topic. */
+/* Writes the first arguments of the Topic constructor. */
 static void put_coding(const struct coding *c, struct slice topic, const char *indent,
                        struct bytes *out)
 {
@@ -278,7 +278,7 @@ static void put_rest(struct package *p)
         add_file(p, "_avro.py", slice_of(avro_text, sizeof avro_text));
     if (p->framed)
         add_file(p, "_registry.py", slice_of(registry_text, sizeof registry_text));
-    bytes_add_str(&text, "# ruff: noqa\n"); /* it is written for older Pythons, too */
+    bytes_add_str(&text, "# ruff: noqa\n"); /* it also supports older Python versions */
     bytes_add(&text, sign_text, sizeof sign_text);
     add_file(p, "_sign.py", arena_copy(&g->arena, bytes_slice(&text)));
     bytes_free(&text);

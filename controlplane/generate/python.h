@@ -1,5 +1,5 @@
-/* A typed Python package from contracts: a module for each topic with the classes of its values,
- * and what they stand on (python/). Pure: documents in, files out. */
+/* Generates a typed Python package from contracts: one module per topic with the classes of its
+ * values, plus the runtime that they need (python/). Performs no I/O. */
 #ifndef GENERATE_PYTHON_H
 #define GENERATE_PYTHON_H
 
@@ -12,16 +12,16 @@ struct generated_file {
 };
 
 struct generated {
-    struct arena arena; /* owns all below */
+    struct arena arena; /* owns all fields below */
     struct generated_file *file;
     size_t files_n;
-    const char **note; /* what is not as one might expect, for people */
+    const char **note; /* caveats to show to the user */
     size_t notes_n;
     size_t topics_n;
 };
 
-/* documents: an array of documents as `writ apply` takes them; all but topics are passed over.
- * package: what Python calls it; made legal. Free with generated_free. */
+/* documents: an array in the format of `writ apply`; only topics are used. package: the package
+ * name, which is converted to a valid Python name. Free the result with generated_free. */
 void generate_python(const struct json_doc *documents, struct slice package, struct generated *out);
 void generated_free(struct generated *g);
 

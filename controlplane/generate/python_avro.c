@@ -1,4 +1,4 @@
-/* Avro schemas -> types. */
+/* Maps Avro schemas to Python types. */
 #include "generate/module.h"
 
 #include "base/mem.h"
@@ -83,8 +83,9 @@ static bool is_decimal(struct typing *t, uint32_t node, struct slice kind)
             (precision * 3321928 / 1000000 + 9) / 8 <= size);
 }
 
-/* As python/avro.py reads them; NULL: as the underlying type. Where int is named, packages have
- * always taken numbers. */
+/* Returns the Python type of a logical type, as python/avro.py decodes it; NULL: use the
+ * underlying type. Types that include int do so because generated packages have always accepted
+ * numbers. */
 static const char *type_logical(struct typing *t, uint32_t node, struct slice kind)
 {
     static const char *const types[][3] = {
@@ -103,7 +104,7 @@ static const char *type_logical(struct typing *t, uint32_t node, struct slice ki
     return slice_eq_str(logical, "decimal") && is_decimal(t, node, kind) ? "Decimal" : NULL;
 }
 
-/* A field's default, where Python can share it among all objects. */
+/* Returns a field's default as a Python literal, or NULL unless all instances can share it. */
 static const char *standard_of(struct typing *t, uint32_t node, const char *type)
 {
     struct bytes text = {0};

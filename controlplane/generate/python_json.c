@@ -1,5 +1,5 @@
-/* JSON Schema -> types. What a type cannot say (lengths, patterns, conditions) is checked by the
- * schema itself when a value is sent. */
+/* Maps JSON Schema to Python types. Constraints that a type cannot express (lengths, patterns,
+ * conditions) are validated against the schema when a value is sent. */
 #include "generate/module.h"
 
 #include "base/mem.h"
@@ -10,7 +10,7 @@ enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
 struct typing {
     struct module *m;
     const struct json_doc *doc;
-    const char **known; /* by node: types that are found, or are being found; owned */
+    const char **known; /* types by node, resolved or in progress; owned */
     unsigned depth;
 };
 
@@ -27,7 +27,7 @@ static struct slice text_at(struct typing *t, uint32_t node, const char *name)
                : SLICE_NULL;
 }
 
-/* Where a "$ref" leads within the schema; JSON_NONE: it has none, or leads elsewhere. */
+/* Returns the target of the node's "$ref", or JSON_NONE if it has none or it is external. */
 static uint32_t refers_to(struct typing *t, uint32_t node, struct slice *last)
 {
     struct slice to = text_at(t, node, "$ref"), pointer;
@@ -63,7 +63,8 @@ static void add_literal(struct typing *t, uint32_t i, struct bytes *out, struct 
         bytes_add_str(out, json_type(t->doc, i) == JSON_TRUE ? "True" : "False");
 }
 
-/* The values of "enum" or "const"; false: there is none, or a type cannot hold them. */
+/* Adds the values of "enum" or "const" to c. False if there are none or a Literal cannot hold
+ * them. */
 static bool take_literals(struct typing *t, uint32_t node, struct choices *c)
 {
     uint32_t one = get(t, node, "const"), list = get(t, node, "enum");
@@ -94,8 +95,8 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice hint);
 
 /* ---- Objects ---- */
 
-/* The schemas that say which members an object has; `sure`: all of them count, else one of several
- * may. */
+/* The schemas that define an object's members. `sure`: the schema always applies, rather than
+ * being one of several alternatives. */
 struct sources {
     struct {
         uint32_t node;
@@ -158,7 +159,8 @@ static uint32_t property_of(const struct typing *t, uint32_t source, struct slic
     return json_type(t->doc, found) == JSON_FALSE ? JSON_NONE : found;
 }
 
-/* A member that only alternatives describe has the type of any of them. first: its first source. */
+/* A member that is defined only in alternatives gets the union of their types. `first` is the
+ * index of its first source. */
 static const char *type_of_member(struct typing *t, const struct sources *s, size_t first,
                                   struct slice name)
 {
@@ -202,7 +204,7 @@ static bool has_fields(struct typing *t, const struct sources *s, bool sure)
     return false;
 }
 
-/* A class, or a dictionary where names are not told beforehand. */
+/* Returns a class, or a dict if the member names are not known in advance. */
 static const char *type_of_object(struct typing *t, uint32_t node, struct slice hint)
 {
     struct sources s = {.n = 0};
@@ -234,7 +236,7 @@ static const char *type_of_text(struct typing *t, uint32_t node)
                                              : "str";
 }
 
-/* Amounts of money and their like say how small their steps are. */
+/* A fractional "multipleOf" indicates an exact value, such as an amount of money. */
 static const char *type_of_number(struct typing *t, uint32_t node)
 {
     uint32_t step = get(t, node, "multipleOf");
@@ -268,7 +270,8 @@ static const char *type_named(struct typing *t, uint32_t node, struct slice name
                                            : "Any";
 }
 
-/* One of several, where they do not only add to what the schema itself says of an object. */
+/* Adds the alternatives of "oneOf" or "anyOf" to c. False if there are none, or if they only
+ * extend an object whose properties the schema itself defines. */
 static bool take_branches(struct typing *t, uint32_t node, struct slice hint, struct choices *c)
 {
     static const char *const lists[] = {"oneOf", "anyOf"};
@@ -288,7 +291,7 @@ static bool take_branches(struct typing *t, uint32_t node, struct slice hint, st
     return false;
 }
 
-/* Without a "type": what the other keywords are about. */
+/* Infers the type from the other keywords when there is no "type". */
 static const char *type_implied(struct typing *t, uint32_t node, struct slice hint)
 {
     struct sources s = {.n = 0};
@@ -334,7 +337,7 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice hint)
     } else if (node != JSON_NONE && json_type(t->doc, node) == JSON_OBJECT &&
                t->depth < DEPTH_MAX) {
         t->depth++;
-        t->known[node] = type; /* while it is open: only classes can refer to themselves */
+        t->known[node] = type; /* placeholder: only classes can be recursive */
         type = type_found(t, node, hint);
         t->known[node] = type;
         t->depth--;

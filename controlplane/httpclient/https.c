@@ -13,16 +13,16 @@ enum { STEP_MS = 60000, HEAD_MAX_BYTES = 64 << 10, READ_BYTES = 64 << 10 };
 
 struct https {
     struct web_url url;
-    char told[WEB_TOLD_BYTES]; /* host, with the port where one is named */
-    char *authorities;         /* owned; NULL: the system's */
+    char told[WEB_TOLD_BYTES]; /* host, plus the port if the URL has one */
+    char *authorities;         /* CA file; owned; NULL: the system's CAs */
     int call_ms, step_ms;
     bool (*stopped)(void *arg);
     void *arg;
-    int64_t deadline_ms;   /* of the call under way; INT64_MAX: none */
+    int64_t deadline_ms;   /* of the current call; INT64_MAX: none */
     struct stream *stream; /* NULL: not connected */
     char etag[HTTPS_ETAG_BYTES];
     int retry_after_s;
-    struct bytes input; /* read and not used yet */
+    struct bytes input; /* received but not yet consumed */
 };
 
 /* ---- the connection ---- */
@@ -64,7 +64,7 @@ static bool send_all(struct https *h, struct slice s)
     return stream_write(h->stream, s, step_end(h));
 }
 
-/* More input; false: the end, or an error. */
+/* Reads more input. False on end of stream or error. */
 static bool more(struct https *h)
 {
     bytes_reserve(&h->input, READ_BYTES);
@@ -80,7 +80,7 @@ static void used(struct https *h, size_t n)
     h->input.n -= n;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 struct head {
     int status;
@@ -193,7 +193,7 @@ static int read_body(struct https *h, const char *method, const struct head *hea
     if (head->has_length)
         return head->length > most ? too_large(h, most, err)
                                    : read_exactly(h, head->length, out, err);
-    do { /* up to the end of the connection */
+    do { /* the body ends when the connection closes */
         bytes_add_slice(out, bytes_slice(&h->input));
         bytes_clear(&h->input);
         if (out->n > most)
@@ -236,7 +236,7 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
     int rc = old ? 0 : open_connection(h, err);
     if (rc == 0)
         rc = call_once(h, method, path, fields, body, most, status, answer, err);
-    /* The server may have closed a connection that stood idle: that is no answer. */
+    /* The server may have closed the idle connection, so retry once on a new one. */
     if (rc != ERR_UNAVAILABLE || !old)
         return rc;
     rc = open_connection(h, err);
@@ -269,7 +269,7 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
         https_free(h);
         return rc;
     }
-    h->url.path = NULL; /* it is the caller's text */
+    h->url.path = NULL; /* it points into the caller's string */
     web_url_told(&h->url, h->told);
     h->authorities = authorities != NULL ? mem_strdup(authorities) : NULL;
     https_patience(h, 0, STEP_MS);

@@ -1,6 +1,6 @@
-/* A small blocking HTTP/1.1 client over TLS or plain TCP, for other people's servers: one
- * connection that is used again, whole bodies, time-outs. Redirects are answers like others: nobody
- * is led to another host. */
+/* A small blocking HTTP/1.1 client for third-party servers, over TLS or plain TCP. It reuses one
+ * connection, buffers complete bodies and enforces timeouts. Redirects are returned to the
+ * caller and never followed. */
 #ifndef HTTPCLIENT_HTTPS_H
 #define HTTPCLIENT_HTTPS_H
 
@@ -13,22 +13,21 @@ enum { HTTPS_ETAG_BYTES = 200 };
 
 struct https;
 
-/* url: "https://host", "http://host:port"; nothing behind it. authorities: a file in PEM; NULL: the
- * system's, or those of SSL_CERT_FILE. Connects with the first request. */
+/* url: "https://host" or "http://host:port", without a path. authorities: a PEM file of CAs;
+ * NULL: the system's, or those in SSL_CERT_FILE. The first request opens the connection. */
 int https_new(const char *url, const char *authorities, struct https **out, struct err *err);
-/* How long one call may take as a whole (0: for ever), and each step of it (60 s unless changed).
- */
+/* Sets the timeouts for a whole call (0: none) and for each of its steps (default: 60 s). */
 void https_patience(struct https *h, int call_ms, int step_ms);
-/* Asked five times a second while a call waits; true ends it. */
+/* Sets a callback that is polled five times a second while a call waits; true aborts the call. */
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
 void https_free(struct https *h);               /* NULL is allowed */
-const char *https_host(const struct https *h);  /* as in the Host field */
+const char *https_host(const struct https *h);  /* as in the Host header */
 const char *https_etag(const struct https *h);  /* of the last response; "": it had none */
-int https_retry_after_s(const struct https *h); /* likewise; 0: it had none in seconds */
+int https_retry_after_s(const struct https *h); /* of the last response; 0: none in seconds */
 
-/* fields: lines of the head, each with its end. The answer's body goes into *answer (cleared
- * first). ERR_UNAVAILABLE: no whole answer, perhaps after the server has done it; ERR_LIMIT: it is
- * larger than `most`. */
+/* fields: header lines, each ending in CRLF. The response body replaces *answer.
+ * ERR_UNAVAILABLE: no complete response, although the server may have executed the request.
+ * ERR_LIMIT: the body is larger than `most`. */
 int https_call(struct https *h, const char *method, const char *path, struct slice fields,
                struct slice body, size_t most, int *status, struct bytes *answer, struct err *err);
 

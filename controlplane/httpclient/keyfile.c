@@ -114,7 +114,7 @@ static bool add_certificates(struct reading *r, STACK_OF(X509) * certificates)
     return X509_add_certs(r->out->certificates, certificates, X509_ADD_FLAG_UP_REF) == 1;
 }
 
-/* Each takes one object from the start of *der. False: it is something else. */
+/* Each of these consumes one object from the start of *der. False: it is of another type. */
 static bool take_certificate(struct reading *r, struct slice *der)
 {
     const uint8_t *p = der->p;

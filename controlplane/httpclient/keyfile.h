@@ -12,7 +12,7 @@
 
 struct keyfile_password {
     const char *file;    /* its first line is the password; NULL or "": there is none */
-    const char *setting; /* what names that file, for messages: "tls-key-password-file" */
+    const char *setting; /* for messages, e.g. "tls-key-password-file" */
 };
 
 /* What a file contains. The lists are never NULL after keyfile_read. */

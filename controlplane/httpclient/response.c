@@ -25,7 +25,7 @@ static bool take_line(struct slice *in, struct slice *line)
     return true;
 }
 
-/* The number at the start of the text; a huge one saturates. False: there is no digit. */
+/* Parses the number at the start of the text, saturating if it is huge. False: no digit. */
 static bool read_number(struct slice text, int base, uint64_t *out)
 {
     size_t i = 0;

@@ -24,10 +24,10 @@ enum { STEP_MS = 200 };
 
 struct stream {
     int fd;
-    SSL *ssl; /* NULL: plain */
+    SSL *ssl; /* NULL: plaintext */
     BIO_METHOD *method;
     bool ended;      /* the server has closed its side */
-    const char *why; /* what TLS last said was wrong; NULL: nothing */
+    const char *why; /* the last TLS error; NULL: none */
     bool (*stopped)(void *arg);
     void *arg;
 };
@@ -39,7 +39,7 @@ int64_t stream_now_ms(void)
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-/* Waits for the socket; false with ETIMEDOUT, or poll's errno. */
+/* Waits for the socket. On failure, errno is ETIMEDOUT or the error from poll. */
 static bool ready(const struct stream *s, short events, int64_t deadline_ms)
 {
     struct pollfd p = {.fd = s->fd, .events = events};
@@ -55,7 +55,7 @@ static bool ready(const struct stream *s, short events, int64_t deadline_ms)
     }
 }
 
-/* ---- bytes below TLS: OpenSSL's own socket BIO would raise SIGPIPE ---- */
+/* ---- Custom BIO: OpenSSL's own socket BIO would raise SIGPIPE ---- */
 
 static int below_write(BIO *b, const char *p, int n)
 {
@@ -109,7 +109,7 @@ static const char *reason(void)
     return text != NULL ? text : "no reason is given";
 }
 
-/* After a call of OpenSSL that did not succeed: true when it is to be tried again. */
+/* Handles a failed OpenSSL call. Returns true if the call should be retried. */
 static bool again(struct stream *s, int rc, int64_t deadline_ms)
 {
     int saved = errno, what = SSL_get_error(s->ssl, rc);
@@ -188,7 +188,7 @@ static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
             SSL_CTX_set_cert_verify_callback(ctx, verify, (void *)(uintptr_t)to);
             SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION);
         }
-        /* Many servers end a connection without saying so; lengths tell what is whole. */
+        /* Many servers close without close_notify; HTTP lengths reveal any truncation. */
         SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
         return ctx;
     }
@@ -196,7 +196,7 @@ static SSL_CTX *new_context(const struct stream_to *to, struct err *err)
     return NULL;
 }
 
-/* An address must stand in the certificate as an address, a name as a name. */
+/* An IP address must match an IP address in the certificate, and a host name a DNS name. */
 static bool expect_name(SSL *ssl, const char *name)
 {
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name) == 1)
@@ -232,7 +232,7 @@ static int shake_hands(struct stream *s, const char *name, int64_t deadline_ms, 
 
 /* ---- connecting ---- */
 
-/* errno says why not. */
+/* Connects to one address. Sets errno on failure. */
 static bool dial(struct stream *s, int family, const struct sockaddr *a, socklen_t n,
                  int64_t deadline_ms)
 {
@@ -257,7 +257,7 @@ static bool dial(struct stream *s, int family, const struct sockaddr *a, socklen
     return false;
 }
 
-/* A socket's address has room for 108 bytes, so a longer path goes through a descriptor. */
+/* sun_path holds only 108 bytes, so a longer path is reached through /proc/self/fd. */
 static int dial_path(struct stream *s, const struct stream_to *to, struct err *err)
 {
     struct sockaddr_un a = {.sun_family = AF_UNIX};
@@ -318,7 +318,7 @@ void stream_close(struct stream *s)
     if (s == NULL)
         return;
     if (s->ssl != NULL && SSL_is_init_finished(s->ssl))
-        (void)SSL_shutdown(s->ssl); /* says goodbye, and waits for no answer */
+        (void)SSL_shutdown(s->ssl); /* sends close_notify without waiting */
     SSL_free(s->ssl);
     BIO_meth_free(s->method);
     ERR_clear_error();
@@ -327,7 +327,7 @@ void stream_close(struct stream *s)
     mem_free(s);
 }
 
-/* ---- bytes ---- */
+/* ---- reading and writing ---- */
 
 ssize_t stream_read(struct stream *s, void *p, size_t n, int64_t deadline_ms)
 {
