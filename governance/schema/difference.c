@@ -1,5 +1,6 @@
-/* What has changed in a schema's text, as people read it: "+ /properties/giftWrap", "/required: +
- * channel". Order, white space and the spelling of numbers are no change. */
+/* Describes the changes between two schema texts in readable lines, such as "+
+ * /properties/giftWrap" or "/required: + channel". Differences in order, white space and number
+ * notation are ignored. */
 #include "schema/difference.h"
 
 #include "base/json.h"
@@ -24,7 +25,7 @@ static void put_line(struct difference *d)
     bytes_clear(&d->line);
 }
 
-/* The value in one line, cut where a character begins. */
+/* Appends the value on one line, truncated at a character boundary. */
 static void add_value(struct difference *d, const struct json_doc *doc, uint32_t i)
 {
     struct bytes text = {0};
@@ -52,7 +53,7 @@ static bool is_simple(const struct json_doc *doc, uint32_t i)
     return json_type(doc, i) != JSON_ARRAY && json_type(doc, i) != JSON_OBJECT;
 }
 
-/* By what do people know an item of a list? Avro's fields and types have names. */
+/* The name that identifies an array item, or JSON_NONE. Avro fields and types have names. */
 static uint32_t name_of(const struct json_doc *doc, uint32_t i)
 {
     uint32_t name = json_type(doc, i) == JSON_OBJECT ? json_get(doc, i, "name") : JSON_NONE;
@@ -96,7 +97,7 @@ static void compare_members(struct difference *d, uint32_t i, uint32_t k)
     }
 }
 
-/* Items of one list that the other lacks: by their values, or by their names. */
+/* Appends the items of one array that the other lacks, compared by value. */
 static void add_lacking(struct difference *d, char sign, const struct json_doc *a, uint32_t i,
                         const struct json_doc *b, uint32_t k, size_t *n)
 {
@@ -173,7 +174,7 @@ static bool each(const struct json_doc *doc, uint32_t i, bool named)
     return true;
 }
 
-/* Schemas nest 256 deep at most. */
+/* Recursive; schemas nest at most 256 levels deep. */
 static void compare(struct difference *d, uint32_t i, uint32_t k)
 {
     enum json_type type = json_type(d->old, i);
@@ -200,7 +201,7 @@ static void compare(struct difference *d, uint32_t i, uint32_t k)
     }
 }
 
-/* The next line of a text that is no JSON, without the blanks around it; false: there is none. */
+/* Gets the next non-blank line of a non-JSON text, trimmed. Returns false at the end. */
 static bool next_line(struct slice *text, struct slice *line)
 {
     while (text->n > 0) {
@@ -248,13 +249,13 @@ static size_t lines_apart(struct slice old, struct slice now)
     return d.n;
 }
 
-/* .proto files as they are written; but one that a program has written differs from a person's in
- * most lines, and then their normal forms say more. */
+/* Compares .proto files as written, or in normal form if that gives fewer differences: a
+ * generated file differs from a hand-written one in most lines. */
 static void compare_protobuf(struct difference *d, struct slice old, struct slice now)
 {
     struct bytes a = {0}, b = {0};
     if (schema_custom_options(SCHEMA_PROTOBUF, old, NULL, 0) ==
-        schema_custom_options(SCHEMA_PROTOBUF, now, NULL, 0)) { /* these forms leave them out */
+        schema_custom_options(SCHEMA_PROTOBUF, now, NULL, 0)) { /* normal forms omit these */
         schema_normal(SCHEMA_PROTOBUF, old, NULL, 0, &a);
         schema_normal(SCHEMA_PROTOBUF, now, NULL, 0, &b);
     }

@@ -1,4 +1,4 @@
-/* The files that a .proto text brings and imports. */
+/* Lists the files that a .proto text embeds and imports. */
 #include "schema/files.h"
 
 #include "protobuf/standard.h"
@@ -50,7 +50,7 @@ bool schema_files_are_newer(struct slice text)
     return newer;
 }
 
-/* The next word, text in quotes (without these) or sign; comments are passed over. */
+/* Reads the next word, string (without its quotes) or punctuation mark, skipping comments. */
 static bool next_token(struct slice *s, struct slice *token, bool *quoted)
 {
     const uint8_t *p = s->p, *end = slice_end(*s);
@@ -93,7 +93,7 @@ bool schema_import_next(struct schema_imports *i, struct slice *name)
             return true;
         }
         import = !ends && (import || (!i->within && !quoted && slice_eq_str(token, "import")));
-        i->within = !ends; /* "public" and "weak" may stand between */
+        i->within = !ends; /* "public" or "weak" may precede the name */
     }
     return false;
 }

@@ -1,5 +1,5 @@
-/* A Protobuf schema may bring what it imports in its own text: each file behind a line
- * "//// file common/money.proto" (governance/protobuf/text.h). */
+/* A Protobuf schema may embed the files that it imports. Each one follows a line such as "////
+ * file common/money.proto" (governance/protobuf/text.h). */
 #ifndef SCHEMA_FILES_H
 #define SCHEMA_FILES_H
 
@@ -8,21 +8,21 @@
 #include <stddef.h>
 
 struct schema_file {
-    struct slice name, text; /* in the whole text; its own has no name, and comes first */
+    struct slice name, text; /* point into the text; the main file is first and unnamed */
 };
-/* How many there are; the first `max` of them are written. */
+/* Returns the number of files and writes the first `max` of them. */
 size_t schema_files(struct slice text, struct schema_file *out, size_t max);
 
-/* Does every node know a file of this name, so that nobody has to bring it? */
+/* Is this file built into every node, so that a schema need not embed it? */
 bool schema_file_is_known(struct slice name);
 
 /* Does it use an edition, or an option that nodes of release 0.2.0 reject? Parses the text. */
 bool schema_files_are_newer(struct slice text);
 
-/* What a .proto text imports, one after the other: begin with {.rest = text}. */
+/* Iterates over the imports of a .proto text. Initialize with {.rest = text}. */
 struct schema_imports {
     struct slice rest;
-    bool within; /* a statement */
+    bool within; /* inside a statement */
 };
 bool schema_import_next(struct schema_imports *i, struct slice *name);
 

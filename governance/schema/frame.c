@@ -33,7 +33,7 @@ static bool read_header(struct slice header, struct frame *out)
     return n > 0;
 }
 
-/* The contract says `confluent`. */
+/* Formats the error for a contract with framing `confluent`. */
 static void tell_no_prefix(bool is_key, struct slice header, char *why, size_t size)
 {
     const char *what = is_key ? "key" : "value";
@@ -50,7 +50,7 @@ static void tell_no_prefix(bool is_key, struct slice header, char *why, size_t s
                        what, what);
 }
 
-/* The contract says `header`. */
+/* Formats the error for a contract with framing `header`. */
 static void tell_no_header(bool is_key, struct slice header, struct slice data, char *why,
                            size_t size)
 {

@@ -1,6 +1,7 @@
-/* How a record names the schema of its value or key, as serializers for schema registries write it:
- * in front of the payload (0x00, the schema's number in 4 bytes), or in a header of its own (0x01,
- * the schema's GUID). Where a format needs more, such as Protobuf's message index, it follows. */
+/* Framing: how a record identifies the schema of its value or key, as written by schema registry
+ * serializers. It is either a prefix of the payload (0x00 and a 4-byte schema ID) or a separate
+ * header (0x01 and the schema's GUID). Format-specific data, such as Protobuf's message index,
+ * follows it. */
 #ifndef SCHEMA_FRAME_H
 #define SCHEMA_FRAME_H
 
@@ -14,7 +15,7 @@ enum { FRAME_PREFIX_BYTES = 5, FRAME_GUID_BYTES = 17 };
 
 enum framing { FRAMING_NONE, FRAMING_CONFLUENT, FRAMING_HEADER };
 
-/* A schema by its number, or by its GUID when id is 0. */
+/* Identifies a schema by ID, or by GUID if id is 0. */
 struct frame_name {
     int32_t id;
     uint8_t guid[16];
@@ -22,25 +23,25 @@ struct frame_name {
 
 struct frame {
     struct frame_name name;
-    struct slice payload; /* without the prefix; with `confluent` a message index may begin it */
+    struct slice payload; /* after the prefix; `confluent`: may start with a message index */
     struct slice index;   /* with `header`: what follows the GUID */
 };
 
-/* Where a message index stands, for schema_validate_indexed. */
+/* The slice that would contain the message index, for schema_validate_indexed. */
 static inline struct slice *frame_index(struct frame *f)
 {
     return f->index.p ? &f->index : &f->payload;
 }
 
-/* A value or key (not null), and its header where the record has it (else SLICE_NULL) -> what they
- * name. False: nothing as the framing wants it, and *why says what came instead and which setting
- * is wrong. */
+/* Reads the schema reference of a non-null value or key. `header` is the record's schema header,
+ * or SLICE_NULL. Returns false if the record does not match the framing; *why then describes
+ * what was found and which setting is wrong. */
 bool frame_read(enum framing framing, bool is_key, struct slice header, struct slice data,
                 struct frame *out, char *why, size_t why_size);
-/* Is there a prefix in front of what should be a bare payload? */
+/* Does the data start with a schema ID prefix? Also detects one on a supposedly bare payload. */
 bool frame_has_prefix(struct slice data, int32_t *id);
 
-/* What a serializer would put in front, or into the header. */
+/* Appends the prefix or header value that a serializer would write. */
 void frame_write(enum framing framing, const struct frame_name *name, struct bytes *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The API thread: calls come in, and their answers go out. */
+/* The API thread: receives calls and sends their responses. */
 #include "admin/internal.h"
 
 #include "address/address.h"
@@ -17,15 +17,15 @@
 enum {
     BODY_MAX_BYTES = 64 << 20,     /* 20,000 documents of 3 KB */
     BODIES_MAX_BYTES = 160 << 20,  /* of all connections together */
-    STRANGE_BODY_BYTES = 16 << 10, /* without the token: a node that joins sends some 2 KB */
-    STRANGE_LARGE_BYTES = 1 << 20, /* and a schema is rarely larger than this */
+    STRANGE_BODY_BYTES = 16 << 10, /* unauthenticated; a joining node sends about 2 KB */
+    STRANGE_LARGE_BYTES = 1 << 20, /* a schema is rarely larger than this */
     CONNECTIONS_MAX = 1000,
     HEAD_TIMEOUT_MS = 10000,
     BODY_MIN_BYTES_PER_S = 1024,
     IDLE_TIMEOUT_MS = 60000,
     WRITE_TIMEOUT_MS = 30000,
     FLIGHTS_MAX = 2000, /* calls that wait for another thread */
-    PROBES_MAX = 200,   /* beyond those */
+    PROBES_MAX = 200,   /* extra allowance for probes */
 };
 
 static void copy_text(char *out, size_t cap, struct slice s)
@@ -56,9 +56,9 @@ const struct view *admin_view(struct admin *a)
     return v;
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
-/* Refused changes and failed logins. What is read in vain is in the log of calls. */
+/* Records rejected changes and failed logins. Failed reads appear only in the log of calls. */
 static void keep_refusal(struct admin *a, const struct flight *f, const struct api_response *r)
 {
     struct slice code, detail;
@@ -103,8 +103,8 @@ static void on_deletion_kept(void *arg, struct result *result)
     mem_free(result);
 }
 
-/* A group is deleted by its coordinator, not by the catalogue: who was asked by the client knows
- * the caller and its reason, and tells the audit log. */
+/* Reports a group deletion to the audit log. A group is deleted by its coordinator, not by the
+ * catalogue, and only the node that received the call knows the caller and the reason. */
 static void keep_deletion(struct admin *a, const struct flight *f, const struct api_response *r)
 {
     if (r->status != 204 || !f->attempt.action || strcmp(f->attempt.action, "deleteGroup") != 0)
@@ -156,7 +156,7 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
                                  .body = r->body,
                                  .field = field,
                                  .fields_n = n};
-    r->body = (struct bytes){0}; /* taken */
+    r->body = (struct bytes){0}; /* resp owns it now */
     http_answer(a->http, f->http_id, &resp);
     api_response_free(r);
     uint64_t took_ns = thread_clock_ns() - f->start_ns;
@@ -178,7 +178,7 @@ void flight_finish(struct flight *f, struct api_response *r)
     else if (f->to)
         relay_answer(f, r);
     else if (a->ended)
-        api_response_free(r); /* nobody to tell */
+        api_response_free(r); /* the client is gone */
     else
         answer(a, f, r);
     if (f->result) {
@@ -201,7 +201,7 @@ static void on_http_stopped(void *arg)
 
 _Static_assert((int)HTTP_PRINCIPAL_MAX == (int)CALLER_PRINCIPAL_MAX, "a principal is never cut");
 
-/* Who has come in elsewhere, on the way to this thread. */
+/* A connection that was accepted elsewhere and is being handed to this thread. */
 struct guest {
     int fd;
     char peer[ADDRESS_TEXT_BYTES];
@@ -234,7 +234,7 @@ static void on_local(void *arg, int fd)
     receive_guest(arg, g);
 }
 
-/* By which tokens to join name the cluster, and whom the node trusts. */
+/* Sets the CA digest by which join tokens identify the cluster, and the trusted CAs. */
 static void set_authorities(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
 {
     uint8_t digest[16];
@@ -262,7 +262,7 @@ void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
     inbox_send(&a->inbox, MESSAGE_RENEWED, 0, r);
 }
 
-/* On the worker, which reads the authorities without the lock. */
+/* Runs on the worker, because the worker reads the authorities without the lock. */
 static void renew(void *arg)
 {
     struct renewed *r = arg;
@@ -331,7 +331,7 @@ void flight_correlate(struct flight *f, struct slice id)
     bytes_free(&hex);
 }
 
-/* The client's X-Request-Id, else the trace id of its traceparent, else one of our own. */
+/* Uses the client's X-Request-Id, else the trace ID in its traceparent, else a random ID. */
 static void set_correlation(struct flight *f, const struct http_request *req)
 {
     struct slice id = http_field_get(req, "x-request-id");
@@ -376,7 +376,7 @@ static struct api_field *fields_of(const struct http_request *req)
     return field;
 }
 
-/* Who is known before the API looks at the call: by a token that somebody else made. */
+/* Identifies the caller by an externally issued bearer token, before the API sees the call. */
 static void take_bearer(const struct admin *a, const struct http_request *req, struct caller *c)
 {
     struct slice field = http_field_get(req, "authorization"), scheme = SLICE_LIT("bearer ");
@@ -389,7 +389,7 @@ static void take_bearer(const struct admin *a, const struct http_request *req, s
     a->config.hooks.bearer(a->config.hooks.arg, slice_of(field.p + from, field.n - from), c);
 }
 
-/* The flight of a request, and its call. The caller frees call->field. */
+/* Creates the flight and the call for a request. The caller frees call->field. */
 static struct flight *receive_request(struct admin *a, const struct http_request *req,
                                       struct api_call *call)
 {
@@ -459,7 +459,7 @@ static void on_request(void *arg, const struct http_request *req)
     mem_free((void *)(uintptr_t)call.field);
 }
 
-/* ---- Life ---- */
+/* ---- Startup and shutdown ---- */
 
 static void shape_error(struct slice target, struct http_response *r)
 {
@@ -488,7 +488,7 @@ static int listen_http(struct admin *a, struct err *err)
     char host[256];
     int port = 0;
     bool ok = !listen || address_split(listen, host, &port);
-    ASSERT(ok); /* checked with the configuration */
+    ASSERT(ok); /* validated with the configuration */
     int rc = http_server_start(&a->http, &a->loop, listen ? host : NULL, port, &limits, on_request,
                                a, err);
     if (rc)

@@ -1,7 +1,7 @@
-/* The API thread: the HTTP server and the admin API over the current view. What a call asks of
- * other threads (the catalogue, the broker, the ledger) goes there as a message and comes back as
- * one; this thread never waits, and leaves long work to a second one (worker.c). It also serves the
- * status socket. */
+/* The API thread runs the HTTP server and the admin API on the current view. Work for other
+ * threads (the catalogue, the broker, the ledger) is sent as a message, and the result returns
+ * as one. This thread never blocks, and leaves long work to a second thread (worker.c). It also
+ * serves the status socket. */
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
@@ -15,20 +15,20 @@
 
 struct admin;
 
-/* What the node says of itself, asked on the API thread. */
+/* Callbacks that report the node's state. They run on the API thread. */
 struct admin_hooks {
     void *arg;
     void (*status)(void *arg, struct bytes *out);  /* the status object */
-    void (*reasons)(void *arg, struct bytes *out); /* why not ready; nothing: ready */
+    void (*reasons)(void *arg, struct bytes *out); /* why not ready; empty if ready */
     void (*note)(void *arg, char out[IDENTITY_NOTE_BYTES]);
     void (*metrics)(void *arg, struct bytes *out);
-    /* Has the call a bearer token of somebody else than the cluster? *c says whose then. */
+    /* Checks for a bearer token from an external issuer, and sets *c to its owner. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
 };
 
-/* All borrowed for the API thread's life. */
+/* All pointers are borrowed for the lifetime of the API thread. */
 struct admin_config {
-    const char *listen;          /* "host:port"; NULL: it serves who is handed to it */
+    const char *listen;          /* "host:port"; NULL: only admin_take connections */
     const char *trusted_proxies; /* admin/proxies.h; NULL: none */
     const struct folder *folder;
     const char *ca_cert_pem, *cert_pem;
@@ -45,17 +45,18 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
 void admin_set_control(struct admin *a, struct control *control);
 int admin_port(const struct admin *a);
 int admin_run(struct admin *a, struct err *err);
-/* Serves who has come in elsewhere; from any thread. The socket is taken, the texts are copied. */
+/* Serves a connection that was accepted elsewhere. Callable from any thread. Takes ownership of
+ * the socket and copies the strings. */
 void admin_take(struct admin *a, int fd, struct slice peer, struct slice principal);
-/* The node has another certificate, or trusts other authorities; from any thread, copied. */
+/* Updates the node's certificate and trusted CAs. Callable from any thread; copies both. */
 void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem);
-/* A new view, from any thread; takes the reference. Calls that begin after it see it. */
+/* Installs a view for later calls and takes over the reference. Callable from any thread. */
 void admin_set_view(struct admin *a, const struct view *v);
-/* A call that another node passes on, on the control thread; it is answered by control_http_answer.
- */
+/* Accepts a call forwarded by another node. Called on the control thread; the response is sent
+ * by control_http_answer. */
 struct link_answer;
 void admin_received(struct admin *a, struct slice call, struct link_answer *to);
-const struct view *admin_view(struct admin *a); /* a reference; NULL before the first */
+const struct view *admin_view(struct admin *a); /* new reference; NULL before the first view */
 void admin_stop(struct admin *a, unsigned grace_ms);
 void admin_free(struct admin *a);
 

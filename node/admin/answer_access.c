@@ -1,4 +1,4 @@
-/* What clients of this node have done lately. */
+/* Reports the recent operations of this node's clients. */
 #include "admin/ask.h"
 
 #include "access/seen.h"

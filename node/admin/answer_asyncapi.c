@@ -1,4 +1,4 @@
-/* The catalogue as an AsyncAPI document: too long a work for the thread that serves all calls. */
+/* Exports the catalogue as an AsyncAPI document, which takes too long for the API thread. */
 #include "admin/ask.h"
 
 #include "asyncapi/write.h"

@@ -1,4 +1,4 @@
-/* Refused records, and the audit log. */
+/* Queries on rejected records and on the audit log. */
 #include "admin/ask.h"
 
 #include "auditstore/auditlog.h"
@@ -68,7 +68,8 @@ static int check(struct ask *a, struct ledger *l, struct err *err)
     return rc;
 }
 
-/* On the control thread: the head that the file must have, then to the thread that reads files. */
+/* On the control thread: gets the expected head of the file, then continues on the ledger
+ * thread. */
 static void with_head(void *arg, struct catalogue *c)
 {
     struct ask *a = arg;

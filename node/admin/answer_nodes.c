@@ -1,4 +1,4 @@
-/* The cluster's nodes as the controller sees them, its jobs, and changes of who belongs to it. */
+/* The nodes and jobs as the controller sees them, and changes of cluster membership. */
 #include "admin/ask.h"
 #include "catalogue/tokens.h"
 #include "threads/thread.h"
@@ -21,7 +21,7 @@ static void put_node(struct json_writer *w, const struct controller_node *n)
     json_put_bool(w, n->digest_differs);
 }
 
-/* Raft's side of a node: how far its log is behind what the controller has committed. */
+/* Writes a node's Raft role and how far its log is behind the controller's commit index. */
 static void put_member(struct json_writer *w, const struct control_cluster *c, int32_t id)
 {
     static const char *const roles[] = {
@@ -43,7 +43,7 @@ int answer_nodes(struct ask *a, const struct control_cluster *c, struct err *err
     (void)err;
     json_writer_init(&w, &a->reply->body);
     json_begin_array(&w);
-    /* A controller that has lost its majority knows nothing of them any more. */
+    /* A controller that has lost its majority has no current information on the nodes. */
     for (size_t i = 0; c->controller_here && i < c->nodes_n; i++) {
         put_node(&w, &c->node[i]);
         put_member(&w, c, c->node[i].id);

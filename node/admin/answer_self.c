@@ -1,4 +1,4 @@
-/* What the node says of itself, and a connection that goes on with Kafka's protocol. */
+/* The node's status, readiness and metrics, and upgrading a connection to the Kafka protocol. */
 #include "admin/internal.h"
 
 int answer_status(struct ask *a, struct err *err)
@@ -33,10 +33,10 @@ void answer_metrics(struct ask *a)
     if (runtime_runs(a->config->runtime))
         runtime_ask_metrics(a->config->runtime, with_metrics, a);
     else
-        ask_done(a, NULL); /* a node that waits for others is watched, too */
+        ask_done(a, NULL); /* a node that waits for others has metrics too */
 }
 
-/* The client's socket goes to the data thread. The broker checks the caller from there on. */
+/* Hands the client's socket to the data thread. From then on the broker checks the caller. */
 int answer_kafka(struct ask *a, struct err *err)
 {
     struct flight *f = a->flight;

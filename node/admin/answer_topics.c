@@ -1,4 +1,4 @@
-/* Topics as this node has them, their earlier contracts, and the whole catalogue. */
+/* This node's topic offsets, the history of contracts, and exports of the whole catalogue. */
 #include "admin/ask.h"
 #include "catalogue/archive.h"
 
@@ -27,7 +27,7 @@ static void put_followers(struct json_writer *w, const struct report_partition *
     json_end_array(w);
 }
 
-/* Items, without the array around them. */
+/* Writes the items without the enclosing array. */
 int answer_offsets(struct ask *a, struct broker *b, struct err *err)
 {
     struct arena arena;

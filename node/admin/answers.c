@@ -1,9 +1,9 @@
-/* Who answers which question, and on which thread (ask.h, answers.def). */
+/* Dispatches each question to its handler, on the handler's thread (ask.h, answers.def). */
 #include "admin/internal.h"
 
 struct answer {
     const char *operation;
-    /* One of these. */
+    /* Exactly one of these is set. */
     int (*here)(struct ask *a, struct err *err);
     int (*broker)(struct ask *a, struct broker *b, struct err *err);
     int (*catalogue)(struct ask *a, struct catalogue *c, struct err *err);
@@ -70,7 +70,7 @@ void flight_ask(struct flight *f)
                       .control = f->admin->control,
                       .correlation_id = f->correlation_id,
                       .flight = f};
-    if (!answer) { /* tests/unit/admin looks that there is no such operation */
+    if (!answer) { /* tests/unit/admin checks that this cannot happen */
         err_set(&err, ERR_UNSUPPORTED, "this node does not have that information");
         ask_done(a, &err);
     } else if (answer->here) {

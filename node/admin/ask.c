@@ -1,4 +1,4 @@
-/* What all answers of the running node share: how they end, and the way to the files (ask.h). */
+/* Helpers for all handlers: completing a question, and switching to the ledger thread (ask.h). */
 #include "admin/internal.h"
 
 #include "base/mem.h"
@@ -46,7 +46,7 @@ void ask_ledger(struct ask *a, int (*function)(struct ask *a, struct ledger *l, 
     ask_done(a, &err);
 }
 
-/* The admin is gone by now; only what the flight itself has may be touched. */
+/* The admin has already been freed, so only the flight's own members may be accessed. */
 void flight_drop(struct flight *f)
 {
     api_pending_free(f->pending);

@@ -1,11 +1,11 @@
-/* What the running node answers to the admin API.
+/* Handlers for the admin API's requests to the running node (struct api_question).
  *
- * An answer is one function, in a file of its own, and a row in answers.def that says to which
- * operation it belongs and on which thread it runs. It writes what the route's handler wants,
- * mostly JSON, and returns; or it returns an error, which the client gets as a problem. The way
- * there and back is the same for all (answers.c): whether the call is a client's, was passed on by
- * another node or is a part of a question to all nodes, what happens when too much waits and when
- * the node stops. */
+ * A handler is one function in an answer_*.c file, plus a row in answers.def that names its
+ * operation and the thread on which it runs. It writes the data that the route needs, usually
+ * JSON, or returns an error, which the client receives as a problem document. Dispatch and
+ * completion are common to all handlers (answers.c), whether the call comes from a client, was
+ * forwarded by another node or is part of a request to all nodes. So is the handling of overload
+ * and shutdown. */
 #ifndef ADMIN_ASK_H
 #define ADMIN_ASK_H
 
@@ -16,15 +16,15 @@
 
 struct flight;
 
-/* One question under way. */
+/* One question in progress. */
 struct ask {
     const struct api_question *question;
-    struct api_reply *reply; /* body and next are to be filled */
+    struct api_reply *reply; /* the handler fills in body and next */
     const struct admin_config *config;
     struct control *control;
     const char *correlation_id;
     struct flight *flight;
-    int (*ledger)(struct ask *a, struct ledger *l, struct err *err); /* ask_ledger */
+    int (*ledger)(struct ask *a, struct ledger *l, struct err *err); /* set by ask_ledger */
 };
 
 #define HERE(operation, function)   int function(struct ask *a, struct err *err);
@@ -43,15 +43,15 @@ struct ask {
 #undef LEDGER
 #undef STEPS
 
-/* For answers in steps: the end, from any thread, exactly once. err NULL: it is in the reply. */
+/* Completes a STEPS handler. Call exactly once, from any thread. err is NULL on success. */
 void ask_done(struct ask *a, const struct err *err);
-/* Goes on with this function on the thread that reads files; it ends the question. */
+/* Runs the function on the ledger thread, which reads files, and then completes the question. */
 void ask_ledger(struct ask *a, int (*function)(struct ask *a, struct ledger *l, struct err *err));
 
-/* Can the node be asked this? */
+/* Is there a handler for this operation? */
 bool ask_knows(const char *operation);
 
-/* A member that is null where the number is not known. */
+/* Writes a JSON member with the value v, or null if it is not known. */
 void put_known(struct json_writer *w, const char *name, bool known, int64_t v);
 
 #endif

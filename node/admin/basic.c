@@ -1,6 +1,6 @@
-/* Users with passwords at the admin API: basic authentication against the SCRAM credentials that
- * Kafka's clients log in with. To check a password costs a millisecond by design, so that is done
- * beside this thread, and what was right is remembered until the password changes. */
+/* HTTP basic authentication for the admin API, against the SCRAM credentials that Kafka clients
+ * use. Checking a password costs a millisecond by design, so it is done on another thread, and a
+ * correct password is cached until it changes. */
 #include "admin/internal.h"
 
 #include "base/check.h"
@@ -16,7 +16,7 @@
 #include <sys/random.h>
 
 enum {
-    CHECKS_MAX = 16,     /* under way; more wait outside */
+    CHECKS_MAX = 16,     /* in progress; further calls get 503 */
     REMEMBERED_MAX = 64, /* users */
     PAIR_MAX = 1024,     /* bytes of "user:password" */
 };
@@ -29,9 +29,9 @@ struct remembered {
 
 struct basic {
     struct remembered user[REMEMBERED_MAX];
-    size_t next; /* whose place the next one takes */
+    size_t next; /* the next slot to overwrite */
     unsigned checks;
-    uint8_t secret[32]; /* of the digests, and of users that do not exist */
+    uint8_t secret[32]; /* for digests and nonexistent users' keys */
     struct login_guard guard;
 };
 
@@ -42,8 +42,8 @@ struct check {
     struct scram_keys keys;
     struct remembered user;
     struct caller caller;
-    bool right, counted; /* by the guard */
-    bool upgrades;       /* to Kafka's protocol: a field that nodes do not pass on */
+    bool right, counted; /* counted: by the guard */
+    bool upgrades;       /* to Kafka; forwarded calls omit this header */
 };
 
 struct basic *basic_new(void)
@@ -70,7 +70,7 @@ static struct slice field_of(const struct api_call *call, struct slice name)
     return SLICE_NULL;
 }
 
-/* "user:password"; false: the call has none. */
+/* Decodes "user:password". Returns false if the call has none. */
 static bool read_pair(const struct api_call *call, struct bytes *pair, struct slice *user,
                       struct slice *password)
 {
@@ -136,7 +136,7 @@ static struct slice host_of(const struct caller *c)
     return access_host(slice_str(c->address));
 }
 
-/* Ends the call. Whoever it says it is, it has not shown it. */
+/* Rejects the call. The caller counts as unauthenticated, whatever name it claimed. */
 static void refuse(struct flight *f, const struct caller *c, int status, const char *code,
                    const char *detail)
 {
@@ -173,7 +173,7 @@ static void on_checked(uv_work_t *work, int status)
     mem_free(k);
 }
 
-/* Who knows the password waits for his turn, too: else one could guess as fast as one can ask. */
+/* Applies the rate limit to cached passwords too. Otherwise guessing would be unthrottled. */
 static bool has_turn(struct basic *b, const struct caller *c)
 {
     bool counted;
@@ -183,7 +183,7 @@ static bool has_turn(struct basic *b, const struct caller *c)
     return true;
 }
 
-/* keys: of a user that does not exist, too, so that nobody can tell by the time. */
+/* keys is also given for a nonexistent user, so that timing does not reveal who exists. */
 static void begin_check(struct flight *f, const struct api_call *call, struct slice password,
                         const struct remembered *u, const struct scram_keys *keys,
                         const struct caller *caller)

@@ -11,15 +11,15 @@
 #include <sys/random.h>
 
 enum {
-    MOVED_MAX = 20,                /* times that a call begins anew because of others */
+    MOVED_MAX = 20,                /* restarts of a call after concurrent changes */
     WAITING_MAX_BYTES = 160 << 20, /* of the bodies of all calls that wait for the worker */
 };
 
 /* ---- After a result or a reply ---- */
 
-/* The call begins anew: a client's when it was decided by nobody, because this node is not the
- * controller (it has won an election and is not ready, or has lost one); and one of the registry
- * when somebody else changed the subject, or the contract, since it was judged. */
+/* Should the call be restarted? A client's call is if it was not decided because this node is
+ * not the controller (it has won an election but is not ready, or has lost one). A registry call
+ * is if the subject or the contract has changed since the call was validated. */
 static bool begins_anew(struct flight *f)
 {
     const struct result *r = f->result;
@@ -45,7 +45,7 @@ static void on_result(void *arg, struct result *result)
     flight_post(f->admin, MESSAGE_RESULT, f);
 }
 
-/* The call has a second request for the catalogue. */
+/* Sends the call's second request to the catalogue. */
 static void ask_next(struct flight *f, struct request *next)
 {
     struct api_response r;
@@ -105,9 +105,9 @@ void flight_resume(struct flight *f, enum admin_message kind)
     flight_work(f, resume_work, resume_done, s);
 }
 
-/* ---- The beginning ---- */
+/* ---- Starting a call ---- */
 
-/* On the control thread: the node's old Raft id has gone, or could not. */
+/* On the control thread: removing the node's old Raft ID has succeeded or failed. */
 static void on_forgotten(void *arg, const struct err *err, struct slice text)
 {
     struct flight *f = arg;
@@ -123,7 +123,8 @@ static void on_forgotten(void *arg, const struct err *err, struct slice text)
     flight_post(f->admin, MESSAGE_RESULT, f);
 }
 
-/* The API decides that there shall be another authority; random numbers are the shell's. */
+/* Generates the new CA that the API has requested. This needs random numbers, so the shell does
+ * it. */
 static void make_authority(struct request *r, struct slice cluster_id)
 {
     char cluster[64], id[2][25];
@@ -132,7 +133,7 @@ static void make_authority(struct request *r, struct slice cluster_id)
     snprintf(cluster, sizeof cluster, "%.*s", SLICE_FMT(cluster_id));
     if (r->kind != REQUEST_AUTHORITY || r->count != AUTHORITY_TRUSTED ||
         link_authority_make(cluster, cert, key, &err) || !link_authorities(cert, id))
-        return; /* the catalogue refuses what lacks them */
+        return; /* the catalogue rejects a request without them */
     r->ca_cert_pem = arena_copy(&r->arena, slice_str(cert));
     r->ca_key_pem = arena_copy(&r->arena, slice_str(key));
     r->name = arena_copy(&r->arena, slice_str(id[0]));
@@ -141,7 +142,7 @@ static void make_authority(struct request *r, struct slice cluster_id)
 
 struct beginning {
     struct flight *flight;
-    struct arena arena; /* holds the texts of the call, whose connection may close meanwhile */
+    struct arena arena; /* copies of the call's strings; its connection may close */
     struct api_call call;
     struct api_outcome outcome;
 };
@@ -186,7 +187,7 @@ static void begin_work(void *arg)
         api_attempt_documents(call->body, &s->flight->documents);
 }
 
-/* The threads that the outcome is meant for have ended. */
+/* Fails the call because the threads that would process its outcome have ended. */
 static void give_up(struct api_outcome *out)
 {
     if (out->next == API_CATALOGUE)

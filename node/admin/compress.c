@@ -1,4 +1,5 @@
-/* u8 2, be32 length before, zstd; where others begin with 1. The first release takes those only. */
+/* Format: u8 2, be32 uncompressed length, zstd data. Uncompressed messages begin with 1, and the
+ * first release accepts only those. */
 #include "admin/compress.h"
 
 #include "api/api.h"

@@ -1,13 +1,13 @@
-/* Calls and answers that are too large for a message between nodes travel compressed. */
+/* Compression of calls and responses that are too large for a message between nodes. */
 #ifndef ADMIN_COMPRESS_H
 #define ADMIN_COMPRESS_H
 
 #include "base/bytes.h"
 
 bool message_is_compressed(struct slice s);
-/* Compresses; false: it is too large still, and stays as it is. */
+/* Compresses in place. Returns false and leaves the text unchanged if it is still too large. */
 bool message_compress(struct bytes *text);
-/* As it was before; what is not compressed stays. false: damaged. */
+/* Decompresses in place, if the text is compressed. Returns false if it is corrupt. */
 bool message_decompress(struct bytes *text);
 
 #endif
