@@ -1,5 +1,5 @@
-/* Uniform resource identifiers (RFC 3986). Results live in the arena, without a fragment unless it
- * is said. */
+/* Uniform resource identifiers (RFC 3986). Results are allocated in the arena and have no
+ * fragment unless stated otherwise. */
 #ifndef BASE_URI_H
 #define BASE_URI_H
 

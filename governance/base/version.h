@@ -1,4 +1,4 @@
-/* Which program this is. */
+/* The version and build ID of this program. */
 #ifndef BASE_VERSION_H
 #define BASE_VERSION_H
 

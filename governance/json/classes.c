@@ -1,6 +1,7 @@
-/* Which rules say the same, whatever their order, their titles and their places? Each rule gets a
- * number made of its keywords and of the numbers of the rules that it uses; when another round
- * tells no more rules apart, equal numbers mean equal rules, in two programs as in one. */
+/* Finds equivalent rules, regardless of their order, titles and locations. Each rule gets a
+ * class: a hash of its keywords and of the classes of the rules that it uses. This is repeated
+ * until a round distinguishes no more rules. Equal classes then mean equal rules, within one
+ * program or across two. */
 #include "json/compare.h"
 
 #include "base/mem.h"
@@ -162,7 +163,8 @@ static void next_round(const struct side side[2], const uint64_t *now, uint64_t 
     }
 }
 
-/* Rounds only ever tell more apart, so their number doubles before it is looked whether they do. */
+/* A round can only split classes, so the number of rounds between two checks for progress
+ * doubles each time. */
 bool rule_classes(struct side side[2])
 {
     uint32_t n = side[0].program->rules_n + side[1].program->rules_n, before = 0, different = 1;

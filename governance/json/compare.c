@@ -1,5 +1,5 @@
-/* The goals of a comparison. Each is tried once; one that comes up again below itself, in a part of
- * the value, may be taken for granted, since values end (induction over their depth). */
+/* The goals of a comparison. Each goal is tried once. A goal that recurs for a nested part of
+ * the value may be assumed to hold, because values are finite (induction over their depth). */
 #include "json/compare.h"
 
 #include "base/mem.h"
@@ -7,7 +7,7 @@
 
 enum state { OPEN = 1, HOLDS, FAILS };
 
-/* Of what nests; a level takes 1 KB of the stack, and threads have 512. */
+/* The nesting limit. A level uses 1 KB of stack, and threads have 512 KB. */
 enum { COMPARE_DEPTH_MAX = 120 };
 
 struct goal {
@@ -32,7 +32,7 @@ static void *state_of(enum state s, uint32_t level, uint32_t depth)
     return (void *)((uintptr_t)depth << 32 | (uintptr_t)level << 2 | s);
 }
 
-/* Does f have an operation that says the same? */
+/* Does f have an equivalent operation? */
 static bool has_op(const struct compare *v, const struct facts *f, uint64_t class)
 {
     for (uint32_t i = 0; i < f->is_n; i++) {
@@ -56,7 +56,7 @@ static bool excludes(struct compare *v, const struct facts *f, struct part r)
     return ok;
 }
 
-/* oneOf: one branch takes all, and the others take none of it. */
+/* oneOf: one branch accepts all the values, so check that the others accept none of them. */
 static bool is_only(struct compare *v, const struct facts *f, uint32_t side,
                     const struct rule_op *op, uint32_t branch)
 {
@@ -187,7 +187,7 @@ static bool few_meet(struct compare *v, const struct facts *f, struct part r, co
     return ok;
 }
 
-/* Each keyword for itself; all are looked at when somebody wants to hear the reasons. */
+/* Checks each keyword separately. Continues after a failure if conflicts are being collected. */
 static bool meets(struct compare *v, const struct facts *f, struct part r)
 {
     const struct rule *rule = rule_at(v, r);
@@ -251,7 +251,7 @@ static bool each_type_impossible(struct compare *v, const struct facts *f)
     return never;
 }
 
-/* Does it fit what it is not? */
+/* Do the facts imply one of the rules in `isnt`? */
 static bool contradicts(struct compare *v, const struct facts *f)
 {
     struct facts *rest = facts_new(v, f);
@@ -290,7 +290,7 @@ bool is_impossible(struct compare *v, const struct facts *f)
     return never;
 }
 
-/* The i-th of the cases that op tells apart. */
+/* Adds the facts of the i-th case of op to f. */
 static bool add_case(struct compare *v, uint32_t side, const struct rule_op *op, uint32_t i,
                      struct facts *f)
 {
@@ -351,7 +351,8 @@ static bool each_type_fits(struct compare *v, const struct facts *f, struct part
     return ok;
 }
 
-/* Telling apart what the writer tells apart: the branches of a union, conditions, types. */
+/* Splits the proof into the cases that the writer distinguishes: union branches, conditions and
+ * types. */
 static bool fits_by_cases(struct compare *v, const struct facts *f, struct part r)
 {
     for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
@@ -363,7 +364,8 @@ static bool fits_by_cases(struct compare *v, const struct facts *f, struct part 
     return !v->over && rule_at(v, r)->ops_n > 0 && each_type_fits(v, f, r);
 }
 
-/* Says why not, for the first union's branches each, since people think in these. */
+/* Reports why the goal fails, separately for each branch of the first union, because that is how
+ * users think of a schema. */
 static void explain(struct compare *v, const struct facts *f, struct part r)
 {
     struct goal g = goal_of(v, f, ~(class_of(v, r) + r.rule));
@@ -396,12 +398,12 @@ static bool settle(struct compare *v, const struct facts *f, struct part r, stru
     else if (v->assumed >= depth)
         map_put(&v->known, key, state_of(HOLDS, 0, 0));
     else
-        map_remove(&v->known, key); /* it holds if an outer one does */
+        map_remove(&v->known, key); /* holds only if an outer goal does */
     v->assumed = ok && v->assumed < depth && v->assumed < outer ? v->assumed : outer;
     return ok;
 }
 
-/* By itself, with all that it needs below it. */
+/* Proves the goal immediately, including all its subgoals. */
 static bool fits_nested(struct compare *v, const struct facts *f, struct part r)
 {
     if (v->depth >= COMPARE_DEPTH_MAX) {
@@ -415,7 +417,7 @@ static bool fits_nested(struct compare *v, const struct facts *f, struct part r)
         return true;
     if ((known & 3) == OPEN) {
         if (v->level <= (uint32_t)known >> 2)
-            return false; /* about the same value: that would prove nothing */
+            return false; /* same value: the proof would be circular */
         uint32_t depth = (uint32_t)(known >> 32);
         v->assumed = depth < v->assumed ? depth : v->assumed;
         return true;
@@ -428,7 +430,7 @@ static bool fits_nested(struct compare *v, const struct facts *f, struct part r)
     return ok;
 }
 
-/* All that must hold may be taken for granted while the rest is looked at. */
+/* Queues a required goal. It may be assumed to hold while the others are checked. */
 static bool wait(struct compare *v, const struct facts *f, struct part r)
 {
     struct goal g = goal_of(v, f, class_of(v, r) + r.rule);
@@ -456,7 +458,7 @@ bool child_fits(struct compare *v, const struct facts *f, struct part r)
     return ok;
 }
 
-/* Is there nothing to tell apart? Then each keyword must hold by itself. */
+/* Is there no need for a case split? Then each keyword must hold by itself. */
 static bool is_plain(struct compare *v, const struct facts *f, struct part r)
 {
     if (rule_at(v, r)->ops_n > 0 && f->types & (f->types - 1))
@@ -478,7 +480,7 @@ static bool fits_all(struct compare *v, const struct facts *f, struct part root)
     fits(v, f, root);
     for (uint32_t i = 0; i < v->waiting_n && (ok || v->found) && !v->over; i++) {
         struct part r = v->waiting[i].rule;
-        *at = v->waiting[i].facts; /* the list may move */
+        *at = v->waiting[i].facts; /* copy: the list may be reallocated */
         v->must = is_plain(v, at, r);
         ok = (v->must ? meets(v, at, r) : fits_nested(v, at, r)) && ok;
     }

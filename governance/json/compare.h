@@ -1,7 +1,7 @@
-/* Comparing two programs: is every value that the writer takes one that the reader takes? Two
- * schemas that accept the same may be written in many ways, so this is a small prover: it knows
- * some facts of a value, and shows that a rule holds for all values with these facts. What it
- * cannot show counts as a conflict. */
+/* Compares two programs: does the reader accept every value that the writer accepts? Equivalent
+ * schemas can be written in many ways, so this is a small prover. Given some facts about a
+ * value, it shows that a rule holds for all values with these facts. Anything that it cannot
+ * prove counts as a conflict. */
 #ifndef JSON_COMPARE_H
 #define JSON_COMPARE_H
 
@@ -12,8 +12,8 @@ enum { READER, WRITER };
 
 struct side {
     const struct json_program *program;
-    uint64_t *classes;    /* of each rule: equal where rules say the same (classes.c) */
-    struct json_doc *doc; /* the sources, parsed when a conflict is told */
+    uint64_t *classes;    /* per rule; equal for equivalent rules (classes.c) */
+    struct json_doc *doc; /* the sources, parsed when a conflict is reported */
 };
 
 struct part {
@@ -22,16 +22,17 @@ struct part {
 
 enum { FACTS_IS_MAX = 40, FACTS_ISNT_MAX = 16, FACTS_CASES_MAX = 3 };
 
-/* A value that is valid under each of `is` and under none of `isnt`. What has no room is left out:
- * less is known then. */
+/* Describes a value that is valid under every rule in `is` and under none in `isnt`. Facts that
+ * do not fit are dropped, which only means that less is known. */
 struct facts {
     struct part is[FACTS_IS_MAX], isnt[FACTS_ISNT_MAX];
-    const struct rule_op *done[FACTS_CASES_MAX]; /* whose branches were told apart */
+    const struct rule_op *done[FACTS_CASES_MAX]; /* operations already split into cases */
     uint8_t is_n, isnt_n, done_n;
-    uint8_t types; /* that it may have; TYPE_NUMBER: one that is not whole */
+    uint8_t types; /* possible types; TYPE_NUMBER: a non-integer */
 };
 
-/* A goal that must hold for the whole to hold: it waits for its turn instead of nesting. */
+/* A goal that must hold for the comparison to succeed. It is queued instead of being proved
+ * recursively. */
 struct waiting {
     struct facts facts;
     struct part rule;
@@ -41,22 +42,22 @@ struct compare {
     struct side side[2];
     struct json_scratch_run *scratch;
     struct map known; /* goals that were settled, or are being settled */
-    struct map told;  /* goals whose conflicts were told */
+    struct map told;  /* goals whose conflicts were reported */
     struct bytes text;
     struct schema_problem problem;
     struct waiting *waiting;
     uint32_t waiting_n, waiting_cap;
-    struct facts **spare; /* one for each nested use: stacks are small */
+    struct facts **spare; /* one for each nested use, to save stack space */
     uint32_t spare_n, spare_cap;
     int64_t steps;
     uint32_t depth;
-    uint32_t level;                 /* how far into the value; */
-    uint32_t assumed;               /* the outermost goal that was taken for granted */
-    bool strict;                    /* names that nobody has spoken of count too */
-    bool must;                      /* the goal at hand is one that must hold */
-    bool over;                      /* too much work */
-    bool deep;                      /* something nests too deep to be looked at */
-    struct schema_conflicts *found; /* NULL: only whether it holds */
+    uint32_t level;                 /* nesting depth within the value */
+    uint32_t assumed;               /* the outermost goal that was assumed to hold */
+    bool strict;                    /* also consider names that no rule mentions */
+    bool must;                      /* the current goal is required to hold */
+    bool over;                      /* the work limit was exceeded */
+    bool deep;                      /* the nesting limit was exceeded */
+    struct schema_conflicts *found; /* NULL: do not collect conflicts */
 };
 
 static inline const struct rule *rule_at(const struct compare *v, struct part p)
@@ -76,61 +77,60 @@ static inline bool compare_charge(struct compare *v, int64_t steps)
     return !v->over;
 }
 
-/* classes.c: fills in side.classes, which are one piece of memory that side[0] owns. False: it
+/* classes.c: fills in side.classes, a single allocation that side[0] owns. Returns false if it
  * takes too much work. */
 bool rule_classes(struct side side[2]);
 uint64_t op_class(const uint64_t *classes, const struct rule_op *op);
 
 /* facts.c */
-struct facts *facts_new(struct compare *v, const struct facts *like); /* NULL: anything */
-void facts_done(struct compare *v, struct facts *f);                  /* the latest first */
-uint8_t types_of(uint8_t types); /* a rule's, with whole numbers apart from the others */
+struct facts *facts_new(struct compare *v, const struct facts *like); /* NULL: any value */
+void facts_done(struct compare *v, struct facts *f);                  /* in LIFO order */
+uint8_t types_of(uint8_t types); /* a rule's types; number implies integer */
 void facts_add(struct compare *v, struct facts *f, struct part p);
 void facts_deny(struct compare *v, struct facts *f, struct part p);
 bool facts_have(const struct compare *v, const struct facts *f, struct part p);
 bool facts_require(const struct compare *v, const struct facts *f, struct slice name);
 const struct property *find_property(const struct rule *r, struct slice name);
 bool name_matches(struct compare *v, const struct pattern *pattern, struct slice name);
-/* Of the member `name`; false: nobody has spoken of that name. */
+/* Computes the facts about the member `name`. Returns false if no rule covers that name. */
 bool facts_member(struct compare *v, const struct facts *f, struct slice name, struct facts *out);
-/* May a value have the member at all, or somebody write it who was not told of it? */
+/* May a value have the member? A name that no rule covers counts only in strict mode. */
 bool may_have(struct compare *v, const struct facts *f, struct slice name);
-/* Of members with names that no rule has. */
+/* Computes the facts about members whose names no rule lists. */
 void facts_others(struct compare *v, const struct facts *f, struct facts *out);
 void facts_item(struct compare *v, const struct facts *f, uint32_t index, struct facts *out);
-/* May a rule, here or in its subschemas in place, look at the member? */
+/* May the rule, or a subschema that it applies in place, evaluate the member? */
 bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t depth);
 bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
                      uint32_t depth);
 
-/* few.c: does the value have one of a few values? Then each can be judged. */
+/* few.c: a small set of possible values, each of which can be validated directly. */
 struct few {
-    const struct json_program *program; /* NULL: the words below */
+    const struct json_program *program; /* NULL: use `words` */
     const struct rule_values *values;
     uint32_t n;
-    uint8_t words; /* types null and boolean */
+    uint8_t words; /* which of TYPE_NULL and TYPE_BOOLEAN are possible */
 };
 bool facts_few(const struct compare *v, const struct facts *f, struct few *out);
-/* The i-th as JSON in v->text; false: the facts exclude it. */
+/* Writes the i-th value as JSON to v->text. Returns false if the facts exclude it. */
 bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i);
 bool text_is_valid(struct compare *v, struct part p, struct schema_problem *problem);
 
-/* conflict.c: tells of one, unless nobody listens; always false. `keyword` is r's; NULL: r itself.
- */
+/* conflict.c: records a conflict if they are being collected, and always returns false.
+ * `keyword` is a keyword of r, or NULL for r itself. */
 bool conflict(struct compare *v, const struct facts *f, struct part r, const char *keyword,
               const char *fmt, ...) __attribute__((cold, format(printf, 5, 6)));
 
-/* keywords that look at one value, members and items: compare_leaf.c, compare_object.c,
- * compare_array.c */
+/* The keywords for scalars, members and items: compare_leaf.c, compare_object.c, compare_array.c */
 bool leaf_meets(struct compare *v, const struct facts *f, struct part r);
 bool object_meets(struct compare *v, const struct facts *f, struct part r);
 bool array_meets(struct compare *v, const struct facts *f, struct part r);
 
 /* compare.c: is each value with these facts valid under r? */
 bool fits(struct compare *v, const struct facts *f, struct part r);
-/* The same for a part of the value. */
+/* Like fits, for a member or item of the value. */
 bool child_fits(struct compare *v, const struct facts *f, struct part r);
-/* Can there be no value with these facts? */
+/* Can it be proved that no value has these facts? */
 bool is_impossible(struct compare *v, const struct facts *f);
 
 #endif

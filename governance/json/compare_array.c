@@ -1,4 +1,4 @@
-/* Items, their number, and what an array must contain. */
+/* Compares the array keywords: items, their number, uniqueness and `contains`. */
 #include "json/compare.h"
 
 struct sizes {
@@ -39,7 +39,8 @@ static bool sizes_meet(struct compare *v, const struct facts *f, struct part r,
     return ok;
 }
 
-/* Places one by one, as far as either tells them apart, then all the others at once. */
+/* Checks each position that either schema describes individually, then all remaining positions
+ * at once. */
 static bool items_meet(struct compare *v, const struct facts *f, struct part r,
                        const struct sizes *s)
 {
@@ -54,7 +55,7 @@ static bool items_meet(struct compare *v, const struct facts *f, struct part r,
     for (uint32_t i = 0; i <= apart && i < s->max && (ok || v->found) && !v->over; i++) {
         uint32_t rule = i < a->prefix_n ? a->prefix[i] : a->items;
         if (rule == RULE_NONE && a->unevaluated != RULE_NONE)
-            rule = a->unevaluated; /* more than it asks where a subschema has looked at the item */
+            rule = a->unevaluated; /* too strict if a subschema evaluates the item */
         if (rule == RULE_NONE)
             continue;
         facts_item(v, f, i, item);

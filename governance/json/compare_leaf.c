@@ -1,7 +1,9 @@
-/* Numbers and texts. One fact that says as much or more is enough. */
+/* Compares the keywords for numbers and strings. It suffices that one fact is at least as strict
+ * as the keyword. */
 #include "json/compare.h"
 
-/* At least, or at most for the upper end, as far as b asks? Whole numbers have a next one. */
+/* Is the bound w at least as tight as r? sign is 1 for lower and -1 for upper bounds. For
+ * integers, an exclusive bound equals the next inclusive one. */
 static bool is_tighter(const struct bound *w, bool w_open, const struct bound *r, bool r_open,
                        int sign, bool whole)
 {

@@ -1,7 +1,7 @@
-/* Members: which must be there, which may, and what they are. */
+/* Compares the object keywords: required members, allowed members and their values. */
 #include "json/compare.h"
 
-/* Do r's keywords look at the member, whatever else is in the value? */
+/* Do r's keywords always evaluate the member, whatever else the value contains? */
 static bool is_evaluated(struct compare *v, struct part r, struct slice name, uint32_t depth)
 {
     enum { DEPTH_MAX = 60 };
@@ -28,8 +28,8 @@ static bool has_same_op(const struct compare *v, struct part r, uint64_t class)
     return false;
 }
 
-/* Is the member looked at under the same conditions as in a rule that the value met before, which
- * asks the same of all others? */
+/* Does r evaluate the member under the same conditions as a rule that the value is known to
+ * satisfy and that has an equivalent unevaluatedProperties? */
 static bool is_evaluated_alike(struct compare *v, const struct facts *f, struct part r,
                                struct slice name)
 {
@@ -77,7 +77,7 @@ static bool name_fits(struct compare *v, const struct facts *f, const struct fac
     return child_fits(v, member, rest) && ok;
 }
 
-/* Names that are in neither schema. */
+/* Checks members whose names are in neither schema. */
 static bool others_fit(struct compare *v, const struct facts *f, const struct facts *member,
                        struct part r)
 {
@@ -95,7 +95,7 @@ static bool others_fit(struct compare *v, const struct facts *f, const struct fa
     return ok;
 }
 
-/* Names of one of the writer's patterns, which no property has. */
+/* Checks members that match one of the writer's patterns and are not listed as properties. */
 static bool pattern_fits(struct compare *v, const struct pattern *pattern,
                          const struct facts *member, struct part r)
 {
@@ -132,7 +132,7 @@ static bool members_fit(struct compare *v, const struct facts *f, struct part r)
     struct facts *member = facts_new(v, NULL);
     bool ok = true;
     bool rest = o->additional != RULE_NONE || o->patterns_n > 0 || o->unevaluated != RULE_NONE;
-    /* the names of the reader's rule, then those of the writer's that it lacks */
+    /* the names in the reader's rule, then the writer's names that the reader lacks */
     for (uint32_t i = 0; i <= f->is_n && (i == 0 || rest); i++) {
         const struct rule_object *names = i == 0 ? o : rule_at(v, f->is[i - 1])->object;
         for (uint32_t k = 0; names && k < names->properties_n && (ok || v->found) && !v->over;
@@ -195,7 +195,7 @@ static bool dependents_meet(struct compare *v, const struct facts *f, struct par
     return ok;
 }
 
-/* How many members there may be, as far as single rules say it. */
+/* Computes bounds on the number of members from each rule separately. */
 static void count_members(struct compare *v, const struct facts *f, uint32_t *min, uint32_t *max)
 {
     for (uint32_t i = 0; i < f->is_n; i++) {

@@ -1,5 +1,5 @@
-/* The compiler's state: its lists, its faults, and which rule and pattern belong to what. All that
- * fills in rules stands above this file. */
+/* The compiler's state: its lists, its error reporting, and the lookup of rules and patterns.
+ * The files that fill in rules build on this one. */
 #include "json/compile.h"
 
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-/* A conflict in words, with both places in the schemas' texts. */
+/* Describes a conflict, with its location in the text of both schemas. */
 #include "json/compare.h"
 
 #include "base/mem.h"
@@ -19,7 +19,7 @@ static const struct json_doc *source_of(struct compare *v, struct part p)
     return &side->doc[i];
 }
 
-/* Cut where a character begins. */
+/* Truncates at a character boundary. */
 static void copy_cut(char *out, size_t room, struct slice s)
 {
     size_t n = s.n < room ? s.n : room - 1;
@@ -61,7 +61,7 @@ static void place(struct compare *v, struct part p, const char *keyword, char pa
     bytes_free(&out);
 }
 
-/* What to do where the reader is the newer schema, and where the writer is. */
+/* The suggested fix: `back` if the reader is the newer schema, `forth` if the writer is. */
 static const char *remedy_of(const char *rule, bool forward)
 {
     static const char *const later = "leave it out until all readers know it";
@@ -110,7 +110,7 @@ bool conflict(struct compare *v, const struct facts *f, struct part r, const cha
     }
     snprintf(c.rule, sizeof c.rule, "%s", keyword ? keyword : "false");
     place(v, r, keyword, c.path, c.text);
-    /* what the writer's schema says at its own place comes first among the facts */
+    /* the first of the writer's facts is its schema at the corresponding location */
     for (uint32_t i = 0; i < f->is_n; i++) {
         if (f->is[i].side != r.side) {
             place(v, f->is[i], keyword, c.other_path, c.other_text);

@@ -1,4 +1,4 @@
-/* What is known of a value, and of its members and items by that. */
+/* The known facts about a value, and those that follow for its members and items. */
 #include "json/compare.h"
 
 #include "base/check.h"
@@ -180,7 +180,7 @@ bool facts_member(struct compare *v, const struct facts *f, struct slice name, s
     return spoken || out->is_n > 0;
 }
 
-/* May a value have the member at all, or somebody write it who was not told of it? */
+/* May a value have the member? A name that no rule covers counts only in strict mode. */
 bool may_have(struct compare *v, const struct facts *f, struct slice name)
 {
     struct facts *member = facts_new(v, NULL);
@@ -197,7 +197,7 @@ void facts_others(struct compare *v, const struct facts *f, struct facts *out)
         if (!o)
             continue;
         add_rule(v, out, f->is[i].side, o->additional);
-        /* a name that no property has, and no pattern that people write */
+        /* a name that matches no property and no realistic pattern */
         static const struct slice nobodys = {(const uint8_t *)"\x01", 1};
         if (o->unevaluated != RULE_NONE && !may_evaluate(v, f->is[i], nobodys, 0))
             add_rule(v, out, f->is[i].side, o->unevaluated);

@@ -1,4 +1,4 @@
-/* Values that are known one by one, by enum, const, or their type: these are simply judged. */
+/* If enum, const or the type limits a value to a few possibilities, each is validated directly. */
 #include "json/compare.h"
 
 #include "base/mem.h"

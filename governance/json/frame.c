@@ -1,4 +1,4 @@
-/* Entering a rule for a value, and the frame that it needs when that is more than one step. */
+/* Starts to apply a rule to a value, and pushes a frame if that takes more than one step. */
 #include "json/run.h"
 
 #include "base/mem.h"
@@ -23,7 +23,7 @@ void run_push(struct run *v, uint32_t rule, uint32_t node, bool explain, bool in
     struct json_scratch_run *s = v->s;
     if (s->frames_n == s->frames_cap) {
         if (s->frames_n >= JSON_FRAMES_MAX)
-            v->limit = true; /* the frame is still pushed: the caller counts on it */
+            v->limit = true; /* still push the frame: the caller relies on it */
         s->frames_cap = s->frames_cap ? s->frames_cap * 2 : 64;
         s->frames = mem_realloc(s->frames, s->frames_cap * sizeof *s->frames);
     }
