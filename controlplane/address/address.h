@@ -1,6 +1,6 @@
-/* Names and addresses of the network, for all who listen or dial: a name may have several
- * addresses, of which some are silent or not of this machine, and a resolver may take many seconds.
- */
+/* Host names and network addresses, for all code that listens or connects. A name may have
+ * several addresses, some of which may be unresponsive or not local, and the resolver may take
+ * many seconds. */
 #ifndef ADDRESS_ADDRESS_H
 #define ADDRESS_ADDRESS_H
 
@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 
 enum {
-    ADDRESSES_MAX = 16,      /* of one name; further ones are left out */
+    ADDRESSES_MAX = 16,      /* per name; any further ones are ignored */
     ADDRESS_TEXT_BYTES = 96, /* "[address%zone]:port" */
 };
 
@@ -20,24 +20,25 @@ struct address {
     socklen_t size;
 };
 struct addresses {
-    struct address v[ADDRESSES_MAX]; /* in the resolver's order, each once */
+    struct address v[ADDRESSES_MAX]; /* in the resolver's order, without duplicates */
     size_t n;
 };
 
-/* "host:port", "[::1]:port"; false when it is not one. The host comes without brackets. */
+/* Parses "host:port" or "[::1]:port"; returns false if malformed. The host is returned without
+ * brackets. */
 bool address_split(const char *text, char host[256], int *port);
-/* And put together: a host with colons gets brackets. */
+/* The inverse of address_split. A host that contains colons is put in brackets. */
 void address_join(const char *host, int port, char *out, size_t out_size);
 
-/* Waits for the resolver. "*" is every address of this machine. ERR_UNAVAILABLE: it has no answer
- * now; the message is only why. */
+/* Resolves a host, blocking on the resolver. "*" means all local addresses. Returns
+ * ERR_UNAVAILABLE if the name cannot be resolved now; the message contains only the reason. */
 int address_find(const char *host, int port, struct addresses *out, struct err *err);
-/* The same for a host that is a number, at once; false: it is a name. */
+/* Like address_find for a numeric host, without blocking. Returns false if the host is a name. */
 bool address_number(const char *host, int port, struct addresses *out);
 
-/* Where it stands in the list; the list's n: it does not. */
+/* Returns the index of a in the list, or l->n if it is absent. */
 size_t addresses_find(const struct addresses *l, const struct address *a);
-/* Brings it to the front, if it is there: what has worked is tried first. */
+/* Moves a to the front, if it is in the list, so that an address that worked is tried first. */
 void addresses_prefer(struct addresses *l, const struct address *a);
 
 int address_port(const struct address *a);
@@ -50,37 +51,41 @@ void address_text(const struct address *a, char out[ADDRESS_TEXT_BYTES]);
 /* ---- Listening ---- */
 
 struct address_doors {
-    int fd[ADDRESSES_MAX]; /* non-blocking sockets that listen */
+    int fd[ADDRESSES_MAX]; /* non-blocking listening sockets */
     size_t n;
     int port;
 };
-/* Listens at all of them, at one port (0: a free one). What is not an address of this machine, or
- * of a kind that it does not speak, is passed over while there is another. ERR_UNAVAILABLE: in use,
- * or none is there yet; ERR_IO: not allowed. The message is only why. */
+/* Listens on all the addresses with the same port (0: any free port). An address that is not
+ * local, or whose family is unsupported, is skipped as long as another one works. Returns
+ * ERR_UNAVAILABLE if an address is in use or none is available yet, and ERR_IO if listening is
+ * not permitted. The message contains only the reason. */
 int address_listen(const struct addresses *at, int backlog, struct address_doors *out,
                    struct err *err);
 void address_close(struct address_doors *d);
-/* Connections that one door may have, of so many that it would like: not more than a part of the
- * descriptors that the process may have, so that files are left some. For doors of few. */
+/* Returns the connection limit for a listener that wants up to `most`. It is capped at a
+ * fraction of the process's descriptor limit, to leave descriptors for files. Intended for
+ * listeners with few connections. */
 unsigned address_doors_share(unsigned most);
 unsigned address_share_of(uint64_t descriptors, unsigned most);
 
-/* ---- Looking up without waiting ---- */
+/* ---- Asynchronous lookup ---- */
 
 struct address_search;
-/* On a thread of its own, so that one name's dead resolver holds up no other name and no stop. wake
- * comes from there, once, when it has ended; not after address_search_drop. NULL: no thread could
- * be started. */
+/* Starts a lookup on its own thread, so that an unresponsive resolver for one name delays
+ * neither other names nor shutdown. That thread calls wake once when the lookup ends, but never
+ * after address_search_drop. Returns NULL if the thread could not be started. */
 struct address_search *address_search_start(const char *host, int port, void (*wake)(void *arg),
                                             void *arg);
 bool address_search_ended(struct address_search *s);
-/* Of one that has ended: as address_find, and frees it. An answer is remembered. */
+/* Returns the result of a finished lookup, as address_find does, and frees s. A successful
+ * result is cached. */
 int address_search_take(struct address_search *s, struct addresses *out, struct err *err);
-/* Nobody wants it any more, whether it has ended or not. */
+/* Abandons the lookup, whether or not it has finished. */
 void address_search_drop(struct address_search *s);
 
-/* What is known of a name while it has no answer: the last one, or where its host was heard from.
- * For all of the process, because a node's doors have one name. false: nothing. */
+/* Fallback addresses for a name that cannot be resolved: its last result, or the address from
+ * which its host contacted us. The cache is process-wide, because all listeners of a node share
+ * one name. address_recall returns false if nothing is cached. */
 void address_remember(const char *host, const struct addresses *found);
 bool address_recall(const char *host, int port, struct addresses *out);
 

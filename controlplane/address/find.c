@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A hosts file may say the same twice. */
+/* Skips duplicates, which a hosts file may contain. */
 static void add(struct addresses *out, const struct addrinfo *ai)
 {
     struct address a = {.size = ai->ai_addrlen};

@@ -60,7 +60,7 @@ static bool is_elsewhere(int error)
     return error == EADDRNOTAVAIL || error == EAFNOSUPPORT;
 }
 
-/* 0, or errno of what is in the way; nothing is open then. */
+/* Returns 0, or the errno of the failure, in which case no socket is left open. */
 static int open_all(const struct addresses *at, int backlog, struct address_doors *out)
 {
     bool both = false;

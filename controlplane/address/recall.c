@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NAMES_MAX = 64 }; /* a cluster has fewer; the oldest gives way */
+enum { NAMES_MAX = 64 }; /* more than a cluster has; the oldest is evicted */
 
 static struct {
     pthread_mutex_t lock;
@@ -15,7 +15,7 @@ static struct {
     size_t next;
 } memory = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* NAMES_MAX: it is not there. */
+/* Returns NAMES_MAX if the host is not cached. */
 static size_t find(const char *host)
 {
     size_t i = 0;

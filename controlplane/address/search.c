@@ -1,5 +1,5 @@
-/* getaddrinfo cannot be ended, so its thread is never waited for: who comes last, it or the asker,
- * frees what they share. */
+/* Asynchronous name lookup. getaddrinfo cannot be cancelled, so its thread is never joined. The
+ * shared state is freed by the thread or the caller, whichever finishes last. */
 #include "address/address.h"
 
 #include "base/mem.h"
@@ -7,11 +7,11 @@
 #include <pthread.h>
 #include <stdio.h>
 
-enum { STACK_BYTES = 1 << 20 }; /* modules of the system's resolver want some */
+enum { STACK_BYTES = 1 << 20 }; /* the system's resolver modules need stack space */
 
 struct address_search {
     pthread_mutex_t lock;
-    void (*wake)(void *arg); /* NULL: nobody waits */
+    void (*wake)(void *arg); /* NULL: the lookup was dropped */
     void *arg;
     bool ended;
     int rc;
@@ -35,7 +35,7 @@ static void *search_main(void *arg)
     s->ended = true;
     bool wanted = s->wake != NULL;
     if (wanted)
-        s->wake(s->arg); /* inside the lock: whoever has dropped it may be gone */
+        s->wake(s->arg); /* under the lock: after a drop, the caller may be gone */
     pthread_mutex_unlock(&s->lock);
     if (!wanted)
         search_free(s);

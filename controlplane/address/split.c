@@ -1,4 +1,4 @@
-/* "host:port" taken apart, and put together. */
+/* Parsing and formatting of "host:port". */
 #include "address/address.h"
 
 #include <stdio.h>
@@ -23,7 +23,7 @@ bool address_split(const char *text, char host[256], int *port)
     }
     if (n >= 256 || *port > 65535)
         return false;
-    for (size_t i = 0; i < n; i++) /* of no name, and not of a URL's host either */
+    for (size_t i = 0; i < n; i++) /* characters invalid in a name or a URL's host */
         if ((unsigned char)text[i] <= ' ' || text[i] == '/' || text[i] == 0x7f)
             return false;
     memcpy(host, text, n);

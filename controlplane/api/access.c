@@ -1,5 +1,5 @@
-/* Who may do what: each route declares what it needs, and one function is asked (policy/access.h).
- */
+/* Authorization. Each route declares the permission it needs, and a single function checks it
+ * (policy/access.h). */
 #include "access/rules.h"
 #include "api/internal.h"
 
@@ -11,8 +11,8 @@ bool api_route_is_open(const struct api_ctx *x)
            !(x->api->config.metrics_login && strcmp(x->route->operation, "getMetrics") == 0);
 }
 
-/* Everybody may what stands open, whoever it is; only the registry's subjects follow rules there.
- */
+/* Open routes are available to every caller. Access rules apply there only to the registry's
+ * subjects. */
 static bool is_for_anybody(const struct api_ctx *x, struct access_need need)
 {
     return x->route && api_route_is_open(x) &&
@@ -57,8 +57,8 @@ static bool may(struct api_ctx *x, struct access_need need, struct slice name)
     return false;
 }
 
-/* While access is off, nobody has rights by name: what needs a token is for the cluster's own, and
- * for named ones, which have a role. */
+/* While access control is off, principals have no permissions of their own. A route that needs a
+ * token then requires the admin token or a named token, which has a role. */
 static bool has_rights(struct api_ctx *x)
 {
     if (x->route->access == API_OPEN || x->view->access || x->token || caller_is_root(&x->caller) ||
@@ -71,9 +71,10 @@ static bool has_rights(struct api_ctx *x)
     return false;
 }
 
-/* What a token's role and names do not tell alone: a Producer is about topics, and while access is
- * off the catalogue does not ask whose a Grant is. d: as it would be; NULL: it is about the one
- * that is there. NULL: it is held, else why not. */
+/* Checks that a token's role and names cannot decide alone: a Producer covers topics, and while
+ * access control is off the catalogue does not check who owns a Grant. d is the proposed
+ * document, or NULL to check only the existing one. Returns NULL if allowed, otherwise the
+ * reason. */
 static const char *beyond_token(struct api_ctx *x, struct access_need need, struct slice name,
                                 const struct document *d)
 {
@@ -93,8 +94,8 @@ static const char *beyond_token(struct api_ctx *x, struct access_need need, stru
         SLICE_FMT(name));
 }
 
-/* Everybody who has logged in may ask what it may do itself, and what it was refused: the dry run
- * has in it what the caller may know of. */
+/* Any authenticated caller may ask about its own permissions and denials. The dry run includes
+ * only what the caller may see. */
 static bool asks_about_itself(struct api_ctx *x)
 {
     if (!caller_has_entered(&x->caller))
@@ -112,7 +113,7 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     if (asks_about_itself(x) || (x->route->access == API_OPEN && !api_route_is_open(x)))
         return true; /* the handler checks what the response contains */
     struct access_need need = x->route->need;
-    struct slice name = SLICE_NULL; /* of a list: all of them */
+    struct slice name = SLICE_NULL; /* for a list request: all names */
     if (need.resource == ACCESS_GROUP && x->param[0].p)
         name = api_group_name(x);
     else if (need.resource == ACCESS_SUBJECT)
@@ -126,7 +127,7 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     return !why;
 }
 
-/* Is it what is in force, as far as the caller may know that? */
+/* Is d identical to the current document? Always false if the caller may not see that. */
 static bool is_as_it_was(struct api_ctx *x, const struct document *d)
 {
     const struct access_need see = {ACCESS_DESCRIBE, access_resource_of(d->kind)};
@@ -166,8 +167,8 @@ bool api_may_write(struct api_ctx *x, const struct document *d)
     return !why;
 }
 
-/* Folders have documents of others in them, too: the catalogue refuses these if they are no longer
- * as they were. */
+/* An applied directory may also contain other owners' documents. The catalogue rejects those if
+ * they differ from the current ones. */
 bool api_may_write_all(struct api_ctx *x, struct request *r)
 {
     struct document_errors errors = {0};
@@ -190,7 +191,8 @@ bool api_may_write_all(struct api_ctx *x, struct request *r)
     return may_all;
 }
 
-/* The member of a team may create a topic, and so may plan one, before it may describe it. */
+/* A team member may create a topic, and therefore plan one, before having permission to describe
+ * it. */
 bool api_may_read(struct api_ctx *x, const struct document *d)
 {
     const struct view_topic *t =
@@ -220,7 +222,7 @@ bool api_sees_all_topics(const struct api_ctx *x)
     return caller_is_root(&x->caller) || (!x->view->access && !(b && b->topics_n));
 }
 
-/* The first that it may not see; NULL: there is none. */
+/* Returns the first topic that the caller may not see, or NULL. */
 static const struct view_topic *unseen(const struct api_ctx *x)
 {
     bool all = api_sees_all_topics(x);
@@ -262,7 +264,7 @@ struct slice api_topics_seen(struct api_ctx *x, struct arena *a)
     if (api_sees_all_topics(x))
         return SLICE_NULL;
     bytes_add_u8(&out, '\n');
-    for (size_t i = 0; i < x->view->topics_all_n; i++) { /* deleted ones that are kept, too */
+    for (size_t i = 0; i < x->view->topics_all_n; i++) { /* includes soft-deleted topics */
         struct slice name = view_topic_name(view_topic_at(x->view, i));
         if (!api_sees_topic(x, name))
             continue;

@@ -1,4 +1,4 @@
-/* /v1/adoptions: contracts for the topics that have none, made from their subjects and settings. */
+/* /v1/adoptions: contracts for topics that have none, derived from their subjects and settings. */
 #include "api/internal.h"
 
 #include "base/mem.h"
@@ -59,8 +59,8 @@ static void collect_subject(const struct wanted *q, const struct view_subject *s
         add_name(out, name);
 }
 
-/* Subjects are not quite in the order of their topics: "a-b-value" precedes "a-value". The topics
- * that come too late are named by a prefix of the name at which the walk has stopped. */
+/* Subjects do not sort exactly like their topics: "a-b-value" precedes "a-value". A topic whose
+ * subject sorts too late has a name that is a prefix of the name at which the walk stopped. */
 static void collect_late_subjects(const struct wanted *q, struct slice stop, struct names *out)
 {
     const struct view *v = q->x->view;

@@ -1,19 +1,20 @@
-/* The catalogue as an AsyncAPI document. It is made on a thread that may take its time, of the view
- * that the tag was made of. */
+/* The catalogue as an AsyncAPI document. It is generated on a thread that can run slow work,
+ * from the same view as the ETag. */
 #include "api/internal.h"
 
 #include "asyncapi/write.h"
 
 static void on_document(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
-    (void)r; /* its body is the answer's */
+    (void)r; /* its body becomes the response body */
     bool yaml = strcmp(p->route->operation, "getAsyncApiYaml") == 0;
     x->resp->status = 200;
     x->resp->content_type = yaml ? "application/yaml" : "application/json";
     api_field(x, "ETag", "%.*s", SLICE_FMT(p->item));
 }
 
-/* Of topics that the caller may see: who may not see all names those that it wants. */
+/* The scope must contain only topics that the caller may see. A caller that may not see all
+ * topics must specify the ones it wants. */
 static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
 {
     bool all = api_sees_all_topics(x);

@@ -1,5 +1,5 @@
-/* What the audit log tells of a call that is refused. Targets are called as those of changes that
- * were made, so that one question finds both. */
+/* Describes a rejected request for the audit log. Targets are named as they are for successful
+ * changes, so that one query finds both. */
 #include "api/attempt.h"
 
 #include "catalogue/subjects.h"
@@ -9,7 +9,7 @@
 
 enum { NAME_MAX_BYTES = 255, KIND_MAX_BYTES = 30 };
 
-/* ---- the call ---- */
+/* ---- the request ---- */
 
 static const char *resource_name(enum access_resource r)
 {
@@ -44,7 +44,7 @@ static void set_target(struct api_attempt *out, const char *kind, struct slice n
                  (int)(name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES), (const char *)name.p);
 }
 
-/* A proposal that is decided on is found under its topic. */
+/* The target of a decision on a proposal is the proposal's topic. */
 static void target_proposal(struct api_ctx *x, struct api_attempt *out)
 {
     long id = strtol(arena_strdup(x->arena, x->param[0]), NULL, 10);
@@ -53,7 +53,7 @@ static void target_proposal(struct api_ctx *x, struct api_attempt *out)
     set_target(out, v ? "Topic" : "Proposal", v ? v->topic : x->param[0]);
 }
 
-/* A member of the body that is a text; else empty. */
+/* Returns a string member of the body, or an empty slice if it is absent or not a string. */
 static struct slice text_of(const struct json_doc *doc, uint32_t object, const char *name,
                             struct arena *a)
 {
@@ -77,13 +77,13 @@ static bool is_under(const struct api_route *r, const char *path)
 void attempt_describe(struct api_ctx *x, struct api_attempt *out)
 {
     const struct api_route *r = x->route;
-    /* Their handlers ask for the rights: it hangs on what is in the body, or what waits. */
+    /* These handlers check permissions themselves, based on the body or on the pending item. */
     bool decides = slice_eq_str(slice_str(r->method), "POST") &&
                    (is_under(r, "/v1/proposals/") || is_under(r, "/v1/changes/"));
     if (r->need.operation == ACCESS_DESCRIBE && !decides && r->handle != api_apply)
         return;
     out->action = r->operation;
-    if (r->handle == api_apply) /* a stranger's body is not worth reading */
+    if (r->handle == api_apply) /* do not parse an unauthenticated caller's body */
         out->of_documents = caller_has_entered(&x->caller) || !x->api->config.token_required;
     else if (r->handle == api_add_token)
         target_new_token(x, out);
@@ -131,9 +131,9 @@ void api_attempt_documents(struct slice body, struct bytes *out)
     json_free(&doc);
 }
 
-/* ---- its answer ---- */
+/* ---- the response ---- */
 
-/* Takes the first of what api_attempt_documents has written. */
+/* Removes and returns the first entry of the list written by api_attempt_documents. */
 static struct slice next_document(struct slice *documents)
 {
     struct slice first = slice_str((const char *)documents->p);
@@ -141,7 +141,7 @@ static struct slice next_document(struct slice *documents)
     return first;
 }
 
-/* "/documents/3/topics"; empty: it points at none. */
+/* Returns the document that a pointer like "/documents/3/topics" refers to, or an empty slice. */
 static struct slice document_at(struct slice documents, const char *pointer)
 {
     static const char begin[] = "/documents/";
@@ -155,7 +155,7 @@ static struct slice document_at(struct slice documents, const char *pointer)
     return SLICE_NULL;
 }
 
-/* Those that the problem's "errors" point at, each with the first that does. */
+/* Collects the documents that the problem's "errors" point at, each with its first error. */
 static size_t take_pointed(const struct json_doc *doc, struct slice documents, struct arena *a,
                            struct api_refusal *out)
 {
@@ -175,7 +175,7 @@ static size_t take_pointed(const struct json_doc *doc, struct slice documents, s
     return n;
 }
 
-/* Is the name of "Kind/name" a word of the sentence? */
+/* Does the name in "Kind/name" occur as a word in the sentence? */
 static bool is_named(struct slice document, struct slice sentence)
 {
     struct slice name = slice_str(strchr((const char *)document.p, '/') + 1);
@@ -188,7 +188,7 @@ static bool is_named(struct slice document, struct slice sentence)
     return false;
 }
 
-/* Each with the problem as a whole. */
+/* Collects the documents, attributing the overall problem to each. */
 static size_t take_documents(struct slice documents, struct api_refusal whole, bool only_named,
                              struct api_refusal *out)
 {
@@ -209,13 +209,13 @@ size_t api_refusals_read(const struct api_response *r, const char *target, struc
     size_t n = 0;
     if (!api_problem_read(r, a, &whole.code, &whole.detail))
         return 0;
-    if (slice_eq_str(whole.code, "change.waits")) /* no document is to blame */
+    if (slice_eq_str(whole.code, "change.waits")) /* not caused by any one document */
         documents = SLICE_NULL;
     if (json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0) {
         n = take_pointed(&doc, documents, a, out);
         uint32_t list = json_get(&doc, 0, "errors");
         uint32_t first = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
-        if (first != JSON_NONE) { /* it says more than "1 violation" */
+        if (first != JSON_NONE) { /* more informative than "1 violation" */
             whole.code = text_of(&doc, first, "code", a);
             whole.detail = text_of(&doc, first, "detail", a);
         }

@@ -1,4 +1,4 @@
-/* The bounds of the named token that calls, and of what the caller may see. */
+/* The limits of the caller's named token, and what the caller may see. */
 #include "api/visible.h"
 
 const struct access_bounds *api_bounds(const struct api_ctx *x)

@@ -1,4 +1,4 @@
-/* The parts of a call: its fields, its query, its body. */
+/* Access to the parts of a request: headers, query and body. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -27,10 +27,10 @@ struct slice api_query(struct api_ctx *x, const char *name)
     return SLICE_NULL;
 }
 
-/* A group's name is free text: what http left encoded (http_path_clean) is decoded. */
+/* A group name is free text, so decode whatever http_path_clean left encoded. */
 struct slice api_group_name(struct api_ctx *x)
 {
-    struct slice name = api_query(x, "group"); /* one that no path can hold: "", "..", a NUL byte */
+    struct slice name = api_query(x, "group"); /* for names no path can hold: "", "..", NUL */
     return name.p ? name : percent_decode(x->param[0], false, x->arena);
 }
 

@@ -1,4 +1,4 @@
-/* Who calls: by the token that the call shows, or by what is known of its connection. */
+/* Authentication: identifies the caller by the request's token or by its connection. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -18,8 +18,8 @@ static struct slice credentials(struct slice field, struct slice scheme)
     return slice_of(field.p + from, field.n - from);
 }
 
-/* The cluster's own token, as the node's folder had it at its start, or as it was changed since
- * then: the one before is good for a time, too. */
+/* Checks for the admin token: the one in the data directory at startup, or its replacement if it
+ * has been changed. The previous token also stays valid for a while. */
 static bool is_admin(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST_LENGTH])
 {
     const struct view_secrets *s = &x->view->secrets;
@@ -29,7 +29,7 @@ static bool is_admin(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST
     return CRYPTO_memcmp(digest, now, SHA256_DIGEST_LENGTH) == 0 || before;
 }
 
-/* The cluster's own token, or a named one. */
+/* Accepts the admin token or a named token. */
 static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *c)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
@@ -48,8 +48,8 @@ static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *
     return true;
 }
 
-/* As a bearer, or as the password of basic authentication, under any name: many registry clients
- * can send nothing else. */
+/* Accepts a bearer token, or a token as the password of basic authentication with any user name.
+ * Many registry clients can send nothing else. */
 static bool enter(struct api_ctx *x, struct caller *c)
 {
     struct slice field = api_header(x->call, "authorization");
@@ -83,7 +83,7 @@ void api_authenticate(struct api_ctx *x)
     if (x->caller.via == CALLER_NAMED_TOKEN) {
         x->token = view_token_by_name(x->view, slice_str(x->caller.token));
         if (!x->token || !view_token_is_good(x->token, x->call->now_ms)) {
-            x->over = x->token; /* since another node looked at it, or the call had to wait */
+            x->over = x->token; /* became invalid after forwarding or while waiting */
             x->token = NULL;
             x->caller = (struct caller){0};
             caller_set_address(&x->caller, slice_str(x->call->caller.address));

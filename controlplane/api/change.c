@@ -1,11 +1,11 @@
-/* Calls that change the catalogue. */
+/* Requests that change the catalogue. */
 #include "api/internal.h"
 
 #include "base/check.h"
 #include "catalogue/limits.h"
 
-/* Who may change policies may everything. While access is off nobody is refused by name. A named
- * token does not do more than its role. */
+/* A caller that may change policies may do everything. While access control is off, no principal
+ * is denied by name. A named token is limited to its role. */
 bool api_is_administrator(const struct api_ctx *x)
 {
     const struct access_question q = {.principal = x->principal,
@@ -18,11 +18,12 @@ bool api_is_administrator(const struct api_ctx *x)
     return !(q.bounds && q.bounds->topics_n) && x->api->config.allows(&q);
 }
 
-/* What the catalogue must know of who asks, and the call itself, in case that it has to wait. */
+/* Records what the catalogue needs to know about the caller, and the encoded request in case it
+ * has to wait for approval. */
 static void take_call(struct api_ctx *x, struct request *r)
 {
-    /* Nodes have no owner: who may change the cluster may change them. While names have no rights a
-     * token is held by its prefixes, not by whom it stands for. */
+    /* Nodes have no owner: the permission to alter the cluster is enough. While access control
+     * is off, a token is limited by its prefixes, not by its principal. */
     bool nodes =
         x->route->need.resource == ACCESS_CLUSTER && x->route->need.operation != ACCESS_DESCRIBE;
     r->owner_checked = !nodes && !api_is_administrator(x) && !(x->token && !x->view->access);

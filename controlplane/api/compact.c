@@ -1,4 +1,4 @@
-/* Somebody says that a topic which was made before there was compaction may be compacted. */
+/* Enables compaction for a topic that was created before compaction was supported. */
 #include "api/internal.h"
 
 #include "catalogue/config.h"

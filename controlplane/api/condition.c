@@ -1,9 +1,9 @@
-/* If-Match and If-None-Match: a change that is made only when the resource stands as the client saw
+/* If-Match and If-None-Match: a change is made only if the resource is still as the client saw
  * it. */
 #include "api/internal.h"
 
-/* "3" or W/"3" (what a proxy that compresses makes of it) -> 3; 0 when it is not one of our ETags.
- */
+/* Parses "3", or W/"3" as rewritten by a compressing proxy, to 3. Returns 0 if it is not one of
+ * our ETags. */
 static uint64_t etag_version(struct slice s)
 {
     uint64_t v = 0;
@@ -36,7 +36,7 @@ static uint64_t present_version(const struct view *v, const struct request *r)
     return d ? d->version : 0;
 }
 
-/* Also where nothing has a version to compare: a condition that is none is a mistake. */
+/* A malformed condition is an error, even if the route has no version to compare. */
 bool api_conditions_ok(struct api_ctx *x)
 {
     struct slice match = api_header(x->call, "if-match");
@@ -55,8 +55,8 @@ bool api_condition(struct api_ctx *x, struct request *r)
 {
     struct slice match = api_header(x->call, "if-match");
     if (slice_eq_str(match, "*")) {
-        /* It must exist: the version that is known here does, or the catalogue says that it moved.
-         */
+        /* The resource must exist. Require the version known here; the catalogue reports if it
+         * has changed since. */
         r->if_resource_version = present_version(x->view, r);
         if (!r->if_resource_version && r->documents_n < 2) {
             api_problem(x, 412, "if-match", "it does not exist");

@@ -10,7 +10,7 @@ static void on_result(struct api_ctx *x, struct api_pending *p, const struct res
         x->resp->status = 204;
 }
 
-/* "120,,300": an offset for each partition from 0 on; an empty one cuts nothing. */
+/* Parses "120,,300": one offset per partition, starting at 0. An empty entry deletes nothing. */
 static bool take_offsets(struct slice text, int64_t *offset, int32_t most, int32_t *n)
 {
     *n = 1;

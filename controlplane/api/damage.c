@@ -1,4 +1,5 @@
-/* Damaged records and scrubs. Each node knows its own replicas, so every call goes to all nodes. */
+/* Damaged records and scrubs. Each node knows only its own replicas, so every request goes to
+ * all nodes. */
 #include "api/internal.h"
 
 #define GUARD "loses-records"

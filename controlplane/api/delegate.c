@@ -1,4 +1,4 @@
-/* Calls that somebody else answers: the running node, or the controller. */
+/* Requests that are handled elsewhere: by the running node or by the controller. */
 #include "api/internal.h"
 
 #include "base/check.h"
@@ -36,8 +36,8 @@ void api_ask(struct api_ctx *x, struct api_pending *p)
     x->outcome->caller = x->caller;
 }
 
-/* The controller is another node: the shell passes the call on. Only the node that the client has
- * asked does so again, when the controller has moved. */
+/* The controller is another node, so the shell forwards the request. If the controller has
+ * moved, only the node that the client contacted forwards it again. */
 void api_pass_on(struct api_ctx *x)
 {
     if (x->call->passed_on && !x->call->own) {

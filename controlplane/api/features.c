@@ -1,11 +1,12 @@
-/* Programs of two releases run side by side while a cluster is upgraded. What only the newer one
- * can read must not reach the catalogue before then: an older node would end over it. So a change
- * that brings such a word asks every node what it knows, and is refused with the names of those
- * that do not know it, or do not say. */
+/* Feature checks for rolling upgrades, during which two releases run side by side. Anything that
+ * only the newer release can read must not reach the catalogue before the upgrade is complete,
+ * because an older node would exit on reading it. A change that introduces such a feature
+ * therefore asks every node which features it supports. If any lack it or do not respond, the
+ * change is rejected and names them. */
 #include "api/internal.h"
 
 static const struct {
-    const char *word; /* that nodes tell each other; of a schema, what schema_needs says */
+    const char *word; /* as exchanged by nodes; for schemas, see schema_needs */
     const char *about;
 } words[] = {
     {"governance.optional", "\"governance: optional\""},
@@ -33,7 +34,7 @@ void api_put_knowledge(struct json_writer *w)
     json_end_array(w);
 }
 
-/* All words: what is remembered of the nodes is then good for each of them. */
+/* Requires all features, so that the cached result is valid for each of them. */
 static bool knows(const struct api_part *part)
 {
     struct json_doc doc = {0};
@@ -97,7 +98,8 @@ static bool names_schemas(const struct contract *c)
            c->value.accept != ACCEPT_LATEST;
 }
 
-/* Fields that came after the first release, when none of their kind is there yet. */
+/* Returns the feature for a field added after the first release, unless the topic already uses
+ * it. */
 static const char *field_word(const struct view *v, const struct document *d)
 {
     const struct view_topic *old = view_topic_by_name(v, d->name);
@@ -123,7 +125,7 @@ static bool name_list_has(const struct name_list *list, const char *name)
     return false;
 }
 
-/* Does the policy come to allow this? */
+/* Does the new policy allow this where the old one did not? */
 static bool begins_to_allow(const struct name_list *was, const struct name_list *now,
                             const char *what)
 {
@@ -157,7 +159,8 @@ static const char *policy_word(const struct view *v, const struct document *d)
     return NULL;
 }
 
-/* What the document brings that older programs cannot read, and that is not there yet; or NULL. */
+/* Describes a feature that the document newly introduces and older releases cannot read, or
+ * returns NULL. */
 static const char *news(const struct view *v, const struct request_document *d)
 {
     const char *word = d->document && d->document->kind == DOCUMENT_POLICY

@@ -1,11 +1,12 @@
-/* Producers' public keys as a JWK Set (RFC 7517, RFC 8037), for whoever checks signatures. */
+/* Producers' public keys as a JWK Set (RFC 7517, RFC 8037), for signature verifiers. */
 #include "api/internal.h"
 
 #include "base/codec.h"
 
 #include <openssl/sha.h>
 
-/* Of what the answer says, which also changes with time; or nothing, when the client has it. */
+/* Computes the ETag from the response body, which also changes with time. Drops the body if the
+ * client already has it. */
 static void tag_answer(struct api_ctx *x)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];

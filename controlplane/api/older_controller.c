@@ -1,5 +1,6 @@
-/* What an older controller refuses. It is upgraded last, so that it judges what newer nodes pass
- * on: the client is told that the release is why, and not that there is no such thing. */
+/* Explains rejections by an older controller. The controller is upgraded last, so it validates
+ * requests that newer nodes forward. The client is told that the release is the cause, rather
+ * than that the feature does not exist. */
 #include "api/internal.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@ static const uint8_t *find(const struct bytes *body, const char *text)
     return body->n ? memmem(body->p, body->n, text, strlen(text)) : NULL;
 }
 
-/* Would this release have taken it? A slip of the pen is one in every release. */
+/* Would this release have accepted it? A typo is an error in every release. */
 static bool is_news(const struct json_doc *doc, uint32_t error, struct arena *a)
 {
     uint32_t code = json_get(doc, error, "code");
@@ -51,7 +52,7 @@ void api_explain_older(struct api_response *r, int32_t node)
     if (!r->first_release || r->status < 400)
         return;
     const uint8_t *list = r->status == 422 && has_news(&r->body) ? find(&r->body, errors) : NULL;
-    if (list) { /* there may be mistakes, too: they stay */
+    if (list) { /* keep the other errors, which may be real */
         struct bytes body = {0};
         size_t before = (size_t)(list - r->body.p) + sizeof errors - 2;
         bytes_add(&body, r->body.p, before);
@@ -61,7 +62,7 @@ void api_explain_older(struct api_response *r, int32_t node)
         r->body = body;
     } else if (find(&r->body, "\"code\":\"path.unknown\"") ||
                find(&r->body, "\"code\":\"method.not-allowed\"")) {
-        api_response_free(r); /* this node has the path, else it would not have passed it on */
+        api_response_free(r); /* this node forwarded it, so the path exists */
         api_refuse(409, "nodes.older", why, r);
     }
 }
