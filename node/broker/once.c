@@ -1,7 +1,9 @@
-/* Kafka's answer has one offset for a batch, and clients count from it. So a repeat beside new
- * records leaves an offset without a record, as a quarantined one does: the new ones stand where
- * their producer is told, and the batch takes all its sequences, on every replica. Only repeats at
- * the front that are the very end of the log take no offsets: then all that is told is right. */
+/* Leaves repeated records out of produced batches. Kafka's response has one offset per batch,
+ * and clients count from it. A repeat among new records therefore leaves an offset without a
+ * record, as a quarantined record does: the new records get the offsets reported to the
+ * producer, and the batch uses all its sequence numbers on every replica. The exception is
+ * leading repeats that match the very end of the log. They take no offsets, so every reported
+ * offset is correct. */
 #include "broker/once.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
@@ -15,13 +17,13 @@ static const char in_open[] =
 static const char no_answer[] =
     "not all partitions of the topic can report their ids yet; try again";
 
-/* Where the first copy of each record lies. */
+/* The location of each record's first copy. */
 struct firsts {
-    int64_t *offset; /* owned; -1: it is the first */
+    int64_t *offset; /* owned; -1: this record is the first copy */
     size_t repeats, news;
-    size_t front; /* so many at the batch's front are the end of the log, in its order */
-    int64_t most; /* of those that lie in this log */
-    bool full;    /* there is no room for the new ones */
+    size_t front; /* leading records that match the log's end, in order */
+    int64_t most; /* highest offset of a first copy in this log */
+    bool full;    /* no memory for the new IDs */
 };
 
 static bool part_is_shadow(const struct produce_part *part)
@@ -37,8 +39,8 @@ static size_t ids_count(const struct admit_job *job)
     return n;
 }
 
-/* In this partition, and earlier in the batch: for that, new ids are added as if they were stored.
- */
+/* Looks for first copies in this partition and earlier in the batch. To find the latter, new IDs
+ * are added temporarily as if they were stored. */
 static enum txn_outcome firsts_find(struct broker *b, const struct produce_part *part,
                                     struct firsts *f)
 {
@@ -73,7 +75,7 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
     return worst;
 }
 
-/* Then in the others. */
+/* Looks for first copies in the topic's other partitions. */
 static enum once_result firsts_ask(struct broker *b, struct produce_part *part, struct firsts *f,
                                    const char **why)
 {
@@ -98,7 +100,7 @@ static enum once_result firsts_ask(struct broker *b, struct produce_part *part, 
     return ONCE_STORE;
 }
 
-/* Has the pool left out just these? */
+/* Has the pool left out exactly these repeats? */
 static bool job_leaves_out(const struct admit_job *job, const struct firsts *f)
 {
     for (size_t i = 0; i < job->signatures_n; i++)
@@ -112,7 +114,7 @@ static enum once_result firsts_decide(struct produce_part *part, const struct fi
     struct admit_job *job = part->job;
     bool all = f->repeats == job->signatures_n;
     part->first_offset = all ? f->offset[0] : -1;
-    if (all && part->batch.producer_id < 0) { /* else its sequences must be in the log */
+    if (all && part->batch.producer_id < 0) { /* otherwise the log needs its sequences */
         part->partition->topic->counters.repeats += f->repeats + (size_t)admit_place(job, 0);
         part->base_offset = part->first_offset;
         part->needed_offset = f->most + 1;
@@ -147,7 +149,7 @@ static enum once_result once_find(struct broker *b, struct produce_part *part, s
     return f->full && f->news > 0 ? ONCE_PUT_OFF : firsts_decide(part, f);
 }
 
-/* Mode shadow stores all, and counts what would have been left out in this partition. */
+/* Shadow mode stores everything and counts the repeats found in this partition. */
 static void once_shadow(struct broker *b, struct produce_part *part, struct firsts *f)
 {
     struct partition *p = part->partition;
@@ -188,8 +190,9 @@ enum once_result once_check(struct broker *b, struct produce_part *part, const c
     return result;
 }
 
-/* After a start the window counts from the header's time, and retention goes by it: it must not be
- * much older than the storing, however old the records say that they are. */
+/* After a restart, the window counts from the batch header's timestamp, which retention also
+ * uses. It must therefore not be much older than the append, however old the records' timestamps
+ * are. */
 int64_t once_stamp(const struct broker *b, const struct partition *p, int64_t max_ms)
 {
     return p->once && max_ms < b->late_ms - CONTRACT_ONCE_SLACK_MS ? b->late_ms : max_ms;

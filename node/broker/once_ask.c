@@ -1,6 +1,7 @@
-/* A question, big-endian: topic id (16), state of the topic (8), the partition that asks (4), its
- * transaction's producer id (8), epoch (2) and number (8), then the ids in order. An answer: enum
- * answer (1), then for each id that is stored its number (4) and offset (8). */
+/* Queries between partition leaders about stored IDs.
+ * Request, big-endian: topic ID (16), topic state (8), requesting partition (4), its
+ * transaction's producer ID (8), epoch (2) and number (8), then the IDs, sorted.
+ * Response: enum answer (1), then the index (4) and offset (8) of each ID that is stored. */
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
 #include "broker/txn_outcome.h"
@@ -12,27 +13,27 @@
 
 enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 46, FOUND_BYTES = 12, PRODUCE_VERSION = 10 };
 
-/* Of several, the last one counts. */
+/* When responses differ, the highest value wins. */
 enum answer { ANSWER_TOLD, ANSWER_NOT_NOW, ANSWER_OPEN };
 
 struct once_question {
-    uint64_t version;  /* of the contract that made the ids */
-    uint8_t *text;     /* as it is sent */
-    size_t ids_n;      /* in it */
-    int64_t *found;    /* for each id */
-    uint64_t state;    /* topic_state when it was asked */
-    uint64_t id;       /* while answers are due */
-    int32_t *node;     /* from whom */
-    int32_t nodes_n;   /* so many */
-    int32_t nodes_cap; /* room in it */
+    uint64_t version;  /* of the contract that produced the IDs */
+    uint8_t *text;     /* the encoded request */
+    size_t ids_n;      /* IDs in text */
+    int64_t *found;    /* offset of each ID */
+    uint64_t state;    /* topic_state when the request was sent */
+    uint64_t id;       /* set while responses are outstanding */
+    int32_t *node;     /* nodes that have yet to respond */
+    int32_t nodes_n;   /* entries in node */
+    int32_t nodes_cap; /* capacity of node */
     enum answer answer;
-    bool stands; /* from the question on, until the batch is stored: others must reckon with it */
+    bool stands; /* claims the IDs from the request until the append */
     bool waits;
     int64_t until_ms, pause_ms;
 };
 
-/* Rises with each change of the contract, of the number of partitions and of a leader. Only nodes
- * that agree on it talk of ids, so none that has lost a partition answers for it. */
+/* Increases whenever the contract, the partition count or a leader changes. Nodes exchange IDs
+ * only if they agree on this value, so a node never responds for a partition that it has lost. */
 static uint64_t topic_state(const struct view_topic *t)
 {
     uint64_t state = t->version;
@@ -51,10 +52,11 @@ static const uint8_t *question_has(const struct once_question *q, const uint8_t 
     return bsearch(id, q->text + QUESTION_HEAD, q->ids_n, ID, id_compare);
 }
 
-/* ---- who is asked ---- */
+/* ---- responding side ---- */
 
-/* Can no record that this log lacks come back? A replica that has not fetched in this epoch may
- * have such, and lead next; so may one outside while too few are in sync (KIP-966). */
+/* Is it certain that no record missing from this log can reappear? A replica that has not
+ * fetched in this epoch may hold such records and become the next leader. So may a replica
+ * outside the ISR while too few are in sync (KIP-966). */
 static bool partition_is_settled(const struct partition *p)
 {
     struct replica_follower_facts f[REPLICA_SET_MAX];
@@ -65,8 +67,8 @@ static bool partition_is_settled(const struct partition *p)
     return replica_leader_accepts(p->lead);
 }
 
-/* Two partitions want the same id at the same time: the one with the lower number goes first. The
- * other one's answers hold no more, and it will ask again. */
+/* When two partitions want the same ID at the same time, the lower-numbered one goes first. The
+ * other's responses become invalid, and it queries again. */
 static bool partition_goes_first(struct partition *p, int32_t asker, struct slice ids)
 {
     struct once_question *q = p->admission.first ? p->admission.first->question : NULL;
@@ -80,8 +82,8 @@ static bool partition_goes_first(struct partition *p, int32_t asker, struct slic
     return false;
 }
 
-/* What is open here of the asker's producer may be its transaction before, which has aborted: it is
- * the asker's own only when that very transaction may write here. */
+/* A transaction of the requester's producer that is open here may be its previous, aborted one.
+ * It counts as the requester's own only if that exact transaction is permitted to write here. */
 static struct txn_outcome_asker question_asker(const struct partition *p, struct slice question)
 {
     int64_t id = (int64_t)be64_get(question.p + 28), number = (int64_t)be64_get(question.p + 38);
@@ -105,7 +107,7 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
         int64_t offset = once_memory_find(b, p, ids.p + at);
         if (offset < 0)
             continue;
-        if (offset >= p->high_watermark) /* it may be lost yet */
+        if (offset >= p->high_watermark) /* it could still be lost */
             return ANSWER_NOT_NOW;
         enum txn_outcome fate = txn_outcome_of(b, p, offset, &asker);
         if (fate == TXN_OUTCOME_ABORTED)
@@ -119,7 +121,7 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
     return ANSWER_TOLD;
 }
 
-/* For all other partitions of the topic that this node leads. */
+/* Responds for all other partitions of the topic that this node leads. */
 static void node_answer(struct broker *b, struct slice question, struct bytes *out)
 {
     bool whole = question.n >= QUESTION_HEAD && (question.n - QUESTION_HEAD) % ID == 0;
@@ -145,7 +147,7 @@ void once_ask_answer(struct broker *b, struct request_row *row)
     bytes_free(&answer);
 }
 
-/* ---- who has the batch ---- */
+/* ---- requesting side ---- */
 
 size_t once_ask_most(const struct broker *b)
 {
@@ -183,7 +185,7 @@ static struct once_question *question_new(struct broker *b, struct produce_part 
     return q;
 }
 
-/* Is it about the ids that the job has now? Other rules may have let other records pass. */
+/* Does the query cover the job's current IDs? Changed rules may have accepted other records. */
 static bool question_fits(const struct once_question *q, const struct produce_part *part)
 {
     const struct admit_job *job = part->job;
@@ -227,7 +229,8 @@ static void question_send(struct broker *b, const struct once_question *q,
     broker_peer_send(b, to, broker_request(b, &h, &req));
 }
 
-/* The other nodes that lead partitions of the topic. False: one cannot be asked. */
+/* Lists the other nodes that lead partitions of the topic. Returns false if one cannot be
+ * queried. */
 static bool question_find_nodes(const struct broker *b, struct once_question *q,
                                 const struct view_topic *t)
 {
@@ -244,7 +247,7 @@ static bool question_find_nodes(const struct broker *b, struct once_question *q,
     return true;
 }
 
-/* This node answers at once; the others are asked only when that is not in vain. */
+/* Checks this node first, and queries the others only if that succeeds. */
 static void question_ask(struct broker *b, struct produce_part *part)
 {
     struct once_question *q = part->question;
@@ -295,7 +298,7 @@ enum once_asked once_ask(struct broker *b, struct produce_part *part)
         return ONCE_ASKED_OPEN;
     if (b->now_ms >= q->until_ms)
         return ONCE_ASKED_IN_VAIN;
-    q->answer = ANSWER_TOLD; /* and it does not stand: so it is asked again after the pause */
+    q->answer = ANSWER_TOLD; /* stands is false, so the query is repeated after the pause */
     q->pause_ms = q->pause_ms < BROKER_ONCE_PAUSE_MOST_MS ? 2 * q->pause_ms : q->pause_ms;
     return question_wait(b, part, q->pause_ms);
 }

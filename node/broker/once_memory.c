@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 
-/* ---- who has something to read ---- */
+/* ---- queue of partitions with unread records ---- */
 
 static void memory_line_up(struct broker *b, struct once_memory *m)
 {
@@ -38,7 +38,7 @@ static void memory_begin_anew(struct broker *b, struct once_memory *m)
     memory_line_up(b, m);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 void once_memory_free(struct broker *b, struct partition *p)
 {
@@ -91,7 +91,7 @@ static bool memory_is_led(const struct once_memory *m)
 
 void once_memory_moved(struct broker *b, struct partition *p)
 {
-    if (memory_is_led(p->once)) /* markers of transactions have no ids */
+    if (memory_is_led(p->once)) /* transaction markers have no IDs */
         p->once->known_to = plog_end_offset(p->log);
     memory_line_up(b, p->once);
 }
@@ -119,7 +119,7 @@ void once_memory_reload(struct broker *b)
         memory_begin_anew(b, m);
 }
 
-/* ---- when there is no room ---- */
+/* ---- when once-memory is full ---- */
 
 const struct topic_row *once_memory_largest_topic(const struct broker *b)
 {
@@ -160,7 +160,7 @@ static int64_t memory_since_ms(const struct broker *b, const struct once_memory 
     return b->early_ms - m->window_ms;
 }
 
-/* The latest time at which it can have been stored (once_stamp). */
+/* Returns the latest time at which the batch can have been stored (see once_stamp). */
 static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *batch)
 {
     return batch->max_timestamp < b->late_ms - CONTRACT_ONCE_SLACK_MS
@@ -168,9 +168,10 @@ static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *
                : b->late_ms;
 }
 
-/* Times of batches are in no order, but all before a stamped one that was stored too long ago were
- * too. Those from before the contract had `once` are not stamped, so the log's index is asked as
- * well; it is not enough alone, since an index that was made again goes by the records' times. */
+/* Finds the offset at which the window starts. Batch timestamps are not ordered, but if a
+ * stamped batch was stored before the window, so were all earlier ones. Batches from before the
+ * contract had `once` are not stamped, so the log's index is consulted too. The index alone is
+ * not enough, because a rebuilt index uses the records' timestamps. */
 static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
 {
     struct partition *p = m->partition;
@@ -207,7 +208,8 @@ static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *i
         txn_once_add(r->m->ids, id->bytes, r->base_offset + offset_delta, r->stored_ms);
 }
 
-/* A leader that enforces the contract must know what it has stored, whatever its topic's share. */
+/* A leader that enforces the contract must know all its stored IDs, even beyond its topic's
+ * share of the memory. */
 static int reading_reserve(struct memory_reading *r, size_t n)
 {
     struct partition *p = r->m->partition;
@@ -242,7 +244,7 @@ static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
     return r->left_bytes > 0;
 }
 
-/* Returns what is left of the bytes. */
+/* Reads IDs from about `bytes` of the log. Returns the unused part of that budget. */
 static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t bytes)
 {
     struct partition *p = m->partition;
@@ -268,7 +270,8 @@ enum once_knows once_memory_knows(struct broker *b, struct partition *p)
     if (memory_is_led(m))
         return ONCE_KNOWS_ALL;
     int64_t stable = plog_stable_offset(p->log);
-    /* A follower that begins to lead lacks the last moments; a long way is the steps' work. */
+    /* A new leader lacks only the latest records, so read them now. A longer backlog is left to
+     * once_memory_step. */
     if (!m->stuck && m->known_to < stable && b->once.hurried_ms != b->now_ms &&
         memory_read(b, m, BROKER_ONCE_SLICE_BYTES) <= 0)
         b->once.hurried_ms = b->now_ms;
@@ -285,7 +288,7 @@ int64_t once_memory_find(const struct broker *b, const struct partition *p, cons
     return txn_once_find(p->once->ids, id, memory_since_ms(b, p->once));
 }
 
-/* ---- the clockwork ---- */
+/* ---- periodic work ---- */
 
 static void memories_expire(struct broker *b)
 {

@@ -1,6 +1,6 @@
-/* The ids that a partition has stored within its contract's window, on every replica. They are a
- * function of the log: the leader adds what it appends, and all else is read from the log, a slice
- * at a time, after a start, by followers, and when the contract has changed. */
+/* The IDs that a partition has stored within its contract's window, kept on every replica. They
+ * are derived from the log. The leader adds the IDs that it appends. All others are read from
+ * the log one slice at a time: after a restart, on followers, and after a contract change. */
 #ifndef BROKER_ONCE_MEMORY_H
 #define BROKER_ONCE_MEMORY_H
 
@@ -8,42 +8,42 @@
 
 struct once_memory {
     struct partition *partition;
-    struct once_memory *prev, *next; /* all of the broker */
-    struct once_memory *behind_next; /* those that have something to read */
+    struct once_memory *prev, *next; /* the broker's list of all of them */
+    struct once_memory *behind_next; /* queue of those with unread records */
     bool behind;
     struct txn_once *ids; /* owned */
-    uint64_t rule;        /* says what an id is */
+    uint64_t rule;        /* hash of the contract's ID definition */
     int64_t window_ms;
-    int64_t known_to;  /* the ids of all offsets below are here; -1: where to begin is not known */
-    int32_t led_epoch; /* it has led in this epoch with all known, and added what came; else -1 */
-    bool stuck;        /* no room, or the log cannot be read: tried again each second */
+    int64_t known_to;  /* all IDs below this offset are loaded; -1: start unknown */
+    int32_t led_epoch; /* leader epoch in which all IDs are known and kept current, or -1 */
+    bool stuck;        /* memory full or log unreadable; retried every second */
 };
 
-/* The topic's retention by time, or the little more that its ids need. */
+/* Returns the topic's retention time, extended slightly if its IDs need that. */
 int64_t once_memory_retention_ms(const struct view_topic *t);
-/* The view has the partition's contract: makes, changes or frees p->once. */
+/* Creates, updates or frees p->once to match the contract in the current view. */
 void once_memory_apply(struct broker *b, struct partition *p);
 void once_memory_free(struct broker *b, struct partition *p);
-void once_memory_moved(struct broker *b, struct partition *p); /* more of the log is stable */
+void once_memory_moved(struct broker *b, struct partition *p); /* the stable offset has advanced */
 void once_memory_truncated(struct broker *b, struct partition *p);
-/* The leader appends what once_memory_add is not told of. */
+/* Call when the leader appends records without adding their IDs. */
 void once_memory_bypassed(struct partition *p);
-/* The time of the day was set back: what has expired may count again. */
+/* Call when the wall clock was set back, because expired IDs may count again. */
 void once_memory_reload(struct broker *b);
 
 enum once_knows {
     ONCE_KNOWS_ALL,
-    ONCE_KNOWS_SOON, /* when the log is stable to its end */
+    ONCE_KNOWS_SOON, /* once the whole log is stable */
     ONCE_KNOWS_LATER,
     ONCE_KNOWS_NO_MORE, /* stuck */
 };
-/* Of a leader: does it know the ids of its whole log? */
+/* For a leader: does it know the IDs of its whole log? */
 enum once_knows once_memory_knows(struct broker *b, struct partition *p);
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id);
 
-/* The topic, which has `once`, found no room: logged, at most once a minute. */
+/* Records that a topic with `once` found the memory full. Logs at most once a minute. */
 void once_memory_note_full(struct broker *b, struct topic_row *t);
-/* Among the topics with `once`; NULL: there is none. */
+/* These search the topics with `once`, and return NULL if none qualifies. */
 const struct topic_row *once_memory_full_topic(const struct broker *b, int64_t since_ms);
 const struct topic_row *once_memory_largest_topic(const struct broker *b);
 

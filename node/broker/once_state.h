@@ -1,4 +1,4 @@
-/* What the broker keeps for records that are stored once (once.h). */
+/* The broker's state for deduplication (once.h). */
 #ifndef BROKER_ONCE_STATE_H
 #define BROKER_ONCE_STATE_H
 
@@ -6,15 +6,15 @@
 #include "txn/once.h"
 
 enum {
-    /* Of logs, read for their ids in one step; a record counts as so many bytes more. */
+    /* Bytes of log read for IDs in one step, and the extra bytes charged for each record. */
     BROKER_ONCE_SLICE_BYTES = 1 << 20,
     BROKER_ONCE_RECORD_BYTES = 256,
-    BROKER_ONCE_FOLLOW_MS = 20, /* followers that keep up read so often */
+    BROKER_ONCE_FOLLOW_MS = 20, /* read interval of followers that are caught up */
     BROKER_ONCE_COMPLAIN_MS = 60000,
-    /* A batch waits so long for the other partitions of its topic; then it comes again. */
+    /* How long a batch waits for the topic's other partitions before the producer must retry. */
     BROKER_ONCE_ASK_MS = 3000,
-    BROKER_ONCE_PAUSE_MOST_MS = 128, /* between two questions; from 2 ms on, doubled each time */
-    BROKER_ONCE_MEMORY_BYTES = 256 << 20, /* when the configuration says nothing */
+    BROKER_ONCE_PAUSE_MOST_MS = 128,      /* between queries; doubles from 2 ms */
+    BROKER_ONCE_MEMORY_BYTES = 256 << 20, /* default */
 };
 
 struct once_memory;

@@ -1,4 +1,4 @@
-/* How topics and partitions are found. */
+/* Lookup of topics and partitions. */
 #include "broker/partition.h"
 
 struct topic_row *topic_by_name(const struct broker *b, struct slice name)

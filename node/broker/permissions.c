@@ -6,16 +6,16 @@
 
 enum {
     ANSWERS = 4,
-    NAME_MAX_BYTES = 100, /* longer ones are looked up each time */
+    NAME_MAX_BYTES = 100, /* longer names are not cached */
     COUNT_EACH_MS = 10000,
 };
 
 struct answer {
-    uint64_t version; /* of the view that it holds for; 0: empty */
+    uint64_t version; /* of the view in which it is valid; 0: empty */
     struct access_need need;
     uint8_t name_n;
     bool named, allowed;
-    uint32_t times; /* not counted yet */
+    uint32_t times; /* uses not yet counted */
     int64_t counted_ms;
     uint8_t name[NAME_MAX_BYTES];
 };
@@ -25,8 +25,9 @@ struct rights {
     struct answer answer[ANSWERS];
 };
 
-/* Looking at things is not counted: it comes with what else is done, and clients list all there
- * is. Nor is what no request does: policies stand for being an administrator. */
+/* Describe operations are not counted, because they accompany other operations and clients list
+ * everything. Nor are checks on policies, which no request uses and which only test for an
+ * administrator. */
 static bool counts(const struct access_question *q)
 {
     return q->need.operation != ACCESS_DESCRIBE && q->need.operation != ACCESS_DESCRIBE_CONFIGS &&
@@ -93,7 +94,7 @@ struct access_question rights_question(const struct broker *b, const struct conn
     return q;
 }
 
-/* The host is looked at here only: most questions are answered from what was asked before. */
+/* The host is computed only here, because most checks are served from the cache. */
 bool rights_allow(const struct broker *b, const struct conn *c, const struct access_question *q)
 {
     struct access_question whole = *q;
@@ -127,7 +128,7 @@ bool rights_may(const struct broker *b, struct conn *c, const struct access_ques
     }
     a->times++;
     if (a->counted_ms == 0 || b->now_ms - a->counted_ms > COUNT_EACH_MS)
-        count(b, c, a); /* the first time at once */
+        count(b, c, a); /* the first use is counted immediately */
     return a->allowed;
 }
 
@@ -147,7 +148,7 @@ const struct access_seen *broker_seen(struct broker *b)
     return b->seen;
 }
 
-/* ---- over a restart ---- */
+/* ---- persistence across restarts ---- */
 
 static const char seen_path[] = "seen";
 
@@ -168,7 +169,7 @@ void rights_begin(struct broker *b)
 void rights_tick(struct broker *b)
 {
     enum { KEEP_EACH_MS = 30000 };
-    if (!b->seen_kept_ms) /* not at the first request of each life */
+    if (!b->seen_kept_ms) /* avoid a write at the first request after each start */
         b->seen_kept_ms = b->now_ms;
     if (b->seen_kept == access_seen_moves(b->seen) || b->now_ms - b->seen_kept_ms < KEEP_EACH_MS)
         return;

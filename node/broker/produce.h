@@ -1,4 +1,4 @@
-/* From a batch to its acknowledgement: produce.c and its helpers. */
+/* The path of a batch from arrival to acknowledgement: produce.c and its helpers. */
 #ifndef BROKER_PRODUCE_H
 #define BROKER_PRODUCE_H
 
@@ -6,116 +6,119 @@
 #include "broker/partition.h"
 #include "broker/txn_gate.h"
 
-/* One partition's part of a Produce request, from arrival to answer. */
+/* One partition's part of a Produce request, from arrival to response. */
 enum part_state {
     PART_ARRIVED,
-    PART_WAIT_POOL, /* wants judging, the pool is full */
+    PART_WAIT_POOL, /* needs validation, but the pool is full */
     PART_JUDGING,
-    PART_JUDGED,       /* waits for those before it in its partition */
-    PART_QUARANTINING, /* its refused records are on their way to the quarantine, or other
-                        * partitions are asked for its ids; it keeps its turn */
+    PART_JUDGED,       /* waits for earlier parts of its partition */
+    PART_QUARANTINING, /* waits for the quarantine, or for an ID query to other partitions; keeps
+                          its place */
     PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
 };
 
 struct produce_part {
     struct request_row *row;
-    struct partition *partition; /* NULL once answered */
+    struct partition *partition; /* NULL once it has a response */
     struct produce_part *next;   /* in the partition's queue */
     struct produce_part *pool_next;
     enum part_state state;
     struct wire_batch batch; /* slices in the row's frame */
     int16_t acks;
-    struct admit_job *job;   /* while it is ours */
-    uint64_t job_id;         /* while it is the pool's; 0: not there */
-    uint64_t judged_version; /* of the view it was judged under; 0: not judged */
+    struct admit_job *job;   /* set while the part owns the job */
+    uint64_t job_id;         /* set while the pool has the job; otherwise 0 */
+    uint64_t judged_version; /* of the view used for validation; 0: not validated */
     bool judged_governed;
-    uint64_t away_id;  /* while refused records of it are on their way; 0: none are */
-    int32_t away_node; /* to whom */
-    uint64_t away_set; /* which ones are stored in the quarantine: admit_job's; 0: none */
-    int16_t redrives;  /* 1: from the topic's quarantine; 2: would they be taken? */
-    int64_t until_ms;  /* for so long it waits for other nodes */
-    bool quarantined;  /* batch.bytes are what another topic has refused (quarantine.c) */
-    bool restores;     /* batch.bytes are stored batches of a backup, one or more (restore.c) */
-    bool other_time;   /* the clock is in doubt, and it was in vain by the first of the two times */
+    uint64_t away_id;  /* set while rejected records are in transit; otherwise 0 */
+    int32_t away_node; /* their destination */
+    uint64_t away_set; /* admit_job's set of records already quarantined; 0: none */
+    int16_t redrives;  /* 1: redrive from the topic's quarantine; 2: dry run */
+    int64_t until_ms;  /* deadline of its wait for other nodes */
+    bool quarantined;  /* batch.bytes were rejected by another topic (quarantine.c) */
+    bool restores;     /* batch.bytes are one or more batches of a backup (restore.c) */
+    bool other_time;   /* clock uncertain, and the first of the two times failed */
     struct once_question *question; /* to other partitions; in the row's arena */
-    int64_t first_offset;           /* all its records are repeats: of the first copy; else -1 */
+    int64_t first_offset;           /* first copy's offset if all records are repeats; else -1 */
     struct txn_gate gate;
-    /* The answer. */
+    /* The response. */
     int16_t error;
     int64_t base_offset;
     int64_t start_offset;
-    int64_t append_time_ms;    /* -1: the producer's times were kept */
-    int64_t needed_offset;     /* answered when the high watermark (acks=1: the stable offset) has
-                                * reached it */
-    const char *error_message; /* in the row's arena, or NULL */
+    int64_t append_time_ms; /* -1: the producer's timestamps were kept */
+    int64_t
+        needed_offset; /* respond when the high watermark (acks=1: the stable offset) reaches it */
+    const char *error_message;                               /* in the row's arena, or NULL */
     struct wire_produce_response_record_error *record_error; /* in the row's arena */
     int32_t record_errors_n;
-    int32_t repeats; /* of a redrive: records that `once` has left out */
+    int32_t repeats; /* in a redrive: records left out by `once` */
 };
 
-/* ---- produce.c: arrived batches, until it is their turn ---- */
+/* ---- produce.c: batches from arrival to the head of the queue ---- */
 
 void produce_admit(struct broker *b, struct produce_part *part, struct slice records);
-/* The same for batches of a backup: restore.c decides when it is their turn. */
+/* Like produce_admit, for batches of a backup. restore.c handles them at the head of the queue. */
 void produce_restore(struct broker *b, struct produce_part *part, struct slice records);
-/* The same for what another topic has refused. */
+/* Like produce_admit, for records that another topic has rejected. */
 void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records);
-/* Its refused records are stored in the quarantine, or (error) are not for now. */
+/* The part's rejected records are now in the quarantine or, on error, cannot be stored for now. */
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error);
-/* A node's answer, if it is to a question about ids (once_ask.h): then the frame is taken. */
+/* Handles a node's response if it is to an ID query (once_ask.h), and then takes the frame. */
 bool produce_told(struct broker *b, int32_t node, struct buf *frame);
-void produce_untold(struct broker *b, int32_t node); /* the connection to it has ended */
-/* Appends a batch that lies in buf, counts it, and gives the part its offsets. */
+void produce_untold(struct broker *b, int32_t node); /* the node's connection has closed */
+/* Appends a batch held in buf, counts it, and sets the part's offsets. */
 void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
                    const struct wire_batch *batch);
 void produce_judged(struct broker *b, struct admit_job *job);
 void produce_moved(struct broker *b, struct partition *p); /* stable or high watermark moved */
 void produce_room(struct broker *b);                       /* the store may have room again */
 void produce_fail_all(struct broker *b, struct partition *p, int16_t error);
-void produce_forget(struct partition *p); /* at the end: frees what queued batches own */
+void produce_forget(struct partition *p); /* at shutdown: frees what queued batches own */
 
 /* ---- produce_validate.c: to the pool and back ---- */
 
 void produce_judge(struct broker *b, struct produce_part *part);
-/* Takes the job back. The part that may go on, or NULL: nobody waits for it, or it is judged once
- * more. */
+/* Takes the job back from the pool. Returns the part that can proceed, or NULL if no part is
+ * waiting for the job or it is being validated again. */
 struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job);
-/* By the clock alone is the batch refused, and that is in doubt, or was set since it was judged. */
+/* Was the batch rejected only because of the clock, while the clock is uncertain or has been set
+ * since the validation? */
 bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job);
-/* Its batches do not wait for the pool any more. */
+/* Removes the partition's batches from the queue for the pool. */
 void produce_leave_pool(struct broker *b, const struct partition *p);
 
 /* ---- produce_ack.c: appended batches, until they are acknowledged ---- */
 
-/* It waits for other nodes, for so long; each part of a request has a time of its own. */
+/* Sets the timeout of the part's wait for other nodes. Each part of a request has its own. */
 void produce_set_time(struct broker *b, struct produce_part *part, int64_t wait_ms);
-/* Answers when needed_offset is reached. */
+/* Responds when needed_offset is reached. */
 void produce_wait(struct broker *b, struct produce_part *part);
-void produce_acknowledge(struct broker *b, struct partition *p); /* those that have been reached */
-/* One that waits for others too long: REQUEST_TIMED_OUT. */
+void produce_acknowledge(struct broker *b, struct partition *p); /* parts whose offset is reached */
+/* Fails a part with REQUEST_TIMED_OUT when it has waited too long for other nodes. */
 void produce_expired(struct broker *b, struct produce_part *part);
 
-/* ---- produce_response.c: outcomes, in the answer and in the ledger ---- */
+/* ---- produce_response.c: outcomes, in the response and in the ledger ---- */
 
-/* The outcome of a part that stands in no queue any more; error 0: base_offset is set. The row goes
- * on when it was the last one that was left. */
+/* Sets the outcome of a part that is no longer in any queue. If error is 0, base_offset is set.
+ * The request continues if this was its last unfinished part. */
 void produce_answer(struct broker *b, struct produce_part *part, int16_t error);
 void produce_log_limit(const struct produce_part *part, const char *limit, const char *why);
 void produce_refuse(struct broker *b, struct produce_part *part, int16_t error,
                     const char *message);
-/* The batch as a whole, before any record was looked at. */
+/* Rejects the whole batch, before any record was examined. */
 void produce_reject_batch(struct broker *b, struct produce_part *part, enum verdict_code code,
                           int16_t error);
-/* The batch, naming each refused record. */
+/* Rejects the batch and lists each rejected record. */
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n);
-/* An operator sent them from the quarantine: which are still refused, and why. */
+/* For an operator's redrive from the quarantine: reports which records are still rejected, and
+ * why. */
 void produce_tell_returned(struct produce_part *part);
-/* So many records were stored under a contract: those that meet it are counted, and those that
- * break it, where its mode lets them pass, counted and told. */
+/* Counts n records stored under a contract. Invalid records that the contract's mode accepts are
+ * counted separately and reported. */
 void produce_count_records(struct broker *b, const struct produce_part *part, int32_t n);
-/* Settles a part whose topic this node does not know: 3, or 44 for one that was deleted. */
+/* Completes a part whose topic is unknown to this node, with UNKNOWN_TOPIC_OR_PARTITION, or
+ * POLICY_VIOLATION if the topic was deleted. */
 void produce_explain_unknown(struct broker *b, struct produce_part *part, struct slice topic,
                              int32_t partition);
 

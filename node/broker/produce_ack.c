@@ -1,5 +1,5 @@
-/* Appended batches, and duplicates of such, until their producers may hear of them: the high
- * watermark has passed them (acks=all), or the disk of this node has them (acks=1). */
+/* Holds appended batches and their duplicates until they can be acknowledged: when the high
+ * watermark has passed them (acks=all), or when they are on this node's disk (acks=1). */
 #include "broker/lease.h"
 #include "broker/produce_queue.h"
 
@@ -9,12 +9,13 @@ static int64_t part_reached(const struct produce_part *part)
     return part->acks == -1 ? p->high_watermark : plog_stable_offset(p->log);
 }
 
-/* The last word before a record is acknowledged: this node's view must still be confirmed. */
+/* The final check before a record is acknowledged: this node's lease must still be valid. */
 static void part_acknowledge(struct broker *b, struct produce_part *part)
 {
     const struct partition *p = part->partition;
     if (lease_holds(b, p)) {
-        if (p->topic->view->log_append_time && part->append_time_ms < 0) /* a duplicate's first */
+        if (p->topic->view->log_append_time &&
+            part->append_time_ms < 0) /* duplicate: use the original's time */
             plog_time_at(b->store, p->log, part->needed_offset - 1, &part->append_time_ms, NULL);
         produce_answer(b, part, 0);
         return;
@@ -41,11 +42,11 @@ void produce_wait(struct broker *b, struct produce_part *part)
         part_acknowledge(b, part);
         return;
     }
-    /* Others may never answer; the own disk does, or the process ends. */
+    /* Other nodes may never respond. The local disk always does, or the process exits. */
     part->until_ms = INT64_MAX;
     if (part->acks == -1 && p->replicated)
         produce_set_time(b, part, req->timeout_ms > 0 ? req->timeout_ms : 0);
-    admit_job_free(part->job); /* its view and its copy of the reference are not needed any more */
+    admit_job_free(part->job); /* its view and buffer reference are no longer needed */
     part->job = NULL;
     part->state = PART_APPENDED;
     queue_insert(part->acks == -1 ? &p->ack : &p->ack_local, part);
@@ -63,7 +64,7 @@ void produce_acknowledge(struct broker *b, struct partition *p)
     queue_acknowledge(b, &p->ack);
 }
 
-/* What is stored stays: a retry finds it (KIP-98). */
+/* The stored batch remains, and a retry finds it (KIP-98). */
 void produce_expired(struct broker *b, struct produce_part *part)
 {
     struct produce_queue *q = &part->partition->ack;

@@ -1,4 +1,4 @@
-/* A queue of batches of one partition; for the files of Produce. */
+/* A queue of one partition's batches. Private to the Produce files. */
 #ifndef BROKER_PRODUCE_QUEUE_H
 #define BROKER_PRODUCE_QUEUE_H
 
@@ -22,7 +22,8 @@ static inline void queue_push_front(struct produce_queue *q, struct produce_part
         q->last = part;
 }
 
-/* By the offset that it waits for: a duplicate waits for less than what was appended since. */
+/* Inserts in order of needed_offset. A duplicate needs a lower offset than the batches appended
+ * after its original. */
 static inline void queue_insert(struct produce_queue *q, struct produce_part *part)
 {
     if (!q->last || q->last->needed_offset <= part->needed_offset) {
