@@ -1,4 +1,4 @@
-/* scrub and topic skip: finding damaged records, and giving up those that have no intact copy. */
+/* writ scrub finds damaged records, and writ topic skip abandons those with no intact copy. */
 #include "cli/table.h"
 
 #include <stdlib.h>
@@ -6,8 +6,8 @@
 
 enum {
     POLL_MS = 200,
-    LINE_MS = 5000,     /* between lines of progress where there is no terminal for a bar */
-    PATIENCE_MS = 5000, /* for a repair that waits for another replica */
+    LINE_MS = 5000,     /* interval of progress lines without a terminal */
+    PATIENCE_MS = 5000, /* wait for a repair that needs another replica */
 };
 
 static const cJSON *member(const cJSON *object, const char *name)
@@ -26,7 +26,8 @@ static bool is_in(const cJSON *range, const char *state)
     return strcmp(answer_text(range, "state"), state) == 0;
 }
 
-/* The damaged ranges of all nodes; of one partition unless topic is NULL. To be deleted. */
+/* Returns the damaged ranges of all nodes, limited to the topic and partition unless these are
+ * NULL. The caller deletes the result. */
 static cJSON *ranges_of(const cJSON *damage, const char *topic, const char *partition)
 {
     cJSON *all = cJSON_CreateArray();
@@ -110,7 +111,7 @@ static int wait_for_scrub(struct cli *c, struct answer *a)
     return rc;
 }
 
-/* The counters of the nodes become what has happened since `before`. */
+/* Replaces each node's counters with their increase since `before`. */
 static void subtract(cJSON *damage, const cJSON *before)
 {
     static const char *const counters[] = {"found", "repaired"};
@@ -207,7 +208,7 @@ static cJSON *partition_ranges(const struct cli *c, const struct answer *a)
     return ranges_of(a->json, c->argument[0], c->argument[1]);
 }
 
-/* Of the partition's ranges that are being skipped; *why: what one of them waits for. */
+/* Counts the partition's ranges that are being skipped. *why is what one of them is waiting for. */
 static int count_skipping(const struct cli *c, const struct answer *a, struct bytes *why)
 {
     cJSON *ranges = partition_ranges(c, a);
@@ -225,7 +226,7 @@ static int count_skipping(const struct cli *c, const struct answer *a, struct by
     return n;
 }
 
-/* Prints the partition's damage, and fails with the sentence. */
+/* Prints the partition's damaged ranges and fails with the given message. */
 static int refuse(struct cli *c, const struct answer *a, const char *sentence)
 {
     cJSON *ranges = partition_ranges(c, a);

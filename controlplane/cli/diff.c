@@ -1,6 +1,7 @@
-/* What the cluster has and a folder lacks. A folder answers for the teams that it names: their
- * topics and producers count, and all policies where it has any. Another team's folder is no
- * difference. A single file answers for the teams that it describes, else for its own documents. */
+/* Finds documents that the cluster has but the input lacks. A directory is responsible for the
+ * teams that it names: their topics and producers are compared, and all policies if it contains
+ * any. Other teams' documents are not differences. A single file is responsible for the teams
+ * that it defines, or otherwise only for its own documents. */
 #include "base/arena.h"
 #include "base/map.h"
 #include "cli/documents.h"
@@ -8,7 +9,7 @@
 
 #include <sys/stat.h>
 
-/* The folder's documents by kind and name, and the kinds that it has: a company's has thousands. */
+/* Indexes the input documents by kind and name, and by kind alone. There may be thousands. */
 struct index {
     struct map names;
     struct arena arena;
@@ -53,7 +54,7 @@ static bool is_folder(const struct cli *c)
     return false;
 }
 
-/* The teams that are answered for, each once. */
+/* The set of teams for which the input is responsible. */
 static cJSON *teams_of(const cJSON *documents, bool folder)
 {
     cJSON *teams = cJSON_CreateObject();
@@ -70,7 +71,7 @@ static cJSON *teams_of(const cJSON *documents, bool folder)
     return teams;
 }
 
-/* Adds {"kind","name"} for each of the list that the folder lacks. */
+/* Appends {"kind","name"} for each listed document that the input lacks. */
 static int compare(const struct cli *c, const char *path, const char *kind, struct index *x,
                    const cJSON *teams, struct bytes *out)
 {

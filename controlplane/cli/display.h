@@ -1,4 +1,4 @@
-/* Text for people: display width, line wrapping and units. */
+/* Human-readable text: display width, line wrapping and units. */
 #ifndef CLI_DISPLAY_H
 #define CLI_DISPLAY_H
 

@@ -48,7 +48,7 @@ static void select_subject(struct selection *s, struct slice name)
     map_remove(&s->waiting, name);
 }
 
-/* A longer prefix may set another level; a subject too many does no harm. */
+/* A longer prefix may set another level, but selecting an extra subject is harmless. */
 static void select_topics(struct selection *s)
 {
     const struct json_doc *doc = s->doc;
@@ -71,7 +71,7 @@ static void select_topics(struct selection *s)
     map_free(&prefixes);
 }
 
-/* Without them, a version would not compile. */
+/* Selects the referenced subjects, which the versions need in order to compile. */
 static void select_references(struct selection *s, uint32_t subject)
 {
     const struct json_doc *doc = s->doc;

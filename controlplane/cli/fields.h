@@ -25,7 +25,7 @@ struct fields {
 bool fields_of_schema(struct fields *f, const char *format, struct slice schema, const char *type);
 void fields_free(struct fields *f);
 
-/* For the formats. A path is "lines[].sku"; that of the whole value is "". */
+/* For the per-format code. A path looks like "lines[].sku"; the path of the whole value is "". */
 void fields_of_json(struct fields *f);
 void fields_of_avro(struct fields *f);
 bool fields_of_protobuf(struct fields *f, struct slice schema, const char *type);

@@ -1,4 +1,4 @@
-/* Code from contracts: of the cluster, or of files. */
+/* Generates code from contracts in the cluster or in files. */
 #include "asyncapi/read.h"
 #include "cli/documents.h"
 #include "cli/internal.h"
@@ -12,7 +12,7 @@
 
 static const struct json_limits limits = {.max_depth = 512};
 
-/* The cluster's topics as documents, with commas between. */
+/* Fetches the cluster's topics as comma-separated documents. */
 static int fetch(struct cli *c, struct bytes *out)
 {
     struct answer a;
@@ -85,7 +85,7 @@ static bool is_made(const struct generated *g, const char *package, const char *
     return false;
 }
 
-/* Modules of topics that are no more, which an earlier run has made. */
+/* Removes modules that an earlier run generated for topics that no longer exist. */
 static void remove_old(const char *folder, const struct generated *g)
 {
     static const char mark[] = "Made from its contract by `writ generate python`";
@@ -114,7 +114,7 @@ static void remove_old(const char *folder, const struct generated *g)
     bytes_free(&path);
 }
 
-/* With those above it. One of these that cannot be made shows in the last. */
+/* Also creates the parents. A failure to create a parent is reported by the final mkdir. */
 static int make_folder(const char *folder)
 {
     struct bytes path = {0};
@@ -140,14 +140,14 @@ static int write_all(const char *folder, const struct generated *g)
             return rc;
     }
     remove_old(folder, g);
-    /* pip takes a bare name for a package on the index. */
+    /* pip would treat a bare name as a package on the index. */
     bool is_path = folder[0] == '/' || folder[0] == '.';
     (void)printf("%zu topics; install them with: pip install %s%s\n", g->topics_n,
                  is_path ? "" : "./", folder);
     return CLI_DONE;
 }
 
-/* The last name of a path. */
+/* The last component of a path. */
 static struct slice last_name(const char *path)
 {
     size_t n = strlen(path), from;

@@ -68,7 +68,7 @@ static void scan(struct nearby *n, const char *directory, struct scan what, unsi
     free(entry);
 }
 
-/* Does the directory hold more than one project? */
+/* Is the directory shared by several projects (sticky, root or home)? */
 static bool is_shared(const struct stat *directory)
 {
     struct stat st;

@@ -15,19 +15,19 @@ struct nearby_item {
     const char *file;
     struct slice name, text;
     unsigned step;
-    bool nested; /* within another definition: counts only if no file defines it at its top */
+    bool nested; /* in another definition; top-level ones take priority */
 };
 
 /* Set the first three members and zero the others. */
 struct nearby {
     const char *file;
-    const char *const *endings;                        /* of file names; NULL-terminated */
-    void (*index)(struct nearby *n, const char *path); /* calls nearby_add for what it defines */
+    const char *const *endings;                        /* file name suffixes; NULL-terminated */
+    void (*index)(struct nearby *n, const char *path); /* calls nearby_add for each definition */
     struct arena arena;
     struct nearby_item *item;
     size_t n, cap;
-    unsigned steps; /* taken so far */
-    size_t entries; /* of directories, seen so far */
+    unsigned steps; /* search steps taken so far */
+    size_t entries; /* directory entries seen so far */
     bool ended;
 };
 

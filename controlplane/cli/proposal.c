@@ -1,4 +1,4 @@
-/* writ proposal: schemas that applications want for topics with a contract. */
+/* writ proposal: schemas that applications have proposed for topics with a contract. */
 #include "cli/internal.h"
 
 static void make_path(const struct cli *c, const char *more, struct bytes *path)
@@ -33,7 +33,7 @@ int cli_proposal_list(struct cli *c)
     return rc;
 }
 
-/* With the guards that --accept names. */
+/* Builds the request body, including the guards named by --accept. */
 static void make_body(const struct cli *c, bool dry_run, struct bytes *body)
 {
     const char *name;
@@ -49,7 +49,7 @@ static void make_body(const struct cli *c, bool dry_run, struct bytes *body)
     json_end_object(&w);
 }
 
-/* The topic whose contract has the schema now. */
+/* Reminds the user to update the contract files of the topic that now has the schema. */
 static void tell_files(const cJSON *plan)
 {
     const cJSON *change;
@@ -63,7 +63,7 @@ static void tell_files(const cJSON *plan)
     }
 }
 
-/* What accepting it does, or would do. */
+/* Accepts the proposal, or previews the effect if dry_run is set. */
 static int decide(struct cli *c, bool dry_run)
 {
     struct bytes path = {0}, body = {0}, preview = {0};
@@ -73,7 +73,7 @@ static int decide(struct cli *c, bool dry_run)
     make_body(c, true, &preview);
     int rc = cli_post_change(c, bytes_cstr(&path), &body, bytes_cstr(&path),
                              dry_run ? NULL : &preview, &a);
-    if (rc == 0 && dry_run && a.status == 403) /* who proposed it may see it, and no more */
+    if (rc == 0 && dry_run && a.status == 403) /* the proposer may see only the proposal */
         (void)printf(
             "change the contract. Only the topic's team can see the details and accept it.\n");
     else if (rc == 0)

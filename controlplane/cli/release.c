@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { TIME_DIGITS = 14 }; /* deploy/build-id begins with the commit's time, if it is known */
+enum { TIME_DIGITS = 14 }; /* deploy/build-id starts with the commit time, if known */
 
 bool release_parse(const char *text, struct release *out)
 {

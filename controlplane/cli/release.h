@@ -1,4 +1,5 @@
-/* Which program a node must run: what `writ upgrade` and `writ node wait` compare. */
+/* The version and build that a node must run, as compared by `writ upgrade` and `writ node
+ * wait`. */
 #ifndef CLI_RELEASE_H
 #define CLI_RELEASE_H
 
@@ -8,8 +9,8 @@ enum { RELEASE_PART_BYTES = 64, RELEASE_NAME_BYTES = 2 * RELEASE_PART_BYTES };
 
 struct release {
     char version[RELEASE_PART_BYTES];
-    char build[RELEASE_PART_BYTES]; /* "": a node reports none, or any build will do */
-    bool or_later;                  /* the build of a later commit will do, too */
+    char build[RELEASE_PART_BYTES]; /* "": none reported, or any build matches */
+    bool or_later;                  /* a build of a later commit also matches */
 };
 
 /* VERSION, or VERSION~BUILD as in the name of a package. False if a part is empty or too long. */

@@ -1,4 +1,4 @@
-/* node turn: may a node restart now? */
+/* writ node turn: requests permission to restart a node. */
 #include "cli/client.h"
 #include "cli/waiting.h"
 
@@ -9,12 +9,12 @@ enum { TURN_PAUSE_MS = 1000 };
 struct turn {
     const struct cli *cli;
     struct bytes path;
-    int64_t until_ms; /* 0: asked once */
-    char told[512];   /* the last reason, so that it is told once */
-    bool may_lack;    /* of a release that gives no turns: as if it had been given */
+    int64_t until_ms; /* 0: do not retry */
+    char told[512];   /* last reason printed, to avoid repeats */
+    bool may_lack;    /* succeed if the release does not support turns */
 };
 
-/* The number of the node that was asked: --data names one. */
+/* Gets the ID of the local node, which --data identifies. */
 static int own_number(const struct cli *c, char *id, size_t size)
 {
     struct answer a;
@@ -42,16 +42,16 @@ static bool later(struct turn *t, const char *why)
     return true;
 }
 
-/* What only time helps against: another's turn, replicas that catch up, a cluster that looks for
- * its controller. */
+/* Is the failure transient? Another node may have the turn, replicas may be catching up, or the
+ * cluster may have no controller yet. */
 static bool passes(const struct answer *a)
 {
     return a->status == 503 ||
            (a->status == 409 && strncmp(answer_text(a->json, "code"), "turn.", 5) == 0);
 }
 
-/* The controller has no turns: it says so itself, or the newer node that passed the call on does.
- */
+/* Does the controller lack support for turns? This is reported either by the controller or by
+ * the newer node that forwarded the request. */
 static bool lacks(const struct answer *a)
 {
     const char *code = answer_text(a->json, "code");
