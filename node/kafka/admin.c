@@ -1,5 +1,6 @@
-/* What the admin requests share: a list of items, each settled at once (refused, or nothing to do)
- * or by the catalogue; the answer goes out when all are settled or the client's time is over. */
+/* Common code for admin requests. A request is a list of items, each completed either
+ * immediately (rejected, or nothing to do) or by the catalogue. The response is sent when all
+ * items are complete or the client's timeout expires. */
 #include "kafka/admin.h"
 #include "broker/partition.h"
 #include "broker/quotas.h"
@@ -15,12 +16,12 @@ struct admin_work *admin_begin(struct request_row *row, uint32_t n,
     work->n = n;
     work->finish = finish;
     row->work = work;
-    row->left = n + 1; /* one for the handler's begin */
+    row->left = n + 1; /* one extra for the handler's begin function */
     return work;
 }
 
-/* Tells the operator what was refused and why: many clients drop the sentence. That a topic exists
- * or is unknown is how they ask whether it is there. */
+/* Logs rejections with their reasons, because many clients drop the error message. "Topic
+ * exists" and "unknown topic" are skipped: clients use them to test for existence. */
 static void admin_log_refused(const struct request_row *row)
 {
     const struct admin_work *work = row->work;
@@ -84,7 +85,7 @@ static void admin_answered(struct broker *b, struct request_row *row, uint32_t i
         admin_finish(b, row);
 }
 
-/* Partitions that the request makes or deletes: work for all nodes. */
+/* Counts the partitions that the request creates or deletes, which is work for all nodes. */
 static uint64_t mutations(const struct broker *b, const struct request *r)
 {
     const struct topic_row *t = topic_by_name(b, r->name);

@@ -1,5 +1,5 @@
-/* Changes that are refused go the way of failed logins: each node keeps its own, and counts like
- * ones together (auditstore/refusals.h). */
+/* Audit entries for Kafka requests. Rejected changes are handled like failed logins: each node
+ * keeps its own and aggregates similar ones (auditstore/refusals.h). */
 #include "kafka/audit.h"
 
 #include "access/rules.h"
@@ -9,7 +9,7 @@
 
 enum { NAME_MAX_BYTES = 255, MESSAGE_MAX_BYTES = 400 };
 
-/* Not: "come again", nor how clients ask whether something is there. */
+/* Excludes retriable errors and those that clients use to test for existence. */
 static bool is_refusal(int16_t error)
 {
     return error && !wire_error_is_retriable(error) && error != WIRE_E_TOPIC_ALREADY_EXISTS &&
@@ -57,13 +57,13 @@ int16_t audit_cluster_refused(struct broker *b, const struct request_row *row)
     return refused;
 }
 
-/* The chain is for ever, and who has not logged in could add to it without end. */
+/* The hash chain is kept forever, and an unauthenticated client could grow it without bound. */
 static bool is_anonymous(const struct conn *c)
 {
     return slice_eq_str(conn_principal(c), "anonymous");
 }
 
-/* So what anonymous clients do is kept with the refusals, which are bounded, and in the log. */
+/* Anonymous actions therefore go to the bounded store of rejections and to the node's log. */
 static void anonymous_done(struct broker *b, const struct request_row *row, const struct conn *c,
                            const char *action, const char *kind, struct slice name)
 {

@@ -1,25 +1,25 @@
-/* What Kafka's requests tell the audit log besides what the catalogue decides (audit.c). */
+/* Audit log entries for Kafka requests, apart from those that the catalogue writes (audit.c). */
 #ifndef KAFKA_AUDIT_H
 #define KAFKA_AUDIT_H
 
 #include "broker/conn.h"
 #include "catalogue/request.h"
 
-/* One request's refused changes. */
+/* Tracks the rejected changes of one request. */
 struct audit_refusals {
     struct broker *b;
     const struct request_row *row;
     uint32_t told;
 };
-/* The client is answered `error` for the thing `kind`/`name` ("Topic"; an empty name: for no
- * certain one); message may be NULL. Nothing is told of an error that is no refusal, such as 0, or
- * of more than BROKER_REFUSALS_AUDITED things. */
+/* Records that the client gets `error` for the resource `kind`/`name`. `kind` is e.g. "Topic",
+ * an empty name means no particular resource, and `message` may be NULL. Ignores errors that are
+ * not rejections, such as 0, and items beyond BROKER_REFUSALS_AUDITED. */
 void audit_refused(struct audit_refusals *r, const char *kind, struct slice name, int16_t error,
                    const char *message);
-/* access_cluster_refused for a request that changes the cluster; a refusal is told. */
+/* access_cluster_refused for a request that changes the cluster. Audits a rejection. */
 int16_t audit_cluster_refused(struct broker *b, const struct request_row *row);
-/* Those of the groups that have no error were deleted for this client: the chained log is told,
- * and nobody waits for it. */
+/* Records in the chained audit log that this client deleted the groups whose error is 0. Does
+ * not wait for the entry. */
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n);
 /* Whether the request comes from the command line, through the admin listener. */

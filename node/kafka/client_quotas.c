@@ -60,7 +60,7 @@ const char *client_quotas_document(const struct quota *q, struct arena *a)
     return arena_printf(a, "kafka.%016" PRIx64, of);
 }
 
-/* Who has not logged in has a name of his own in each world. */
+/* Kafka calls the unauthenticated user "ANONYMOUS", while Writ calls it "anonymous". */
 struct slice client_quotas_own(struct slice entity_type, struct slice name)
 {
     bool nobody = slice_eq(entity_type, entities[0]) && slice_eq_str(name, "ANONYMOUS");

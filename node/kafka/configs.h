@@ -1,4 +1,4 @@
-/* Kafka's topic and broker settings, as they are described (configs.c). */
+/* Descriptions of topic and broker settings in Kafka's terms (configs.c). */
 #ifndef KAFKA_CONFIGS_H
 #define KAFKA_CONFIGS_H
 
@@ -21,8 +21,8 @@ enum config_source {
 
 struct config_entry {
     const char *name;
-    const char *value;    /* in force */
-    const char *fallback; /* when it is not set */
+    const char *value;    /* effective value */
+    const char *fallback; /* default value */
     bool set;             /* set for this topic or node */
     bool read_only;
     enum config_type type;
@@ -30,7 +30,7 @@ struct config_entry {
     const char *about;
 };
 size_t config_topic_count(void);
-/* Entry i of a topic's settings; texts in the arena. */
+/* Returns entry i of a topic's settings. Strings are allocated in the arena. */
 struct config_entry config_topic_entry(const struct broker *b, const struct view_topic *t, size_t i,
                                        struct arena *a);
 size_t config_broker_count(void);

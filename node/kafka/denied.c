@@ -2,7 +2,7 @@
 
 enum { NAME_MAX_BYTES = 255 };
 
-/* How many denials an entry made now stands for; 0: none is due. */
+/* Returns the number of denials that a new ledger entry represents, or 0 if no entry is due. */
 static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what)
 {
     struct denial *place = NULL;

@@ -5,8 +5,8 @@
 
 #include "broker/conn.h"
 
-/* The client lacks `operation` on this resource (name SLICE_NULL: on any). Repetitions are counted,
- * and one client cannot fill the ledger: BROKER_DENIALS. */
+/* Records that the client lacks `operation` on this resource (on any, if name is SLICE_NULL).
+ * Repeats are aggregated so that one client cannot fill the ledger; see BROKER_DENIALS. */
 void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
                  enum access_resource resource, struct slice name);
 

@@ -21,7 +21,7 @@ void fetch_pass_known_gap(struct fetch_part *part, int64_t limit)
     part->from = end > part->offset ? end : part->offset;
 }
 
-/* A fetch that waits is sifted many times. */
+/* Reuses the array because a waiting fetch is sifted many times. */
 static void keep_pieces(struct fetch_part *part, const struct plog_sifted *found)
 {
     struct plog_piece *piece = part->sifted.piece;
@@ -45,7 +45,7 @@ static void sift_failed(struct broker *b, struct fetch_part *part, const struct 
 {
     part->range.size_bytes = 0;
     if (err->code == ERR_INVALID)
-        return; /* retention has removed the file: the reader asks again */
+        return; /* removed by retention; the client will retry */
     log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", part->partition->topic->name),
               LOG_I("partition", part->partition->index), LOG_I("offset", part->from),
               LOG_T("why", err->msg));
@@ -115,7 +115,7 @@ void fetch_put_filler(const struct fetch_part *part, struct bytes *out)
     int64_t last = (alone ? part->from : part->sifted.gap_next) - 1;
     if (last - first >= INT32_MAX)
         last = first + INT32_MAX - 1;
-    /* Consumers take the epoch for that of their position (KIP-320). */
+    /* Consumers use the batch's epoch as the epoch of their position (KIP-320). */
     wire_batch_put_empty(batch, first, last, plog_epoch_at(part->partition->log, last));
     bytes_add(out, batch, sizeof batch);
 }

@@ -1,13 +1,13 @@
-/* Fetch: a consumer that names its rack reads from a replica in that rack (KIP-392). The leader
- * sends it on, by preferred_read_replica, to a follower that keeps up; the follower serves it below
- * the high watermark that it knows. When the follower cannot, it sends the consumer back in the
- * same way: at an error older librdkafka and Java clients would stay with it for minutes. */
+/* Fetch from a replica in the consumer's rack (KIP-392). The leader uses preferred_read_replica
+ * to redirect the consumer to a follower that is keeping up, which serves records below the high
+ * watermark that it knows. A follower that cannot serve redirects the consumer back in the same
+ * way, because after an error older librdkafka and Java clients would stay with it for minutes. */
 #include "broker/fetcher.h"
 #include "broker/nodes.h"
 #include "broker/start.h"
 #include "kafka/fetch.h"
 
-/* So many refusals of the leader in a row are more than views that arrive one after the other. */
+/* This many consecutive rejections by the leader cannot be explained by a briefly stale view. */
 enum { REFUSALS_MAX = 3 };
 
 static void send_on(struct fetch_part *part, int32_t node)
@@ -24,8 +24,8 @@ static bool stands_in(const struct view_node *n, struct slice rack)
     return n && slice_eq(n->rack, rack);
 }
 
-/* The ISR alone does not say it: a follower that has died stays in it while nothing is written, or
- * while there is no controller. */
+/* ISR membership is not enough: a dead follower stays in the ISR while nothing is written or
+ * there is no controller. */
 static bool keeps_up(const struct broker *b, const struct partition *p, int32_t node,
                      int64_t offset)
 {
@@ -38,8 +38,8 @@ static bool keeps_up(const struct broker *b, const struct partition *p, int32_t 
     return false;
 }
 
-/* A client that does not know the node, or does not reach it, asks here again at once, for minutes
- * (aiokafka), and would get no record meanwhile. */
+/* Redirects are limited because a client that does not know or cannot reach the follower retries
+ * here immediately, for minutes (aiokafka), and would get no records meanwhile. */
 void fetch_count_sent_on(const struct broker *b, struct conn *c)
 {
     if (b->now_ms >= c->sent_on_until_ms) {
@@ -55,7 +55,7 @@ static bool does_not_go(const struct broker *b, const struct conn *c)
     return c->sent_on >= BROKER_SENT_ON_MAX && b->now_ms < c->sent_on_until_ms;
 }
 
-/* -1: this node. Whether an offset is out of range is the leader's to say. */
+/* Returns -1 to serve from this node. Only the leader decides that an offset is out of range. */
 static int32_t nearest_follower(const struct broker *b, const struct fetch_part *part)
 {
     const struct wire_fetch_request *req = part->row->request;
@@ -75,8 +75,9 @@ static int32_t nearest_follower(const struct broker *b, const struct fetch_part 
 
 /* ---- a follower ---- */
 
-/* Until its leader has told it a high watermark its log may have parted from the leader's. One that
- * is cut off may never hear that it is out of sync, but it sees that its own Fetches fail. */
+/* Until a follower has received a high watermark, its log may have diverged from the leader's. A
+ * follower that is cut off may never learn that it is out of sync, but it does see its own
+ * Fetches fail. */
 static bool follower_serves(const struct broker *b, const struct partition *p, int64_t offset)
 {
     return view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id) &&

@@ -1,4 +1,4 @@
-/* Fetch: the answer. Records go out as ranges of segment files between pieces of encoded text. */
+/* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
 #include "broker/fetch_session.h"
 #include "broker/nodes.h"
 #include "broker/quotas.h"
@@ -8,7 +8,7 @@
 #include "kafka/fetch.h"
 #include "log/clean.h"
 
-/* Called twice for each: to count them, then with room for them. */
+/* Used in two passes: first to count the aborted transactions, then to store them. */
 static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
 {
     struct fetch_part *part = arg;
@@ -24,7 +24,7 @@ void fetch_find_aborted(struct request_row *row)
     const struct fetch_work *work = row->work;
     for (uint32_t i = 0; i < work->parts_n && work->committed; i++) {
         struct fetch_part *part = &work->part[i];
-        part->aborted = NULL; /* of an earlier look */
+        part->aborted = NULL; /* discard the result of an earlier pass */
         part->aborted_n = 0;
         if (part->range.size_bytes == 0)
             continue;
@@ -38,8 +38,8 @@ void fetch_find_aborted(struct request_row *row)
     }
 }
 
-/* Who leads instead, and where (KIP-951). Not before the version that has the address: kafka-python
- * 3 takes a leader without one for a node that does not exist, for ever. */
+/* Adds the current leader and its address (KIP-951). Used only for versions that include the
+ * address, because kafka-python 3 permanently treats a leader without one as a nonexistent node. */
 static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
                                struct wire_fetch_response *resp)
 {
@@ -56,7 +56,7 @@ static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
                 continue;
             const struct view_partition *v = &t->view->partition[o->partition_index];
             const struct node_address *leader = nodes_find(node, n, v->leader);
-            /* Without a lease it leads as far as it knows: the client would come back at once. */
+            /* A leader without a lease must not name itself, or the client would retry at once. */
             if (!leader || (leader->id == b->config.node_id && !fenced))
                 continue;
             o->current_leader.leader_id = v->leader;
@@ -106,14 +106,14 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     uint64_t size_bytes = fetch_size_bytes(part);
     if (size_bytes == 0)
         return;
-    o->records = slice_of(part, (size_t)size_bytes); /* found again at its cut */
+    o->records = slice_of(part, (size_t)size_bytes); /* fetch_send recovers the part from the cut */
     if (work->committed && part->range.size_bytes > 0) {
         o->aborted_transactions = part->aborted;
         o->aborted_transactions_n = part->aborted_n;
     }
 }
 
-/* The ranges of the file that a part sends; returns their number. */
+/* Stores the file ranges that a part sends in `out` and returns their number. */
 static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *out)
 {
     if (from->range.size_bytes == 0)
@@ -133,7 +133,8 @@ static struct send_part fetch_text(struct buf *text, size_t from, size_t to)
                               .bytes = slice_of(text->data + from, to - from)};
 }
 
-/* Interleaves the encoded text with the file ranges and the fillers, which are kept behind it. */
+/* Interleaves the encoded response with the file ranges and the filler batches. The fillers are
+ * stored after the response in the same buffer. */
 static void fetch_send(struct broker *b, struct request_row *row, const struct wire_cut *cut,
                        size_t cuts_n)
 {
@@ -251,7 +252,7 @@ void fetch_refuse(struct broker *b, struct request_row *row, int16_t error)
     const struct wire_fetch_request *req = row->request;
     struct wire_fetch_response resp = wire_fetch_response_default;
     resp.error_code = error;
-    if (row->header.api_version < FETCH_TOP_ERROR) { /* each partition says it */
+    if (row->header.api_version < FETCH_TOP_ERROR) { /* report the error per partition */
         resp.responses_n = req->topics_n;
         resp.responses = arena_zalloc(&row->arena, (size_t)req->topics_n, sizeof *resp.responses);
         for (int32_t i = 0; i < req->topics_n; i++) {

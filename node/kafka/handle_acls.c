@@ -1,6 +1,6 @@
-/* DescribeAcls, CreateAcls, DeleteAcls (29 to 31): a view of the documents that say who may do what
- * (access/acl.h). What is created here is a Grant of its own, and only such ones are deleted here.
- */
+/* DescribeAcls, CreateAcls, DeleteAcls (29 to 31). ACLs are a view of the documents that define
+ * permissions (access/acl.h). Each ACL created here becomes its own Grant, and only such Grants
+ * can be deleted here. */
 #include "access/acl.h"
 #include "kafka/acls_visible.h"
 #include "kafka/admin.h"
@@ -10,7 +10,7 @@
 
 static const char no_filter[] = "the filter has a type that does not exist";
 
-/* One that was found, with the document that says so; texts in the row's arena. */
+/* A matching ACL and the document that defines it. Strings are in the row's arena. */
 struct found {
     struct acl acl;
     enum document_kind kind;
@@ -40,7 +40,7 @@ static void visit(void *arg, const struct acl *acl)
     f->acl.host = arena_copy(s->arena, acl->host);
 }
 
-/* s->item is the caller's to free. */
+/* The caller must free s->item. */
 static void search(const struct broker *b, const struct request_row *row, struct search *s)
 {
     s->b = b;
@@ -133,9 +133,9 @@ const struct handler handler_describe_acls = {
     .begin = describe_acls_begin,
 };
 
-/* ---- changes: one request to the catalogue for all ---- */
+/* ---- changes, sent as a single catalogue request ---- */
 
-/* The Grants that it writes (name and JSON) or deletes (value NULL). */
+/* The Grants to write (name and JSON) or delete (value NULL). */
 struct changes {
     struct request *request;
     struct view_config *item;
@@ -168,7 +168,7 @@ static void changes_send(struct broker *b, struct request_row *row, struct chang
     const struct conn *conn = row->conn;
     c->request->config = c->item;
     c->request->config_n = c->n;
-    /* Members of teams may give rights, too: over what is theirs. */
+    /* Team members may also grant permissions, but only on what their team owns. */
     c->request->owner_checked = !access_is_administrator(b, row);
     if (conn)
         c->request->principal = arena_copy(&c->request->arena, conn_principal(conn));
@@ -181,8 +181,7 @@ static void changes_send(struct broker *b, struct request_row *row, struct chang
     admin_wait(b, row, 0);
 }
 
-/* A refused one is found under what it is about: the Grant that it would be has no name that
- * anybody knows. */
+/* Audits a rejected ACL under its resource, because users do not know the generated Grant name. */
 static void audit_acl(struct audit_refusals *audit, int8_t resource, struct slice name,
                       int16_t error, const char *message)
 {
@@ -261,7 +260,7 @@ const struct handler handler_create_acls = {
 /* ---- DeleteAcls ---- */
 
 struct delete_work {
-    struct admin_work admin; /* first */
+    struct admin_work admin; /* must be first */
     struct wire_delete_acls_response resp;
 };
 

@@ -1,5 +1,6 @@
-/* AddPartitionsToTxn (24), AddOffsetsToTxn (25): where a transaction will write. For offsets that
- * is the group's partition of __consumer_offsets. All are added, or none. */
+/* AddPartitionsToTxn (24), AddOffsetsToTxn (25): register the partitions that a transaction will
+ * write to. For offsets, that is the group's partition of __consumer_offsets. Either all
+ * partitions are added or none. */
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
@@ -17,9 +18,9 @@ static struct txn_partition partition_of(const struct topic_row *t, int32_t inde
 
 struct add_work {
     struct txn_partition *partition;
-    int16_t *error; /* of each alone */
+    int16_t *error; /* per partition */
     size_t n;
-    bool refused; /* some has one */
+    bool refused; /* some partition has an error */
 };
 
 static int16_t topic_refused(struct broker *b, const struct request_row *row, struct slice name,

@@ -1,11 +1,11 @@
-/* DescribeClientQuotas, AlterClientQuotas (48, 49): the catalogue's Quotas in Kafka's words. */
+/* DescribeClientQuotas, AlterClientQuotas (48, 49): the catalogue's Quotas in Kafka's terms. */
 #include "kafka/admin.h"
 #include "kafka/client_quotas.h"
 #include "kafka/handlers.h"
 
-/* ---- what there is ---- */
+/* ---- DescribeClientQuotas ---- */
 
-/* One component of the filter against a document's word for that type of name. */
+/* Matches one filter component against the document's name for that entity type. */
 static bool quota_matches(const struct wire_describe_client_quotas_request_component *f,
                           struct slice own)
 {
@@ -86,9 +86,9 @@ const struct handler handler_describe_client_quotas = {
     .begin = describe_client_quotas_begin,
 };
 
-/* ---- changes ---- */
+/* ---- AlterClientQuotas ---- */
 
-/* Whom the entry is for. NULL: fine, else what is wrong. */
+/* Copies the entry's entity names into q. Returns NULL or an error message. */
 static const char *quota_entity(const struct wire_alter_client_quotas_request_entry *in,
                                 struct quota *q)
 {
@@ -105,7 +105,7 @@ static const char *quota_entity(const struct wire_alter_client_quotas_request_en
     return in->entity_n > 0 ? NULL : "the quota has no entity";
 }
 
-/* The document about exactly these names; NULL: there is none. */
+/* Returns the existing quota for exactly these entity names, or NULL. */
 static const struct quota *quota_there(const struct broker *b, const struct quota *q)
 {
     for (size_t i = b->view->documents_n - b->quotas_n; i < b->view->documents_n; i++) {
@@ -129,7 +129,7 @@ static const char *quota_change(const struct wire_alter_client_quotas_request_op
                : "there is no limit of this name, or it is too large";
 }
 
-/* What the entry asks for as a document of the catalogue. */
+/* Converts the entry into a catalogue request. Returns NULL or an error message. */
 static const char *quota_request(const struct broker *b, const struct request_row *row,
                                  const struct wire_alter_client_quotas_request_entry *in,
                                  struct request *r)

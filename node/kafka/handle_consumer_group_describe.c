@@ -1,5 +1,5 @@
-/* ConsumerGroupDescribe (69): groups of the new protocol. Of a classic one clients hear that it is
- * not found, and ask by DescribeGroups. A group that is named again is answered once. */
+/* ConsumerGroupDescribe (69): describes groups that use the new protocol. A classic group is
+ * reported as not found, and clients then use DescribeGroups. Duplicate IDs get a single result. */
 #include "broker/groups.h"
 #include "kafka/handlers.h"
 

@@ -1,5 +1,5 @@
-/* ConsumerGroupHeartbeat (68), the new protocol of groups (KIP-848): answered when what the member
- * is told stands on all in-sync replicas. */
+/* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
+ * once the state that it reports is on all in-sync replicas. */
 #include "broker/groups.h"
 #include "kafka/handlers.h"
 
@@ -34,7 +34,7 @@ static int16_t beat_refused(struct broker *b, struct request_row *row, const cha
                                     req->subscribed_topic_names[i], why);
     if (error || b->view->level >= VIEW_LEVEL_ONCE)
         return error;
-    /* An older node that took the group over would give its partitions out a second time. */
+    /* An older node that took over the group would assign its partitions a second time. */
     *why = "the consumer group protocol is available once every node of the cluster has been "
            "upgraded: until then set group.protocol=classic";
     return WIRE_E_UNSUPPORTED_VERSION;
@@ -66,7 +66,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     groups_called(b, c);
 }
 
-/* A node that may have been replaced lets nobody believe that all is as it was. */
+/* A coordinator that may have been replaced must not confirm the member's state. */
 static void beat_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
 {
     const struct beat_work *work = row->work;

@@ -1,5 +1,5 @@
 /* DescribeProducers (61): the idempotent producers that a replica remembers, and their open
- * transactions. Followers answer too, as Kafka's do. */
+ * transactions. Followers also respond, as in Kafka. */
 #include "broker/partition.h"
 #include "kafka/handlers.h"
 
@@ -31,7 +31,7 @@ static void count_open(void *arg, int64_t producer_id)
     ++*(size_t *)arg;
 }
 
-/* Its sequences may be forgotten among thousands of others; its transaction never is. */
+/* Lists a producer whose sequence state has been evicted. Open transactions are never evicted. */
 static void list_open(void *arg, int64_t producer_id)
 {
     const struct listing *l = arg;
