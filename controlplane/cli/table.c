@@ -7,7 +7,7 @@
 enum {
     GAP = 2,
     UNWRAPPED = 24,   /* a column up to this width is never wrapped: times, addresses, most names */
-    PARAGRAPH = 32,   /* a column that needs more even when wrapped is the first to move below */
+    PARAGRAPH = 32,   /* columns wider even when wrapped move below first */
     BELOW_INDENT = 4, /* of columns that continue below their row */
     LABEL_WIDTH = 15,
 };
@@ -46,7 +46,7 @@ void table_cell(const cJSON *item, const char *path, struct bytes *out)
         output_cell(item, path, out);
 }
 
-/* A title must not name one unit above values that have another. */
+/* Removes the unit from a title, because each value is shown with its own. */
 static struct slice title_of(struct table *t, const char *title)
 {
     if (ends_with(title, "_MS"))
@@ -120,8 +120,8 @@ static void move_columns(struct table *t, const struct column *columns)
 {
     for (size_t i = t->n - 1; i > 0 && row_width(t, false) > t->width; i--)
         if (is_blank(t, &t->column[i]))
-            t->column[i].place = BELOW; /* where values that are missing take no space */
-    /* This one is not worth a second line for every row of a long list. */
+            t->column[i].place = BELOW; /* missing values take no space there */
+    /* UPDATED is not worth a second line for every row of a long list. */
     for (size_t i = t->n - 1; i > 0 && t->rows > 1 && row_width(t, false) > t->width; i--)
         if (strcmp(columns[i].title, "UPDATED") == 0)
             t->column[i].place = HIDDEN;

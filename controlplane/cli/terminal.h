@@ -1,10 +1,10 @@
 #ifndef CLI_TERMINAL_H
 #define CLI_TERMINAL_H
 
-/* From now on what is printed to standard output and standard error shows control characters as
- * \x1b and \u0085 instead of sending them. */
+/* After this call, control characters written to standard output and standard error are escaped,
+ * as in \x1b and \u0085. */
 void terminal_guard(void);
-/* No bars from here on: what is printed goes to a file or a program. */
+/* Disables progress bars, for output that goes to a file or another program. */
 void progress_silence(void);
 
 #endif

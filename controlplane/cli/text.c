@@ -15,8 +15,9 @@ size_t text_line(struct slice text, size_t offset)
     return line;
 }
 
-/* UTF-16 by its mark, or by the zero bytes that the first character must have: every document
- * begins with ASCII. 0: it is not; 'l' or 'b': little or big end first. */
+/* Detects UTF-16 by its byte order mark or by the zero byte in the first character, since every
+ * document begins with ASCII. Returns 'l' for little-endian, 'b' for big-endian, or 0 if it is
+ * not UTF-16. */
 static char utf16_order(struct slice s)
 {
     if (s.n < 2)
@@ -84,7 +85,7 @@ static size_t first_invalid(struct slice s)
     return i;
 }
 
-/* What a byte means in Windows-1252, where that is a letter or a sign that people type. */
+/* The code point of a non-ASCII byte in Windows-1252, or 0 if it is not a letter or symbol. */
 static uint32_t windows_1252(uint8_t byte)
 {
     static const uint16_t signs[32] = {
@@ -94,7 +95,7 @@ static uint32_t windows_1252(uint8_t byte)
     return byte >= 0xA0 ? byte : byte >= 0x80 ? signs[byte - 0x80] : 0;
 }
 
-/* Texts hold no NUL and hardly any control character; keys, images and the like do. */
+/* Text has no NUL and few control characters, unlike keys, images and other binary files. */
 static bool looks_binary(struct slice s)
 {
     size_t controls = 0, n = s.n < 4096 ? s.n : 4096;
@@ -156,7 +157,7 @@ uint32_t *text_lines_of(const struct json_doc *doc, size_t first_line)
 {
     uint32_t *line = mem_alloc(doc->n * sizeof *line);
     uint32_t at = 0, now = (uint32_t)first_line;
-    for (uint32_t i = 0; i < doc->n; i++) { /* nodes stand in the order of the text */
+    for (uint32_t i = 0; i < doc->n; i++) { /* nodes are in text order */
         for (; at < doc->node[i].start; at++)
             now += doc->text.p[at] == '\n';
         line[i] = now;
@@ -178,7 +179,7 @@ int text_read_secret(const char *path, size_t most, struct bytes *out, struct er
     return rc != 0 ? rc : text_decode_secret(path, out, err);
 }
 
-/* What stands at the place that JSON does not allow. */
+/* Returns a hint about the invalid JSON at this offset. */
 static const char *json_hint(struct slice s, size_t at)
 {
     static const struct {

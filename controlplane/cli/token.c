@@ -1,4 +1,4 @@
-/* writ token: named tokens of the admin API; writ rotate: the cluster's own secrets. */
+/* writ token manages named tokens of the admin API; writ rotate replaces the cluster's secrets. */
 #include "cli/internal.h"
 
 /* {"name":..,"role":..,"topics":["shop.*"],..} */
@@ -102,7 +102,7 @@ int cli_rotate_token(struct cli *c)
 
 enum { AUTHORITY_STEPS = 3, FOLLOW_MS = 60000, FOLLOW_PAUSE_MS = 300 };
 
-/* One step, as soon as every node has followed the one before. */
+/* Performs one step, as soon as every node has completed the previous one. */
 static int rotate_step(struct cli *c, struct answer *a)
 {
     int64_t until_ms = clock_monotonic_ms() + FOLLOW_MS;
@@ -118,7 +118,7 @@ static int rotate_step(struct cli *c, struct answer *a)
     }
 }
 
-/* Goes on where an earlier run was stopped. */
+/* Resumes where an earlier run was interrupted. */
 int cli_rotate_authority(struct cli *c)
 {
     int rc = 0;

@@ -1,5 +1,6 @@
-/* For rooms above that carry out commands of this room's table, because they need more than the
- * admin API: the parsed command line, which node with which token, answers, progress, messages. */
+/* Interface for higher modules that implement commands of this module's table because they need
+ * more than the admin API. It provides the parsed command line, the target node and token,
+ * responses, progress bars and messages. */
 #ifndef CLI_TOOL_H
 #define CLI_TOOL_H
 
@@ -8,15 +9,15 @@
 #include "cli/internal.h"
 
 struct cli_tool {
-    const char *path; /* of the command, before whose `run` in the table this one goes */
+    const char *path; /* command whose `run` in the table this overrides */
     int (*run)(struct cli *c);
 };
 
-/* argv as main got it: argv[1] names the command. Returns the exit code: 0 done, 1 refused or
- * differs, 2 usage, 3 cannot reach. */
+/* Takes main's argv, in which argv[1] names the command. Returns the exit code: 0 success, 1
+ * rejected or different, 2 usage error, 3 unreachable. */
 int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t tools_n);
 
-/* Is the output for a person: with --readable, or a table on a terminal? */
+/* Should the output be human-readable? True with --readable, or for a table on a terminal. */
 bool cli_is_readable(const struct cli *c);
 
 #endif

@@ -1,5 +1,5 @@
-/* writ upgrade: one node after the other, each back in sync before the next one's turn. It changes
- * nothing itself: a person does, or the command that --run names. */
+/* writ upgrade: upgrades one node at a time and waits until it is back in sync before the next.
+ * The upgrade itself is performed by the operator or by the --run command. */
 #include "base/version.h"
 #include "cli/context.h"
 #include "cli/waiting.h"
@@ -15,14 +15,14 @@ struct upgrade {
     struct waiting_node node[WAITING_NODES_MAX];
     size_t n;
     struct release target;
-    const char *version, *command; /* version: as it was given, for {version} */
+    const char *version, *command; /* version: as given, for {version} */
     bool restart;
     int64_t timeout_ms;
 };
 
 /* ---- the command ---- */
 
-/* As one word of the shell, whatever it holds. */
+/* Appends any value as a single shell word, quoted if necessary. */
 static void put_word(struct bytes *out, const char *value)
 {
     static const char plain[] =
@@ -54,7 +54,7 @@ static void put_command(struct bytes *out, const struct upgrade *u, const struct
     }
 }
 
-/* Its end, or -1 when it takes too long and was ended. */
+/* Returns the child's wait status, or -1 if it timed out and was killed. */
 static int wait_child(pid_t pid, int64_t timeout_ms)
 {
     int64_t end_ms = clock_monotonic_ms() + timeout_ms;
@@ -113,7 +113,7 @@ static const struct waiting_node *first_bad(const struct upgrade *u)
     return NULL;
 }
 
-/* All must be as they should be before one is taken out of service. One may be a moment behind. */
+/* All nodes must be in sync before one is taken out of service. Waits briefly for one that lags. */
 static int check_all(struct upgrade *u)
 {
     int64_t end_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
@@ -131,7 +131,7 @@ static int check_all(struct upgrade *u)
                           bad->id, bad->why, bad->id);
 }
 
-/* Who costs the cluster least goes first, the controller last. */
+/* Upgrade order: observers first, then voters, and the controller last. */
 static int rank(const struct waiting_node *n)
 {
     return n->controller ? 2 : n->voter;
@@ -186,7 +186,7 @@ static int upgrade_one(struct upgrade *u, const struct waiting_node *n)
     return rc;
 }
 
-/* This program's version, named or not, stands for this program's build or a later one. */
+/* This program's version, whether explicit or the default, means this build or a later one. */
 static bool choose_target(struct upgrade *u)
 {
     if (u->version != NULL && strcmp(u->version, writ_version) != 0)
@@ -211,11 +211,11 @@ int cli_upgrade(struct cli *c)
         return CLI_USAGE;
     int rc = context_target(c);
     if (rc == 0) {
-        node_know_others(c, "0"); /* each of them goes away for a while */
+        node_know_others(c, "0"); /* each node will be down for a while */
         rc = check_all(&u);
     }
     while (rc == 0) {
-        /* The list is new after each one, in the same order. */
+        /* The list is refreshed after each node, in the same order. */
         for (size_t i = 0; i < u.n; i++) {
             done[i] = false;
             for (size_t k = 0; k < n; k++)

@@ -1,5 +1,5 @@
-/* user add|passwd|list|remove. A password never stands in a command line, where others can read it:
- * it comes from a file or standard input, or is made here and shown once. */
+/* writ user add|passwd|list|remove. A password never appears on the command line, where others
+ * could read it. It is read from a file or standard input, or is generated here and shown once. */
 #include "cli/internal.h"
 
 #include "base/codec.h"
@@ -13,7 +13,7 @@ enum { PASSWORD_FILE_MAX = 4096, MADE_BYTES = 18 };
 static const struct column columns[] = {
     {"USER", "name"}, {"MECHANISMS", "mechanisms"}, {"CHANGED", "updated_at"}};
 
-/* The names of the mechanisms in one text, as the table shows them. */
+/* Joins the mechanism names into one string for the table. */
 static void add_mechanisms(cJSON *user)
 {
     const cJSON *k;
@@ -46,7 +46,7 @@ int cli_user_list(struct cli *c)
     return rc;
 }
 
-/* One line without its end, or a password that is made. */
+/* Reads the password as one line without its terminator, or generates one. */
 static int take_password(struct cli *c, struct bytes *password, bool *made)
 {
     const char *path = cli_value(c, "password-file");
@@ -75,7 +75,7 @@ static void wipe(struct bytes *b)
     bytes_free(b);
 }
 
-/* No path can have the segments "." and "..". */
+/* "." and ".." cannot be path segments, so these names go in the query. */
 static void add_user_path(struct bytes *path, const char *name)
 {
     bool dots = strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
@@ -116,7 +116,7 @@ static int put_password(struct cli *c, bool is_new)
                           stored);
         answer_free(&a);
     }
-    if (rc == 0 && made) /* alone on standard output, so that a script can keep it */
+    if (rc == 0 && made) /* alone on standard output, so scripts can capture it */
         (void)printf("%s\n", bytes_cstr(&password));
     if (rc == 0)
         (void)fprintf(stderr, "%s %s%s\n", is_new ? "added user" : "changed the password of",

@@ -1,4 +1,4 @@
-/* writ node wait, and looking whether nodes are in sync. */
+/* writ node wait, and checking whether nodes are in sync. */
 #include "cli/waiting.h"
 
 #include "base/codec.h"
@@ -28,7 +28,7 @@ static void take_host(const char *url, char out[256])
                    at + bracket);
 }
 
-/* What the cluster says of it. */
+/* Reads the node's entry in the cluster's node list. */
 static void take_member(struct waiting_node *n, const cJSON *item)
 {
     *n = (struct waiting_node){
@@ -45,7 +45,7 @@ static void take_member(struct waiting_node *n, const cJSON *item)
         (void)snprintf(n->why, sizeof n->why, "it is not serving clients (%s)", state);
 }
 
-/* What it says of itself. */
+/* Reads the status that the node itself reports. */
 static void take_status(struct waiting_node *n, const cJSON *own, int64_t version)
 {
     const cJSON *partitions = member(own, "partitions"), *catalogue = member(own, "catalogue");
@@ -85,7 +85,7 @@ static int ask(const struct cli *c, const char *path, struct answer *a, bool qui
     *a = (struct answer){0};
     if (client_call(c->target, "GET", path, NULL, &a->status, &a->body, &err) != 0 ||
         a->status != 200) {
-        if (a->status == 401 || a->status == 403) { /* no time will mend that: it says why */
+        if (a->status == 401 || a->status == 403) { /* permanent: repeat to print the error */
             answer_free(a);
             return answer_get(c, "GET", path, NULL, a);
         }
@@ -127,7 +127,7 @@ int waiting_look(const struct cli *c, struct waiting_node *list, size_t *n, bool
 
 /* ---- waiting ---- */
 
-/* Is it as it should be? Else n->why says what is not. */
+/* Does the node meet the conditions? If not, n->why has the reason. */
 static bool is_there(const struct waiting_for *w, struct waiting_node *n)
 {
     if (n->answers && n->broker_epoch <= w->after_epoch)
@@ -147,7 +147,7 @@ static bool is_there(const struct waiting_for *w, struct waiting_node *n)
 int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiting_node *out)
 {
     struct waiting_node list[WAITING_NODES_MAX];
-    /* One list without the node proves nothing: who gave it may be behind, or just starting. */
+    /* One list without the node proves nothing: the responding node may be lagging or starting. */
     enum { MISSED_MS = 1000 };
     int64_t missed_ms = clock_monotonic_ms(), end_ms = missed_ms + w->timeout_ms;
     struct progress p;
@@ -221,7 +221,7 @@ int cli_node_wait(struct cli *c)
     int rc = context_target(c);
     if (rc != 0)
         return rc;
-    node_know_others(c, id); /* it may be the one that does not answer */
+    node_know_others(c, id); /* the target node may be the one that is down */
     rc = waiting_until(c, &w, &node);
     if (rc == 0)
         (void)printf("Node %d is in sync: %lld replicas, version %s.\n", w.node,

@@ -1,4 +1,4 @@
-/* Is a node in sync? What node wait and upgrade wait for. */
+/* Waits for nodes to be in sync, for writ node wait and writ upgrade. */
 #ifndef CLI_WAITING_H
 #define CLI_WAITING_H
 
@@ -7,42 +7,42 @@
 
 enum { WAITING_WHY_BYTES = 256, WAITING_NODES_MAX = 128 };
 
-/* A node as the cluster tells it. */
+/* A node's state as reported by the cluster. */
 struct waiting_node {
     int32_t id;
     bool gone;
-    bool answers; /* it has told its own status */
-    bool in_sync; /* it serves, and all its replicas are in the ISRs; else `why` says what is
-                     missing */
+    bool answers; /* it has reported its own status */
+    bool in_sync; /* serving, with all replicas in ISRs; else see `why` */
     char why[WAITING_WHY_BYTES];
     struct release runs;
-    char host[256]; /* at which its admin port is reached */
+    char host[256]; /* host of its admin listener */
     bool voter, controller;
-    int64_t broker_epoch; /* rises with each start */
+    int64_t broker_epoch; /* increases with each restart */
     int64_t replicas, applied;
 };
 
-/* All nodes, those that are gone left out. 0, or an exit code: with `quiet` nothing is told. */
+/* Lists all nodes except those that have left. Returns 0 or an exit code. `quiet` suppresses
+ * error messages. */
 int waiting_look(const struct cli *c, struct waiting_node *list, size_t *n, bool quiet);
 struct waiting_node *waiting_find(struct waiting_node *list, size_t n, int32_t id);
 
 struct waiting_for {
     int32_t node;
-    const struct release *release; /* NULL: whatever it runs */
-    int64_t after_epoch;           /* it must have started since; 0: any */
+    const struct release *release; /* NULL: any release */
+    int64_t after_epoch;           /* broker epoch must exceed this; 0: any */
     int64_t timeout_ms;
 };
-/* 0 when it is so; CLI_REFUSED after the time, CLI_UNREACHABLE when nobody answers for long; told.
- */
+/* Returns 0 once the conditions are met. On a timeout, prints an error and returns CLI_REFUSED,
+ * or CLI_UNREACHABLE if no node responds. */
 int waiting_until(const struct cli *c, const struct waiting_for *w, struct waiting_node *out);
-/* node.c: the admin addresses of the other nodes, to be asked when this one is away. */
+/* node.c: learns the admin addresses of the other nodes, for use while this one is down. */
 void node_know_others(struct cli *c, const char *id);
-/* restart_turn.c: the cluster's word that this node may restart now, waited for; a controller of a
- * release that gives none is no hindrance. */
+/* restart_turn.c: waits for the cluster's permission to restart the node. Succeeds if the
+ * controller's release does not support turns. */
 int turn_take(const struct cli *c, int32_t node, int64_t timeout_ms);
-/* The value of --to or --version. False: it is invalid, which has been reported. */
+/* Parses --to or --version. If it is invalid, prints an error and returns false. */
 bool waiting_release(const struct cli *c, const char *option, struct release *out);
-/* --timeout, 10 minutes without it; false: it has been told that it is none. */
+/* Parses --timeout (default: 10 minutes). If it is invalid, prints an error and returns false. */
 bool waiting_timeout(const struct cli *c, int64_t *ms);
 
 #endif

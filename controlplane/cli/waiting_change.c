@@ -1,4 +1,4 @@
-/* writ change: what waits for somebody's consent. */
+/* writ change: changes that are waiting for approval. */
 #include "cli/internal.h"
 
 static void make_path(const struct cli *c, const char *more, struct bytes *path)
@@ -9,7 +9,7 @@ static void make_path(const struct cli *c, const char *more, struct bytes *path)
     bytes_add_str(path, more);
 }
 
-/* What one change does, in one line of the table. */
+/* Joins the lines of each change's summary so that it fits on one table row. */
 static void join_lines(const cJSON *list)
 {
     const cJSON *item;

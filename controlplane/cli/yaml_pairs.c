@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/json_text.h"
 
-/* U+D800 to U+DFFF stand as U+E000 to U+E7FF meanwhile. */
+/* Surrogates (U+D800 to U+DFFF) are temporarily mapped to U+E000 to U+E7FF. */
 enum { HIGH = 0xD800, LOW = 0xDC00, MOVED = 0x0800, ESCAPE_BYTES = 6, PAIR_BYTES = 12 };
 
 static bool escape_at(struct slice s, size_t i, uint32_t *c)
@@ -12,14 +12,15 @@ static bool escape_at(struct slice s, size_t i, uint32_t *c)
            json_hex4(s.p + i + 2, c);
 }
 
-/* Two escapes of which the second half begins at `base` and the first 0x400 before. */
+/* Matches a pair of escapes: the first in the 0x400 code points from `high`, and the second in
+ * the next 0x400. */
 static bool pair_at(struct slice s, size_t i, uint32_t high, uint32_t *a, uint32_t *b)
 {
     return s.n - i >= PAIR_BYTES && escape_at(s, i, a) && escape_at(s, i + ESCAPE_BYTES, b) &&
            *a >= high && *a < high + 0x400 && *b >= high + 0x400 && *b < high + 0x800;
 }
 
-/* Upper or lower case as the first digit has it. */
+/* Rewrites the first two hex digits of an escape, using the case of the existing first digit. */
 static void put_escape(uint8_t *p, uint32_t c)
 {
     static const char lower[] = "0123456789abcdef", upper[] = "0123456789ABCDEF";
@@ -50,7 +51,7 @@ bool yaml_pairs_hide(struct slice text, struct bytes *out)
             break;
         i = (size_t)(at - text.p);
         if (!pair_at(text, i, HIGH, &a, &b)) {
-            i++; /* an escaped backslash escapes nothing */
+            i++; /* skip the escaped character, such as a backslash */
             continue;
         }
         if (!found) {
@@ -66,7 +67,7 @@ bool yaml_pairs_hide(struct slice text, struct bytes *out)
     return found;
 }
 
-/* A private character as UTF-8: EE, then the rest of its 12 bits. */
+/* Decodes a private use character from UTF-8: 0xEE, then two bytes with the low 12 bits. */
 static uint32_t private_at(struct slice s, size_t i)
 {
     return s.n - i >= 3 && s.p[i] == 0xEE && s.p[i + 1] < 0xA0

@@ -1,5 +1,5 @@
-/* A restore into a catalogue in memory: the same requests, decided and applied by the same code as
- * in a cluster. */
+/* A trial restore into an in-memory catalogue. It uses the same requests, decided and applied by
+ * the same code, as a restore into a cluster. */
 #include "catalogue/archive_units.h"
 #include "decide/decide.h"
 
@@ -23,7 +23,7 @@ static struct request *trial_request(struct trial *t, enum request_kind kind)
     return r;
 }
 
-/* Takes the request. *response (NULL is allowed) is replaced with the body of the result. */
+/* Takes ownership of r. Unless response is NULL, *response is replaced with the result's body. */
 static int trial_do(struct trial *t, struct request *r, struct bytes *response, struct err *err)
 {
     struct bytes entry = {0};

@@ -5,29 +5,29 @@
 
 #include "catalogue/catalogue.h"
 
-/* Computes what a request would do. *facts stays empty when nothing is to be written (refused, a
- * plan, or no change): then *out is the final answer. Otherwise propose *facts through Raft, and
- * the answer is what apply returns. Leaves the state as it was. */
+/* Computes what a request would do, without changing the state. *facts stays empty if there is
+ * nothing to write (a rejection, a plan, or no change), and *out is then the final response.
+ * Otherwise propose *facts through Raft; the response is the result of applying them. */
 void catalogue_decide(struct catalogue *c, const struct request *r, struct bytes *facts,
                       struct result *out);
 
-/* The same in steps, for a thread that has other work: begin; more() until it says false, then *out
- * is as above; entry() until it says false. Each entry is proposed when the one before it was
- * applied; the last one, which is empty when nothing is to be written, has the answer. All others
- * are parts of a staged change: there are some when the writes are longer than part_bytes (0:
- * never; every node must be able to take them). `work` bounds one step: so many documents. r, out
- * and the report are borrowed until the end. Between the steps nodes and partitions may change, but
- * no document. */
+/* Incremental form of catalogue_decide, for a thread that has other work. Call begin(), then
+ * more() until it returns false, at which point *out is as above, then entry() until it returns
+ * false. Propose each entry after the previous one has been applied. The last entry yields the
+ * response, and is empty if there is nothing to write. Earlier entries are parts of a staged
+ * change, which is used when the writes exceed part_bytes (0: never; all nodes must support
+ * staged changes). `work` is the maximum number of documents per step. r, out and the report are
+ * borrowed until end(). Nodes and partitions may change between steps, but documents must not. */
 struct decision;
 struct decision *catalogue_decide_begin(struct catalogue *c, const struct request *r,
                                         size_t part_bytes, struct result *out);
 bool catalogue_decide_more(struct decision *d, size_t work);
 bool catalogue_decide_entry(struct decision *d, struct bytes *entry);
-bool catalogue_decide_staged(const struct decision *d); /* decided, and there are parts */
-void catalogue_decide_end(struct decision *d);          /* at any time */
+bool catalogue_decide_staged(const struct decision *d); /* decided, and split into parts */
+void catalogue_decide_end(struct decision *d);          /* may be called at any time */
 
-/* Are there contracts from before that the registry does not have yet? SUBJECT_ADOPT brings some.
- */
+/* Are there older contracts that are not yet in the registry? Each SUBJECT_ADOPT adds some of
+ * them. */
 bool catalogue_subjects_due(struct catalogue *c);
 
 /* The entry that discards the parts of a staged change (catalogue_staged). */

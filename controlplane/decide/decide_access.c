@@ -1,4 +1,4 @@
-/* Who may do what: grants, and the switch. */
+/* Decides changes to permissions: grants, and turning access control on or off. */
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
@@ -8,7 +8,8 @@
 
 static const enum meta_key row_key = META_KEY_ACCESS;
 
-/* One that Kafka's requests bring. NULL: it is none, and *errors or *err say why. */
+/* Parses a document from a Kafka request. Returns NULL if invalid, with the reason in *errors or
+ * *err. */
 static struct document *parse_document(struct slice json, struct document_errors *errors,
                                        struct err *err)
 {
@@ -35,7 +36,7 @@ static bool names_administrators(enum document_kind kind)
     return kind == DOCUMENT_GRANT || kind == DOCUMENT_TEAM;
 }
 
-/* As the documents would be: by them, is there somebody but root who could change them? */
+/* After the change, would the documents allow anyone other than root to change them? */
 static bool has_administrator(struct plan *p)
 {
     const struct request *r = p->r;
@@ -80,7 +81,7 @@ void grants_settle(struct plan *p)
         guard(p);
 }
 
-/* A scope must not reveal the names that it matches, to a token that only plans either. */
+/* A prune scope must not reveal the names that it matches, even to a plan-only token. */
 static bool is_hidden(struct plan *p, enum document_kind kind, struct slice name)
 {
     if (kind == DOCUMENT_TOPIC)
@@ -103,8 +104,8 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
                 SLICE_FMT(p->r->prune_scope), SLICE_FMT(p->r->principal));
         return false;
     }
-    /* While access is off nobody looks whose a document is: then a token is held by topics' names.
-     */
+    /* While access control is off, ownership is not checked, so a token is limited only by topic
+     * names. */
     bool held = !t || p->v->access || kind == DOCUMENT_TOPIC ||
                 (t->bounds.role == ACCESS_ROLE_ADMINISTRATOR && !t->bounds.topics_n);
     if (t && kind == DOCUMENT_PRODUCER)
@@ -130,13 +131,14 @@ static const char *some_of(struct arena *a, const struct name_list *names)
     return names->n > NAMED ? arena_printf(a, "%s and %zu more", text, names->n - NAMED) : text;
 }
 
-/* One of the documents that name a pattern. */
+/* A document that names a given topic pattern. */
 struct opener {
-    size_t at; /* among the view's */
+    size_t at; /* index among the view's documents */
     const struct opener *next;
 };
 
-/* A folder may bring thousands of topics, and the cluster have thousands of documents. */
+/* Indexes documents by topic pattern, since there may be thousands of both new topics and
+ * documents. */
 static void load_openers(struct plan *p)
 {
     for (size_t i = 0; i < p->v->documents_n; i++) {
@@ -160,7 +162,8 @@ static int by_place(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Their places in order, one for each pattern that fits; the caller's. */
+/* Returns sorted document indexes, one per pattern that matches the topic. The caller frees
+ * them. */
 static size_t *openers_of(struct plan *p, struct slice topic, size_t *n)
 {
     uint8_t *prefix = arena_alloc(&p->arena, topic.n + 1);
@@ -187,7 +190,7 @@ static size_t *openers_of(struct plan *p, struct slice topic, size_t *n)
 void plan_tell_opened(struct plan *p, const struct contract *k)
 {
     enum { TOPICS_MAX = 500, WRITE = 1 << ACCESS_WRITE, READ = 1 << ACCESS_READ };
-    if (p->created > TOPICS_MAX) /* all documents may fit each */
+    if (p->created > TOPICS_MAX) /* every document might match every topic */
         return;
     size_t n, *at = openers_of(p, k->name, &n);
     for (size_t i = 0; i < n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
@@ -203,7 +206,8 @@ void plan_tell_opened(struct plan *p, const struct contract *k)
         if (!(may & (WRITE | READ)) || plan_document(p, d->kind, d->name) ||
             plan_goes(p, d->kind, d->name))
             continue;
-        /* Without a Producer that names them, a contract takes from them only what is signed. */
+        /* Unless a Producer names the principals, a contract accepts only signed records from
+         * them. */
         bool by_signature = d->kind == DOCUMENT_GRANT && plan_is_judged(p, k);
         const char *write = by_signature ? "write signed records to" : "write";
         const char *both = by_signature ? "read it, and write signed records to" : "write and read";
@@ -225,7 +229,7 @@ struct slice plan_unchecked(const struct plan *p)
     return checked ? SLICE_LIT("") : p->r->principal;
 }
 
-/* Whoever reached a Kafka listener could have set an administrator's password. */
+/* While access control was off, any Kafka client could have set an administrator's password. */
 static void guard_unchecked(struct plan *p)
 {
     enum { NAMED = 3 };
@@ -276,7 +280,7 @@ static void put_document(struct plan *p, struct slice json)
     document_free(d);
 }
 
-/* request.config: the name of each document, and its text or, to delete it, none. */
+/* request.config holds each document's name and its text, or no text to delete it. */
 void decide_grants(struct plan *p)
 {
     const struct request *r = p->r;

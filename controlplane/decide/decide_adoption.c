@@ -8,7 +8,7 @@
 
 static const char action[] = "topic.adopt";
 
-/* Where contracts are optional, the topic goes on without one. */
+/* Reports a failed adoption. Where contracts are optional, the topic continues without one. */
 static void fail(struct plan *p, struct slice name, const struct document_error *why, bool fatal)
 {
     const struct policy *policy = view_adopting(p->v, name);
@@ -22,7 +22,7 @@ static void fail(struct plan *p, struct slice name, const struct document_error 
                   LOG_T("why", why->detail));
 }
 
-/* Everything that can be checked before the plan is written to. The caller frees out's members. */
+/* Runs all checks that are possible before writing to the plan. The caller frees out's members. */
 static void prepare(struct plan *p, struct slice text, struct request_document *out,
                     struct document_errors *errors)
 {
@@ -50,7 +50,7 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     bytes_free(&whole);
 }
 
-/* The policy acts for the team, whoever has sent the request. */
+/* The policy acts on behalf of the team, regardless of who sent the request. */
 static void apply(struct plan *p, const struct request_document *d)
 {
     const struct request *asked = p->r;
@@ -86,14 +86,14 @@ static void rehearse(const struct plan *p, const struct request_document *d,
     result_free(&result);
 }
 
-/* These cannot be known before a schema is registered. */
+/* Is this a violation that cannot be checked until a schema is registered? */
 static bool needs_schema(const struct document_error *e)
 {
     return strcmp(e->code, "policy.format") == 0 || strcmp(e->code, "policy.required") == 0;
 }
 
-/* Applies the contract if it has a value schema, and otherwise only checks it. True: that decides
- * the request. */
+/* Applies the contract if it has a value schema, and otherwise only checks it. Returns true if
+ * this decides the request. */
 static bool adopt(struct plan *p, struct slice name, struct slice text)
 {
     struct request_document d = {0};
@@ -129,7 +129,8 @@ static bool adopt_topic(struct plan *p, struct adoption of)
     return decided;
 }
 
-/* The topic keeps a default that the policies have moved, so that its contract changes nothing. */
+/* Stores a default that the policies override, so that the later contract does not change the
+ * topic. */
 static void add_default(struct plan *p, struct view_config *config, size_t *n, const char *name,
                         int64_t value)
 {

@@ -5,14 +5,14 @@
 
 #include "decide/plan.h"
 
-/* A Kafka client creates the topic with these settings, of which there is room for ADOPTION_CONFIGS
- * more. True: it is decided, as a topic with a contract or as an error. False: the topic is to be
- * created without a contract, with the settings as they are now. */
+/* Called when a Kafka client creates a topic. config must have space for ADOPTION_CONFIGS more
+ * settings. Returns true if the request is decided, as a topic with a contract or as an error.
+ * Returns false if the topic is to be created without a contract, using the updated config. */
 enum { ADOPTION_CONFIGS = 2 };
 bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *config_n);
 /* SUBJECT_CONTRACT: a schema was registered for a topic that exists. */
 void adoption_at_registration(struct plan *p);
-/* A new or changed policy that has `adopt`. */
+/* Validates a new or changed policy that has `adopt`. */
 void adoption_check_policy(struct plan *p, int index, const struct policy *policy);
 
 #endif

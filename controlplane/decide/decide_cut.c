@@ -3,7 +3,7 @@
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 
-/* What the brokers have reported of each partition; NULL: nothing. */
+/* The brokers' report for each partition, or NULL where there is none. */
 static const struct report_partition **reports_of(struct plan *p, const struct view_topic *t)
 {
     const struct report_partition **of = (const struct report_partition **)arena_zalloc(
@@ -16,8 +16,8 @@ static const struct report_partition **reports_of(struct plan *p, const struct v
     return of;
 }
 
-/* The number of offsets that go; -1: rejected. An offset beyond the end would delete records that
- * have not been written yet. */
+/* Returns the number of offsets to be deleted, or -1 if the request is rejected. An offset
+ * beyond the end would delete records that have not been written yet. */
 static int64_t count_lost(struct plan *p, const struct view_topic *t)
 {
     const struct report_partition **of = reports_of(p, t);
