@@ -1,4 +1,4 @@
-/* EndTxn (26): answered when the decision is on all replicas in sync. The markers follow. */
+/* EndTxn (26). Responds once the decision is on all in-sync replicas. Markers are written later. */
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 

@@ -1,11 +1,12 @@
-/* Fetch (1). A fetch is looked at when it is the head of its connection's line: it answers at once
- * when min_bytes are there, when something is wrong, or when max_wait_ms is 0; otherwise it waits
- * in the list of each of its partitions. Records go out as ranges of segment files. Ranges whose
- * CRCs were not checked recently are brought in by a reader thread (EFFECT_READ) and checked
- * here before they are served. A request of a session (KIP-227) is made whole first.
+/* Fetch (1). A fetch is processed when it reaches the head of its connection's queue. It
+ * responds immediately if min_bytes are available, on an error, or if max_wait_ms is 0.
+ * Otherwise it joins the wait list of each of its partitions. Records are sent as ranges of
+ * segment files. A range whose CRCs were not checked recently is loaded by a reader thread
+ * (EFFECT_READ) and verified here before it is served. A session's incremental request (KIP-227)
+ * is first expanded to a full one.
  *
- * Consumers see what is below visible_offset. Followers (on the replica port only) get all that
- * is written, also what is not synced yet; their request tells how far they are themselves. */
+ * Consumers see the records below visible_offset. Followers (on the replica listener only) get
+ * everything written, even if not yet synced, and report their own progress in the request. */
 #include "broker/fetch_session.h"
 #include "broker/lease.h"
 #include "broker/login.h"
@@ -21,9 +22,9 @@
 #include "base/log.h"
 #include "log/clean.h"
 
-/* ---- looking ---- */
+/* ---- finding ranges ---- */
 
-/* What this reader may see of the log. */
+/* Returns the offset up to which this requester may read. */
 static int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
 {
     const struct fetch_work *work = part->row->work;
@@ -32,7 +33,7 @@ static int64_t fetch_limit(const struct broker *b, const struct fetch_part *part
                                : visible_offset(b, part->row->conn, p, work->committed);
 }
 
-/* The range at part->from. */
+/* Finds the range that starts at part->from. */
 static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
 {
     struct partition *p = part->partition;
@@ -44,7 +45,7 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
     }
     uint64_t max = part->room;
     if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
-        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift takes no more than there is room for */
+        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift still enforces part->room */
     int code = work->follower >= 0
                    ? plog_read_written(b->store, p->log, part->from, max, &part->range, &err)
                    : plog_read(b->store, p->log, part->from, max, limit, &part->range, &err);
@@ -58,13 +59,14 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
     if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
         part->range.size_bytes = 0;
     if (work->searches >= BROKER_FETCH_SEARCHES && part->from > part->offset)
-        part->range.verified = false; /* the search goes on when the reader thread is back */
+        part->range.verified = false; /* resume the search after the reader thread's turn */
     part->is_sifted = false;
     part->sifted.pieces_n = 0;
 }
 
-/* One partition: error, or the range that is there. room: bytes that may still be sent. first:
- * nothing was found yet, so the first batch is taken whatever its size. */
+/* Sets the error or the available range for one partition. `room` is the number of bytes that
+ * may still be sent. `first` means that nothing has been found yet, so the first batch is taken
+ * regardless of its size. */
 static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool first)
 {
     struct partition *p = part->partition;
@@ -75,7 +77,7 @@ static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room,
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
     part->room = max < room ? max : room;
     part->is_first = first;
-    /* Below a start that consumers may not be told yet: what is at this offset is not known. */
+    /* The offset is below a log start that may not be reported to consumers yet, so wait. */
     if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0) {
         part->from = part->offset;
         return;
@@ -86,8 +88,8 @@ static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room,
     }
     do {
         fetch_pass_known_gap(part, limit);
-        /* Between what it may see and the end: it has seen more of this log than this node is sure
-         * of (a new leader knows a high watermark that is behind). It waits. */
+        /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a
+         * new leader's high watermark lags. */
         if (part->from >= limit)
             return;
         fetch_find(b, part, limit);
@@ -99,23 +101,23 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     struct partition *p = part->partition;
     struct err err = {0};
     if (p && plog_range_is_replaced(p->log, &part->range))
-        part->range.size_bytes = 0; /* compacted meanwhile: the reader asks again */
+        part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
     if (!p || part->error || part->range.size_bytes == 0 ||
         store_range_is_verified(b->store, &part->range))
         return;
     if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
-        /* The log may have been truncated since: what was read is nobody's any more. */
+        /* The log may have been truncated since the read, so the data is no longer valid. */
         part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
         part->range.size_bytes = 0;
         return;
     }
-    plog_range_refresh(p->log, &part->range); /* it may have been checked ahead meanwhile */
+    plog_range_refresh(p->log, &part->range); /* read-ahead may have verified it meanwhile */
     if (part->range.verified || plog_verify(b->store, p->log, &part->range, &err) == 0) {
         part->range.verified = true;
         return;
     }
     if (part->offset < plog_start_offset(p->log)) {
-        part->range.size_bytes = 0; /* retention has removed the file: the reader asks again */
+        part->range.size_bytes = 0; /* removed by retention; the client will retry */
         return;
     }
     b->metrics.corrupt_ranges++;
@@ -124,21 +126,21 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
     fetch_unreadable(b, part);
 }
 
-/* ---- who may ---- */
+/* ---- permissions ---- */
 
-/* topic "": an id that no topic has. */
+/* `topic` is "" for an unknown topic ID. */
 static int16_t fetch_refused(const struct broker *b, const struct request_row *row,
                              struct slice topic)
 {
     int16_t refused =
         topic.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, topic) : (int16_t)0;
     if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
-        return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client asks who is, and comes again */
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
     return refused;
 }
 
-/* While a fetch waited its right may have been revoked, its token may have ended, or the node may
- * have lost the lease by which it would know. */
+/* Rechecks permissions. While the fetch waited, its permission may have been revoked, its token
+ * may have expired, or the node may have lost the lease that keeps its view current. */
 static void fetch_ask_again(const struct broker *b, struct request_row *row)
 {
     struct fetch_work *work = row->work;
@@ -146,10 +148,10 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
     if (!b->view->access && !expired)
         return;
     bool same = work->view_version == b->view->version && !expired && lease_confirmed(b);
-    if (same || work->follower >= 0 || work->reads) /* reads: it is asked when they are back */
+    if (same || work->follower >= 0 || work->reads) /* rechecked when the reads finish */
         return;
     work->view_version = b->view->version;
-    fetch_unlink_all(work); /* before parts lose their partitions; who waits on is linked anew */
+    fetch_unlink_all(work); /* before parts lose their partitions; relinked if it waits again */
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         int16_t refused = 0;
@@ -158,7 +160,7 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
         if (!refused)
             continue;
         part->error = refused;
-        part->partition = NULL; /* nor is it told where the log ends */
+        part->partition = NULL; /* also hides the log's end offset */
         part->range.size_bytes = 0;
     }
 }
@@ -190,23 +192,24 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         if (part->partition && !part->error && fetch_is_served(b, part))
             fetch_look(b, part, room > used ? room - used : 0, found == 0);
         if (part->error || part->diverges || part->sent_on) {
-            part->range.size_bytes = 0; /* what an earlier look has found */
+            part->range.size_bytes = 0; /* discard the result of an earlier pass */
             *wrong = true;
         }
-        found += part->range.size_bytes; /* with what is left out: a gap does not add a wait */
+        found += part->range.size_bytes; /* includes skipped bytes, so gaps add no wait */
         used += fetch_size_bytes(part);
     }
     return found;
 }
 
-/* True when reads were asked for: the fetch goes on when they are back. */
+/* Returns true if reads were requested. The fetch resumes when they complete. */
 static bool fetch_read_first(struct broker *b, struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         if (part->range.size_bytes == 0)
             continue;
-        part->read_epoch = part->partition->leader_epoch; /* its check may expire meanwhile */
+        part->read_epoch =
+            part->partition->leader_epoch; /* its verification may expire meanwhile */
         if (part->range.verified)
             continue;
         fetch_ask_read(b, part);
@@ -216,7 +219,8 @@ static bool fetch_read_first(struct broker *b, struct fetch_work *work)
     return work->reading;
 }
 
-/* Do consumers wait at the follower that asks for a high watermark that it was not told? */
+/* Are consumers at the requesting follower waiting for a high watermark that it has not been
+ * sent? */
 static bool fetch_is_owed(const struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n && work->follower >= 0; i++) {
@@ -228,7 +232,7 @@ static bool fetch_is_owed(const struct fetch_work *work)
     return false;
 }
 
-/* How long a fetch may wait. A follower hears of another high watermark soon. */
+/* Maximum wait for a fetch. It is shortened if the follower is owed a new high watermark. */
 static int64_t fetch_wait_ms(const struct request_row *row)
 {
     const struct wire_fetch_request *req = row->request;
@@ -244,7 +248,8 @@ static int64_t fetch_wait_ms(const struct request_row *row)
     return wait;
 }
 
-/* They are in memory. False: a range had no record, and the search goes on behind it. */
+/* Responds once the ranges are in memory. Returns false instead if a range had no record and the
+ * search must continue after it. */
 static bool fetch_serve(struct broker *b, struct request_row *row)
 {
     struct fetch_work *work = row->work;
@@ -285,10 +290,10 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     struct fetch_work *work = row->work;
     bool wrong = false;
     if (work->reads)
-        return; /* decided when they are back */
+        return; /* decide when the reads finish */
     uint64_t found = fetch_look_all(b, row, &wrong);
     bool enough = found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
-    /* A consumer that closes its session asks for nothing, and waits for the answer. */
+    /* A consumer that closes its session requests no partitions, and waits for the response. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
     if (work->expired && found == 0 && !wrong && work->hides_gaps)
         fetch_linger(b, row);
@@ -343,8 +348,8 @@ static bool fetch_unanswered(const struct conn *c, const struct request_row *row
     return peer_is_node(c->node) && req->only_tells;
 }
 
-/* A follower only tells how far it is. Nobody hears of an error: its next Fetch says the same
- * again, and is answered. */
+/* Handles a follower's one-way progress report. Errors are not returned, because its next Fetch
+ * repeats the information and gets a response. */
 static void fetch_tell(struct broker *b, struct request_row *row, const struct conn *c)
 {
     const struct wire_fetch_request *req = row->request;
@@ -405,7 +410,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    const struct wire_fetch_request *req = row->request; /* all of it */
+    const struct wire_fetch_request *req = row->request; /* now the full request */
     struct fetch_work *work = arena_zalloc(&row->arena, 1, sizeof *work);
     for (int32_t i = 0; i < req->topics_n; i++)
         work->parts_n += (uint32_t)req->topics[i].partitions_n;
@@ -421,7 +426,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     fetch_begin_parts(b, row);
     if (follower < 0)
         fetch_decide(b, row);
-    else /* who waited for what it has said hears first */
+    else /* first respond to requests that waited for its progress */
         fetch_mark(b, row);
 }
 
@@ -433,9 +438,9 @@ static void fetch_resume(struct broker *b, struct request_row *row)
         fetch_decide(b, row);
 }
 
-/* Is there a record that nobody may read yet because its leader has just begun, and does not know
- * how far the high watermark had come? An empty answer would say that the log ends there, and who
- * reads up to the end (kcat -e) would miss what was acknowledged long ago. */
+/* Is a record unreadable only because its leader is new and does not yet know the previous high
+ * watermark? An empty response would suggest that the log ends there, and a client that reads to
+ * the end (kcat -e) would miss records acknowledged long ago. */
 static bool fetch_is_early(const struct broker *b, const struct fetch_work *work)
 {
     for (uint32_t i = 0; i < work->parts_n; i++) {
@@ -449,14 +454,14 @@ static bool fetch_is_early(const struct broker *b, const struct fetch_work *work
     return false;
 }
 
-/* A later request of the same follower has come: this one is answered with what is there. */
+/* The same follower has sent a later request, so respond to this one with what is available. */
 static void fetch_hurry(struct broker *b, struct request_row *row)
 {
     struct fetch_work *work = row->work;
     if (!peer_is_node(row->conn->node))
         return;
     work->expired = true;
-    if (!row->dirty) /* else it is looked at before the step ends */
+    if (!row->dirty) /* otherwise it is processed before the step ends */
         fetch_decide(b, row);
 }
 
@@ -470,7 +475,7 @@ static void fetch_expire(struct broker *b, struct request_row *row)
         return;
     }
     work->expired = true;
-    if (row->dirty) /* it is looked at before the step ends */
+    if (row->dirty) /* it is processed before the step ends */
         return;
     fetch_ask_again(b, row);
     fetch_decide(b, row);

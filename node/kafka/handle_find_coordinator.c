@@ -1,6 +1,7 @@
-/* FindCoordinator (10): the node that leads the partition of __consumer_offsets to which the group
- * or transactional id belongs. The first one in a cluster makes that topic. While a node is too old
- * for transactions these are refused as that node refuses them, with the controller's reason. */
+/* FindCoordinator (10): returns the leader of the __consumer_offsets partition that the group or
+ * transactional ID maps to. The cluster's first such request creates that topic. While any node
+ * is too old for transactions, they are rejected as that node would reject them, with the
+ * controller's reason. */
 #include "broker/groups.h"
 #include "broker/nodes.h"
 #include "kafka/handlers.h"
@@ -9,7 +10,7 @@
 #include "base/log.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
-enum { SEVERAL = 4 }; /* the version from which a request names several keys */
+enum { SEVERAL = 4 }; /* first version with several keys per request */
 
 struct found {
     int16_t error;
@@ -44,7 +45,7 @@ static struct found find_group(const struct broker *b, const struct alive *alive
     return none;
 }
 
-/* row->work: why the cluster has no transactions; NULL: it is not known. */
+/* row->work is the reason why transactions are unavailable, or NULL if that is unknown. */
 static struct found find_transaction(const struct broker *b, const struct request_row *row,
                                      const struct alive *alive, struct slice key)
 {
@@ -124,11 +125,11 @@ static void find_made(struct broker *b, struct request_row *row, uint32_t part,
                       const struct result *r)
 {
     (void)part;
-    (void)r; /* whatever it is, the view says what there is */
+    (void)r; /* the response depends only on the view */
     find_answer(b, row);
 }
 
-/* May the client know the coordinator of any group that it names? */
+/* May the client look up the coordinator of at least one of the requested keys? */
 static bool find_may_any(const struct broker *b, const struct request_row *row)
 {
     const struct wire_find_coordinator_request *req = row->request;
@@ -182,7 +183,7 @@ static void find_begin(struct broker *b, struct request_row *row)
         find_answer(b, row);
 }
 
-/* The catalogue is slow: the client asks again. */
+/* The catalogue did not respond in time. The client will retry. */
 static void find_expire(struct broker *b, struct request_row *row)
 {
     catalogue_row_gone(b, row);

@@ -1,6 +1,6 @@
-/* InitProducerId (22): ids come in blocks from the catalogue, each given out once. For an
- * idempotent producer that asks again, a new id is the safe answer; a transactional one gets the
- * next epoch from its coordinator (KIP-360). */
+/* InitProducerId (22). IDs are reserved in blocks from the catalogue, and each is issued once.
+ * An idempotent producer that asks again gets a new ID, which is always safe. A transactional
+ * producer gets the next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
@@ -20,7 +20,7 @@ static void ids_answer(struct broker *b, struct request_row *row, int16_t error,
     row_answer(b, row, &resp);
 }
 
-/* Rows leave in about the order in which they came, so the walk is short. */
+/* Requests leave the queue roughly in arrival order, so the search is short. */
 static void ids_unlink(struct broker *b, struct request_row *row)
 {
     struct request_row *before = NULL, *at = b->ids_first;
@@ -28,7 +28,7 @@ static void ids_unlink(struct broker *b, struct request_row *row)
         before = at;
         at = at->wait_next;
     }
-    if (!at) /* it waits for its coordinator */
+    if (!at) /* it is waiting for its coordinator instead */
         return;
     if (before)
         before->wait_next = row->wait_next;
@@ -78,7 +78,7 @@ static void ids_arrived(struct broker *b, struct request_row *none, uint32_t par
         ids_ask(b);
 }
 
-/* False: the row waits in line for the next block. */
+/* Returns false if the request was queued to wait for the next block. */
 static bool ids_take(struct broker *b, struct request_row *row, int64_t *id)
 {
     txn_ids_drop_below(&b->ids, b->view->producer_ids_from);
@@ -100,9 +100,9 @@ static void init_transactional(struct broker *b, struct request_row *row)
     struct txn_init *init = row->work;
     struct coordinator *c;
     struct txn_call call;
-    /* No producer has the id 0. @platformatic/kafka says so that it has none: each new instance
-     * would seem to repeat the last one's request, get its epoch, and lose records as duplicates.
-     */
+    /* No producer has ID 0, but @platformatic/kafka sends 0 to mean "none". Taken literally,
+     * each new instance would seem to repeat the previous one's request, get the same epoch, and
+     * lose records as duplicates. */
     bool none = req->producer_id == 0;
     int16_t error = transaction_call(b, row, req->transactional_id, none ? -1 : req->producer_id,
                                      none ? (int16_t)-1 : req->producer_epoch, &c, &call);
@@ -138,7 +138,7 @@ static void init_producer_id_begin(struct broker *b, struct request_row *row)
         init->unused_id = -1;
     } else if (!access_only_hands_back(b, row) &&
                access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL)) {
-        /* Who may write to any topic may do it idempotently (KIP-679). */
+        /* Write permission on any topic implies idempotent write (KIP-679). */
         refused = access_cluster_refused(b, row, ACCESS_IDEMPOTENT_WRITE);
         if (refused)
             denied_tell(b, row, ACCESS_WRITE, ACCESS_TOPIC, SLICE_NULL);
@@ -149,7 +149,7 @@ static void init_producer_id_begin(struct broker *b, struct request_row *row)
         init_try(b, row);
 }
 
-/* The catalogue is away, or replicas are: every client tries again after 14. */
+/* The catalogue or the replicas are unavailable. All clients retry after this error (14). */
 static void init_producer_id_expire(struct broker *b, struct request_row *row)
 {
     ids_unlink(b, row);

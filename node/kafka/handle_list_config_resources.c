@@ -1,5 +1,5 @@
-/* ListConfigResources (74): what has settings, for kafka-configs. Version 0 asks for subscriptions
- * of client metrics (KIP-714), which are not offered. */
+/* ListConfigResources (74): lists the resources that have settings, for kafka-configs. Version 0
+ * lists client metrics subscriptions (KIP-714), which are not supported. */
 #include "broker/nodes.h"
 #include "kafka/handlers.h"
 

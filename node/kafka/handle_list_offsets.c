@@ -11,11 +11,11 @@ enum {
     LIST_LATEST = -1,
     LIST_EARLIEST = -2,
     LIST_MAX_TIMESTAMP = -3,
-    LIST_EARLIEST_LOCAL = -4, /* of what is not in tiered storage: all */
+    LIST_EARLIEST_LOCAL = -4, /* no tiered storage, so the same as earliest */
     LIST_LATEST_TIERED = -5,
 };
 
-/* LEADER_NOT_AVAILABLE has no other meaning here: partition_find never says it. */
+/* LEADER_NOT_AVAILABLE is unambiguous here, because partition_find never returns it. */
 static int16_t list_not_known(int16_t version)
 {
     return version >= 5 ? WIRE_E_OFFSET_NOT_AVAILABLE : WIRE_E_LEADER_NOT_AVAILABLE;
@@ -27,8 +27,9 @@ static int64_t list_end(const struct broker *b, const struct request_row *row, s
     return visible_offset(b, row->conn, p, req->isolation_level != 0);
 }
 
-/* Nothing behind the end is shown. A new leader does not know yet how far that was before it
- * (KIP-207): until its own epoch is reached it says so, or offsets would seem to go back. */
+/* Hides offsets beyond the visible end. A new leader does not yet know the previous high
+ * watermark (KIP-207). It returns an error until its high watermark reaches its own epoch, or
+ * offsets would seem to go backwards. */
 static int16_t list_visible(const struct broker *b, const struct request_row *row,
                             struct partition *p, bool found,
                             struct wire_list_offsets_response_partition *out)
@@ -59,7 +60,7 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
         /* fallthrough */
     case LIST_EARLIEST:
         out->offset = start_told(p);
-        if (out->offset < 0) /* a moment after a failover */
+        if (out->offset < 0) /* briefly after a failover */
             error = list_not_known(version);
         break;
     case LIST_MAX_TIMESTAMP:
@@ -74,11 +75,11 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     case LIST_LATEST_TIERED:
         if (version < 9)
             return WIRE_E_UNSUPPORTED_VERSION;
-        break; /* there is none */
+        break; /* no tiered storage */
     default:
         if (wanted < 0)
             return WIRE_E_UNSUPPORTED_VERSION;
-        if (row->left++ >= BROKER_TIME_LOOKUPS_MAX) { /* counts look-ups here */
+        if (row->left++ >= BROKER_TIME_LOOKUPS_MAX) { /* row->left counts lookups here */
             log_limit("broker", "timestamp lookups in a request",
                       "the request has too many partitions", LOG_S("client", row->header.client_id),
                       LOG_I("most", BROKER_TIME_LOOKUPS_MAX));
@@ -113,9 +114,9 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
     return error ? error : list_one(b, row, p, in->timestamp, out);
 }
 
-/* Looks at the partitions that have no answer yet. A leader that has just begun does not know for a
- * moment how far its log was told to reach: the request waits for that, because not every client
- * asks again. */
+/* Processes the partitions that have no result yet. A new leader briefly does not know the end
+ * offset that clients were last given. The request waits for it, because not every client
+ * retries. */
 static void list_look(struct broker *b, struct request_row *row)
 {
     enum { WAIT_MS = 3000, AGAIN_MS = 20 };

@@ -1,8 +1,9 @@
-/* Requests for features that are not offered, answered as by a Kafka broker where they are off,
- * with what to do instead: AlterReplicaLogDirs (34), UpdateFeatures (57), UnregisterBroker (64). */
+/* Requests for unsupported features: AlterReplicaLogDirs (34), UpdateFeatures (57),
+ * UnregisterBroker (64). Each responds as a Kafka broker with the feature disabled would, and
+ * suggests an alternative. */
 #include "kafka/handlers.h"
 
-/* A node has one folder: all replicas are there already, and cannot go to another one. */
+/* A node has one data directory. All replicas are already in it and cannot be moved. */
 static void alter_log_dirs_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_alter_replica_log_dirs_request *req = row->request;
@@ -49,7 +50,7 @@ static void update_features_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    /* Kafka 4 tells it of the whole request, earlier ones of each feature: clients look at one. */
+    /* Kafka 4 reports the error per request and older versions per feature, so set both. */
     if (req->feature_updates_n > 0) {
         resp.error_code = WIRE_E_INVALID_UPDATE_VERSION;
         resp.error_message =

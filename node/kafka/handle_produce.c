@@ -1,4 +1,4 @@
-/* Produce (0): one part for each partition, gathered into one answer. */
+/* Produce (0): creates one part per partition and gathers the results into one response. */
 #include "broker/nodes.h"
 #include "broker/once_ask.h"
 #include "broker/quarantine.h"
@@ -34,8 +34,9 @@ static void tell_leader(const struct view_partition *p, const struct node_addres
             leader->id, leader->host, leader->port, leader->rack};
 }
 
-/* Who leads instead and where (KIP-951): clients go there without asking for metadata. A client
- * that is told a leader without its address may take it for a node that does not exist. */
+/* Adds the current leader and its address (KIP-951), so that clients can skip a metadata
+ * refresh. A client that is given a leader without an address may treat it as a nonexistent
+ * node. */
 static void produce_tell_leaders(const struct broker *b, struct request_row *row,
                                  struct wire_produce_response *resp)
 {
@@ -62,8 +63,7 @@ static bool produce_any_error(const struct produce_work *work)
     return false;
 }
 
-/* An id that no topic has (any more) has an error of its own, at which clients ask for the new one.
- */
+/* An unknown or deleted topic ID has its own error, which makes clients look up the new ID. */
 static int16_t produce_error(const struct broker *b, const struct request_row *row,
                              const struct wire_produce_request_topic *in, int16_t error)
 {
@@ -77,7 +77,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
     const struct wire_produce_request *req = row->request;
     const struct produce_work *work = row->work;
     if (req->acks == 0) {
-        /* It has no answer: a closed connection is all that can be said (as Kafka does). */
+        /* There is no response, so signal an error by closing the connection, as Kafka does. */
         struct conn *c = idmap_get(&b->conns, row->conn_id);
         if (c && produce_any_error(work))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
@@ -122,7 +122,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
         row_answer(b, row, resp);
 }
 
-/* An error that concerns the request as a whole; 0: none. */
+/* Returns an error that applies to the whole request, or 0. */
 static int16_t produce_request_error(struct broker *b, const struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
@@ -139,11 +139,11 @@ static bool produce_unanswered(const struct conn *c, const struct request_row *r
     return req->acks == 0 || peer_is_node(c->node);
 }
 
-/* What the cluster writes itself is closed for clients, and nodes write nothing else. */
+/* Clients may not write to topics that the cluster writes itself, and nodes write to no others. */
 static void produce_check_writer(struct produce_part *part, const struct view_topic *t,
                                  bool restores, bool quarantines)
 {
-    if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: also what a redrive leaves there */
+    if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: a redrive writes here too */
         return;
     if (!t->internal && (view_is_quarantine(t) ? restores || quarantines : !quarantines))
         return;
@@ -154,8 +154,8 @@ static void produce_check_writer(struct produce_part *part, const struct view_to
     part->partition = NULL;
 }
 
-/* From here on topics are known by name, also a deleted one, of which its producers are told. The
- * name stays empty for an id that is unknown, or whose name another topic has taken. */
+/* Resolves topic IDs to names, including those of deleted topics, so that their producers can be
+ * informed. The name stays empty if the ID is unknown or another topic has taken the name. */
 static void produce_name_topics(const struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
@@ -190,7 +190,7 @@ static void produce_begin(struct broker *b, struct request_row *row)
     row->left = work->parts_n + 1; /* one for this function */
     struct conn *c = idmap_get(&b->conns, row->conn_id);
     quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
-    if (c) /* at once: more may lie in its socket, and acks=0 has no answer */
+    if (c) /* throttle now: more may be in the socket, and acks=0 has no response */
         quotas_rest(b, c, WIRE_PRODUCE);
     int16_t whole = produce_request_error(b, row);
     bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
@@ -240,8 +240,9 @@ static void produce_begin(struct broker *b, struct request_row *row)
         produce_finish(b, row);
 }
 
-/* acks=all: what is appended has waited for others as long as the client wanted. What is not
- * appended yet waits for this node alone, and gets its own time when it is. */
+/* With acks=all, times out appended batches that have waited for replicas for the client's
+ * timeout. A batch that is not yet appended waits only for this node, and its timeout starts
+ * when it is appended. */
 static void produce_expire(struct broker *b, struct request_row *row)
 {
     struct produce_work *work = row->work;
@@ -265,7 +266,7 @@ static void produce_expire(struct broker *b, struct request_row *row)
         produce_set_time(b, next, next->until_ms - b->now_ms);
 }
 
-/* The connection is gone, but batches that are under way go on: what is appended stays. */
+/* The connection is gone, but batches in progress continue, and appended ones are kept. */
 static bool produce_abandon(struct broker *b, struct request_row *row)
 {
     (void)b;

@@ -1,4 +1,4 @@
-/* SaslAuthenticate (36): a message of the login, again and again until it has ended. */
+/* SaslAuthenticate (36): carries one message of the login exchange, repeated until it ends. */
 #include "broker/login.h"
 #include "kafka/handlers.h"
 
@@ -9,7 +9,7 @@ static void sasl_authenticate_begin(struct broker *b, struct request_row *row)
 }
 
 const struct handler handler_sasl_authenticate = {
-    .when_head = true, /* one message after the other */
+    .when_head = true, /* process one message at a time */
     .begin = sasl_authenticate_begin,
     .expire = login_expire,
     .abandon = login_abandon,

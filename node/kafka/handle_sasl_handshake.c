@@ -1,5 +1,5 @@
-/* SaslHandshake (17): a client wants to log in. A listener that knows no logins says so, as Kafka's
- * does: without that answer the Java client says nothing but that it could not reach a node. */
+/* SaslHandshake (17): starts a login. A listener without SASL responds with an error, as in
+ * Kafka. Without that response, the Java client only reports that it could not reach a node. */
 #include "broker/login.h"
 #include "kafka/handlers.h"
 
@@ -18,6 +18,6 @@ static void sasl_handshake_begin(struct broker *b, struct request_row *row)
 }
 
 const struct handler handler_sasl_handshake = {
-    .when_head = true, /* a login before it may still be answered */
+    .when_head = true, /* an earlier login may still be pending */
     .begin = sasl_handshake_begin,
 };

@@ -1,6 +1,6 @@
-/* DescribeUserScramCredentials, AlterUserScramCredentials (50, 51; KIP-554): who logs in with a
- * password, as Kafka's own tools administer it. Clients send the salted password, never the word
- * itself. */
+/* DescribeUserScramCredentials, AlterUserScramCredentials (50, 51; KIP-554): let Kafka's tools
+ * manage the users that log in with a password. Clients send the salted password, never the
+ * password itself. */
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 
@@ -67,7 +67,7 @@ const struct handler handler_describe_user_scram_credentials = {
     .begin = describe_scram_begin,
 };
 
-/* ---- Alter: what is asked of one user is one change ---- */
+/* ---- Alter: all edits to one user form one change ---- */
 
 struct wish {
     struct slice user;
@@ -142,7 +142,7 @@ static void alter_finish(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
-/* n wishes of one user. */
+/* Validates and submits the n edits of one user. */
 static void ask_user(struct broker *b, struct request_row *row, uint32_t item, struct wish *w,
                      size_t n)
 {

@@ -1,4 +1,4 @@
-/* DescribeTransactions, ListTransactions (65, 66): what this node's coordinators know. */
+/* DescribeTransactions, ListTransactions (65, 66): report the state of this node's coordinators. */
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -8,7 +8,7 @@
 
 /* ---- describe ---- */
 
-/* The partitions come sorted by topic. Topics that the client may not know of are left out. */
+/* The partitions are sorted by topic. Topics that the client may not describe are omitted. */
 static void describe_topics(const struct broker *b, struct request_row *row,
                             const struct txn_partition *at, size_t n,
                             struct wire_describe_transactions_response_state *o)
@@ -85,8 +85,8 @@ enum { STATES = sizeof states / sizeof states[0] };
 struct listing {
     const struct broker *b;
     struct request_row *row;
-    unsigned states;         /* a bit for each that is asked for */
-    struct pattern *pattern; /* owned; NULL: all ids */
+    unsigned states;         /* one bit per requested state */
+    struct pattern *pattern; /* owned; NULL: all IDs */
     size_t work;
     struct wire_list_transactions_response resp;
     size_t cap;

@@ -1,4 +1,4 @@
-/* TxnOffsetCommit (28): offsets that wait with the group until the transaction's marker comes. */
+/* TxnOffsetCommit (28): the group holds the offsets until the transaction's marker arrives. */
 #include "broker/txn_gate.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
@@ -8,13 +8,13 @@ struct commit_work {
     struct txn_gate gate;
 };
 
-/* error: of all items that have none of their own. */
+/* `error` applies to all items that have no error of their own. */
 static void commit_answer(struct broker *b, struct request_row *row, int16_t error)
 {
     const struct wire_txn_offset_commit_request *req = row->request;
     const struct group_commit_item *item = ((const struct commit_work *)row->work)->commit.item;
     struct wire_txn_offset_commit_response resp = wire_txn_offset_commit_response_default;
-    if (error == WIRE_E_PRODUCER_FENCED) /* no version of this answer has it */
+    if (error == WIRE_E_PRODUCER_FENCED) /* not defined for any version of this response */
         error = WIRE_E_INVALID_PRODUCER_EPOCH;
     resp.topics_n = req->topics_n;
     resp.topics = arena_zalloc(&row->arena, (size_t)req->topics_n, sizeof *resp.topics);
