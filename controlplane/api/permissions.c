@@ -1,5 +1,5 @@
-/* Who may do what, as a whole: the switch, why somebody may or may not, and whom the rules would
- * refuse of those who did something lately. */
+/* Access control endpoints: the on/off switch, an explanation of why an operation is allowed or
+ * denied, and a dry run that lists the recent operations that the rules would deny. */
 #include "access/rules.h"
 #include "api/visible.h"
 #include "base/codec.h"
@@ -8,9 +8,9 @@
 
 #include <stdlib.h>
 
-/* ---- the switch ---- */
+/* ---- the on/off switch ---- */
 
-/* who: as it stands in a Grant. */
+/* `who` is a principal as written in a Grant. */
 static bool administers(const struct view *v, const struct access_rules *rules, struct slice who)
 {
     static const struct slice team = SLICE_LIT("team:");
@@ -128,7 +128,7 @@ void api_put_access(struct api_ctx *x)
     json_free(&doc);
 }
 
-/* ---- one question ---- */
+/* ---- explaining one decision ---- */
 
 static bool is_rule_hidden(struct viewer *s, const struct access_answer *a)
 {
@@ -158,7 +158,7 @@ static const char *why_text(struct api_ctx *x, struct viewer *s, const struct ac
     return "no grant, producer or team allows it";
 }
 
-/* A right is not all that a record needs where its topic has a contract. */
+/* On a topic with a contract, the write permission alone may not be enough. */
 static const char *contract_text(const struct api_ctx *x, const struct access_question *q)
 {
     const struct view_topic *t =
@@ -219,7 +219,7 @@ void api_explain_access(struct api_ctx *x)
                                 .view = x->view};
     if (!q.principal.n)
         q.principal = x->principal;
-    if (operation.n) /* api_query_ok knows the words */
+    if (operation.n) /* already validated by api_query_ok */
         access_operation_parse(operation, &q.need.operation);
     if (resource.n)
         access_resource_parse(resource, &q.need.resource);
@@ -245,7 +245,7 @@ void api_explain_access(struct api_ctx *x)
 struct deed {
     struct access_question q;
     int64_t times;
-    struct slice last; /* RFC 3339: bytes order it */
+    struct slice last; /* RFC 3339, so it sorts bytewise */
     struct access_answer answer;
 };
 
@@ -268,11 +268,12 @@ static bool read_deed(struct api_ctx *x, const struct json_doc *doc, uint32_t it
            json_int64(doc, json_get(doc, item, "times"), &d->times);
 }
 
-/* Of several hosts and nodes one line: whoever is refused is named once for each thing. */
+/* Denied operations, merged across hosts and nodes: one entry per principal, operation and
+ * resource. */
 struct deeds {
     struct deed *item;
     size_t n, cap;
-    struct map by_key; /* -> its place, plus one */
+    struct map by_key; /* key -> index in item, plus one */
 };
 
 static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
@@ -318,7 +319,7 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
     json_end_object(w);
 }
 
-/* As node/kafka/access.c asks: who may create in the cluster may create each topic. */
+/* Mirrors node/kafka/access.c: the create permission on the cluster allows creating any topic. */
 static void judge(struct deed *d)
 {
     access_decide(&d->q, &d->answer);
@@ -330,7 +331,7 @@ static void judge(struct deed *d)
     if (d->q.need.operation == ACCESS_CREATE)
         allowed =
             explain_other(&other, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL);
-    else if (d->q.need.operation == ACCESS_WRITE && !d->q.name.p) /* it asked for a producer id */
+    else if (d->q.need.operation == ACCESS_WRITE && !d->q.name.p) /* a producer ID request */
         allowed =
             explain_other(&other, (struct access_need){ACCESS_IDEMPOTENT_WRITE, ACCESS_CLUSTER},
                           SLICE_NULL) ||
@@ -348,7 +349,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     struct deeds refused = {0};
     struct deed d;
     size_t seen = 0;
-    struct slice anonymous = SLICE_NULL; /* when such a client did something last */
+    struct slice anonymous = SLICE_NULL; /* time of the last anonymous operation */
     (void)p;
     map_init(&refused.by_key, be64_get(x->api->config.token_sha256));
     for (size_t i = 0; i < n; i++) {
@@ -393,8 +394,8 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     access_unref(rules);
 }
 
-/* What the caller may know of: what it did itself and, if it may look at rights, what others did
- * with what it may look at. A token is held by its role and names in both. */
+/* A caller sees its own operations. If it may describe Grants, it also sees what others did to
+ * resources that it may describe. In both cases a token is limited by its role and names. */
 static bool sees_deed(const struct api_ctx *x, const struct access_question *q, bool sees_nameless)
 {
     if (x->caller.via != CALLER_NAMED_TOKEN && slice_eq(q->principal, x->principal))
@@ -405,10 +406,10 @@ static bool sees_deed(const struct api_ctx *x, const struct access_question *q, 
                 : sees_nameless);
 }
 
-/* Every node is asked in the caller's name, so all of a dry run comes through here. */
+/* Every node is queried on the caller's behalf, so all results of a dry run are filtered here. */
 static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
-    /* Only a rule for all topics fits the empty name. */
+    /* Only a rule for all topics matches the empty name. */
     bool sees_nameless = api_sees_topic(x, SLICE_LIT(""));
     struct bytes list = {0};
     struct json_doc doc = {0};

@@ -1,5 +1,5 @@
-/* /v1/proposals: schemas that clients of the registry want for a topic that has a contract.
- * Accepting one is an apply of the contract with that schema, by the same rules. */
+/* /v1/proposals: schemas that registry clients tried to register for a topic that has a
+ * contract. Accepting one applies the contract with that schema, under the usual rules. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -84,7 +84,7 @@ static void put_member(struct json_writer *w, const struct json_doc *doc, uint32
     json_put_raw(w, json_type(doc, value) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw);
 }
 
-/* The contract's value, or key, with the proposed schema. */
+/* Writes the contract's value or key section with the proposed schema. */
 static void put_part(struct json_writer *w, const struct json_doc *doc, uint32_t part,
                      struct slice text)
 {
@@ -147,7 +147,7 @@ bool api_put_schema(struct api_ctx *x, struct request *r, const struct document 
     return good;
 }
 
-/* {"accept":[..],"dry_run":true}; a body may be missing. */
+/* Parses the optional body: {"accept":[..],"dry_run":true}. */
 static bool take_options(struct api_ctx *x, struct request *r)
 {
     static const char *const members[] = {"accept", "dry_run"};
@@ -167,8 +167,8 @@ static bool take_options(struct api_ctx *x, struct request *r)
     return good;
 }
 
-/* Where the contract cannot have the schema alone, people want to know too whom it would break: as
- * the registry says it. */
+/* If the schema cannot go into the contract without other edits, also report its
+ * incompatibilities, in the registry's wording. */
 static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, struct slice schema,
                           struct document_errors *errors)
 {

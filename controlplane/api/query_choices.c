@@ -1,4 +1,4 @@
-/* Parameters of a query that take one of a few words. */
+/* Query parameters that take one of a fixed set of values. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -42,7 +42,7 @@ const char *const *api_words(const char *parameter, size_t *n)
     return NULL;
 }
 
-/* A word that a parameter does not take would find nothing, or be passed over. */
+/* Rejects an unknown value, which would otherwise match nothing or be ignored. */
 static bool check_words(struct api_ctx *x, const char *name)
 {
     size_t n;

@@ -1,5 +1,5 @@
-/* writ redrive hands records over to the brokers itself; what it needs here is a word in the audit
- * log before it begins. */
+/* writ redrive sends the records to the brokers itself. This endpoint only writes an audit log
+ * entry before it starts. */
 #include "api/internal.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
@@ -15,7 +15,7 @@ void api_begin_redrive(struct api_ctx *x)
 {
     char spelled[LADDER_NAME_SIZE];
     struct slice name = x->param[0], group = api_query(x, "group");
-    if (group.p) { /* its dead letters */
+    if (group.p) { /* redrive the group's dead letters */
         struct ladder_name l = {.topic = name, .group = ladder_group_spell(group, spelled)};
         const struct view_topic *dead = view_ladder_topic(x->view, &l, LADDER_DEAD);
         if (!dead) {

@@ -1,5 +1,6 @@
-/* value.references: schemas of other subjects. What a contract's schema refers to is put into its
- * text when the contract is planned or applied, so that no node has to look anything up for it. */
+/* value.references: schemas of other subjects. Referenced schemas are inlined into the
+ * contract's schema when the contract is planned or applied, so that no node has to look them
+ * up. */
 #include "api/internal.h"
 #include "catalogue/subjects.h"
 #include "schema/bundle.h"

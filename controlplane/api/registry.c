@@ -1,5 +1,6 @@
-/* The schema registry's resources (controlplane/registry) among the others: the same rights and the
- * same way to the catalogue, in the form that registry clients read. */
+/* Connects the schema registry's resources (controlplane/registry) to the API. They use the same
+ * permissions and the same path to the catalogue, but respond in the format that registry
+ * clients expect. */
 #include "api/internal.h"
 
 #include "base/check.h"
@@ -11,9 +12,9 @@ static const char *const types[] = {REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTEN
                                     "application/json"};
 enum { TYPES_N = sizeof types / sizeof *types };
 
-/* What the answer to a change needs, while the catalogue decides. */
+/* State for the response to a change, kept while the catalogue decides. */
 struct api_registry_wait {
-    struct request_subject change; /* texts in the pending call's arena */
+    struct request_subject change; /* strings are in the pending call's arena */
     struct slice done;
     const char *type;
     int32_t replaces; /* the version that a policy replaces with the schema */
@@ -77,7 +78,8 @@ static const char *type_of(const struct api_call *call)
     return types[0];
 }
 
-/* Of who shows no token http reads no very large body: the call comes without it. */
+/* The HTTP layer does not read a very large body from a caller without a token, so such a
+ * request arrives with no body. */
 static bool has_body(struct api_ctx *x)
 {
     struct slice length = api_header(x->call, "content-length");
@@ -88,8 +90,8 @@ static bool has_body(struct api_ctx *x)
     return false;
 }
 
-/* A page of another origin can make a browser send anything but these without asking first, and
- * registering needs no token. */
+/* A cross-origin page can make a browser send other content types without a preflight request,
+ * and registering needs no token. */
 static bool is_json(struct api_ctx *x)
 {
     struct slice type = api_header(x->call, "content-type");
@@ -154,7 +156,7 @@ static struct api_pending *wait_for(struct api_ctx *x, const struct registry_ans
     return p;
 }
 
-/* The version that the request has made. Other clients may have added later ones by now. */
+/* Returns the version that the request created. Other clients may have added later ones by now. */
 static struct slice version_made(struct api_ctx *x, const struct api_registry_wait *wait)
 {
     const struct view_subject *s =
@@ -165,8 +167,9 @@ static struct slice version_made(struct api_ctx *x, const struct api_registry_wa
     return SLICE_LIT("latest");
 }
 
-/* The contract has it now: its new version is the answer. Or it cannot be applied as it is, for
- * it breaks a newer policy: then its team decides. */
+/* On success the contract has the schema, and the response is its new version. If the contract
+ * cannot be applied as it is, because it violates a newer policy, the schema becomes a proposal
+ * for its team. */
 static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     if (r->code && r->code != ERR_UNAVAILABLE && strcmp(r->reason, "subject.moved") != 0) {
@@ -192,25 +195,25 @@ static struct request *change_request(struct api_ctx *x, const struct registry_a
     struct request *r = api_request_new(x, REQUEST_SUBJECT);
     r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
     copy_change(&r->arena, answer->change, r->subject);
-    /* These may be asked twice as they are. The catalogue remembers few results, and who has no
-     * token must not push those of others out. */
+    /* These changes are already idempotent. The catalogue remembers few results, and callers
+     * without a token must not evict those of others. */
     if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE ||
         r->subject->change == SUBJECT_CONTRACT)
         r->idempotency_key = SLICE_NULL;
-    request_prepare(r); /* here, and not on the thread that has heartbeats to answer */
+    request_prepare(r); /* keep this off the thread that handles heartbeats */
     return r;
 }
 
-/* By a policy, without a person: an apply of the contract like any other. False: the contract
- * cannot have this schema alone, and it is proposed. */
+/* Accepts the schema automatically, as a policy allows, by an ordinary apply of the contract.
+ * Returns false if the contract needs other edits for this schema, which is then proposed. */
 static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answer)
 {
     struct document_errors errors = {0};
     struct document d = *view_topic_document(answer->accept, x->arena);
     struct request *r = api_request_new(x, REQUEST_APPLY);
     r->principal = SLICE_LIT("policy");
-    r->owner_checked = false; /* its team has agreed to such schemas by the policy */
-    r->keeps_versions = true; /* nobody has decided to stop the running producers */
+    r->owner_checked = false; /* the team has approved through the policy */
+    r->keeps_versions = true; /* running producers must keep working */
     if (d.topic.value.accept == ACCEPT_LATEST)
         d.topic.value.accept = ACCEPT_COMPATIBLE;
     const struct request_subject *of = answer->change;
@@ -231,9 +234,9 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
     return true;
 }
 
-/* ---- Contracts that a policy makes from registered schemas ---- */
+/* ---- Contracts that a policy creates from registered schemas ---- */
 
-/* Does the call register a schema for a topic that a policy adopts? */
+/* Does the request register a schema for a topic that a policy adopts? */
 static bool registers_for_policy(struct api_ctx *x)
 {
     struct slice name;
@@ -243,7 +246,7 @@ static bool registers_for_policy(struct api_ctx *x)
     return named && view_adopting(x->view, name);
 }
 
-/* Does the registration for this subject leave a contract to be made or completed? */
+/* After a registration for this subject, does a contract remain to be created or completed? */
 static bool leaves_adoption(const struct view *v, struct slice subject)
 {
     struct slice name;
@@ -262,7 +265,7 @@ static struct request_subject *contract_change(struct api_ctx *x)
     return change;
 }
 
-/* The client gets its schema id only when the topic accepts records that carry it. */
+/* The client gets its schema ID only once the topic accepts records that carry it. */
 static void on_registered(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
     struct api_registry_wait *wait = p->registry;
@@ -279,7 +282,7 @@ static void on_registered(struct api_ctx *x, struct api_pending *p, const struct
     p->on_result = on_result;
 }
 
-/* The catalogue decides, where the controller is: there the call is judged anew. */
+/* Changes are decided on the controller, which validates a forwarded request again. */
 static void ask(struct api_ctx *x, const struct registry_answer *answer)
 {
     if (!api_is_controller(x)) {

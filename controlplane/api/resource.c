@@ -1,4 +1,4 @@
-/* A resource as it stands in the view. */
+/* Writes a resource from the view as JSON. */
 #include "api/visible.h"
 
 #include "base/codec.h"
@@ -21,7 +21,7 @@ const char *api_topic_mode(const struct view_topic *t)
     return names[t->contract->mode];
 }
 
-/* What every resource begins with. */
+/* Writes the members that every resource begins with. */
 static void put_head(struct json_writer *w, const char *kind, struct slice name, uint64_t version,
                      int64_t updated_ms)
 {
@@ -37,7 +37,7 @@ static void put_head(struct json_writer *w, const char *kind, struct slice name,
     json_put_cstr(w, when);
 }
 
-/* Of a topic of a retry ladder: whose it is. */
+/* For a retry or dead-letter topic, writes the topic and group that it belongs to. */
 static void put_ladder(struct json_writer *w, const struct view_topic *t)
 {
     struct ladder_name l;

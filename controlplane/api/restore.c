@@ -1,8 +1,9 @@
-/* What writ backup and writ restore need beside the catalogue: a Kafka connection with the caller's
- * rights, and the state in which records are taken at their old offsets. */
+/* Support for writ backup and writ restore besides the catalogue itself: a Kafka connection with
+ * the caller's permissions, and the restore state, in which records are accepted at their
+ * original offsets. */
 #include "api/internal.h"
 
-/* What is answered to a connection that the shell has taken over goes nowhere. */
+/* If the shell has taken over the connection, this response is discarded. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     (void)p;
@@ -53,7 +54,7 @@ static void on_restore(struct api_ctx *x, struct api_pending *p, const struct re
     json_name(&w, "backup");
     json_put_string(&w, p->name);
     json_name(&w, "began");
-    json_put_bool(&w, r->changed); /* false: it goes on */
+    json_put_bool(&w, r->changed); /* false: it was already in progress */
     json_end_object(&w);
 }
 

@@ -1,6 +1,6 @@
-/* The cluster's own secrets, changed in service: the admin token, and the authority that signs the
- * nodes' certificates. The second one takes three steps, and every node follows each by itself:
- * none may be left behind, so all are asked before a step. */
+/* Online rotation of the cluster's own secrets: the admin token, and the certificate authority
+ * that signs the nodes' certificates. Rotating the authority takes three steps, which every node
+ * follows on its own. No node may fall behind, so all are queried before a step. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -9,8 +9,8 @@
 
 enum {
     SECRET_BYTES = 32,
-    KEEP_MS = 24 * 3600 * 1000, /* how long the old token is good */
-    KNOWN_MS = 10000,           /* what nodes have said counts for the call that asked */
+    KEEP_MS = 24 * 3600 * 1000, /* how long the old token stays valid */
+    KNOWN_MS = 10000,           /* how long the nodes' responses stay valid */
 };
 
 /* ---- The admin token ---- */
@@ -52,8 +52,8 @@ static bool take_keep(struct api_ctx *x, int64_t *keep_ms)
     return ok;
 }
 
-/* Where a secret is made, nothing else may be made of the same random bytes, and a call that comes
- * again is not answered by what the first one said. */
+/* A request that creates a secret must not reuse the same random bytes for anything else, and a
+ * repeated request must not get the first one's response. */
 static struct request *secret_request(struct api_ctx *x, enum request_kind kind)
 {
     struct request *r = api_request_new(x, kind);
@@ -94,7 +94,7 @@ void api_end_old_token(struct api_ctx *x)
     api_ask_catalogue(x, secret_request(x, REQUEST_ADMIN_TOKEN), p);
 }
 
-/* ---- The authority of the nodes ---- */
+/* ---- The nodes' certificate authority ---- */
 
 static void on_step(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -117,7 +117,8 @@ static void on_step(struct api_ctx *x, struct api_pending *p, const struct resul
     json_end_object(&w);
 }
 
-/* Does the node trust the next authority by now, and show a certificate of it? */
+/* Does the node trust the next authority and, if `shows` is set, present a certificate signed by
+ * it? */
 static bool is_ready(const struct api_part *part, struct slice next, bool shows)
 {
     struct json_doc doc = {0};
@@ -169,7 +170,7 @@ void api_rotate_authority(struct api_ctx *x)
     struct request *r = secret_request(x, REQUEST_AUTHORITY);
     r->count = p->node = step + 1;
     p->on_result = on_step;
-    api_ask_catalogue(x, r, p); /* the shell makes the first step's keys */
+    api_ask_catalogue(x, r, p); /* the shell generates the first step's keys */
 }
 
 void api_put_authorities(struct api_ctx *x, struct json_writer *w)

@@ -1,4 +1,4 @@
-/* Named tokens of this API: made, listed, revoked. A token is shown once, to who made it. */
+/* Creates, lists and revokes named API tokens. A token is shown only once, to its creator. */
 #include "api/internal.h"
 
 #include "base/codec.h"
@@ -7,7 +7,7 @@
 #include <openssl/sha.h>
 
 enum { SECRET_BYTES = 32 };
-/* So that a token is known for one wherever it turns up. */
+/* This prefix makes a token recognizable wherever it appears. */
 #define TOKEN_BEGINS "writ_"
 
 static void put_time(struct json_writer *w, const char *name, int64_t ms)
@@ -22,7 +22,7 @@ static void put_time(struct json_writer *w, const char *name, int64_t ms)
     json_put_cstr(w, text);
 }
 
-/* Whom it stands for, and what it may do. */
+/* Writes the token's principal and permissions. */
 static void put_rights(struct json_writer *w, const struct view_token *t)
 {
     json_member_text(w, "principal", t->principal);
@@ -60,7 +60,7 @@ void api_list_tokens(struct api_ctx *x)
     api_end_list(&w);
 }
 
-/* ---- A new one ---- */
+/* ---- Creation ---- */
 
 static void on_added(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -74,12 +74,13 @@ static void on_added(struct api_ctx *x, struct api_pending *p, const struct resu
     api_json(x, 201, &w);
     json_begin_object(&w);
     json_member_text(&w, "token", p->item);
-    if (t) /* else it has been revoked meanwhile */
+    if (t) /* NULL if it has been revoked meanwhile */
         put_members(x, &w, t);
     json_end_object(&w);
 }
 
-/* A member that is a text, or `otherwise`; false: answered. */
+/* Reads a string member, with `otherwise` as the default. Returns false after setting an error
+ * response. */
 static bool take_text(struct api_ctx *x, const struct json_doc *doc, const char *name,
                       struct slice otherwise, struct slice *out)
 {
@@ -94,7 +95,7 @@ static bool take_text(struct api_ctx *x, const struct json_doc *doc, const char 
     return false;
 }
 
-/* Patterns, one a line. */
+/* Reads the topic patterns into *out, one per line. */
 static bool take_topics(struct api_ctx *x, const struct json_doc *doc, struct slice *out)
 {
     uint32_t list = json_get(doc, 0, "topics");
@@ -148,7 +149,8 @@ static bool take_token(struct api_ctx *x, const struct json_doc *doc, struct req
     return true;
 }
 
-/* The token into the pending call, its digest into the request, and no trace of it besides. */
+/* Generates the token. It is stored in the pending call and its digest in the request; all other
+ * copies are wiped. */
 static void make_secret(struct api_ctx *x, struct api_pending *p, struct request *r)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
@@ -161,7 +163,7 @@ static void make_secret(struct api_ctx *x, struct api_pending *p, struct request
     explicit_bzero(r->random, sizeof r->random);
     explicit_bzero(text.p, text.n);
     bytes_free(&text);
-    /* Asked again, it is another token: the first one is kept nowhere. */
+    /* A repeated request must not get the first result: that token is not stored anywhere. */
     r->idempotency_key = SLICE_NULL;
 }
 
@@ -186,7 +188,8 @@ void api_add_token(struct api_ctx *x)
 
 /* ---- Backups ---- */
 
-/* Each as api_restore_token takes it. Only digests are known, and nobody finds a token by one. */
+/* Writes each token in the form that api_restore_token accepts. Only digests are stored, and a
+ * token cannot be recovered from its digest. */
 void api_export_tokens(const struct api_ctx *x, struct json_writer *w)
 {
     json_name(w, "tokens");
@@ -259,7 +262,7 @@ void api_restore_token(struct api_ctx *x)
     json_free(&doc);
 }
 
-/* ---- Revoked ---- */
+/* ---- Revocation ---- */
 
 void api_revoke_token(struct api_ctx *x)
 {

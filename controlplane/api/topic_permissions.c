@@ -1,4 +1,4 @@
-/* Who may write and read a topic, and which document says so. */
+/* Lists the principals that may write and read a topic, and the documents that say so. */
 #include "api/internal.h"
 
 #include "policy/quarantine.h"
@@ -35,7 +35,7 @@ static bool fits(const struct name_list *patterns, struct slice topic)
     return false;
 }
 
-/* Roles that are about the whole cluster need no names. */
+/* Cluster-wide roles apply without listing any names. */
 static uint32_t granted(const struct grant *g, struct slice topic)
 {
     bool whole = g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_OWNER &&
@@ -47,7 +47,8 @@ static uint32_t granted(const struct grant *g, struct slice topic)
                                        : access_role_operations(g->role, ACCESS_TOPIC);
 }
 
-/* Of a retry ladder: what this one Grant gives by itself (view_ladder_allows). */
+/* For a retry or dead-letter topic: the operations that this Grant alone allows (see
+ * view_ladder_allows). */
 static uint32_t granted_on_ladder(const struct grant *g, struct slice name,
                                   const struct ladder_name *l)
 {
