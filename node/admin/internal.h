@@ -1,4 +1,4 @@
-/* What the files of the API thread share: calls under way, and what they wait for. */
+/* Internal to the API thread: calls in progress (flights) and what they wait for. */
 #ifndef ADMIN_INTERNAL_H
 #define ADMIN_INTERNAL_H
 
@@ -16,46 +16,47 @@ struct passed;
 struct received;
 struct link_answer;
 
-/* A call that the controller answers, while it is passed on (relay.c). */
+/* The state of a call that is being forwarded to the controller (relay.c). */
 struct relay {
     struct flight *prev, *next;
-    struct bytes call;     /* as it goes over the link */
+    struct bytes call;     /* encoded for the link */
     int32_t target;        /* the node that has it now; -1: none */
-    uint64_t id;           /* of the attempt: a late answer to an earlier one is not taken */
-    bool sent;             /* a node may have done it */
-    bool refused;          /* the last one said that it is not the controller */
-    int64_t idle_since_ms; /* no node has it since */
+    uint64_t id;           /* attempt ID; responses to earlier ones are ignored */
+    bool sent;             /* a node may have executed it */
+    bool refused;          /* the last target was not the controller */
+    int64_t idle_since_ms; /* since when no node has the call */
     int64_t again_ms, deadline_ms;
 };
 
-/* A call that waits for another thread or another node. Its answer goes to the client (http_id), to
- * the node that passed it on (to), or into a gathering of this node (gather). */
+/* A flight is a call that waits for another thread or node. Its response goes to the client
+ * (http_id), to the node that forwarded it (to), or into a multi-node request of this node
+ * (gather). */
 enum { AUDIT_REASON_MAX = 400 };
 struct flight {
     struct admin *admin;
     uint64_t http_id;
-    bool head_only;        /* only its password is checked; the call itself follows with the body */
+    bool head_only;        /* only checks the password; the call follows with the body */
     const char *challenge; /* for WWW-Authenticate, if the response has none; NULL: Bearer */
     bool body_dropped;     /* http_request.body_dropped */
     struct link_answer *to;
     struct gather *gather;
     size_t part;
-    struct caller caller;       /* who asks, once api_call has said it */
-    struct api_attempt attempt; /* and what it wants to change */
-    struct bytes documents;     /* api_attempt_documents, when the attempt is of such */
+    struct caller caller;       /* set once api_call has identified it */
+    struct api_attempt attempt; /* what the caller wants to change */
+    struct bytes documents;     /* api_attempt_documents, if it has documents */
     char reason[AUDIT_REASON_MAX + 1];
     struct relay relay;           /* in the list when call.n > 0 */
     struct api_pending *pending;  /* freed by api_result, api_reply or api_gathered */
     struct api_question question; /* borrows from pending */
-    struct request *request;      /* gone to the control thread */
-    unsigned moved;               /* how often the subject had changed meanwhile */
-    struct result *result;        /* owned; of the catalogue */
+    struct request *request;      /* handed to the control thread */
+    unsigned moved;               /* restarts due to a changed subject */
+    struct result *result;        /* owned; from the catalogue */
     struct api_reply reply;       /* body owned */
     struct ask ask;               /* while another thread has the question */
     char correlation_id[64];
     char method[16], path[256]; /* for the log */
     uint64_t start_ns;
-    bool is_probe; /* it asks for health, readiness, metrics or status: see flight_work */
+    bool is_probe; /* health, readiness, metrics or status; see flight_work */
 };
 
 struct basic;
@@ -73,12 +74,12 @@ struct admin {
     int port;
     struct sock *sock, *admin_sock;
     struct proxies proxies;
-    struct api *api;          /* the worker's; the API thread only reads what is set from outside */
-    pthread_mutex_t api_lock; /* held to set that, and by a step of a probe */
-    struct worker *worker;    /* NULL: it does not run */
-    size_t waiting_bytes;     /* of the bodies of calls that the worker has */
+    struct api *api;          /* the worker's; the API thread reads only its settings */
+    pthread_mutex_t api_lock; /* held to change those settings, and in a probe's step */
+    struct worker *worker;    /* NULL: not running */
+    size_t waiting_bytes;     /* total body size of the worker's calls */
     struct basic *basic;
-    pthread_mutex_t lock; /* of view */
+    pthread_mutex_t lock; /* protects view */
     const struct view *view;
     unsigned flights;
     struct flight *relay_first;
@@ -100,65 +101,66 @@ enum admin_message {
 };
 
 /* admin.c */
-/* Before the catalogue is there, only what tells about that is answered. */
+/* Until the node has the catalogue, only probes are served. */
 bool admin_may_answer(struct admin *a, struct slice path);
-/* Answers, and frees the flight; takes the response. */
+/* Sends the response and frees the flight. Takes ownership of the response. */
 void flight_finish(struct flight *f, struct api_response *r);
 /* Ends a flight that is head_only, and lets the HTTP server read the body. */
 void flight_read_body(struct flight *f, bool known);
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path);
-void flight_correlate(struct flight *f, struct slice id); /* one of our own if it is no id */
+void flight_correlate(struct flight *f, struct slice id); /* generates one if id is invalid */
 
 /* call_steps.c */
 /* Copies the call and runs it; time, random, controller and correlation id are filled in here. */
 void flight_begin(struct flight *f, const struct api_call *call);
-/* f->result (MESSAGE_RESULT) or f->reply (MESSAGE_REPLY) has come. */
+/* Continues the call when f->result (MESSAGE_RESULT) or f->reply (MESSAGE_REPLY) has arrived. */
 void flight_resume(struct flight *f, enum admin_message kind);
 
 /* worker.c */
 typedef void worker_step(void *arg);
 int worker_start(struct admin *a, struct err *err);
-void worker_stop(struct admin *a); /* after the API thread; the steps that wait are still run */
+void worker_stop(struct admin *a); /* after the API thread ends; runs queued steps first */
 bool worker_is_stopping(const struct admin *a);
 /* Runs `work` on the worker and then `done` on the API thread; without a worker, both at once. */
 void worker_run(struct admin *a, worker_step *work, worker_step *done, void *arg);
 void worker_done(struct worker_job *job); /* MESSAGE_WORKED */
-/* The same for a step of a call. That of a probe is run at once, so its handler may read only the
- * view, the configuration and what api_lock protects. */
+/* Like worker_run, for a step of a call. A probe's step runs immediately on the API thread, so
+ * its handler may read only the view, the configuration and what api_lock protects. */
 void flight_work(struct flight *f, worker_step *work, worker_step *done, void *arg);
 
-/* answers.c: takes f->question to whoever knows; MESSAGE_REPLY comes back. */
+/* answers.c: dispatches f->question to its handler; the result arrives as MESSAGE_REPLY. */
 void flight_ask(struct flight *f);
 
 /* basic.c: users with passwords */
 struct basic *basic_new(void);
 void basic_free(struct basic *b);
-/* Who shows a password is entered into the call, if it is known to be right. True: the call waits
- * until it has been checked, and goes on by itself; or it is refused and the flight has ended. */
+/* Sets the call's caller if its password is already known to be correct. Returns true if it has
+ * taken over the flight: the call either continues after the password check or has been
+ * rejected. */
 bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
 
 /* ask.c */
 void flight_post(struct admin *a, enum admin_message kind, struct flight *f); /* from any thread */
-/* For one whose answer will never come: the API thread has ended. */
+/* Frees a flight that will get no reply because the API thread has ended. */
 void flight_drop(struct flight *f);
 
-/* relay.c: calls that other nodes answer. */
+/* relay.c: calls that are forwarded to other nodes. */
 void relay_open(struct admin *a);
 int32_t relay_controller(struct admin *a); /* node id, -1: none is known */
-void relay_close(struct admin *a);         /* ends what is left; closes the timer */
-/* API_FORWARD: to the controller, whoever that is or becomes. */
+void relay_close(struct admin *a);         /* ends remaining relays; closes the timer */
+/* API_FORWARD: forwards the call to the current or next controller. */
 void relay_forward(struct flight *f, const struct api_call *call);
-/* Keeps the call for relay_again, which looks for the controller after the one here (or what was
- * taken for it) turned out not to be one. */
+/* Saves the call for relay_again, which looks for the controller again if this node turns out
+ * not to be it. */
 void relay_keep(struct flight *f, const struct api_call *call);
 void relay_again(struct flight *f);
 /* API_GATHER: f->pending waits for the parts. */
 void relay_gather(struct flight *f, struct api_part *part, size_t n);
-/* The answer of this node's own part. Takes the response. */
+/* Delivers the response for this node's own part. Takes ownership of it. */
 void relay_part(struct gather *g, size_t part, struct api_response *r);
-/* The answer to a node that passed the call on. Takes the response. */
+/* Responds to the node that forwarded the call. Takes ownership of the response. */
 void relay_answer(struct flight *f, struct api_response *r);
-/* Messages; they take theirs. */
+/* Message handlers. They take ownership of the message. */
 void relay_passed(struct admin *a, struct passed *p);
 void relay_received(struct admin *a, struct received *got);
 

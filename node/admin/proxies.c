@@ -50,13 +50,14 @@ static struct slice take_last(struct slice *list)
     return slice_of(list->p + from, to - from);
 }
 
-/* The address in an entry, to which some proxies append a port. Empty: it has none ("unknown"). */
+/* The address in an entry, without the port that some proxies append. Empty if there is none, as
+ * in "unknown". */
 static struct slice address_of(struct slice entry)
 {
     struct host host;
     if (memchr(entry.p, '/', entry.n))
         return SLICE_NULL;
-    const uint8_t *zone = memchr(entry.p, '%', entry.n); /* it has no meaning on this machine */
+    const uint8_t *zone = memchr(entry.p, '%', entry.n); /* a zone ID is meaningless here */
     if (zone) {
         size_t bracket = entry.p[0] == '[';
         entry = slice_of(entry.p + bracket, (size_t)(zone - entry.p) - bracket);

@@ -17,7 +17,8 @@ int sock_open_admin(struct sock **out, uv_loop_t *loop, int dir_fd,
                     void (*serve)(void *arg, int fd), void *arg, struct err *err);
 void sock_close(struct sock *s); /* frees in a later turn of the loop */
 
-/* The client: the whole answer of the node on this folder. ERR_UNAVAILABLE: none runs. */
+/* Client side: reads the status from the node that uses this data directory. Returns
+ * ERR_UNAVAILABLE if none is running. */
 int sock_ask(const char *data, struct bytes *out, struct err *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* The id by which a record is stored once: the same function of a record that a client sends and of
- * one that lies in the log. */
+/* Computes the ID by which a record is deduplicated. The result is the same for a record from a
+ * client and for one read from the log. */
 #include "admit/scratch.h"
 
 #include <sodium.h>
@@ -10,7 +10,7 @@ static void id_of_bytes(struct slice bytes, struct admit_id *out)
     out->present = true;
 }
 
-/* The last one that has a value, as Kafka's clients look a header up. */
+/* Returns the last non-empty value with this name. Kafka clients also use the last header. */
 static struct slice header_value(const struct wire_record *record, struct slice name)
 {
     struct wire_header_iter it;

@@ -1,5 +1,6 @@
-/* Records that come back from the quarantine: as they lie there, with the headers that were added.
- * These say when they came first and who sent them; without them the record is what it was. */
+/* Parses records that are redriven from the quarantine. They arrive as stored there, with the
+ * added headers that give their first arrival time and sender. Removing these restores the
+ * original record. */
 #include "admit/scratch.h"
 
 #include "base/codec.h"

@@ -1,10 +1,10 @@
-/* Records that a consumer hands back to a topic of its group's ladder, and dead letters that an
- * operator puts on it again. They are judged by the contract of the topic that they come from, and
- * the batch is made anew, with the ladder's headers behind each record's own.
+/* Handles records that a consumer sends to one of its group's retry or dead-letter topics, and
+ * dead letters that an operator redrives. They are validated against the contract of their
+ * original topic, and the batch is rebuilt with the retry headers after each record's own.
  *
- * A rung takes only what the contract takes: the group will process it as one of that topic. The
- * dead letters take everything, and say what is wrong, so that a record which was good under an
- * older contract or key has a place to go. */
+ * A retry topic accepts only valid records, because the group processes them like records of the
+ * original topic. The dead-letter topic accepts all records and notes any violation, so that a
+ * record that was valid under an older contract or key can still be stored. */
 #include "admit/scratch.h"
 
 #include "base/codec.h"
@@ -20,14 +20,14 @@ struct ladder {
     struct admit_scratch *scratch;
     const struct wire_batch *batch;
     struct ladder_name name;
-    struct slice next; /* in next_room; SLICE_NULL: these are the dead letters */
+    struct slice next; /* in next_room; SLICE_NULL for the dead-letter topic */
     char next_room[LADDER_NAME_SIZE];
     bool judges;
     struct view_judging judging;
-    struct wire_batch_builder kept, away; /* away: of a redrive, what stays among the dead */
+    struct wire_batch_builder kept, away; /* away: redriven records that stay dead letters */
     uint64_t away_set;
-    /* The record at hand. */
-    struct wire_record_header *header; /* owned; its own, and room for the ladder's */
+    /* The current record. */
+    struct wire_record_header *header; /* owned; its headers, plus space for retry headers */
     size_t headers_n, headers_cap;
     struct slice said[LADDER_HEADERS];
 };
@@ -42,8 +42,8 @@ static int header_of(struct slice name)
     return i;
 }
 
-/* A consumer adds its headers to those that it has read: so the last reason counts, and the first
- * origin. */
+/* Separates the retry headers from the record's own. A consumer appends its headers to those
+ * that it has read, so the last reason and the first origin apply. */
 static void take_apart(struct ladder *l, const struct wire_record *in, struct judge_record *out)
 {
     struct admit_scratch *s = l->scratch;
@@ -92,7 +92,7 @@ static struct slice count_text(int n, char room[NUMBER_SIZE])
     return n > 0 ? slice_str(room) : SLICE_NULL;
 }
 
-/* Between two characters, where it is UTF-8. */
+/* Truncates the text, at a character boundary if it is UTF-8. */
 static struct slice cut(struct slice text, size_t most)
 {
     size_t n = text.n > most ? most : text.n;
@@ -101,7 +101,7 @@ static struct slice cut(struct slice text, size_t most)
     return slice_of(text.p, n);
 }
 
-/* verdict: why the contract does not take it; NULL: it does. */
+/* verdict is why the contract rejects the record, or NULL if it is valid. */
 static void add(struct ladder *l, struct wire_batch_builder *to, const struct wire_record *record,
                 const struct verdict *verdict)
 {
@@ -149,7 +149,7 @@ static void take_record(struct ladder *l, const struct wire_record *record)
 {
     struct admit_job *job = l->job;
     struct judge_record rec;
-    struct judge_signature unused; /* it is a copy: no memory of signatures is asked */
+    struct judge_signature unused; /* a copy, so there is no replay check */
     struct verdict verdict;
     take_apart(l, record, &rec);
     bool handed_back = is_handed_back(l, &verdict);
@@ -180,7 +180,8 @@ static void begin_batch(const struct ladder *l, struct wire_batch_builder *bb)
     bb->base_timestamp = bb->max_timestamp = l->job->now_ms;
 }
 
-/* Only to a rung that the group has: nobody would read another one. */
+/* The next retry topic if the group has one, else the dead-letter topic. No consumer would read
+ * any other. */
 static struct slice next_of(struct ladder *l, const struct contract *k)
 {
     int rung = l->name.rung + 1;
@@ -200,10 +201,10 @@ static bool begin(struct ladder *l)
                    "there is no contract to validate the records against");
         return false;
     }
-    /* A topic that stores what breaks its contract gives that to its consumers too. */
+    /* If the topic stores invalid records, its consumers receive them and may retry them. */
     l->judges = of->governed && of->contract->mode != MODE_SHADOW;
     l->judging.ctx.handed_back = true;
-    l->judging.ctx.principal_granted = true; /* who may hand back is a matter of access */
+    l->judging.ctx.principal_granted = true; /* access control decides who may retry */
     l->next = next_of(l, of->contract);
     l->away_set = (uint64_t)l->batch->base_sequence;
     begin_batch(l, &l->kept);
@@ -213,7 +214,7 @@ static bool begin(struct ladder *l)
 
 static void fail_large(struct ladder *l)
 {
-    /* Clients that can split the batch do; one record alone is refused for good. */
+    /* Lets the client split the batch if it can. A single record is rejected permanently. */
     admit_fail(l->job,
                l->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD,
                "the records are too large with the headers that a retry adds");
@@ -230,8 +231,8 @@ static struct buf *finish_batch(struct ladder *l, struct wire_batch_builder *bb)
     return buf;
 }
 
-/* The batch takes as many sequences as it came with. Those of records that stay among the dead are
- * its last ones, so that a batch which waits begins where its first record is. */
+/* The batch uses as many sequence numbers as it arrived with. Those of records that stay dead
+ * letters come last, so that a delayed batch begins at its first record. */
 static void finish(struct ladder *l)
 {
     struct admit_job *job = l->job;
@@ -241,7 +242,7 @@ static void finish(struct ladder *l)
     job->kept = finish_batch(l, &l->kept);
     if (l->away.records_count == 0)
         return;
-    if (l->away.producer_id >= 0) /* by which they are known again, as in a quarantine */
+    if (l->away.producer_id >= 0) /* identifies a resent batch, as in a quarantine */
         l->away.base_sequence = (int32_t)(l->away_set & INT32_MAX);
     job->away = finish_batch(l, &l->away);
     job->away_set = l->away_set | 1;

@@ -1,6 +1,6 @@
-/* Mode quarantine: a batch becomes two. The records that break the contract go away with headers
- * that say why; the others keep their places, and so the offsets that their producer expects: where
- * a refused one stood there is no record, as in a log that Kafka has compacted. */
+/* Splits a batch in two in quarantine mode. Invalid records go to the quarantine, with headers
+ * that give the reason. Valid records keep their positions, and thus the offsets that the
+ * producer expects. A rejected record leaves a gap, as in a compacted Kafka log. */
 #include "admit/scratch.h"
 
 #include "base/codec.h"
@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* So many bytes at least a record gets in addition, for its reasons. */
+/* The minimum number of bytes that the quarantine headers add to a record. */
 enum { REASONS_BYTES = 200 };
 
 void admit_split_begin(struct admit_split *s, struct admit_job *job, const struct wire_batch *batch)
@@ -22,14 +22,14 @@ void admit_split_begin(struct admit_split *s, struct admit_job *job, const struc
     s->away.producer_id = batch->producer_id;
     s->away.attributes |= batch->attributes & WIRE_BATCH_TRANSACTIONAL;
     s->away.producer_epoch = batch->producer_epoch;
-    s->away.base_sequence = -1; /* admit_split_end */
+    s->away.base_sequence = -1; /* set in admit_split_end */
     s->set = (uint64_t)batch->base_sequence;
-    /* The quarantine is kept by when its records came there, whatever times they have. */
+    /* Retention in the quarantine uses the arrival time, not the records' own timestamps. */
     s->away.times_given = true;
     s->away.base_timestamp = s->away.max_timestamp = job->now_ms;
 }
 
-/* What was said when it came first: of the place, the time and the sender that stays true. */
+/* A record that is quarantined again keeps its original location, time and sender. */
 static void keep_said(struct slice value[QUARANTINE_HEADERS], const struct admit_returned *r)
 {
     static const enum quarantine_header kept[] = {QUARANTINE_TOPIC, QUARANTINE_PARTITION,
@@ -78,7 +78,7 @@ void admit_split_off(struct admit_split *s, const struct wire_record *record,
                             (size_t)QUARANTINE_HEADERS + job->tells_offsets);
 }
 
-/* The others, each in its place. */
+/* Builds the batch of the remaining records, each at its original position. */
 static int split_keep(struct admit_split *s, struct slice records, struct err *err)
 {
     struct wire_batch_builder bb;
@@ -90,7 +90,7 @@ static int split_keep(struct admit_split *s, struct slice records, struct err *e
     bb.producer_id = s->batch->producer_id;
     bb.producer_epoch = s->batch->producer_epoch;
     bb.base_sequence = s->batch->base_sequence;
-    bb.base_timestamp = bb.max_timestamp = s->job->now_ms; /* of an empty one */
+    bb.base_timestamp = bb.max_timestamp = s->job->now_ms; /* used if the batch is empty */
     wire_record_iter_init(&it, records, s->batch, true);
     while (wire_record_next(&it, &was.record, NULL) == 1) {
         if (s->gone[was.record.index] || (s->job->repeats && s->job->repeats[was.record.index])) {
@@ -132,7 +132,7 @@ void admit_split_end(struct admit_split *s, struct slice records)
         }
     }
     if (code || s->too_large) {
-        /* Clients that can split the batch do; one record alone is refused for good. */
+        /* Lets the client split the batch if it can. A single record is rejected permanently. */
         job->error = s->batch->records_count > 1 ? WIRE_E_MESSAGE_TOO_LARGE : WIRE_E_INVALID_RECORD;
         snprintf(
             job->message, sizeof job->message,

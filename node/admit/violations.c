@@ -1,5 +1,5 @@
-/* Records that break their contract where its mode refuses nothing: each is counted, and one of
- * each kind described. A batch may hold a million, each as bad as the next. */
+/* Tracks invalid records in modes that do not reject them. All are counted, but only the first
+ * of each kind is described, because a batch may hold a million with the same violation. */
 #include "admit/scratch.h"
 
 #include "base/mem.h"

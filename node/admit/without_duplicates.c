@@ -1,11 +1,12 @@
-/* A batch without the records that are stored already: a producer without idempotence puts a record
- * that it heard nothing of into its next batch, beside new ones. */
+/* Removes already stored records from a batch. A non-idempotent producer resends an
+ * unacknowledged record in its next batch, together with new records. */
 #include "admit/scratch.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 
-/* Sequences end where the producer's batch ended, so that its next one is next. */
+/* Shifts the base sequence so that the last one is unchanged and the producer's next batch
+ * follows. */
 static int32_t rest_sequence(const struct wire_batch *batch, int32_t left_out)
 {
     return batch->producer_id < 0
@@ -54,7 +55,7 @@ int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct
     code = wire_batch_builder_finish(&bb, &out, err);
     wire_batch_builder_free(&bb);
     mem_free(job->stored);
-    mem_free(job->repeats); /* they are found again among the others */
+    mem_free(job->repeats); /* recomputed for the remaining records */
     job->stored = job->repeats = NULL;
     if (code) {
         mem_free(place);

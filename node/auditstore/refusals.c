@@ -1,4 +1,4 @@
-/* Refusals at the doors: gathered here, written by the ledger's thread. */
+/* Rejected changes and logins, buffered here and written by the ledger thread. */
 #include "auditstore/refusals.h"
 
 #include "base/codec.h"
@@ -12,11 +12,10 @@
 
 enum { TEXTS = 9, TEXT_MAX = 400, PAUSE_US = 20000 };
 
-/* In the column `code` of a change that was made. */
+/* The value of the column `code` for a change that succeeded. */
 static const char done_code[] = "(done)";
 
-/* The columns of text, in the order of the table. Those before DETAIL make two refusals the same.
- */
+/* The text columns, in table order. Entries are merged if all columns before DETAIL are equal. */
 enum text { PRINCIPAL, VIA, ADDRESS, ACTION, TARGET, CODE, DETAIL, REASON, CORRELATION_ID };
 
 struct waiting {
@@ -30,7 +29,7 @@ struct refusals {
     pthread_mutex_t lock;
     struct waiting *waiting; /* REFUSALS_WAITING_MAX */
     size_t n;
-    bool asked; /* a task will take them */
+    bool asked; /* a task to write them is queued */
 };
 
 struct refusals *refusals_new(struct ledger *l, int32_t node_id)
@@ -78,7 +77,7 @@ static int64_t number(sqlite3 *db, const char *sql, int64_t arg)
     return v;
 }
 
-/* Too many different ones: only their number is told. */
+/* Turns the entry into the catch-all "(others)", used when there are too many distinct ones. */
 static void make_common(struct waiting *w)
 {
     static const char others[] = "(others)";
@@ -139,7 +138,7 @@ static void task(void *arg, struct ledger *l)
     sqlite3 *db;
     (void)l;
     take(arg, &err, &db);
-    usleep(PAUSE_US); /* what comes meanwhile in a storm is gathered */
+    usleep(PAUSE_US); /* lets a burst accumulate */
 }
 
 static void put(char out[TEXT_MAX + 1], struct slice s)
@@ -158,7 +157,7 @@ static bool same(const struct waiting *a, const struct waiting *b)
     return true;
 }
 
-/* The place where it is counted. */
+/* Finds or adds the buffered entry in which w is counted. */
 static struct waiting *place_of(struct refusals *r, struct waiting *w)
 {
     if (r->n == REFUSALS_WAITING_MAX - 1)
@@ -198,7 +197,7 @@ void refusals_add(struct refusals *r, const struct refusal *refusal)
 
 static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
 {
-    /* A target without a kind is one of any, as in the chained log. */
+    /* A target without a kind matches any kind, as in the audit log. */
     bool bare = q->target.n && !memchr(q->target.p, '/', q->target.n);
     const char *const column[] = {"principal", "action",
                                   bare ? "substr(target, instr(target, '/') + 1)" : "target",

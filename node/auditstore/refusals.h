@@ -1,27 +1,28 @@
-/* What was refused at the doors: changes that somebody may not make or that break a rule, and
- * logins that failed. Beside the chained audit log, which has what was done and is the same on all
- * nodes, each node keeps its own refusals, in the ledger's file. The same refusal again and again
- * is one row with a count, and there are only so many rows: who knocks all night fills nothing. */
+/* The log of rejected operations: changes that the caller may not make or that break a rule, and
+ * failed logins. The hash-chained audit log records successful changes and is the same on all
+ * nodes, whereas each node keeps its own rejections, in the ledger's file. Repeated rejections
+ * are merged into one row with a count, and the number of rows is limited, so a persistent
+ * client cannot fill the disk. */
 #ifndef AUDITSTORE_REFUSALS_H
 #define AUDITSTORE_REFUSALS_H
 
 #include "auditstore/ledger.h"
 
 enum {
-    REFUSALS_WAITING_MAX = 256,  /* different ones between two writes; more are counted together */
-    REFUSALS_ROWS_MAX = 10000,   /* the oldest go */
-    REFUSALS_BUCKET_MS = 600000, /* as long the same refusal is one row */
-    REFUSALS_BUCKET_MAX = 500,   /* rows of that time; more are counted together */
+    REFUSALS_WAITING_MAX = 256,  /* distinct entries per write; the rest are merged */
+    REFUSALS_ROWS_MAX = 10000,   /* the oldest are deleted */
+    REFUSALS_BUCKET_MS = 600000, /* equal entries within this period share a row */
+    REFUSALS_BUCKET_MAX = 500,   /* rows per period; the rest are merged */
 };
 
 /* Texts may be NULL. */
 struct refusal {
     int64_t time_ms;
-    struct slice principal, via, address; /* who, and how it came in; address without its port */
+    struct slice principal, via, address; /* the caller; address without its port */
     struct slice action, target;          /* "login", or the operation of the API */
-    struct slice code, detail;            /* why not */
+    struct slice code, detail;            /* why it was rejected */
     struct slice reason, correlation_id;  /* as the caller gave them */
-    bool done; /* no refusal: a change by an anonymous client, which the chain does not record */
+    bool done; /* not rejected: an anonymous client's change, which the audit log omits */
 };
 
 struct refusals;

@@ -1,6 +1,6 @@
-/* writ backup and writ restore: docs/how-to/backup.md is their manual, docs/internals/backup.md
- * says why they are as they are. A shell of its own beside the node: it asks the admin API and
- * speaks Kafka's protocol as an operator. */
+/* writ backup and writ restore. See docs/how-to/backup.md for usage and docs/internals/backup.md
+ * for the design. This shell runs separately from the node: it calls the admin API and uses the
+ * Kafka protocol as an operator. */
 #ifndef BACKUP_BACKUP_H
 #define BACKUP_BACKUP_H
 

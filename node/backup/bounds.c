@@ -12,7 +12,7 @@ struct pending {
     struct bound *bound;
     int32_t leader;  /* -1: none */
     bool asked;      /* in this round */
-    const char *why; /* the last attempt failed; NULL: it is settled */
+    const char *why; /* why the last attempt failed; NULL: settled */
 };
 
 static bool is_down(const struct reach *r, int32_t node)
@@ -86,7 +86,7 @@ static int ask_leader(struct kafka *k, struct pending **asked, size_t n, enum bo
     return rc != 0 ? rc : take_response(response, asked, n, kind, err);
 }
 
-/* All partitions of p[0]'s leader. */
+/* Queries all partitions that have the same leader as p[0]. */
 static int ask_node(struct kafka *k, struct pending *p, size_t n, enum bound_kind kind,
                     struct err *err)
 {
@@ -121,7 +121,7 @@ static void find_leader(struct reach *r, struct pending *p, bool has_metadata)
         give_up(p);
 }
 
-/* Keeps those that are worth another attempt after so long. */
+/* Keeps the partitions that are still worth retrying after waited_ms, and returns their number. */
 static size_t keep_waiting(struct reach *r, struct pending *p, size_t n, int64_t waited_ms)
 {
     bool hopeless = r->waited_for_leaders || waited_ms >= BOUNDS_LEADERLESS_MS;

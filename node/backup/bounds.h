@@ -1,13 +1,13 @@
-/* Where the logs of many partitions begin and end, with one request to each leader. A partition
- * that cannot be reached is marked and holds up no other. */
+/* Finds the start and end offsets of many partitions, with one request to each leader. An
+ * unreachable partition is marked and does not delay the others. */
 #ifndef BACKUP_BOUNDS_H
 #define BACKUP_BOUNDS_H
 
 #include "kafkaclient/kafka.h"
 
 enum {
-    BOUNDS_FAILOVER_MS = 20000,  /* for a leader that does not respond to be replaced */
-    BOUNDS_LEADERLESS_MS = 3000, /* for a partition without a leader to get one */
+    BOUNDS_FAILOVER_MS = 20000,  /* wait for an unresponsive leader's replacement */
+    BOUNDS_LEADERLESS_MS = 3000, /* wait for a leaderless partition's election */
 };
 
 enum bound_kind {
@@ -23,7 +23,7 @@ struct bound {
     struct slice topic;
     int32_t partition;
     int64_t offset[BOUND_KINDS];
-    const char *unreachable; /* why, a constant; NULL: it can be reached. Never asked again */
+    const char *unreachable; /* static reason, or NULL; once set, never retried */
     bool gone;               /* its topic was deleted; `unreachable` is set too */
 };
 
@@ -35,13 +35,13 @@ struct reach {
     bool waited_for_leaders;
 };
 
-/* Sets offset[kind] or `unreachable` of each. Partitions of one topic should be adjacent. Fails
- * only if the cluster rejects the caller. */
+/* Sets offset[kind] or `unreachable` in each element. Partitions of one topic should be
+ * adjacent. Fails only if the cluster rejects the caller. */
 int bounds_ask(struct reach *r, struct bound *b, size_t n, enum bound_kind kind, struct err *err);
-/* Whether the leader of this partition is a node that the run has given up. */
+/* Whether this run has given up on the node that leads this partition. */
 bool reach_is_lost(struct reach *r, struct slice topic, int32_t partition);
-/* After requests for a partition have failed for long: gives its leader up, if that is the cause.
- */
+/* Call when requests for a partition keep failing. Marks its leader as down if that is the
+ * cause. */
 void reach_suspect(struct reach *r, struct slice topic, int32_t partition);
 
 #endif

@@ -1,5 +1,6 @@
-/* Does a partition hold the records that the backup has? A restore continues where it was
- * interrupted, and never after other records. Having nothing to compare proves nothing. */
+/* Checks whether a partition holds the backup's records. A restore resumes where it was
+ * interrupted, but never appends after other records. If there is nothing to compare, the result
+ * is unknown. */
 #include "backup/parts.h"
 
 /* The last batch with records that lies within [start, end) and is not withheld. */
@@ -17,7 +18,7 @@ static bool find_last(struct slice records, int64_t start, int64_t end, struct w
     return found;
 }
 
-/* Leader epoch and producer belong to the cluster. */
+/* Ignores the leader epoch and the producer, which are specific to a cluster. */
 static bool are_same(const struct wire_batch *a, const struct wire_batch *b)
 {
     return a->base_offset == b->base_offset && a->records_count == b->records_count &&

@@ -5,7 +5,7 @@
 
 #define SHARDS_TOPIC "__consumer_offsets"
 
-/* One fetch. No batch at or after `end` is taken. */
+/* Reads with one fetch, ignoring batches at or after `end`. */
 static int read_some(struct cut *c, struct bound *s, int64_t end, struct err *err)
 {
     struct slice records = SLICE_NULL;
@@ -34,7 +34,7 @@ static int read_shard(struct cut *c, struct bound *s, struct err *err)
         int rc = read_some(c, s, behind ? s->offset[BOUND_END] : INT64_MAX, err);
         if (rc == ERR_DENIED)
             return rc;
-        /* Other records are no progress while a marker is awaited. */
+        /* While waiting for a marker, other records do not count as progress. */
         if (rc == 0 && behind)
             since_ms = 0;
         else if (rc == 0 && !cut_log_waits(&c->log, s->partition))
@@ -57,7 +57,7 @@ static int read_phase(struct cut *c, enum cut_phase phase, struct err *err)
     return rc;
 }
 
-/* The topic exists from the first use of a group or a transaction. */
+/* The topic is created when a group or a transaction is first used. */
 static int find_shards(struct cut *c, struct err *err)
 {
     const struct wire_metadata_response_topic *t =

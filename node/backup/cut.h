@@ -9,9 +9,9 @@
 struct cut {
     struct reach *reach;
     struct cut_log log;
-    struct bound *shard; /* the partitions of __consumer_offsets; offset[BOUND_START]: read next */
+    struct bound *shard; /* partitions of __consumer_offsets; offset[BOUND_START] is read next */
     size_t shards_n;
-    bool overtaken; /* a log was rewritten and lost its start while it was read: take another cut */
+    bool overtaken; /* a rewrite moved a log's start during the read; take another cut */
 };
 
 /* Decides what is in the cut. The caller then fixes the ends of the topics, and calls cut_finish.

@@ -55,7 +55,7 @@ void cut_log_free(struct cut_log *c)
     arena_free(&c->scratch);
 }
 
-/* The message behind a version of two bytes; NULL if it cannot be read. */
+/* Decodes the message that follows a two-byte version. Returns NULL if it is invalid. */
 static const void *decode(struct cut_log *c, enum wire_data kind, int16_t last, struct slice value)
 {
     void *out = NULL;
@@ -74,7 +74,7 @@ static struct slice waiting_key(int32_t partition, int64_t producer_id,
     return slice_of(key, WAITING_KEY_BYTES);
 }
 
-/* ---- the readers that group/kinds.h names; `key` is without its kind ---- */
+/* ---- the readers listed in group/kinds.h; `key` excludes the kind ---- */
 
 static void read_offset(struct cut_log *c, int32_t partition, struct slice key, struct slice value)
 {
@@ -212,5 +212,5 @@ bool cut_log_knows(const struct cut_log *c, int64_t producer_id)
 bool cut_log_has(const struct cut_log *c, int64_t producer_id, int64_t number)
 {
     const int64_t *outside = map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
-    return outside == NULL || number < *outside; /* no coordinator knows it: it ended long ago */
+    return outside == NULL || number < *outside; /* unknown to all coordinators: ended long ago */
 }

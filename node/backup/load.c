@@ -1,5 +1,5 @@
-/* The broker takes batches at their offsets from an operator while a backup is being restored
- * (node/broker/restore.c). */
+/* Loads batches into a partition. During a restore, the broker accepts batches with their
+ * original offsets from an operator (node/broker/restore.c). */
 #include "backup/load.h"
 
 enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000 };
@@ -51,7 +51,7 @@ static int send_batches(struct load *l, const struct bound *at, struct slice rec
     return 0;
 }
 
-/* Without the batches that end before `offset`. */
+/* Skips the batches that end before `offset`. */
 static struct slice skip_before(struct slice records, int64_t offset)
 {
     struct wire_batch b;
@@ -110,10 +110,10 @@ static int set_start(struct load *l, const struct bound *at, struct slice first,
             slice_eq(theirs.records, ours.records))
             rc = delete_before(&l->k, at, start, err);
     } while (kafka_again(&l->k, rc, &since_ms));
-    return rc == ERR_LIMIT ? 0 : rc; /* retention was faster */
+    return rc == ERR_LIMIT ? 0 : rc; /* retention has already deleted them */
 }
 
-/* An empty log that begins above 0 is created by a batch without records before its start. */
+/* To create an empty log that starts above 0, sends an empty batch just before its start. */
 static int load_empty(struct load *l, const struct manifest_partition *p, const struct bound *now,
                       struct err *err)
 {

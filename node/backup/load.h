@@ -12,7 +12,7 @@ struct load {
     struct salvage *salvage; /* NULL: a damaged file is an error */
     struct progress progress;
     uint64_t done, total; /* offsets */
-    uint64_t sent;        /* records that were not there */
+    uint64_t sent;        /* records that were missing */
 };
 
 /* load.c: appends what the partition lacks, at the old offsets, and sets the start of its log. The
@@ -20,8 +20,8 @@ struct load {
 int load_partition(struct load *l, const struct manifest_partition *p, const struct bound *now,
                    struct err *err);
 
-/* load_offsets.c: commits those of these offsets, all of one group and sorted, for which the group
- * has none. *added: how many. With dry_run they are only counted. */
+/* load_offsets.c: commits the offsets for which the group has none yet. All items belong to one
+ * group and are sorted. *added is their number; with dry_run they are only counted. */
 int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
                  struct err *err);
 
