@@ -1,17 +1,17 @@
-/* Users who log in with a password. What is kept of it never leaves by these resources. */
+/* Users who log in with a password. Only the backup export returns the stored credentials. */
 #include "api/internal.h"
 
 #include "base/codec.h"
 #include "catalogue/limits.h"
 
-enum { PASSWORD_LEAST = 8, PASSWORD_MOST = 128 }; /* characters: sasl.h takes 512 bytes */
+enum { PASSWORD_LEAST = 8, PASSWORD_MOST = 128 }; /* in characters; sasl.h allows 512 bytes */
 
 static void put_mechanism(struct json_writer *w, enum scram_hash hash)
 {
     json_put_cstr(w, hash == SCRAM_SHA_512 ? "SCRAM-SHA-512" : "SCRAM-SHA-256");
 }
 
-/* The user whose first credential is the i-th; how many there are. */
+/* Writes the user whose first credential has index i. Returns the user's number of credentials. */
 static size_t put_user(struct json_writer *w, const struct view *v, size_t i)
 {
     const struct view_credential *first = view_credential_at(v, i), *last = first;
@@ -42,7 +42,7 @@ static size_t put_user(struct json_writer *w, const struct view *v, size_t i)
     return n;
 }
 
-/* Where the user's credentials begin, or would. */
+/* Returns the index at which the user's credentials begin, or would be inserted. */
 static size_t find_user(const struct view *v, struct slice name, bool *found)
 {
     size_t from = 0, to = view_credentials_n(v);
@@ -59,7 +59,7 @@ static size_t find_user(const struct view *v, struct slice name, bool *found)
 
 struct slice api_user_name(struct api_ctx *x)
 {
-    struct slice name = api_query(x, "user"); /* one that no path can hold: "." or ".." */
+    struct slice name = api_query(x, "user"); /* for names no path can hold: "." or ".." */
     return name.p ? name : percent_decode(x->param[0], false, x->arena);
 }
 
@@ -150,7 +150,7 @@ static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
     api_ask_catalogue(x, r, p);
 }
 
-/* Both hashes of the one password: clients take what they know. */
+/* Stores both hashes of the password, so that clients can use either mechanism. */
 static void set_password(struct api_ctx *x, struct request *r, struct slice name,
                          struct slice password, int64_t iterations)
 {
@@ -247,8 +247,7 @@ void api_delete_user(struct api_ctx *x)
     ask(x, r, on_removed);
 }
 
-/* ---- backups: what is kept of passwords and tokens, for writ backup and writ restore alone ----
- */
+/* ---- backups: password and token hashes, only for writ backup and writ restore ---- */
 
 static void put_bytes(struct json_writer *w, const char *name, const uint8_t *p, size_t n)
 {
@@ -328,7 +327,7 @@ static void on_restored(struct api_ctx *x, struct api_pending *p, const struct r
         x->resp->status = 204;
 }
 
-/* Users who are there keep the password that they have by now. */
+/* Existing users keep their current password. */
 void api_restore_users(struct api_ctx *x)
 {
     static const char *const members[] = {"users"};

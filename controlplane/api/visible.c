@@ -51,7 +51,8 @@ static bool is_name_byte(uint8_t c)
            c == '_' || c == '-';
 }
 
-/* A long name is cut short with "...", and a deleted topic that is kept has replicas too. */
+/* A long name may be truncated with "...". Soft-deleted topics count too, because they still
+ * have replicas. */
 static bool is_hidden_topic(struct api_ctx *x, struct slice word)
 {
     if (word.n > 3 && slice_eq_str(slice_of(slice_end(word) - 3, 3), "..."))

@@ -5,13 +5,13 @@
 #include "api/internal.h"
 #include "catalogue/viewer.h"
 
-/* bounds.c. Valid while the call is handled. */
+/* bounds.c. The result is valid while the request is being handled. */
 struct viewer api_viewer(const struct api_ctx *x);
-/* One that does not exist counts as wholly visible. Not for topics. */
+/* A document that does not exist counts as wholly visible. Not for topics. */
 enum visibility api_sees_named(struct viewer *s, enum document_kind kind, struct slice name);
 /* resource.c: the document as a resource, without the names that are hidden from the viewer. */
 void api_write_visible(struct json_writer *w, struct viewer *s, const struct view_document *d);
-/* Of an export, which cannot leave anything out. False: answered 403. */
+/* Checks an export, which cannot omit anything. Returns false after responding with 403. */
 bool api_may_see_documents(struct api_ctx *x);
 
 /* Copies a JSON value that the node has written, with hidden topics replaced in its alarms and

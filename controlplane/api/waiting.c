@@ -1,5 +1,5 @@
-/* Changes that wait for somebody's consent. Accepting one makes the call again, as it came and in
- * the name of who asked for it, beside the name of who agrees. */
+/* Changes that wait for approval. Approving one replays the original request on behalf of the
+ * requester, with the approver's name attached. */
 #include "api/visible.h"
 
 #include "base/codec.h"
@@ -12,7 +12,8 @@ static void put_time(struct json_writer *w, const char *name, int64_t ms)
     json_member_cstr(w, name, text);
 }
 
-/* As in a plan. The former values of a document are for those who may see it. */
+/* Writes the effect as in a plan. A document's former values are shown only to callers who may
+ * see it. */
 static void put_effect(struct api_ctx *x, struct json_writer *w, const struct view_change *c)
 {
     struct viewer viewer = api_viewer(x);
@@ -44,7 +45,7 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
     json_free(&doc);
 }
 
-/* With its effect and the call's body, for who looks at one. */
+/* With `whole`, for showing a single change, also writes its effect and the request body. */
 static void put_change(struct api_ctx *x, struct json_writer *w, const struct view_change *c,
                        bool whole)
 {
@@ -95,11 +96,11 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
            slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
-/* Who asked, who is asked, and who may look at all topics: it names some, and has their documents.
- */
+/* A change names topics and contains their documents. It is visible to the requester, the
+ * approvers, and callers who may see all topics. */
 static bool sees(const struct api_ctx *x, const struct view_change *c)
 {
-    if (is_for_some(x)) /* whom it stands for may have more topics */
+    if (is_for_some(x)) /* the token's principal may have more topics */
         return has_asked_by_token(x, c);
     if (slice_eq(c->principal, x->principal) || api_is_administrator(x) || api_sees_every_topic(x))
         return true;
@@ -144,7 +145,7 @@ void api_get_change(struct api_ctx *x)
     put_change(x, &w, c, true);
 }
 
-/* A result of the first try is nothing to this one. */
+/* Removes the idempotency key: the result of the first attempt does not apply to this one. */
 static void drop_key(struct api_call *call, struct api_field *field)
 {
     size_t n = 0;
@@ -154,7 +155,7 @@ static void drop_key(struct api_call *call, struct api_field *field)
     call->fields_n = n;
 }
 
-/* Whom a token stands for may be asked, and the token good for looking only. */
+/* A token may be read-only even though its principal is an approver. */
 static const struct view_change *to_decide(struct api_ctx *x)
 {
     const struct access_bounds *b = api_bounds(x);
@@ -166,8 +167,8 @@ static const struct view_change *to_decide(struct api_ctx *x)
     return NULL;
 }
 
-/* It is made in the name of who asked, by the rights that this one has now: a token that was
- * revoked, or is past its end, has none, even if a new token has its name. */
+/* The change is made on behalf of the requester, with the requester's current permissions. A
+ * revoked or expired token has none, even if a new token has the same name. */
 static bool asker_is_good(struct api_ctx *x, const struct view_change *c,
                           const struct api_call *call)
 {

@@ -1,20 +1,21 @@
-/* Avro schemas out of a document. */
+/* Extracts Avro schemas from an AsyncAPI document. */
 #include "asyncapi/import.h"
 
 #include "schema/bundle.h"
 
 enum { AVRO_TYPES_MAX = 4096 };
-enum { AVRO_DEPTH_MAX = 64, AVRO_MAX_BYTES = 1 << 20 }; /* while references are followed */
+enum { AVRO_DEPTH_MAX = 64, AVRO_MAX_BYTES = 1 << 20 }; /* limits for expanding references */
 
 struct avro {
     struct taking *t;
     struct bytes text;
-    uint32_t defined[AVRO_TYPES_MAX]; /* records, enums and fixed that the text has */
+    uint32_t defined[AVRO_TYPES_MAX]; /* record, enum and fixed types already in text */
     size_t defined_n, followed;
     bool failed;
 };
 
-/* Avro defines a named type once and calls it by its name from then on. NULL: not that case. */
+/* Avro defines a named type once and then refers to it by name. Returns that name if the node is
+ * a type that is already defined, otherwise a null slice. */
 static struct slice known_name(struct avro *a, uint32_t node)
 {
     struct slice kind = taking_text(a->t, node, "type"), name = taking_text(a->t, node, "name");

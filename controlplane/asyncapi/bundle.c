@@ -1,6 +1,6 @@
-/* JSON Schemas out of a document. A "$ref" within a schema stays one within it; what it refers to
- * elsewhere in the document is put into the schema's "definitions", once. The text is copied, and
- * changed only where JSON Schema would read it differently than AsyncAPI or OpenAPI. */
+/* Extracts JSON Schemas from an AsyncAPI document. A "$ref" within a schema stays internal.
+ * Targets elsewhere in the document are copied once into the schema's "definitions". The text is
+ * changed only where JSON Schema would interpret it differently from AsyncAPI or OpenAPI. */
 #include "asyncapi/import.h"
 
 #include "base/mem.h"
@@ -17,8 +17,8 @@ enum { COPY_DEPTH_MAX = 200, BUNDLE_MAX_BYTES = 64 << 20 };
 struct part {
     uint32_t node;
     bool openapi;
-    bool base;     /* without the list of its subtypes, for these to extend */
-    char name[80]; /* in the container */
+    bool base;     /* omit its list of subtypes, which extend it */
+    char name[80]; /* its name in the container */
 };
 
 struct bundle {
@@ -29,17 +29,17 @@ struct bundle {
     struct part *part;
     size_t n, cap;
     struct slice dialect; /* empty: 2020-12 */
-    bool declared;        /* by the root or its file, so parts cannot change it */
-    struct map ids;       /* that the bundle has */
+    bool declared;        /* dialect is fixed by the root or its file */
+    struct map ids;       /* IDs already in the bundle */
     unsigned steps, depth;
 };
 
-/* One schema on its way into the bundle. */
+/* The state of copying one schema into the bundle. */
 struct copy {
     struct bundle *b;
     struct part of;
     struct bytes *out;
-    uint32_t at; /* in the document's text: all before it is done */
+    uint32_t at; /* offset in the document; all before it is done */
 };
 
 static bool name_is_taken(const struct bundle *b, const char *name)
@@ -50,14 +50,14 @@ static bool name_is_taken(const struct bundle *b, const char *name)
     return false;
 }
 
-/* The last word of where it stands, and a number where another part has that. */
+/* Names a part after the last segment of its pointer, adding a number if that name is taken. */
 static void choose_name(const struct bundle *b, struct slice pointer, char name[80])
 {
     char word[64];
     size_t n = 0, from = pointer.n;
     static const struct slice tail = SLICE_LIT("/schema");
-    if (pointer.n > tail.n &&
-        slice_eq(slice_of(pointer.p + pointer.n - tail.n, tail.n), tail)) /* of a format and it */
+    if (pointer.n > tail.n && slice_eq(slice_of(pointer.p + pointer.n - tail.n, tail.n),
+                                       tail)) /* {schemaFormat, schema} */
         pointer.n -= tail.n;
     from = pointer.n;
     while (from > 0 && pointer.p[from - 1] != '/')
@@ -99,8 +99,8 @@ static uint32_t schema_referred(struct taking *t, uint32_t node)
     return inner != JSON_NONE ? inner : to;
 }
 
-/* Does validation get from `node` to a reference to `base` without entering the value? by: the
- * object with that reference, or JSON_NONE for any. */
+/* Does validation reach a reference to `base` from `node` without descending into the value?
+ * `by` is the object that must hold the reference, or JSON_NONE for any. */
 static bool leads_back(struct bundle *b, uint32_t node, uint32_t base, uint32_t by, unsigned depth)
 {
     static const char *const lists[] = {"allOf", "oneOf", "anyOf"};
@@ -150,7 +150,7 @@ static void copy_until(struct copy *c, uint32_t end)
     c->at = end;
 }
 
-/* What is appended next takes the node's place. */
+/* Replaces the node with `with` and whatever the caller appends next. */
 static void replace(struct copy *c, uint32_t node, const char *with)
 {
     copy_until(c, start_of(c->b->t->doc, node));
@@ -169,7 +169,7 @@ static bool is_within(const struct json_doc *doc, uint32_t node, uint32_t outer)
     return outer != JSON_NONE && node >= outer && node < doc->node[outer].next;
 }
 
-/* The reference in a document's text becomes one in the schema's. */
+/* Rewrites a reference relative to the document into one relative to the schema. */
 static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool may_extend)
 {
     struct bundle *b = c->b;
@@ -198,7 +198,7 @@ static void put_reference(struct copy *c, uint32_t object, uint32_t value, bool 
     bytes_add_u8(c->out, '"');
 }
 
-/* What is no schema: readers of AsyncAPI follow references there too. */
+/* Copies a value that is not a schema. AsyncAPI readers follow references there too. */
 static void copy_data(struct copy *c, uint32_t node)
 {
     const struct json_doc *doc = c->b->t->doc;
@@ -227,7 +227,8 @@ static struct slice last_word(struct slice text)
     return slash ? slice_of(slash + 1, (size_t)(slice_end(text) - slash) - 1) : text;
 }
 
-/* The values of the discriminator that select the branch: those of the mapping, or its name. */
+/* Writes the discriminator values that select the branch: those in the mapping, or else the
+ * branch's name. */
 static void put_selectors(struct taking *t, uint32_t mapping, uint32_t branch, struct bytes *out)
 {
     struct slice name = last_word(taking_text(t, branch, "$ref"));
@@ -286,7 +287,7 @@ static void put_discriminated(struct copy *c, uint32_t schema, uint32_t list)
         "a value whose discriminator names no subtype is accepted if it matches any of them");
 }
 
-/* Is the list one that a discriminator selects from? Where plain JSON Schema works, it decides. */
+/* Does a discriminator select from this list? Not where plain JSON Schema semantics work. */
 static bool is_discriminated(struct copy *c, uint32_t schema, uint32_t list)
 {
     return list != JSON_NONE && discriminator_of(c->b->t, schema) != JSON_NONE &&
@@ -334,7 +335,7 @@ static bool is_nullable(const struct copy *c, uint32_t schema)
            json_type(c->b->t->doc, json_get(c->b->t->doc, schema, "nullable")) == JSON_TRUE;
 }
 
-/* Is "type" the only keyword that keeps null out? */
+/* Is "type" the only keyword that excludes null? */
 static bool is_simply_typed(struct taking *t, uint32_t schema)
 {
     static const char *const others[] = {"enum", "const", "$ref", "allOf", "anyOf", "oneOf", "not"};
@@ -345,7 +346,7 @@ static bool is_simply_typed(struct taking *t, uint32_t schema)
     return type.n > 0 && !slice_eq_str(type, "null");
 }
 
-/* Keywords that need translating. False: it is none of them. */
+/* Translates the keyword if it needs translation. Returns false if it does not. */
 static bool translate(struct copy *c, uint32_t schema, uint32_t name, struct slice word)
 {
     struct taking *t = c->b->t;
@@ -452,7 +453,7 @@ static void copy_wrapped(struct copy *c, uint32_t node, uint32_t inner, bool is_
                     (int)(format.n > 100 ? 100 : format.n), (const char *)format.p);
 }
 
-/* A schema, or a list of them. is_choice: it is a branch of oneOf or anyOf. */
+/* Copies a schema or a list of schemas. is_choice: it is a branch of oneOf or anyOf. */
 static void copy_schema(struct copy *c, uint32_t node, bool is_choice)
 {
     struct bundle *b = c->b;
@@ -480,7 +481,7 @@ static void copy_schema(struct copy *c, uint32_t node, bool is_choice)
     b->depth--;
 }
 
-/* ---- The whole ---- */
+/* ---- Assembling the bundle ---- */
 
 /* A number that is higher for later drafts. */
 static int rank_of(struct slice dialect)
@@ -506,17 +507,17 @@ static void meet_dialect(struct bundle *b, uint32_t node)
                     "this file is validated by the draft of the schema that uses it");
 }
 
-/* The members of the container. */
+/* Writes the members of the container. */
 static void put_parts(struct bundle *b, struct bytes *out)
 {
-    for (size_t i = 0; i < b->n; i++) { /* parts bring others along */
+    for (size_t i = 0; i < b->n; i++) { /* writing a part may add more parts */
         bytes_printf(out, "%s\"%s\":", i > 0 ? "," : "", b->part[i].name);
         meet_dialect(b, b->part[i].node);
         put_schema(b, b->part[i], false, out);
     }
 }
 
-/* Its "$schema" if it needs one, and its members with what they bring along. */
+/* Writes the schema: "$schema" if it needs one, its members, and the parts that they refer to. */
 static void put_whole(struct bundle *b, struct slice own, struct bytes *out)
 {
     struct bytes parts = {0};

@@ -1,4 +1,4 @@
-/* A topic's contract as a channel with one message. */
+/* Exports a topic's contract as a channel with one message. */
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
@@ -10,7 +10,7 @@ struct channel {
     const struct contract *contract;
     struct json_writer *w;
     struct arena arena;
-    bool schema_exact; /* the payload's schema can be taken back from the document */
+    bool schema_exact; /* the schema can be recovered from the payload */
     bool examples_exact;
 };
 
@@ -102,7 +102,7 @@ static void put_headers(struct channel *c)
     json_begin_object(w);
     for (size_t i = 0; i < k->headers_required.n; i++)
         put_header(w, k->headers_required.item[i], NULL);
-    if (id && !listed) /* not among `required`: that would come back as headers.required */
+    if (id && !listed) /* not in `required`, or import would add it to headers.required */
         put_header(w, k->once.header,
                    "The record's id (required): a record is stored once, however often it is sent");
     if (k->signing.required)
@@ -117,7 +117,7 @@ static void put_examples(struct channel *c)
     const struct name_list *examples = &c->contract->value.examples;
     size_t n = 0;
     c->examples_exact = true;
-    for (size_t i = 0; i < examples->n; i++) /* a reader would follow it */
+    for (size_t i = 0; i < examples->n; i++) /* a reader would follow a "$ref" */
         c->examples_exact &= !asyncapi_has_reference(examples->item[i]);
     if (!examples->n || !c->examples_exact)
         return;
@@ -151,7 +151,7 @@ static void put_key(struct channel *c)
         const char *place =
             arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/bindings/kafka/key",
                          SLICE_FMT(k->name), SLICE_FMT(k->name));
-        (void)asyncapi_embed(schema, slice_str(place), &text); /* x-writ has it as it is */
+        (void)asyncapi_embed(schema, slice_str(place), &text); /* x-writ keeps the original */
         json_name(c->w, "key");
         json_put_raw(c->w, bytes_slice(&text));
         bytes_free(&text);
@@ -211,7 +211,7 @@ static void put_tag(struct channel *c, struct slice name, struct slice value, st
     json_end_object(c->w);
 }
 
-/* The owner first, with the contact: where tools show it. */
+/* The owning team and its contact come first, where tools display them. */
 static void put_tags(struct channel *c)
 {
     const struct contract *k = c->contract;
@@ -282,14 +282,14 @@ static bool is_elsewhere(struct slice name)
     return false;
 }
 
-/* Members that say something, one or two levels deep. */
+/* Writes the non-empty members, one or two levels deep. */
 static void put_members(struct json_writer *w, const struct json_doc *doc, uint32_t object,
                         bool top)
 {
     json_begin_object(w);
     for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, object, i);
-        struct slice name = json_raw(doc, i); /* of a field: without escapes */
+        struct slice name = json_raw(doc, i); /* field names have no escapes */
         if (!is_empty(doc, value) && !(top && is_elsewhere(name))) {
             json_name_slice(w, name);
             if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))
@@ -302,10 +302,10 @@ static void put_members(struct json_writer *w, const struct json_doc *doc, uint3
     json_end_object(w);
 }
 
-/* The contract without what stands elsewhere in the channel. */
+/* Writes x-writ: the parts of the contract that appear nowhere else in the channel. */
 static void put_rest(struct channel *c)
 {
-    struct document rest = *c->document; /* borrows all; never freed */
+    struct document rest = *c->document; /* shallow copy; never freed */
     struct contract *k = &rest.topic;
     struct bytes text = {0};
     struct json_doc doc = {0};

@@ -1,12 +1,13 @@
-/* A schema within the document. Whoever reads AsyncAPI follows each "$ref" from the root of the
- * document, whatever "$id" stands around it; JSON Schema follows it from the schema's own base. */
+/* Embeds a schema in the document. AsyncAPI readers resolve each "$ref" from the document's root
+ * and ignore any enclosing "$id", whereas JSON Schema resolves it from the schema's own base
+ * URI. */
 #include "asyncapi/internal.h"
 #include "asyncapi/read.h"
 
 #include "base/mem.h"
 #include "base/uri.h"
 
-/* A schema that can be referred to: by `uri`, and `anchor` unless that is empty. */
+/* A reference target, identified by `uri` and, unless it is empty, `anchor`. */
 struct target {
     struct slice uri, anchor;
     uint32_t node;
@@ -15,12 +16,12 @@ struct target {
 struct embed {
     struct json_doc doc;
     struct arena arena;
-    struct slice *base; /* of each node, by its index */
+    struct slice *base; /* base URI of each node, by index */
     struct target *target;
     size_t n, cap;
     struct slice place;
     struct bytes *out;
-    size_t copied; /* of the text */
+    size_t copied; /* bytes of the text copied so far */
     bool exact;
 };
 
@@ -38,7 +39,7 @@ static struct slice text_of(struct embed *e, uint32_t object, const char *name)
                : SLICE_NULL;
 }
 
-/* An object's own base, and by which names it goes. */
+/* Returns an object's base URI, and registers its "$id" and anchors as targets. */
 static struct slice enter(struct embed *e, uint32_t object, struct slice base)
 {
     struct slice id = text_of(e, object, "$id"), uri, fragment;
@@ -48,7 +49,7 @@ static struct slice enter(struct embed *e, uint32_t object, struct slice base)
             base = uri_resolve(base, uri, &e->arena);
             add_target(e, base, SLICE_NULL, object);
         }
-        if (fragment.n > 0) /* as draft 7 has anchors */
+        if (fragment.n > 0) /* a draft 7 anchor */
             add_target(e, base, fragment, object);
     }
     static const char *const anchors[] = {"$anchor", "$dynamicAnchor"};
@@ -60,7 +61,8 @@ static struct slice enter(struct embed *e, uint32_t object, struct slice base)
     return base;
 }
 
-/* The base of every node: its parent's, unless it has an "$id". Parents stand before children. */
+/* Computes the base URI of every node: its parent's, unless it has an "$id". Parents precede
+ * their children. */
 static void find_targets(struct embed *e)
 {
     const struct json_doc *doc = &e->doc;
@@ -87,7 +89,7 @@ static uint32_t find(const struct embed *e, struct slice uri, struct slice ancho
     return JSON_NONE;
 }
 
-/* What a reference leads to, or JSON_NONE. */
+/* Returns the target of a reference, or JSON_NONE. */
 static uint32_t follow(struct embed *e, struct slice base, struct slice reference)
 {
     struct slice uri, fragment, decoded;
@@ -123,7 +125,7 @@ static void put_reference(struct embed *e, uint32_t name)
 {
     uint32_t value = name + 1, to = JSON_NONE;
     struct slice reference = SLICE_NULL;
-    if (json_type(&e->doc, value) == JSON_STRING) { /* else a property of that name */
+    if (json_type(&e->doc, value) == JSON_STRING) { /* otherwise a property named "$ref" */
         reference = json_string(&e->doc, value, &e->arena);
         to = follow(e, e->base[value], reference);
     }
@@ -175,7 +177,7 @@ bool asyncapi_embed(struct slice text, struct slice place, struct bytes *out)
         bytes_add_slice(out, text);
         return true;
     }
-    if (json_parse(&e.doc, text, &limits, NULL)) { /* no: it has been read before */
+    if (json_parse(&e.doc, text, &limits, NULL)) { /* cannot fail: it was parsed before */
         json_free(&e.doc);
         bytes_add_str(out, "true");
         return false;

@@ -1,5 +1,5 @@
-/* The headers of a channel's messages. A contract can require a header and no more, so everything
- * else that their schemas say is reported. */
+/* Imports the headers of a channel's messages. A contract can only require that a header is
+ * present, so all other constraints in their schemas are reported. */
 #include "asyncapi/import.h"
 #include "asyncapi/settings.h"
 

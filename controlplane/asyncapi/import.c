@@ -1,4 +1,4 @@
-/* Notes on a document, and the references within it. */
+/* Import helpers: notes about a document, and resolution of the references within it. */
 #include "asyncapi/import.h"
 
 #include "base/mem.h"
@@ -70,7 +70,7 @@ void taking_note_unresolved(struct taking *t, uint32_t node)
                       : taking_has(to, "://")
                           ? "is not fetched; save that file next to the document"
                           : "is not a file that can be read";
-    if (slice_starts(to, slice_str(files))) { /* from the file's name on */
+    if (slice_starts(to, slice_str(files))) { /* show only the part from the file name on */
         const uint8_t *name =
             slice_find(slice_of(to.p + sizeof files - 1, to.n - (sizeof files - 1)), '/');
         to = name ? slice_of(name + 1, (size_t)(slice_end(to) - name) - 1) : to;
