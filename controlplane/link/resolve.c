@@ -1,6 +1,6 @@
-/* Where a peer is: the addresses of its name. A resolver may take many seconds, and a name may have
- * addresses that are silent, so looking up and dialling do not wait for each other: what is dialled
- * is the last answer, one address after the other, while the next answer is on its way. */
+/* Resolves a peer's host name. A lookup may take many seconds, and some addresses may not
+ * respond, so lookups and connection attempts run independently: the addresses from the last
+ * lookup are tried in turn while the next lookup is in progress. */
 #include "link/internal.h"
 
 #include "base/codec.h"
@@ -12,7 +12,7 @@
 static int host_of(const struct peer *p, char host[LINK_ADDRESS_MAX + 1])
 {
     int port = 0;
-    (void)address_split(p->address, host, &port); /* checked when it was set */
+    (void)address_split(p->address, host, &port); /* validated when it was set */
     return port;
 }
 
@@ -88,7 +88,7 @@ void where_heard(struct peer *p, nng_stream *from)
     }
     address_set_port(out, host_of(p, host));
     p->found.n = 1;
-    address_remember(host, &p->found); /* its other doors have the same name */
+    address_remember(host, &p->found); /* its other listeners use the same host name */
 }
 
 bool where_take(struct peer *p, bool *first)
@@ -101,7 +101,7 @@ bool where_take(struct peer *p, bool *first)
     p->search = NULL;
     snprintf(p->search_why, sizeof p->search_why, "%s", rc ? err.msg : "");
     if (rc)
-        return false; /* the last answer stays */
+        return false; /* keep the previous addresses */
     if (before.n)
         addresses_prefer(&p->found, &before.v[0]);
     *first = before.n == 0;

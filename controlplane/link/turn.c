@@ -1,5 +1,5 @@
-/* What every layer asks of the link: the time, its next turn, who a peer is, a line about a
- * refusal. */
+/* Helpers shared by all parts of the link: the clock, wakeups, peer lookup, and logging of
+ * rejected connections. */
 #include "link/internal.h"
 
 #include "base/check.h"
@@ -47,7 +47,7 @@ void link_complain(struct link *l, const char *remote, int32_t node, const char 
     l->stats.refused++;
     int64_t now = link_now(l);
     if (l->complained_ms && now - l->complained_ms < COMPLAIN_MS)
-        return; /* whoever knocks all the time must not fill the log; stats.refused counts all */
+        return; /* rate-limit the log; stats.refused counts every rejection */
     l->complained_ms = now;
     log_event(LOG_WARN, "link", "connection refused", LOG_T("remote", remote), LOG_I("node", node),
               LOG_T("why", why));

@@ -1,6 +1,6 @@
-/* The catalogue as this node has it: committed entries are applied one after the other, in pieces
- * when they are long, and each change becomes a view. What comes twice (by Raft and by the feed) is
- * applied once. */
+/* This node's copy of the catalogue. Committed entries are applied in order, large ones in
+ * slices, and each change is published as a view. An entry that arrives both through Raft and
+ * through the feed is applied once. */
 #include "member/internal.h"
 
 #include "base/check.h"
@@ -8,7 +8,7 @@
 #include "base/mem.h"
 
 enum { IMAGE_HEAD_BYTES = 16 };
-/* Of an image: "WRITCAT1", then the index that the catalogue had applied, then the catalogue's. */
+/* An image consists of "WRITCAT1", the applied index and the catalogue's snapshot. */
 #define IMAGE_MAGIC UINT64_C(0x5752495443415431)
 
 struct waiting_entry {
@@ -21,7 +21,7 @@ void entries_open(struct member *m)
 {
     struct err err;
     int rc = catalogue_open(&m->catalogue, &err);
-    ASSERT(rc == 0); /* an empty database in memory */
+    ASSERT(rc == 0); /* opens an empty in-memory database */
     m->view = catalogue_view(m->catalogue);
     m->entry_end = &m->entry;
 }
@@ -99,7 +99,7 @@ bool entries_piece(struct member *m)
     return true;
 }
 
-/* The view of what was applied goes to all who need it; of a new controller too. */
+/* Publishes a new view if the catalogue or the controller has changed. */
 void entries_publish(struct member *m)
 {
     uint64_t version = catalogue_version(m->catalogue);

@@ -1,18 +1,19 @@
-/* The feed: how committed entries reach nodes besides Raft. The controller sends each entry that it
- * has taken to all nodes at once: a voter learns from Raft that it is committed only with the next
- * heartbeat, which is too late for a change that waits for every node. Nodes that do not vote, and
- * whoever missed one, ask for the entries behind what they have, or for the catalogue's image when
- * those are not kept any more. What comes both ways is applied once (its index).
+/* The feed delivers committed entries outside Raft. The controller pushes each entry to all
+ * nodes at once, because Raft reports the commit to a voter only with the next heartbeat, which
+ * is too slow for a change that waits for every node. Observers, and nodes that missed a push,
+ * request the entries after their last one, or the catalogue's image if those are no longer
+ * kept. Duplicates are recognized by their index and applied once.
  *
- *   pushed    u64 index before it, u64 index, u64 term, entry
- *             or nothing: there is something new, ask
- *   question  u8 1, u64 index                               entries
- *             u8 2, u64 image (0: the newest), u64 offset   a piece of an image
- *   answer    u8 1, i32 controller, then per entry u64 index, u64 term, u32 length, bytes
- *             u8 2, u64 image, u64 bytes of it, u64 offset, bytes
- *             u8 3, i32 controller: the entries are not kept, ask for the image
+ *   push      u64 previous index, u64 index, u64 term, entry
+ *             or empty: there is a new entry to request
+ *   request   u8 1, u64 index                               entries
+ *             u8 2, u64 image (0: the latest), u64 offset   a chunk of an image
+ *   response  u8 1, i32 controller, then per entry u64 index, u64 term, u32 length, bytes
+ *             u8 2, u64 image, u64 total size, u64 offset, bytes
+ *             u8 3, i32 controller: the entries are gone, request the image
  *
- * Big-endian. Every node that follows Raft keeps the ring, so any voter can answer. */
+ * Integers are big-endian. Every node that follows Raft keeps the ring of recent entries, so any
+ * voter can respond. */
 #include "member/internal.h"
 
 #include "base/codec.h"
@@ -25,10 +26,10 @@ enum {
     FEED_BEHIND = 3,
     CALL_MS = 3000,
     PAUSE_MS = 100,
-    RING_ENTRIES = 4096, /* kept for those who follow */
+    RING_ENTRIES = 4096, /* recent entries kept for other nodes */
     RING_BYTES = 8 << 20,
-    IMAGE_KEPT_MS = 30000,      /* without a question for it */
-    PUSH_MAX_BYTES = 64 * 1024, /* longer entries are asked for, over the bulk lane */
+    IMAGE_KEPT_MS = 30000,      /* after the last request for it */
+    PUSH_MAX_BYTES = 64 * 1024, /* larger entries are pulled over the bulk lane */
     PUSH_HEAD_BYTES = 24,
     ENTRIES_HEAD_BYTES = 5,
     ENTRY_HEAD_BYTES = 20,
@@ -43,18 +44,18 @@ struct ring_entry {
 struct feed {
     struct ring_entry *ring;
     size_t first, n, bytes;
-    uint64_t base; /* every entry behind this index is in the ring */
+    uint64_t base; /* the ring has every entry after this index */
 
-    struct bytes image; /* given to others piece by piece */
+    struct bytes image; /* served to other nodes in chunks */
     uint64_t image_index;
     int64_t image_used_ms;
 
-    /* Of this node's own questions. */
-    uint64_t call; /* 0: none is under way */
+    /* State of this node's own requests. */
+    uint64_t call; /* ID of the pending call; 0: none */
     bool again;
     int64_t again_ms;
     uint64_t coming_index;
-    struct bytes coming; /* an image, as far as it has come */
+    struct bytes coming; /* the part of an image received so far */
 };
 
 struct feed *feed_new(void)
@@ -92,13 +93,13 @@ static void push(struct member *m, uint64_t before, uint64_t index, uint64_t ter
     bytes_add_slice(&e->body, entry);
 }
 
-/* An entry has come, by Raft or by the feed. */
+/* Accepts an entry that arrived through Raft or the feed. */
 void feed_take(struct member *m, uint64_t index, uint64_t term, struct slice entry)
 {
     struct feed *f = m->feed;
     uint64_t before = m->reached;
     if (!entries_take(m, index, entry) || !m->config.linked)
-        return; /* it came by the other way; or nobody can ask */
+        return; /* a duplicate, or there are no peers to serve */
     if (m->controller)
         push(m, before, index, term, entry);
     if (!f->ring)
@@ -111,7 +112,7 @@ void feed_take(struct member *m, uint64_t index, uint64_t term, struct slice ent
     f->bytes += entry.n;
 }
 
-/* What came before an image is not known any more. */
+/* Empties the ring after a restore, since the entries before the image are unknown. */
 void feed_restored(struct member *m)
 {
     while (m->feed->n)
@@ -129,7 +130,7 @@ void feed_free(struct feed *f)
     mem_free(f);
 }
 
-/* ---- Answering ---- */
+/* ---- Serving requests ---- */
 
 static void put_entries(struct member *m, uint64_t after, struct bytes *out)
 {
@@ -248,7 +249,7 @@ void feed_pushed(struct member *m, struct slice body)
         feed_pull(m);
 }
 
-/* false: damaged, or nothing in it. */
+/* Returns false if the response is corrupt or has no entries. */
 static bool take_entries(struct member *m, struct slice body)
 {
     size_t at = ENTRIES_HEAD_BYTES, taken = 0;
@@ -265,7 +266,7 @@ static bool take_entries(struct member *m, struct slice body)
     return taken;
 }
 
-/* A piece; the whole image is restored. false: begin anew later. */
+/* Accepts a chunk of an image, and restores the image once complete. False: start over later. */
 static bool take_image(struct member *m, struct slice body)
 {
     struct feed *f = m->feed;

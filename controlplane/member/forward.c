@@ -1,5 +1,5 @@
-/* Requests on their way to the controller, and back: sent again until their time is up, when that
- * cannot do harm. */
+/* Forwards requests to the controller and returns the responses. A request that is safe to
+ * repeat is retried until its deadline. */
 #include "member/internal.h"
 
 #include "base/codec.h"
@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 enum {
-    FORWARD_MS = 10000, /* how long a request looks for a controller that answers it */
+    FORWARD_MS = 10000, /* how long to look for a responding controller */
     CALL_MS = 5000,
     PAUSE_MS = 100,
 };
@@ -52,7 +52,7 @@ void forward_send(struct member *m)
     }
 }
 
-/* A change that a broker asks for is remembered with its answer, so that it can be asked twice. */
+/* Adds an idempotency key if needed, so that a broker's request is safe to retry. */
 static void make_repeatable(struct member *m, struct request *r)
 {
     uint8_t random[16];
@@ -67,7 +67,7 @@ static void make_repeatable(struct member *m, struct request *r)
 
 void forward_put(struct member *m, struct ask *a)
 {
-    if (a->request->documents_n || a->request->subject) { /* these go as the HTTP call */
+    if (a->request->documents_n || a->request->subject) { /* these are forwarded as HTTP requests */
         ask_refuse(m, a, "controller.elsewhere",
                    "this node is not the controller: send the request to the controller");
         return;
@@ -97,7 +97,7 @@ static void again_or_refuse(struct member *m, struct ask *a, enum err_code code,
     }
 }
 
-/* A controller that cannot read the request is itself a node that the level waits for. */
+/* A controller that cannot decode REQUEST_LEVEL is itself too old for the new level. */
 static void refuse_level(struct member *m, struct ask *a)
 {
     result_free(&a->result);
@@ -129,7 +129,7 @@ bool forward_returned(struct member *m, const struct member_event *ev)
     if (r && !again) {
         result_free(&a->result);
         a->result = *r;
-        ask_settle(m, a); /* a->call: this node follows, the controller has waited for the rest */
+        ask_settle(m, a); /* a->call is set: wait only for this node */
     } else {
         if (r)
             result_free(r);

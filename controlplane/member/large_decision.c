@@ -1,18 +1,19 @@
-/* The decision over many documents, in pieces: heartbeats, votes and leases go on between them, and
- * so do other requests, but for those about documents. What it writes may be too long for one
- * entry: then it travels in parts (catalogue/facts.h), and takes effect with the last one. */
+/* Decides a change to many documents in slices. Heartbeats, votes and leases are processed
+ * between slices, and so are other requests, except those about documents. A result that is too
+ * large for one entry is committed in parts (catalogue/facts.h) and takes effect with the last
+ * one. */
 #include "decide/decide.h"
 #include "member/internal.h"
 
 #include "base/mem.h"
 
-/* One at a time. */
+/* The large decision in progress. There is at most one. */
 struct slow {
     struct ask *ask; /* owned */
     struct decision *decision;
     enum large_decision_state state;
     struct bytes entry;
-    uint64_t proposal; /* SENDS */
+    uint64_t proposal; /* valid in SLOW_SENDS */
 };
 
 enum large_decision_state large_decision_state(const struct member *m)
@@ -44,7 +45,7 @@ struct ask *large_decision_take(struct member *m, struct bytes *entry)
     return a;
 }
 
-/* The next part to Raft. The last entry waits until nothing else is under way. */
+/* Proposes the next part. The final entry waits until no other request is in progress. */
 static void send_next(struct member *m)
 {
     struct slow *s = m->slow;
@@ -68,7 +69,7 @@ void large_decision_piece(struct member *m)
 bool large_decision_proposed(struct member *m, const struct member_event *ev)
 {
     if (ev->id == m->dropping) {
-        m->dropping = 0; /* if the parts are still there, the next look finds them */
+        m->dropping = 0; /* any remaining parts are found by the next check */
         return true;
     }
     if (large_decision_state(m) != SLOW_SENDS || ev->id != m->slow->proposal)

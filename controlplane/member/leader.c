@@ -1,7 +1,8 @@
-/* Who the controller is. The leader of Raft, once it has applied what was committed before: then
- * the clockwork (placement/controller.h) runs here. A node that follows Raft takes Raft's word; one
- * that does not sends its heartbeats to one node after the other: who is not the controller names
- * it, and only the controller itself is believed. Heartbeats carry leases back. */
+/* Controller discovery and heartbeats. The Raft leader becomes the controller once it has
+ * applied all earlier commits, and then runs placement/controller.h. A node that follows Raft
+ * learns the controller from Raft. Any other node sends heartbeats to each node in turn: a
+ * non-controller responds with the controller's ID, but only the controller's own response is
+ * trusted. Heartbeat responses carry leases. */
 #include "decide/decide.h"
 #include "member/internal.h"
 
@@ -11,32 +12,31 @@
 enum {
     ADOPT_LOOK_MS = 1000,
     EXPIRE_AGAIN_MS = 10000,
-    BEAT_MS = 100,  /* between two heartbeats */
-    HINT_MS = 500,  /* a controller that was silent for so long is asked no more, by nodes that do
-                     * not know Raft's leader */
-    LOST_MS = 40,   /* to connect again to a leader whose connection broke */
-    SLOW_MS = 2000, /* a data thread or a disk that stands still so long */
-    BALANCE_MS = 10000, /* between two looks at who leads how much */
+    BEAT_MS = 100,      /* heartbeat interval */
+    HINT_MS = 500,      /* forget m->hint if that node is silent this long */
+    LOST_MS = 40,       /* time allowed to reconnect to the leader */
+    SLOW_MS = 2000,     /* stall limit for a data thread or a disk */
+    BALANCE_MS = 10000, /* interval between leader balance checks */
     MOVES_AT_ONCE = 4,
 };
 
 struct leader {
-    int64_t beat_ms, heard_ms; /* heard_ms: the controller's last answer */
+    int64_t beat_ms, heard_ms; /* heard_ms: the controller's last response */
     int64_t lease_until_ms, clock_ahead_ms;
     int64_t lost_ms; /* when the controller's connection broke; 0: it did not */
     int32_t lost_node;
-    int32_t told_node; /* the controller as a node that is not it says; -1 */
-    int32_t last_node; /* that a node without a controller asked */
-    uint64_t term;     /* the highest that an answer had */
+    int32_t told_node; /* controller as reported by another node; -1: none */
+    int32_t last_node; /* last node probed while no controller is known */
+    uint64_t term;     /* highest term seen in a response */
     int32_t connected[MEMBER_NODES_MAX];
     size_t connected_n;
     int32_t known[2 * MEMBER_NODES_MAX];
     size_t known_n;
-    bool adopting;    /* a request is under way */
-    int64_t adopt_ms; /* then the next look whether one is due */
-    bool expiring;    /* the same of what has an end */
+    bool adopting;    /* a SUBJECT_ADOPT request is pending */
+    int64_t adopt_ms; /* when to check next whether one is due */
+    bool expiring;    /* a REQUEST_EXPIRE is pending */
     int64_t expire_ms;
-    bool raising; /* the level */
+    bool raising; /* a REQUEST_LEVEL is pending */
 };
 
 struct leader *leader_new(void)
@@ -46,7 +46,7 @@ struct leader *leader_new(void)
     return l;
 }
 
-/* ---- Whom to ask ---- */
+/* ---- Finding the controller ---- */
 
 void member_set_known(struct member *m, const int32_t *node, size_t n)
 {
@@ -56,7 +56,7 @@ void member_set_known(struct member *m, const int32_t *node, size_t n)
         memcpy(l->known, node, l->known_n * sizeof *node);
 }
 
-/* One node after the other; -1: none is known. */
+/* Returns the next node to probe, in round-robin order; -1: none is known. */
 static int32_t next_known(struct member *m)
 {
     struct leader *l = m->leader;
@@ -82,10 +82,10 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
 {
     struct leader *l = m->leader;
     if (a->term < l->term)
-        return; /* of a controller that was succeeded */
+        return; /* from a deposed controller */
     l->term = a->term;
     if (a->controller != from) {
-        l->told_node = a->controller; /* it is asked next: the controller speaks for itself */
+        l->told_node = a->controller; /* probe it next; only its own claim is trusted */
         return;
     }
     m->hint = from;
@@ -200,8 +200,8 @@ static size_t find_connected(const struct leader *l, int32_t node)
     return i;
 }
 
-/* A leader whose connection broke, and which cannot be reached again at once, has ended: the others
- * need not wait for its silence. */
+/* If the leader's connection broke and was not restored at once, assume that its process has
+ * exited, so that the voters need not wait for the election timeout. */
 static void look_at_lost(struct member *m)
 {
     struct leader *l = m->leader;
@@ -232,7 +232,7 @@ void leader_peer(struct member *m, int32_t node, bool connected)
         controller_lost(m->controller, node, m->now.boot_ms);
 }
 
-/* ---- The clockwork ---- */
+/* ---- The controller role ---- */
 
 static void begin(struct member *m)
 {
@@ -279,7 +279,7 @@ void leader_drive(struct member *m)
     }
 }
 
-/* What an earlier clockwork of this node has asked is nothing to this one. */
+/* Passes a result to the controller, unless the request was made in an earlier term. */
 void leader_asked(struct member *m, uint64_t number, const struct result *r)
 {
     if (m->controller && number == m->now.raft.term)
@@ -291,13 +291,13 @@ void leader_view(struct member *m)
     if (m->controller)
         controller_view(m->controller, m->view, m->now.boot_ms);
     if (!m->data_runs)
-        leader_beat(m); /* else when the data thread has switched */
+        leader_beat(m); /* otherwise sent once the data thread has switched */
 }
 
-/* ---- The registry's beginning ---- */
+/* ---- Adopting contracts into the schema registry ---- */
 
-/* Contracts from before get their versions when every node can take these, some with each request:
- * one at a time. */
+/* Gives existing contracts their registry versions once every node supports subjects. Each
+ * request adopts some of them, and only one request is pending at a time. */
 static void adopt(struct member *m)
 {
     struct leader *l = m->leader;
@@ -326,7 +326,7 @@ void leader_adopted(struct member *m, const struct result *r)
                   LOG_I("subjects", view_subjects_n(m->view)));
 }
 
-/* ---- What has an end ---- */
+/* ---- Expiry ---- */
 
 static void expire(struct member *m)
 {

@@ -1,22 +1,22 @@
-/* What a lease is worth: when it is granted, how long it runs, and what a node says that it
- * enforces. Invariants 36 to 39. */
+/* Lease rules: when a lease is granted, how long it lasts, and which version a node reports as
+ * enforced. See invariants 36 to 39. */
 #include "member/internal.h"
 
 enum {
-    LEASE_PERCENT = 95,    /* margin for clocks that run apart */
-    QUORUM_FRESH_MS = 400, /* a majority must have answered so lately, and within a liveness
-                            * time-out */
+    LEASE_PERCENT = 95,    /* margin for clock drift */
+    QUORUM_FRESH_MS = 400, /* max age of a majority's responses (at most liveness_ms) */
 };
 
-/* From the sending of the heartbeat, not from its answer: the controller counts from before. */
+/* Counts from when the heartbeat was sent, not from the response, so that the lease ends here
+ * before it ends for the controller. */
 int64_t lease_end_ms(int64_t sent_ms, int64_t lease_ms)
 {
     return sent_ms + lease_ms * LEASE_PERCENT / 100;
 }
 
-/* Only a leader that a majority of the voters has answered lately may grant leases. One that was
- * replaced therefore stops granting within a liveness time-out, which its successor waits for
- * before it takes any lease of that time for lapsed. */
+/* Only a leader that has recently heard from a majority of the voters may grant leases. A
+ * deposed leader therefore stops granting within one liveness timeout, and its successor waits
+ * that long before it treats any lease from that time as expired. */
 bool lease_may_be_granted(const struct member_raft *raft, int64_t liveness_ms)
 {
     size_t voters = 0, fresh = 0;
@@ -31,14 +31,14 @@ bool lease_may_be_granted(const struct member_raft *raft, int64_t liveness_ms)
     return fresh > voters / 2;
 }
 
-/* Nothing judges by an older view while the data thread does not run. */
+/* While the data thread is not running, nothing validates against an older view. */
 uint64_t lease_enforced(const struct member *m)
 {
     return m->data_runs ? m->enforced : m->view->version;
 }
 
-/* Changes of what the data threads judge by: in force on every node before they are answered. The
- * others are placement, numbers and nodes, which guard themselves by epochs. */
+/* True for changes to the rules that the data threads apply, which every node must enforce
+ * before the response is sent. Other changes (placement, IDs and nodes) are protected by epochs. */
 bool ask_is_governance(const struct request *r)
 {
     switch (r->kind) {
@@ -63,12 +63,13 @@ bool ask_is_governance(const struct request *r)
     }
 }
 
-/* Is what this answer says in force? A change of governance on every node that may act. */
+/* Is the request's change in force? A governance change must be enforced on every node that may
+ * still act. */
 bool ask_in_force(const struct member *m, const struct ask *a)
 {
     if (m->data_runs && m->enforced < a->result.version)
         return false;
-    /* A leader that does not know of a restore would take a backup's records for new ones. */
+    /* A leader that is unaware of a restore would treat the backup's records as new ones. */
     bool everywhere = ask_is_governance(a->request) || a->request->kind == REQUEST_RESTORE ||
                       a->request->kind == REQUEST_ACCESS;
     if (!everywhere || a->call || !m->controller)

@@ -1,14 +1,14 @@
-/* The step: who hears of an event, and what follows from it. The files below note what has changed;
- * follow() tells those who have to know, until nothing moves any more. */
+/* The step function, which dispatches events. The other files record what has changed, and
+ * follow() propagates those changes until the state is stable. */
 #include "member/internal.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
 
-enum { PIECES_AT_ONCE = 4 }; /* of entries, in a step that is no turn */
+enum { PIECES_AT_ONCE = 4 }; /* entry slices per step, except MEMBER_ON_TURN */
 
-/* ---- Life ---- */
+/* ---- Creation and destruction ---- */
 
 struct member *member_new(const struct member_config *config)
 {
@@ -56,7 +56,7 @@ void member_free(struct member *m)
     mem_free(m);
 }
 
-/* ---- What follows ---- */
+/* ---- Propagating changes ---- */
 
 static void give_remote(struct member *m, struct ask *a)
 {
@@ -110,7 +110,7 @@ static void give_answer(struct member *m, struct ask *a)
                       LOG_T("why", a->result.message));
             m->again_ms = m->now.boot_ms + MEMBER_TICK_MS;
         }
-        a->request = NULL; /* the configuration's */
+        a->request = NULL; /* owned by the configuration */
         break;
     }
     if (a->request)
@@ -150,7 +150,7 @@ static bool view_moved(struct member *m)
     return true;
 }
 
-/* Until nothing moves any more. */
+/* Propagates changes until the state is stable, applying at most `pieces` slices of entries. */
 static void follow(struct member *m, int pieces)
 {
     bool more = true;
@@ -185,7 +185,7 @@ static void on_tick(struct member *m)
     if (m->away.n && m->raft_state == MEMBER_FOLLOWER)
         forward_send(m);
     else if (m->away.n)
-        requests_leadership(m); /* it came back from the controller before this one */
+        requests_leadership(m); /* returned by the previous controller */
     m->look_enforced = true;
     feed_tick(m);
     votes_tick(m);
@@ -229,7 +229,7 @@ static void on_node(struct member *m, const struct member_event *ev)
         m->enforced = ev->index > m->enforced ? ev->index : m->enforced;
         m->look_enforced = true;
         if (!m->stopping)
-            leader_beat(m); /* nobody waits for the next one */
+            leader_beat(m); /* report it without waiting for the next one */
         break;
     case MEMBER_ON_RECOVERED:
         register_recovered(m, ev->yes);
@@ -265,7 +265,7 @@ static void hear(struct member *m, const struct member_event *ev)
         on_turn(m);
         break;
     case MEMBER_ON_RAFT:
-        break; /* follow() looks */
+        break; /* handled by follow() */
     case MEMBER_ON_ENTRY:
         feed_take(m, ev->index, ev->term, ev->body);
         break;
@@ -338,7 +338,7 @@ bool member_is_busy(const struct member *m)
     return member_is_applying(m) || large_decision_state(m) == SLOW_DECIDES;
 }
 
-/* ---- Questions ---- */
+/* ---- Accessors ---- */
 
 struct catalogue *member_catalogue(struct member *m)
 {

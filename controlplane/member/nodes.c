@@ -1,4 +1,4 @@
-/* Nodes and their numbers, what comes back to whom, and the list of effects. */
+/* Helpers for node lookup, ID generation and the list of effects. */
 #include "member/internal.h"
 
 #include "base/check.h"
@@ -42,14 +42,14 @@ void member_effects_free(struct member_effects *fx)
     *fx = (struct member_effects){0};
 }
 
-/* ---- Numbers ---- */
+/* ---- IDs and random bytes ---- */
 
 uint64_t who_next_id(struct member *m)
 {
     return ++m->ids;
 }
 
-/* A secret seed makes more of itself and is gone: who learns today's does not know yesterday's. */
+/* Each call replaces the seed, so a leaked seed does not reveal earlier output. */
 void who_random(struct member *m, void *out, size_t n)
 {
     uint8_t made[sizeof m->seed + 64];
@@ -79,8 +79,8 @@ int32_t member_node_of(const struct member *m, uint64_t raft_id, const char *add
     return end && *end == '@' && id > 0 && id <= INT32_MAX ? (int32_t)id : -1;
 }
 
-/* Raft's leader. A node that knows none (it does not vote, or was taken out of Raft and has not
- * heard of it) goes by what the other nodes answer to its heartbeats. */
+/* Returns Raft's leader. A node that knows none (an observer, or one that was removed from Raft
+ * without learning it) relies on the responses to its heartbeats. */
 int32_t member_controller(const struct member *m)
 {
     const struct member_raft *r = &m->now.raft;
@@ -93,7 +93,7 @@ const struct view_node *who_is(const struct member *m, int32_t node)
     return n && !view_node_is_gone(n) ? n : NULL;
 }
 
-/* ---- The end of this node ---- */
+/* ---- Terminating this node ---- */
 
 void who_end(struct member *m, const char *why, const char *advice)
 {
@@ -105,7 +105,7 @@ void who_end(struct member *m, const char *why, const char *advice)
     e->advice = advice;
 }
 
-/* This folder is no node any more. */
+/* Stops the node because its data directory no longer belongs to the cluster. */
 void who_end_former(struct member *m, bool removed)
 {
     if (removed)

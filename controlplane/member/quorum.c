@@ -1,5 +1,5 @@
-/* What DescribeQuorum asks for (KIP-595): who votes, and how far each log is. Only the leader
- * knows, so the question goes to the controller as a request. */
+/* The data for DescribeQuorum (KIP-595): the voters and the progress of their logs. Only the
+ * leader knows this, so the request is forwarded to the controller. */
 #include "member/internal.h"
 
 #include "base/json.h"
@@ -50,7 +50,7 @@ void quorum_tell(const struct member *m, struct result *out)
         put_server(&w, &r->server[i], &m->now);
     for (size_t i = 0; i < m->view->nodes_n; i++) {
         const struct view_node *n = &m->view->node[i];
-        /* An observer: how far it is in Raft's log is not asked of it. */
+        /* An observer: its position in Raft's log is not tracked. */
         if (!is_server(r, n->id) && !view_node_is_gone(n))
             put_member(&w, n->id, false, -1, -1, -1);
     }
