@@ -1,5 +1,5 @@
-/* What a schema says and does not mean: JSON Schema ignores what it does not know, so a misspelt
- * keyword checks nothing, without a sound. */
+/* Warns about parts of a schema that have no effect. JSON Schema ignores unknown keywords, so a
+ * misspelled keyword silently checks nothing. */
 #include "json/compile.h"
 
 #include "base/codec.h"
@@ -12,7 +12,7 @@ static void warn(struct compiler *c, const struct place *at, uint32_t node, cons
     struct json_program *p = c->program;
     char message[200];
     if (at->document != 0 || p->warnings_n == JSON_WARNINGS_MAX)
-        return; /* references are judged where they are registered */
+        return; /* references are checked when they are registered */
     if (p->warnings == NULL)
         p->warnings = arena_zalloc(&p->arena, JSON_WARNINGS_MAX, sizeof *p->warnings);
     va_list ap;
@@ -27,7 +27,8 @@ static void warn(struct compiler *c, const struct place *at, uint32_t node, cons
     };
 }
 
-/* Letters and digits alone, in lower case: min_length, minlength and min-length are minLength. */
+/* Keeps only letters and digits, in lower case, so that min_length, minlength and min-length all
+ * match minLength. */
 static struct slice bare(struct slice s, uint8_t out[64])
 {
     size_t n = 0;
@@ -41,7 +42,7 @@ static struct slice bare(struct slice s, uint8_t out[64])
     return slice_of(out, n);
 }
 
-/* Is `name` likely a slip of `known`? The distance, or UINT32_MAX. */
+/* Returns the edit distance if `name` is probably a misspelling of `known`, else UINT32_MAX. */
 static unsigned slip(struct slice name, const char *known)
 {
     uint8_t a[64], b[64];
@@ -58,7 +59,7 @@ static unsigned slip(struct slice name, const char *known)
 static void lint_unknown(struct compiler *c, const struct place *at, uint32_t node,
                          struct slice name)
 {
-    /* Words of OpenAPI and of people, near to keywords and meant as they are. */
+    /* Names from OpenAPI and common usage that resemble keywords but are not misspellings. */
     static const char *const meant[] = {"example", "comment", "comments", "note", "notes"};
     const char *nearest = NULL, *known;
     unsigned least = UINT32_MAX;
@@ -70,7 +71,7 @@ static void lint_unknown(struct compiler *c, const struct place *at, uint32_t no
     for (size_t i = 0; i < sizeof meant / sizeof *meant; i++)
         if (slice_eq_str(name, meant[i]))
             return;
-    if (slice_starts(name, SLICE_LIT("$$"))) /* $$description: of tools that write docs */
+    if (slice_starts(name, SLICE_LIT("$$"))) /* $$description: for documentation tools */
         return;
     for (size_t i = 0; (known = keyword_name(i)) != NULL; i++) {
         unsigned d = slip(name, known);
@@ -102,7 +103,8 @@ static void lint_format(struct compiler *c, const struct place *at, uint32_t nod
              (int)(name.n < 60 ? name.n : 60), (const char *)name.p, nearest);
 }
 
-/* enum: [1.10, 1.20] beside type: string, as YAML makes it of versions without quotes. */
+/* Warns about a constant that the type excludes, such as enum: [1.10, 1.20] with type: string,
+ * which results from unquoted version numbers in YAML. */
 static void lint_value(struct compiler *c, const struct place *at, uint8_t types, uint32_t node)
 {
     uint8_t bit = node_type_bit(&at->doc->node[node]);

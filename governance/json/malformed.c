@@ -1,4 +1,4 @@
-/* What is often sent, or saved, in JSON's place. */
+/* Recognizes data that is often sent or saved by mistake instead of JSON. */
 #include "json/internal.h"
 
 #include <stdio.h>

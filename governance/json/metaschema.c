@@ -1,5 +1,5 @@
-/* The drafts' own metaschemas, for schemas that refer to them. They are made from one table: which
- * keyword which draft has, in which vocabulary, and what its value must be. */
+/* The metaschemas of the drafts, for schemas that refer to them. They are generated from one
+ * table, which gives each keyword's drafts, its vocabulary and the schema of its value. */
 #include "json/compile.h"
 
 #include <stdio.h>
@@ -16,7 +16,8 @@ enum vocabulary {
     ALL = 255
 };
 
-/* "@" stands for the draft's reference to itself, "~" for where its definitions are. */
+/* "@" stands for the draft's reference to itself, and "~" for the name of its definitions
+ * keyword. */
 #define SCHEMA        "@"
 #define LIST          "{\"$ref\":\"#/~/schemaArray\"}"
 #define STRINGS       "{\"$ref\":\"#/~/stringArray\"}"
@@ -156,7 +157,8 @@ static const char definitions_4[] =
     "\"stringArray\":{\"type\":\"array\",\"items\":{\"type\":\"string\"},\"minItems\":1,"
     "\"uniqueItems\":true}}";
 
-/* Which draft, and which of its vocabularies, the URI (without fragment) names; 0: none. */
+/* Returns the draft that the URI (without fragment) names, or 0 for none, and sets its
+ * vocabulary. */
 static enum json_dialect known_uri(struct slice uri, enum vocabulary *vocabulary)
 {
     static const struct {
@@ -258,7 +260,7 @@ bool keyword_known(struct slice name, enum json_dialect d, enum json_dialect *ne
         if (!slice_eq_str(name, keywords[i].name))
             continue;
         known = true;
-        if (keywords[i].from <= d) /* older words are understood, or only say something */
+        if (keywords[i].from <= d) /* older keywords still work, or are annotations */
             return true;
         from = keywords[i].from;
         asserts |= (keywords[i].vocabulary & (APPLICATOR | UNEVALUATED | VALIDATION)) != 0;

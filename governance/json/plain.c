@@ -7,7 +7,7 @@ const struct rule_object plain_nothing = {
     .additional = RULE_NONE, .names = RULE_NONE, .unevaluated = RULE_NONE, .max = UINT32_MAX};
 const struct property plain_nobody = {.room = UINT32_MAX};
 
-/* ---- which schemas are plain ---- */
+/* ---- detecting plain schemas ---- */
 
 static bool is_plain_object(const struct rule_object *o)
 {
@@ -29,9 +29,10 @@ static bool is_plain(const struct rule *r)
            (!r->constant || r->constant->types == TYPE_STRING);
 }
 
-/* ---- what is said of them, in the form that readers want ---- */
+/* ---- precomputed data for the single-pass readers ---- */
 
-/* More: 1 for an exclusive minimum, -1 for such a maximum. False: it is none that plain.h knows. */
+/* `more` is 1 for an exclusive minimum and -1 for an exclusive maximum. Returns false if the
+ * bound cannot be represented as described in plain.h. */
 static bool take_bound(const struct bound *b, int more, int64_t *twice)
 {
     if (!b->present)
@@ -83,12 +84,12 @@ void program_find_plain(struct json_program *p)
     for (uint32_t i = 0; i < p->rules_n; i++) {
         set_free(&p->rules[i]);
         set_range(&p->rules[i]);
-        if (p->rules[i].object) /* const for those who run the program */
+        if (p->rules[i].object) /* const only for the code that runs the program */
             set_members(p, (struct rule_object *)(uintptr_t)p->rules[i].object);
     }
 }
 
-/* ---- judging ---- */
+/* ---- validation ---- */
 
 const struct rule *plain_begin(struct plain *q, const struct json_program *program,
                                struct json_scratch_run *scratch)
@@ -142,7 +143,8 @@ static const struct property *find_property(const struct rule_object *o, struct 
     return NULL;
 }
 
-/* One that the schema does not name. Equal hashes may be one name twice. */
+/* Handles a member that the schema does not name. Gives up on equal hashes, which may be a
+ * duplicate name. */
 static const struct rule *other_member(struct plain *q, uint32_t hash)
 {
     struct plain_level *l = q->top;

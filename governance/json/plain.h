@@ -1,7 +1,8 @@
-/* Most values are valid, and most schemas say plain things: types, members, bounds, lengths. Such a
- * value is found valid in one pass over its bytes, without a tape. Whatever is not plain, or wrong,
- * is no verdict: then the whole way is gone. Here is what the readers of all formats share that
- * judge by JSON Schemas; json/quick.c reads JSON. */
+/* The fast path of validation. Most values are valid, and most schemas are "plain": they only
+ * constrain types, members, bounds and lengths. Such a value is accepted in one pass over its
+ * bytes, without a tape. If the schema is not plain or the value is invalid, there is no verdict
+ * and the full validator runs. This header is shared by the readers of all formats that use JSON
+ * Schema; json/quick.c reads JSON. */
 #ifndef JSON_PLAIN_H
 #define JSON_PLAIN_H
 
@@ -11,46 +12,47 @@
 
 enum {
     PLAIN_LEVELS_MAX = 32,
-    PLAIN_PROPERTIES_MAX = 64, /* bits of a word */
+    PLAIN_PROPERTIES_MAX = 64, /* one bit each in a word */
     PLAIN_OTHERS_MAX = 64,     /* members of one object that the schema does not name */
-    PLAIN_HASHES_MAX = 256,    /* of those of all open objects */
+    PLAIN_HASHES_MAX = 256,    /* such members in all open objects */
 };
 
 struct plain_level {
-    const struct rule *items;     /* the rule of elements; NULL: of an object */
+    const struct rule *items;     /* the rule of the elements; NULL for an object */
     const struct rule_object *of; /* never NULL */
-    const struct property *next;  /* that probably comes next */
-    uint64_t seen;                /* properties, by their bits */
-    uint64_t others_seen;         /* a bit for the hash of each name that the schema lacks */
-    uint32_t others;              /* where these hashes begin */
+    const struct property *next;  /* the property expected next */
+    uint64_t seen;                /* bitmap of the properties seen */
+    uint64_t others_seen;         /* one bit per hash of a name not in the schema */
+    uint32_t others;              /* index of this level's first hash */
     uint32_t n;                   /* the reader's count of values */
-    uint32_t min, max;            /* of values */
+    uint32_t min, max;            /* bounds on the number of values */
 };
 
 struct plain {
     const struct rule *rules;
     struct json_scratch_run *scratch;
-    struct plain_level *top; /* the innermost that is open */
+    struct plain_level *top; /* the innermost open level */
     uint32_t hashes_n;
-    struct plain_level level[PLAIN_LEVELS_MAX + 1]; /* the first stands for the value itself */
-    uint32_t hash[PLAIN_HASHES_MAX];                /* of names that the schema does not have */
+    struct plain_level level[PLAIN_LEVELS_MAX + 1]; /* level[0] is the root value */
+    uint32_t hash[PLAIN_HASHES_MAX];                /* of names not in the schema */
 };
 
 extern const struct rule plain_anything;
-extern const struct rule_object plain_nothing; /* is said */
-extern const struct property plain_nobody;     /* has this name */
+extern const struct rule_object plain_nothing; /* has no constraints */
+extern const struct property plain_nobody;     /* matches no name */
 
-/* Returns the rule of the whole value; NULL: the schema is not plain. */
+/* Returns the rule of the root value, or NULL if the schema is not plain. */
 const struct rule *plain_begin(struct plain *q, const struct json_program *program,
                                struct json_scratch_run *scratch);
 
 bool plain_is_one_of(const struct rule_values *v, struct slice text);
 
-/* Does a text under a rule with such bounds keep them? It is UTF-8. */
+/* Does the string satisfy the rule's constraints on strings? It must be valid UTF-8. */
 bool plain_text_fits(const struct plain *q, const struct rule *r, struct slice text);
 
-/* Numbers are compared as twice their whole part, and one more (below 0: less) for a fraction. That
- * keeps their order to bounds that are integers, which are written so in a rule's low and high. */
+/* A number is compared as twice its integer part, plus one if it has a fraction (minus one if it
+ * is negative). This preserves its order relative to integer bounds, which a rule's low and high
+ * store in the same form. */
 #define PLAIN_TWICE_MAX (INT64_C(1) << 61)
 
 static inline bool plain_in_range(const struct rule *r, int64_t twice)
@@ -58,10 +60,10 @@ static inline bool plain_in_range(const struct rule *r, int64_t twice)
     return r->in_range && twice >= r->low && twice <= r->high;
 }
 
-/* Any number, as JSON writes it; integer: without fraction and exponent. */
+/* Checks any number in JSON syntax. `integer` means that it has no fraction and no exponent. */
 bool plain_number_fits(const struct rule *r, struct slice text, bool integer);
 
-/* The rule of the next member, looked for by its unescaped name; NULL: no verdict. */
+/* Looks up the rule of the next member by its unescaped name. NULL means no verdict. */
 const struct rule *plain_member(struct plain *q, struct slice name);
 
 static inline const struct rule *plain_rule(const struct plain *q, uint32_t rule)
@@ -69,8 +71,9 @@ static inline const struct rule *plain_rule(const struct plain *q, uint32_t rule
     return rule == RULE_NONE ? &plain_anything : &q->rules[rule];
 }
 
-/* The property of the top that probably comes next, when the text at p begins with its name; what
- * follows the name is for the reader. NULL: another name, or the end is too near to tell. */
+/* Returns the property expected next in the innermost object if the text at p begins with its
+ * name. The caller must check what follows the name. Returns NULL for another name, or if too
+ * few bytes are left to compare. */
 static inline const struct property *plain_expected(const struct plain *q, const uint8_t *p,
                                                     const uint8_t *end)
 {
@@ -91,7 +94,7 @@ static inline const struct property *plain_expected(const struct plain *q, const
     return is;
 }
 
-/* The rule of the next member, which is this property; NULL: it stands there twice. */
+/* Marks the property as seen and returns the rule of its value, or NULL if it is a duplicate. */
 static inline const struct rule *plain_property(struct plain *q, const struct property *is)
 {
     struct plain_level *l = q->top;
@@ -103,7 +106,7 @@ static inline const struct rule *plain_property(struct plain *q, const struct pr
     return is->is;
 }
 
-/* False: no verdict. */
+/* Opens an object or array. False means no verdict. */
 static inline bool plain_open(struct plain *q, const struct rule *r, bool object)
 {
     const struct rule_object *o = object && r->object ? r->object : &plain_nothing;
@@ -126,7 +129,7 @@ static inline bool plain_open(struct plain *q, const struct rule *r, bool object
     return true;
 }
 
-/* The end of the innermost object or array. False: a member misses. */
+/* Closes the innermost object or array. Returns false if a required member is missing. */
 static inline bool plain_close(struct plain *q)
 {
     const struct plain_level *l = q->top--;

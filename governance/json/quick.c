@@ -1,7 +1,7 @@
-/* Judges a JSON text while it reads it, as plain.h has it.
+/* Validates a JSON text while reading it, as described in plain.h.
  *
- * Functions take the place in the text and return the one behind what they have read, or NULL: no
- * verdict. */
+ * Functions take a position in the text and return the position after what they have read, or
+ * NULL for no verdict. */
 #include "json/plain.h"
 
 #include "base/codec.h"
@@ -13,9 +13,9 @@ struct quick {
     const uint8_t *begin, *end;
 };
 
-/* ---- texts ---- */
+/* ---- strings ---- */
 
-/* p is behind the opening quote; returns the closing one. */
+/* p points just past the opening quote. Returns the position of the closing quote. */
 static inline const uint8_t *end_of_string(const struct quick *q, const uint8_t *p, bool *escaped)
 {
     const char *rule;
@@ -51,7 +51,7 @@ static inline const uint8_t *take_string(const struct quick *q, const struct rul
 
 /* ---- numbers ---- */
 
-enum { DIGITS_MAX = 17 }; /* twice as much is below PLAIN_TWICE_MAX */
+enum { DIGITS_MAX = 17 }; /* twice such a number is below PLAIN_TWICE_MAX */
 
 static inline const uint8_t *take_digits(const uint8_t *p, const uint8_t *end, uint64_t *out)
 {
@@ -99,7 +99,7 @@ static inline const uint8_t *take_word(const struct quick *q, const struct rule 
                                                                                          : NULL;
 }
 
-/* The first member or element is next, or the place behind an empty one. */
+/* Returns the position of the first member or element, or the position after an empty container. */
 static const uint8_t *open_container(struct quick *q, const struct rule *r, const uint8_t *p)
 {
     bool object = *p == '{';
@@ -132,7 +132,7 @@ static inline const uint8_t *take_value(struct quick *q, const struct rule *r, c
     }
 }
 
-/* Behind a value: the comma, or the ends of what it was the last of. */
+/* After a value: consumes the brackets of the containers that end here, and the next comma. */
 static inline const uint8_t *after_value(struct quick *q, const uint8_t *p)
 {
     while (q->p.top != &q->p.level[0]) {

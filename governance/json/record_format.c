@@ -1,4 +1,4 @@
-/* JSON under a JSON Schema as a format of records. */
+/* The record format for JSON with a JSON Schema. */
 #include "json/program.h"
 
 #include "json/limits.h"
@@ -56,7 +56,7 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
     json_text_canonical(text, &limits, out);
 }
 
-/* What is read is what was written: there is one question, not two. */
+/* JSON values are read exactly as they were written, so `reads` and `takes` are the same check. */
 static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
 {
     return json_program_takes(newer, older, false, found);

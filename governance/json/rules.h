@@ -1,5 +1,6 @@
-/* A compiled schema's rules. Readers of other formats may judge by them while they read, where the
- * rules are plain enough; what they cannot tell is for json_program_run_tape. */
+/* The rules of a compiled schema. Readers of other formats may validate against them while
+ * reading if the rules are plain (plain.h). What they cannot decide is left to
+ * json_program_run_tape. */
 #ifndef JSON_RULES_H
 #define JSON_RULES_H
 
@@ -31,7 +32,7 @@ struct constant {
 
 struct rule_values {
     uint32_t n;
-    uint32_t slots; /* 0: search in order; else a power of two */
+    uint32_t slots; /* 0: linear search; else a power of two */
     uint8_t types;  /* type bits that occur; numbers as TYPE_NUMBER */
     struct constant *list;
     const uint32_t *table; /* slot -> index + 1 */
@@ -64,14 +65,14 @@ struct rule_string {
 
 struct property {
     struct slice name;
-    uint64_t head;         /* its first 8 bytes, with zeros behind a shorter one */
-    uint64_t mask;         /* which of 8 bytes these are */
-    const struct rule *is; /* where the schema is plain: what holds for the member's value */
+    uint64_t head;         /* first 8 bytes of the name, zero-padded */
+    uint64_t mask;         /* which bytes of head belong to the name */
+    const struct rule *is; /* in plain schemas: the rule of the member's value */
     uint32_t hash;
-    uint32_t rule;     /* RULE_NONE: only required */
-    uint32_t room;     /* bytes that a text must have left to be compared with it (plain.h) */
+    uint32_t rule;     /* RULE_NONE: listed only in "required" */
+    uint32_t room;     /* input bytes needed to compare the name (plain.h) */
     uint16_t required; /* 1 or 0 */
-    uint16_t bit;      /* its number */
+    uint16_t bit;      /* its bit in bitmaps of properties */
 };
 
 struct pattern_property {
@@ -86,12 +87,12 @@ struct dependent_required {
 };
 
 struct rule_object {
-    struct property *properties; /* of "properties" and "required", and one that has no text */
-    uint32_t properties_n;       /* without that */
+    struct property *properties; /* from "properties" and "required", plus a sentinel */
+    uint32_t properties_n;       /* excluding the sentinel */
     uint32_t mask;               /* slots - 1 */
     const uint32_t *table;       /* slot -> index + 1 */
     uint32_t required_n;
-    uint64_t required; /* by their bits, when there are at most 64 properties */
+    uint64_t required; /* bitmap, if there are at most 64 properties */
     struct pattern_property *patterns;
     uint32_t patterns_n;
     uint32_t additional; /* RULE_NONE: anything */
@@ -105,7 +106,7 @@ struct rule_object {
 struct rule_array {
     uint32_t *prefix;
     uint32_t prefix_n;
-    uint32_t items; /* for what follows the prefix */
+    uint32_t items; /* the rule of the items after the prefix */
     uint32_t contains;
     uint32_t min_contains, max_contains;
     uint32_t unevaluated;
@@ -120,7 +121,7 @@ enum op_kind { OP_MUST, OP_ANY, OP_ONE, OP_NOT, OP_IF, OP_DEPENDENT, OP_DYNAMIC 
 /* A subschema that applies to the same value. */
 struct rule_op {
     uint8_t kind;
-    uint32_t rule; /* MUST, NOT, IF, DEPENDENT; DYNAMIC: where the reference points at first */
+    uint32_t rule;                 /* MUST, NOT, IF, DEPENDENT; DYNAMIC: the initial target */
     uint32_t then_rule, else_rule; /* IF; RULE_NONE when missing */
     uint32_t *branches;            /* ANY, ONE */
     uint32_t branches_n;
@@ -129,16 +130,16 @@ struct rule_op {
 };
 
 struct rule {
-    uint8_t types;  /* that are allowed */
-    uint8_t leaf;   /* types for which values, number or string say something */
-    uint8_t frames; /* types for which array, object or ops say something */
+    uint8_t types;  /* the allowed types */
+    uint8_t leaf;   /* types constrained by values, number or string */
+    uint8_t frames; /* types constrained by array, object or ops */
     bool never;     /* the schema false */
     bool unevaluated;
-    bool draft4_integer; /* 1.0 is no integer */
-    uint8_t free;        /* where the schema is plain: types of which nothing else is said */
-    bool in_range;       /* low and high are all that is said of numbers (plain.h) */
+    bool draft4_integer; /* 1.0 is not an integer */
+    uint8_t free;        /* in plain schemas: allowed types without constraints */
+    bool in_range;       /* only low and high constrain numbers (plain.h) */
     uint32_t resource;
-    uint32_t document, node; /* where it stands in the program's sources */
+    uint32_t document, node; /* its location in the program's sources */
     int64_t low, high;
     uint32_t ops_n;
     const struct rule_op *ops;
@@ -150,7 +151,7 @@ struct rule {
     const struct rule_object *object;
 };
 
-/* The rule of a whole value is list[root]. */
+/* Returns the array of rules. *root is the index of the root value's rule. */
 const struct rule *json_program_rules(const struct json_program *program, uint32_t *n,
                                       uint32_t *root);
 

@@ -18,7 +18,8 @@ struct json_scratch_run *json_scratch_new(void)
     s->context = pcre2_match_context_create(NULL);
     ASSERT(s->context != NULL);
     scratch_new_match(s);
-    pcre2_set_depth_limit(s->context, JSON_PATTERN_STEPS_MAX); /* the memory is what bounds it */
+    pcre2_set_depth_limit(s->context,
+                          JSON_PATTERN_STEPS_MAX); /* effectively bounded by the heap limit */
     pcre2_set_heap_limit(s->context, JSON_PATTERN_HEAP_KIB);
     return s;
 }

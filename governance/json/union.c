@@ -1,17 +1,18 @@
-/* When no branch of anyOf or oneOf fits: which words help. The branch that was meant says what is
- * wrong; where that cannot be known, what all of them ask for does. */
+/* Chooses the most helpful errors when no branch of anyOf or oneOf matches. It reports the
+ * errors of the branch that was probably intended or, if that is unclear, what all branches
+ * require. */
 #include "json/run.h"
 
 #include "base/mem.h"
 
-/* How far a branch was from its value. */
+/* How far a branch was from matching the value. */
 struct rank {
-    /* 3: the value's own type or constant; 2: below it a constant that allows one value, as those
-     * do that tell branches apart ("action"); 1: a member that has none of several values; else 0
-     */
+    /* 3: the value itself has the wrong type or constant; 2: a nested value fails a
+     * single-valued constant, such as a discriminator ("action"); 1: a member is not one of
+     * several allowed values; otherwise 0 */
     int wrong_kind;
-    uint32_t first; /* the first problem's node: the later, the better */
-    uint32_t own;   /* problems of the value itself: members that are missing or too many */
+    uint32_t first; /* node of the first problem; later is better */
+    uint32_t own;   /* problems of the value itself, such as missing members */
     uint32_t n;
 };
 
@@ -86,7 +87,7 @@ static void note_first(struct union_faults *u, uint32_t node, const struct fault
         u->need[u->needs_n++] = x->detail;
 }
 
-/* What the first branch refused, as far as this one refuses it too. */
+/* Keeps only those faults of the first branch that this branch also has. */
 static void keep_common(struct union_faults *u, uint32_t node, const struct fault *list, uint32_t n)
 {
     uint32_t tags_n = 0, needs_n = 0;
@@ -156,10 +157,9 @@ void union_branch(struct run *v, struct frame *f)
     f->best_end = n > 0 ? s->faults_n : 0;
 }
 
-/* One fault for all branches, if there is one that says it better than the best of them:
- * a type that none of them takes, with all types that would do; a constant that none of them has
- * ("kind" is none of those that there are); members that all of them miss, or one of which must be
- * there. */
+/* Replaces the best branch's faults with a summary of all branches, if one of these applies: no
+ * branch accepts the type (all allowed types are listed); no branch has the constant (an unknown
+ * "kind"); all branches require the same missing members; or one of several members is required. */
 static void join(struct run *v, struct frame *f, const struct union_faults *u)
 {
     struct json_scratch_run *s = v->s;

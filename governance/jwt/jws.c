@@ -7,8 +7,8 @@
 #include <openssl/rsa.h>
 
 enum {
-    SIGNATURE_MAX_BYTES = 1024, /* of RSA's largest key */
-    UNNAMED_KEYS_MAX = 4,       /* tried for a text that does not say which */
+    SIGNATURE_MAX_BYTES = 1024, /* for the largest RSA key */
+    UNNAMED_KEYS_MAX = 4,       /* keys tried for a token without a key ID */
 };
 const struct json_limits jws_json_limits = {.max_depth = 16, .max_nodes = 4096};
 
@@ -60,7 +60,7 @@ int jws_read(struct slice text, struct arena *a, struct jws *out, struct err *er
     return read_header(header, a, out, err);
 }
 
-/* ECDSA: JOSE has r and s one after the other, OpenSSL wants them as ASN.1. */
+/* ECDSA: JOSE concatenates r and s, but OpenSSL expects ASN.1. */
 static int to_der(struct slice raw, size_t size, uint8_t out[SIGNATURE_MAX_BYTES])
 {
     ECDSA_SIG *s = ECDSA_SIG_new();

@@ -1,4 +1,4 @@
-/* Tokens. */
+/* Validation of tokens and their claims. */
 #include "jwt/jwt.h"
 
 #include "base/mem.h"
@@ -53,7 +53,7 @@ struct token {
     struct arena arena;
 };
 
-/* A member's text; p is NULL when it has none. */
+/* Returns a claim's string value; p is NULL if it is missing or not a string. */
 static struct slice text_of(struct token *t, const char *name)
 {
     uint32_t i = json_get(&t->claims, 0, name);
@@ -61,7 +61,7 @@ static struct slice text_of(struct token *t, const char *name)
                                                    : SLICE_NULL;
 }
 
-/* Seconds since the epoch, perhaps with a fraction. False: it is something else. */
+/* Reads seconds since the epoch, possibly with a fraction. Returns false for any other value. */
 static bool time_of(const struct json_doc *d, uint32_t i, int64_t *ms)
 {
     double s;
@@ -90,7 +90,7 @@ static int check_times(const struct jwt_rules *r, struct token *t, int64_t now_m
     return 0;
 }
 
-/* Is the claim this text, or a list that has it? */
+/* Is the claim this string, or an array that contains it? */
 static bool has(const struct json_doc *d, const char *claim, struct slice want)
 {
     uint32_t at = json_get(d, 0, claim);
@@ -104,7 +104,7 @@ static bool has(const struct json_doc *d, const char *claim, struct slice want)
     return false;
 }
 
-/* Is it among the words of the claim's text? */
+/* Is `word` among the space-separated words of the claim? */
 static bool has_word(struct token *t, const char *claim, const char *word)
 {
     struct slice text = text_of(t, claim);
@@ -184,7 +184,7 @@ int jwt_verify(const struct jwt_rules *rules, struct slice token, int64_t now_ms
     if (rc == 0 && (json_parse(&t.claims, s.payload, &jws_json_limits, NULL) != 0 ||
                     json_type(&t.claims, 0) != JSON_OBJECT))
         rc = err_set(err, ERR_DENIED, "the token's claims are not a JSON object");
-    /* The cheap part first: what has expired costs no signature. */
+    /* Do the cheap checks first, so that an expired token costs no signature verification. */
     if (rc == 0)
         rc = check_claims(rules, &t, now_ms, out, err);
     if (rc == 0)

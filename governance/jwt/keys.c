@@ -1,4 +1,4 @@
-/* JWK Sets (RFC 7517) -> OpenSSL's keys. */
+/* Converts JWK Sets (RFC 7517) to OpenSSL keys. */
 #include "jwt/keys.h"
 
 #include "base/codec.h"
@@ -12,7 +12,7 @@
 
 enum {
     RSA_LEAST_BYTES = 256, /* RFC 7518, 3.3 */
-    RSA_MOST_BYTES = 1024, /* what one costs grows with its square */
+    RSA_MOST_BYTES = 1024, /* verification cost is quadratic in the size */
     EXPONENT_MOST_BYTES = 8,
 };
 
@@ -27,7 +27,7 @@ static const struct jwt_algorithm algorithms[] = {
     {"ES384", "EC", "P-384", "P-384", "SHA384", 48, false},
     {"ES512", "EC", "P-521", "P-521", "SHA512", 66, false},
     {.name = "EdDSA", .type = "OKP", .curve = "Ed25519"},
-    {.name = "Ed25519", .type = "OKP", .curve = "Ed25519"}, /* RFC 9864's name for the same */
+    {.name = "Ed25519", .type = "OKP", .curve = "Ed25519"}, /* RFC 9864's name for the above */
 };
 enum { ALGORITHMS = sizeof algorithms / sizeof algorithms[0] };
 
@@ -45,7 +45,7 @@ bool jwt_key_fits(const struct jwt_key *k, const struct jwt_algorithm *a)
            (a->curve == NULL || strcmp(k->curve, a->curve) == 0);
 }
 
-/* A member that is bytes as base64url. */
+/* Decodes a base64url member. */
 static struct slice member_bytes(const struct json_doc *d, uint32_t at, const char *name,
                                  struct arena *a)
 {
@@ -81,7 +81,7 @@ static EVP_PKEY *from_parameters(const char *type, OSSL_PARAM_BLD *build)
 static EVP_PKEY *read_rsa(const struct json_doc *d, uint32_t at, struct arena *a)
 {
     struct slice n = member_bytes(d, at, "n", a), e = member_bytes(d, at, "e", a);
-    while (n.n > 0 && n.p[0] == 0) /* some issuers write a sign */
+    while (n.n > 0 && n.p[0] == 0) /* some issuers write a leading sign byte */
         n = slice_of(n.p + 1, n.n - 1);
     if (n.n < RSA_LEAST_BYTES || n.n > RSA_MOST_BYTES || e.n == 0 || e.n > EXPONENT_MOST_BYTES)
         return NULL;
@@ -124,7 +124,7 @@ static EVP_PKEY *read_okp(const struct json_doc *d, uint32_t at, struct arena *a
     return x.n == 32 ? EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, x.p, x.n) : NULL;
 }
 
-/* The first algorithm of the key's kind; NULL: none of ours. */
+/* Returns the first algorithm for this key type and curve, or NULL if they are unsupported. */
 static const struct jwt_algorithm *kind_of(struct slice type, struct slice curve)
 {
     for (size_t i = 0; i < ALGORITHMS; i++) {

@@ -1,4 +1,4 @@
-/* What the files of the room share: algorithms, and the keys that each goes with. */
+/* Internal to the module: the algorithms, and the keys that each can use. */
 #ifndef JWT_KEYS_H
 #define JWT_KEYS_H
 
@@ -11,17 +11,17 @@ struct jwt_algorithm {
     const char *type;       /* the key's "kty" */
     const char *curve;      /* its "crv"; NULL: it has none */
     const char *group;      /* OpenSSL's name of the curve */
-    const char *digest;     /* NULL: the algorithm has its own */
-    size_t coordinate_size; /* ECDSA: bytes of r and of s, of x and of y */
+    const char *digest;     /* NULL: built into the algorithm */
+    size_t coordinate_size; /* ECDSA: size in bytes of r, s, x and y */
     bool pss;
 };
-const struct jwt_algorithm *jwt_algorithm_find(struct slice name); /* NULL: none of ours */
+const struct jwt_algorithm *jwt_algorithm_find(struct slice name); /* NULL: unsupported */
 
 struct jwt_key {
     char *id; /* "kid"; NULL: it has none */
     size_t id_n;
-    const struct jwt_algorithm *only; /* "alg"; NULL: any that goes with it */
-    const char *type, *curve;         /* as in an algorithm */
+    const struct jwt_algorithm *only; /* "alg"; NULL: any compatible algorithm */
+    const char *type, *curve;         /* as in struct jwt_algorithm */
     EVP_PKEY *key;
 };
 struct jwt_keys {

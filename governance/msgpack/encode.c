@@ -1,5 +1,5 @@
-/* An example or a value that people write as JSON. Texts become str, whatever they stand for: bytes
- * and extensions read as the same JSON, so the verdict is the same. */
+/* Encodes an example or a value written in JSON as MessagePack. Strings always become str. Bytes
+ * and extensions are read as the same JSON, so the verdict is the same. */
 #include "msgpack/internal.h"
 
 #include "base/codec.h"
@@ -11,12 +11,12 @@
 
 struct encoder {
     struct json_doc doc;
-    struct arena arena; /* unescaped texts */
+    struct arena arena; /* unescaped strings */
     struct bytes *out;
 };
 
-/* The shortest of the forms with 1, 2 and 4 bytes for n; `mark` is that of 1 byte, 0: there is
- * none. */
+/* Writes n in the shortest form: within the type byte, or in 1, 2 or 4 bytes after it. mark8 is
+ * the type byte of the 1-byte form, or 0 if there is none. */
 static void put_length(struct bytes *out, uint32_t n, uint8_t short_mark, uint32_t short_max,
                        uint8_t mark8, uint8_t mark16)
 {
@@ -63,7 +63,7 @@ static void put_negative(struct bytes *out, int64_t v)
     }
 }
 
-/* False: beyond what 64 bits can say. */
+/* Returns false if the number does not fit in 64 bits. */
 static bool put_number(struct encoder *e, uint32_t i)
 {
     const struct json_node *node = &e->doc.node[i];
@@ -104,7 +104,7 @@ static void put_text(struct encoder *e, uint32_t i)
     bytes_add_slice(e->out, s);
 }
 
-/* The tape has the values in the order in which MessagePack has them. */
+/* The tape already holds the values in MessagePack's order. */
 static bool put_node(struct encoder *e, uint32_t i)
 {
     const struct json_node *node = &e->doc.node[i];

@@ -1,4 +1,4 @@
-/* What the files of the room share. */
+/* Declarations internal to the module. */
 #ifndef MSGPACK_INTERNAL_H
 #define MSGPACK_INTERNAL_H
 
@@ -10,34 +10,36 @@
 #include "json/rules.h"
 
 struct reader {
-    struct bytes text; /* the value, and behind it the texts of what is no text in it */
+    struct bytes text; /* the value, followed by the JSON text of its non-strings */
     struct json_names names;
     struct reader_frame {
         uint32_t node;
-        uint32_t left;  /* elements, or members */
-        uint32_t names; /* where its names begin */
+        uint32_t left;  /* remaining elements or members */
+        uint32_t names; /* index of its first name */
         bool object;
     } frame[MSGPACK_DEPTH_MAX];
-    const char *error; /* after a failure: which rule, and at which byte of the value */
+    const char *error; /* after a failure: the reason; error_offset is its byte */
     size_t error_offset;
 };
 
 void reader_init(struct reader *r);
 void reader_free(struct reader *r);
-/* One value -> the tape that the JSON reader would make of the JSON that stands for it; valid until
- * the next call. False: it is no MessagePack, or passes a limit. */
+/* Reads one value into the tape that the JSON reader would produce for the equivalent JSON. The
+ * tape is valid until the next call. Returns false if the value is not MessagePack or exceeds a
+ * limit. */
 bool reader_read(struct reader *r, struct slice value, struct json_doc *doc);
 
-/* quick.c, for plain schemas (json/plain.h). True: the value is valid. False says nothing. */
+/* quick.c, for plain schemas (json/plain.h). True means that the value is valid; false is
+ * inconclusive. */
 bool quick_is_valid(const struct json_program *program, struct slice value,
                     struct json_scratch_run *scratch);
 
-/* real.cc: the shortest decimal that is read back as the same number, as JSON has it; finite ones
- * only. At most 32 bytes, without a NUL; returns their number. */
+/* real.cc: writes the shortest decimal, in JSON syntax, that parses back to the same number,
+ * which must be finite. Writes at most 32 bytes and no NUL, and returns the length. */
 size_t real_text(double v, char *out);
 size_t real_text_single(float v, char *out);
 
-/* encode.c: the MessagePack that a JSON text stands for. */
+/* encode.c: converts a JSON text to MessagePack. */
 enum schema_verdict encode_json(struct slice json, struct bytes *out,
                                 struct schema_problem *problem);
 
