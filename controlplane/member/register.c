@@ -1,8 +1,8 @@
-/* From a recovered log to a node that serves, and out again.
+/* Node registration, from log recovery to serving, and graceful shutdown.
  *
- *   seeks the controller -> has the catalogue -> registers -> the data thread runs -> unfenced
+ *   find the controller -> get the catalogue -> register -> start the data thread -> unfenced
  *
- * Nothing here has a time limit: a node waits for its cluster as long as it takes. */
+ * Startup has no timeout: a node waits for its cluster indefinitely. */
 #include "member/internal.h"
 
 #include "base/log.h"
@@ -10,17 +10,17 @@
 
 enum {
     PAUSE_MS = 200,
-    NOBODY_MS = 2000, /* for a controller to be found that moves leaderships away */
+    NOBODY_MS = 2000, /* wait for a controller to move leaderships away */
 };
 
 struct registration {
-    bool recovered, clean; /* the log */
+    bool recovered, clean; /* state of the log */
     bool asking, there, told, serving;
     int64_t again_ms;
-    uint64_t version, last_epoch; /* last_epoch: as the folder has it */
+    uint64_t version, last_epoch; /* last_epoch: as stored in the data directory */
 
     bool handing, left;
-    uint64_t transfer; /* of Raft's leadership; 0: none */
+    uint64_t transfer; /* ID of the Raft leadership transfer; 0: none */
     int64_t leave_began_ms, leave_until_ms;
 };
 
@@ -57,21 +57,22 @@ static struct request *make_request(const struct member *m)
     r->principal = SLICE_LIT("node");
     r->clean = g->clean;
     r->node = m->config.self;
-    r->name = arena_copy(&r->arena, r->node.listeners); /* where older programs do not look */
-    r->node.role = votes(m) ? SLICE_LIT("voter") : SLICE_LIT(""); /* "": as in the catalogue */
+    r->name = arena_copy(&r->arena, r->node.listeners); /* older releases ignore this field */
+    r->node.role =
+        votes(m) ? SLICE_LIT("voter") : SLICE_LIT(""); /* "": keep the catalogue's role */
     r->node.state = SLICE_LIT("active");
     r->node.broker_epoch = g->last_epoch;
     r->node.served_epoch = own ? own->served_epoch : 0;
     return r;
 }
 
-/* On the disk before the node serves, so that the catalogue never has it serving in an epoch that
- * its own folder does not know. */
+/* Persists the epoch before the node serves, so that the catalogue never shows it serving in an
+ * epoch that its data directory does not record. */
 static void keep_epoch(struct member *m, uint64_t epoch)
 {
     struct registration *g = m->registration;
     const struct view_node *own = who_is(m, who_self(m));
-    /* One that is alone serves at once, in the very epoch that is kept now. */
+    /* A single node serves immediately, so its served_epoch may already be this epoch. */
     if (own && own->served_epoch != epoch && view_node_served_after(own, g->last_epoch))
         log_event(LOG_WARN, "main", "this data folder is older than what the node did last",
                   LOG_I("epoch", g->last_epoch), LOG_I("served", own->served_epoch),
@@ -92,7 +93,7 @@ void register_answered(struct member *m, const struct result *r)
     g->asking = false;
     g->again_ms = m->now.boot_ms + PAUSE_MS;
     if (m->stopping) {
-        /* too late to matter */
+        /* ignore the result during shutdown */
     } else if (r->code == ERR_OK) {
         keep_epoch(m, r->broker_epoch);
         g->there = true;
@@ -122,9 +123,9 @@ static void look_whether_served(struct member *m)
     do_put(m, MEMBER_DO_SERVE);
 }
 
-/* A registration of an earlier life, or one whose answer was lost, was decided after ours: a
- * controller may have stood still with it. Its broker epoch is the one that counts now, and nobody
- * fetches or beats with it: this life registers once more. */
+/* A registration from an earlier incarnation, or one whose response was lost, may be decided
+ * after ours if a controller stalled with it. Its broker epoch is then the current one, but no
+ * process uses it in fetches or heartbeats, so register again. */
 static void look_whether_overtaken(struct member *m)
 {
     struct registration *g = m->registration;
@@ -136,8 +137,8 @@ static void look_whether_overtaken(struct member *m)
     g->there = false;
 }
 
-/* Only a view that has this life's registration in it says something of it: while the node catches
- * up it passes through those of earlier holders of its number. */
+/* Stops the node if it was removed or replaced. Only views that include this registration count:
+ * while catching up, the node passes through views of earlier holders of its ID. */
 static void look_whether_former(struct member *m)
 {
     const struct registration *g = m->registration;
@@ -148,7 +149,7 @@ static void look_whether_former(struct member *m)
         who_end_former(m, view_node_is_gone(own));
 }
 
-/* A view that has this registration in it is the one to begin with. */
+/* The data thread starts with the first view that includes this registration. */
 void register_view(struct member *m)
 {
     struct registration *g = m->registration;
@@ -163,7 +164,7 @@ void register_view(struct member *m)
     look_whether_former(m);
 }
 
-/* ---- Orderly stop ---- */
+/* ---- Graceful shutdown ---- */
 
 static bool others_can_lead(const struct member *m)
 {
@@ -239,7 +240,7 @@ void register_leave(struct member *m, int64_t within_ms)
     leave_tick(m);
 }
 
-/* ---- */
+/* ---- Events ---- */
 
 void register_tick(struct member *m)
 {

@@ -1,5 +1,5 @@
-/* Requests to the catalogue: decided here when this node is the controller, one after the other,
- * each over everything that was applied before; else they go there (forward.c). */
+/* Catalogue requests. The controller decides them one at a time, each against all changes
+ * applied before it. Other nodes forward them to the controller (forward.c). */
 #include "decide/decide.h"
 #include "member/internal.h"
 
@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-enum { DECIDE_TRIES = 8 }; /* a state that moves under a decision each time */
+enum { DECIDE_TRIES = 8 }; /* attempts if the state keeps changing */
 
 static struct ask *take_first(struct member *m)
 {
@@ -18,7 +18,8 @@ static struct ask *take_first(struct member *m)
     return ask_list_take(&m->queue);
 }
 
-/* Before all that waits; but behind the one that is under way, whose outcome comes to the first. */
+/* Inserts at the front of the queue, but after a request in progress, because its outcome is
+ * delivered to the head. */
 static void put_first(struct member *m, struct ask *a)
 {
     struct ask **at = m->busy ? &m->queue.first->next : &m->queue.first;
@@ -31,11 +32,11 @@ static void put_first(struct member *m, struct ask *a)
 
 /* ---- Leadership ---- */
 
-/* It has moved: what becomes of a request that waited here. */
+/* Reroutes or fails a waiting request after a leadership change. */
 static void move_one(struct member *m, struct ask *a)
 {
     if (m->raft_state != MEMBER_FOLLOWER && a->call)
-        ask_list_put(&m->away, a); /* its answer comes back */
+        ask_list_put(&m->away, a); /* its response is still to come */
     else if (a->result.version && !a->call)
         ask_refuse(m, a, "outcome.unknown",
                    "the change was applied, but leadership moved before every node enforced it: "
@@ -52,8 +53,8 @@ static void move_one(struct member *m, struct ask *a)
 
 /* ---- The outcome ---- */
 
-/* What was too large for one entry, or for the first release's image: the nodes that are in the
- * way. */
+/* If the change was too large for one entry or for the first release's image, names the older
+ * nodes that prevent it. */
 static void name_older(struct member *m, struct result *r)
 {
     int32_t node[MEMBER_NODES_MAX];
@@ -76,12 +77,13 @@ static void name_older(struct member *m, struct result *r)
              list);
 }
 
-/* The request has its result, or is decided again, over what is applied now. */
+/* Completes the request, or queues it to be decided again against the current state. */
 static void decided(struct member *m, struct ask *a)
 {
     name_older(m, &a->result);
     bool again = !strcmp(a->result.reason, "state.moved") && ++a->tries < DECIDE_TRIES;
-    bool follows = m->raft_state == MEMBER_FOLLOWER; /* since its long entry was committed */
+    bool follows =
+        m->raft_state == MEMBER_FOLLOWER; /* lost leadership since the entry was committed */
     if (again)
         result_free(&a->result);
     if (follows && (again || a->result.changed))
@@ -92,7 +94,7 @@ static void decided(struct member *m, struct ask *a)
         ask_settle(m, a);
 }
 
-/* The entry of the queue's first is applied: its result is in m->applied. */
+/* The entry of the queue's head has been applied; its result is in m->applied. */
 static void entry_applied(struct member *m)
 {
     struct ask *a = take_first(m);
@@ -108,15 +110,15 @@ void requests_applied(struct member *m)
         entry_applied(m);
 }
 
-/* From the start, here or where the controller is now. */
+/* Restarts the request, on this node or on the current controller. */
 static void begin_anew(struct member *m, struct ask *a)
 {
     result_free(&a->result);
     requests_begin(m, a);
 }
 
-/* An image takes the place of all that is known, if it is newer. Who waits for an entry that is
- * being applied has its result first. */
+/* Replaces the catalogue with the image if that is newer. Pending entries are applied first, so
+ * that a request waiting for one gets its result. */
 int requests_restore(struct member *m, struct slice image, bool *newer, struct err *err)
 {
     int rc = entries_judge(m, image, newer, err);
@@ -153,13 +155,13 @@ void requests_proposed(struct member *m, const struct member_event *ev)
 
 /* ---- Deciding ---- */
 
-/* What asks whether records would be lost. Kafka's DeleteTopics does not. */
+/* Requests that are checked for loss of records. Kafka's DeleteTopics is not. */
 static bool may_lose_records(const struct request *r)
 {
     return r->kind == REQUEST_CUT || r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
 }
 
-/* Of a change that may travel in parts; 0: some node cannot take those. */
+/* The part size for a change that is committed in parts; 0: some node does not support parts. */
 static size_t part_bytes(const struct member *m)
 {
     bool silent = !catalogue_had_parts(m->catalogue);
@@ -193,7 +195,7 @@ static void set_facts(struct member *m, const struct report *report)
     catalogue_set_report(m->catalogue, report);
 }
 
-/* The queue's first. */
+/* Decides the request at the head of the queue. */
 static void decide(struct member *m, const struct report *report)
 {
     struct ask *a = m->queue.first;
@@ -223,8 +225,8 @@ static void decide(struct member *m, const struct report *report)
         decided(m, take_first(m));
 }
 
-/* Entropy and time are not the catalogue's: decide is pure. The cluster's first entry has its own,
- * because certificates name the id that is made of it. */
+/* Deciding is pure, so entropy and time are supplied here. The bootstrap request has its own
+ * entropy, because certificates contain the cluster ID that is derived from it. */
 static void give_entropy(struct member *m, struct request *r)
 {
     if (r->kind != REQUEST_BOOTSTRAP)
@@ -232,7 +234,7 @@ static void give_entropy(struct member *m, struct request *r)
     r->now_ms = m->now.time_ms;
 }
 
-/* The first entry of a cluster goes before all that waits. */
+/* Queues the cluster's first entry ahead of all waiting requests. */
 static void put_bootstrap(struct member *m)
 {
     bool there = m->queue.first && m->queue.first->owner == ASK_BOOTSTRAP;
@@ -240,8 +242,8 @@ static void put_bootstrap(struct member *m)
         put_first(m, ask_new(m->config.bootstrap, ASK_BOOTSTRAP));
 }
 
-/* Brings forward what may be decided now: while a decision about documents goes on, nothing else
- * may change them. */
+/* Moves the first request that can be decided now to the head. During a large decision, no other
+ * request may change documents. */
 static bool next_ask(struct member *m)
 {
     struct ask *a = m->queue.first;
@@ -266,7 +268,7 @@ static void take_slow(struct member *m)
     }
 }
 
-/* The queue's first; false: it waits for what the brokers hold. */
+/* Starts the request at the head of the queue. False: it waits for the brokers' report. */
 static bool begin(struct member *m)
 {
     static const struct report nothing;
@@ -290,7 +292,7 @@ void requests_reported(struct member *m, const struct member_event *ev)
         decide(m, ev->report);
 }
 
-/* Works off the queue until something has to be waited for. */
+/* Processes the queue until a request has to wait. */
 void requests_work(struct member *m)
 {
     if (m->now.raft.state != MEMBER_READY || !m->now.raft.open || m->stopping ||
@@ -307,7 +309,7 @@ void requests_work(struct member *m)
         ;
 }
 
-/* ---- Ways in ---- */
+/* ---- Entry points ---- */
 
 void requests_begin(struct member *m, struct ask *a)
 {
@@ -336,7 +338,7 @@ static void answer_call(struct member *m, void *to, enum err_code code, const ch
     bytes_add_str(&e->body, why);
 }
 
-/* A node speaks for itself only. */
+/* A node may send these requests only on its own behalf. */
 static bool may_ask(const struct request *r, int32_t from)
 {
     return (r->kind != REQUEST_NODE_REGISTER && r->kind != REQUEST_PARTITION_ALTER &&
@@ -372,8 +374,8 @@ static void move_all(struct member *m, struct ask_list *from)
         move_one(m, a);
 }
 
-/* All that waited for this node to decide. The first one, when it is with Raft, has its answer from
- * there. */
+/* Reroutes all requests that were waiting for this node to decide. If the head has already been
+ * proposed, it stays and gets its outcome from Raft. */
 static void give_up_queue(struct member *m)
 {
     struct ask *first = m->busy && m->proposal ? ask_list_take(&m->queue) : NULL;

@@ -1,11 +1,11 @@
-/* Requests and their answers: an answer leaves when what it says is in force. */
+/* Request lists and responses. A response is held until its change is enforced. */
 #include "member/internal.h"
 
 #include "base/mem.h"
 
 #include <stdio.h>
 
-enum { APPLY_WAIT_MS = 2000 }; /* for this node to enforce what the controller answered */
+enum { APPLY_WAIT_MS = 2000 }; /* wait for this node to enforce a forwarded change */
 
 /* ---- Lists ---- */
 
@@ -66,17 +66,17 @@ struct ask *ask_new(struct request *request, enum ask_owner owner)
 
 /* ---- Kinds ---- */
 
-/* What may be asked twice: it guards itself (compare-and-set, a state that is set, fresh numbers),
- * or the catalogue remembers its answer. */
+/* A request is safe to repeat if it is so by nature (compare-and-set, setting a state,
+ * allocating fresh IDs) or if the catalogue remembers its result. */
 bool ask_is_repeatable(const struct request *r)
 {
     return !ask_is_governance(r) || r->idempotency_key.n || r->dry_run ||
            (r->kind == REQUEST_SUBJECT && r->subject->change != SUBJECT_DELETE);
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
-/* Beyond any limit: what is answered must not be lost. */
+/* Ignores the list's limit, because a response must never be dropped. */
 void ask_give(struct member *m, struct ask *a)
 {
     append(&m->answered, a);

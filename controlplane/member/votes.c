@@ -1,12 +1,12 @@
-/* Raft's membership, changed on the controller: one change at a time. The catalogue says who is
- * meant to vote (the role of a node), Raft who does; votes_tick brings the second after the first,
- * so a voter whose folder was emptied votes again under its new Raft id when it has joined, and a
- * node that is being removed loses its vote when it is empty, and not before: until then the
- * removal can be taken back.
+/* Changes Raft's membership on the controller, one change at a time. A node's role in the
+ * catalogue says whether it should vote, and votes_tick makes Raft's configuration match. Thus a
+ * voter whose data directory was emptied votes again under its new Raft ID after it rejoins. A
+ * node that is being removed loses its vote only when it is drained, so that the removal can be
+ * canceled until then.
  *
- * Answers of Raft and of the catalogue may come when the change that they belong to is over: its
- * leadership was lost, and another one is under way. So each change has a number, and an answer to
- * another number settles nothing. */
+ * A result from Raft or the catalogue may arrive after its change was abandoned on loss of
+ * leadership and another change has begun. Each change therefore has a number, and results for
+ * other numbers are ignored. */
 #include "member/internal.h"
 
 #include "base/log.h"
@@ -19,10 +19,10 @@ enum { LOOK_MS = 1000 };
 enum change_kind { PROMOTE, TAKE_VOTE, FORGET };
 
 struct change {
-    uint64_t number; /* 0: none is under way */
+    uint64_t number; /* 0: no change is in progress */
     enum change_kind what;
     bool asked, ghost;
-    void *to; /* asked: who waits for it */
+    void *to; /* if `asked`: the waiting caller */
     int32_t node;
     uint64_t raft_id;
     struct bytes principal, correlation_id;
@@ -32,9 +32,9 @@ struct votes {
     struct change change;
     int64_t look_ms;
     size_t turn;
-    bool taken;       /* a vote, by the last change */
-    bool ghosts_wait; /* one could not be taken out: it keeps nobody else waiting */
-    int32_t stuck;    /* this node's vote could not be taken yet; 0: none */
+    bool taken;       /* the last change removed a vote */
+    bool ghosts_wait; /* removing a ghost failed: try other changes first */
+    int32_t stuck;    /* node whose vote could not be removed yet; 0: none */
     char why[200];
 };
 
@@ -67,7 +67,7 @@ void votes_facts(const struct member *m, struct member_facts *out)
     out->stuck_why = m->votes->why;
 }
 
-/* ---- The end of a change ---- */
+/* ---- Finishing a change ---- */
 
 static void tell(struct member *m, void *to, enum err_code code, const char *why)
 {
@@ -94,7 +94,7 @@ static void finish(struct member *m, enum err_code code, const char *why)
 {
     struct votes *v = m->votes;
     struct change *w = &v->change;
-    /* Whoever asked says next what the catalogue shall mean; until then nothing is put right. */
+    /* The caller updates the catalogue next, so delay reconciliation until then. */
     if (w->what == FORGET && w->asked)
         v->look_ms = m->now.boot_ms + LOOK_MS;
     if (w->ghost && code) {
@@ -169,7 +169,7 @@ static bool hands_over(const struct member *m)
     return m->votes->change.what != PROMOTE && s && s->self;
 }
 
-/* It is the controller itself that is to go, so another one has to take over first, and goes on. */
+/* The controller itself is being removed. Another voter must take over first and continue. */
 static void handed_over(struct member *m, const struct member_event *ev)
 {
     if (ev->outcome == MEMBER_REFUSED && ev->code == ERR_NOT_FOUND)
@@ -223,7 +223,7 @@ static void take_out(struct member *m)
         ask_raft(m, s->self ? MEMBER_DO_TRANSFER : MEMBER_DO_REMOVE);
 }
 
-/* ---- Beginning ---- */
+/* ---- Starting a change ---- */
 
 static struct change *begin(struct member *m, enum change_kind what, const struct view_node *n)
 {
@@ -235,7 +235,7 @@ static struct change *begin(struct member *m, enum change_kind what, const struc
     return w;
 }
 
-/* For who asks; NULL: it may not begin, and that is told. */
+/* Starts a change that a caller requested. If it cannot start, responds and returns NULL. */
 static const struct view_node *begin_asked(struct member *m, enum change_kind what,
                                            const struct member_event *ev)
 {
@@ -274,14 +274,15 @@ void votes_forget(struct member *m, const struct member_event *ev)
         take_out(m);
 }
 
-/* ---- What nobody has to ask for ---- */
+/* ---- Automatic reconciliation ---- */
 
 static bool can_vote(const struct member *m, const struct view_node *n)
 {
     return !view_node_is_gone(n) && !n->fenced && !n->draining && n->raft_id && m->config.linked;
 }
 
-/* What Raft has is not what the catalogue means; false: it is. */
+/* Starts a change if Raft's configuration differs from the catalogue for this node. False: no
+ * change was started. */
 static bool put_right(struct member *m, const struct view_node *n)
 {
     const struct member_server *s = n->raft_id ? find_server(m, n->raft_id) : NULL;
@@ -301,8 +302,8 @@ static bool put_right(struct member *m, const struct view_node *n)
     return true;
 }
 
-/* Nobody has the Raft id of this voter: another folder joined under its node's number. It will
- * never answer again, and would count in every majority. */
+/* Removes a ghost: a voter whose Raft ID no node has, because another data directory joined
+ * under its node ID. It will never respond again, yet would count in every majority. */
 static bool drop_ghost(struct member *m)
 {
     for (size_t i = 0; i < m->now.raft.servers_n; i++) {
@@ -327,8 +328,8 @@ static bool rack_votes(const struct view *v, struct slice rack)
     return false;
 }
 
-/* An even number of voters survives no more failures than one less. So where a voter was taken out,
- * the next node that is ready gets its vote, from a rack without one if there is any. */
+/* An even number of voters tolerates no more failures than one fewer. So after a voter is
+ * removed, promote a ready node, preferably from a rack that has no voter. */
 static bool make_odd(struct member *m)
 {
     const struct view_node *best = NULL;
@@ -356,13 +357,13 @@ static void look(struct member *m)
     v->ghosts_wait = false;
     if (!ghosts_wait && drop_ghost(m))
         return;
-    /* Before the next vote is taken: of three voters two may leave at once, and one would be odd.
-     */
+    /* Replace a removed vote before removing the next: if two of three voters leave at once, the
+     * remaining count would be odd. */
     bool taken = v->taken;
     v->taken = false;
     if (taken && make_odd(m))
         return;
-    for (size_t i = 0; i < m->view->nodes_n; i++) { /* one that is stuck keeps nobody waiting */
+    for (size_t i = 0; i < m->view->nodes_n; i++) { /* rotate, so a stuck node blocks no other */
         size_t at = ++v->turn % m->view->nodes_n;
         if (put_right(m, &m->view->node[at]))
             return;

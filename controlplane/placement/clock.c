@@ -2,8 +2,8 @@
 
 #include "base/codec.h"
 
-/* A clock that a time service slews does so by less than a thousandth; a minute in an hour is far
- * beyond that, and every step of seconds is forgotten soon. */
+/* The anchor moves by at most a minute per hour. That is far more than a time service's slew
+ * (under 0.1%), and soon absorbs a step of a few seconds. */
 enum { ANCHOR_PACE = 60 };
 
 static bool near(int64_t a, int64_t b)
@@ -11,7 +11,7 @@ static bool near(int64_t a, int64_t b)
     return a - b <= CLOCK_JUMP_MS && b - a <= CLOCK_JUMP_MS;
 }
 
-/* The clock is right where it is now. */
+/* Accepts the wall clock's current value as correct. */
 static void settle(struct clock *c)
 {
     c->own_ms = c->anchor_ms = c->wall_ms;
@@ -64,7 +64,8 @@ static bool counts(const struct clock_vote *v, int64_t boot_ms)
     return !v->jumped && boot_ms - v->heard_ms <= CLOCK_FRESH_MS;
 }
 
-/* How many nodes say so, this one with them, and whether the controller is sure of it. */
+/* Counts the nodes, including this one, that agree with the offset. *ruled: the controller
+ * agrees and is sure. */
 static size_t support(const struct clock *c, int64_t offset_ms, int32_t controller, bool *ruled)
 {
     size_t n = near(c->own_ms, offset_ms) && !c->jumped;
@@ -86,9 +87,9 @@ static void believe(struct clock *c, int64_t offset_ms, bool wrong)
     c->wrong = wrong;
 }
 
-/* Do the others bear it out? A clock that has jumped stands for the time as it ran on, but not for
- * the one that it says now: what has set all clocks wrong also sets that of a node that starts, and
- * with it each would be a majority. */
+/* Do the other nodes confirm this offset? A clock that has jumped votes for the time
+ * extrapolated from before the jump, not for its new value. Whatever set all clocks wrong also
+ * sets that of a starting node, and with that node each clock would have a majority. */
 static bool is_borne_out(struct clock *c, int64_t offset_ms, size_t others, int32_t controller)
 {
     bool ruled;
@@ -99,7 +100,8 @@ static bool is_borne_out(struct clock *c, int64_t offset_ms, size_t others, int3
     return true;
 }
 
-/* Another time, which a majority without this node agrees on, or (by_rule) the controller. */
+/* Adopts a different time if a majority without this node, or (by_rule) the controller, agrees
+ * on it. */
 static bool is_overruled(struct clock *c, size_t others, int32_t controller, bool by_rule)
 {
     for (size_t i = 0; i < c->votes_n; i++) {
@@ -109,7 +111,7 @@ static bool is_overruled(struct clock *c, size_t others, int32_t controller, boo
             (support(c, v->offset_ms, controller, &ruled) <= (others + 1) / 2 &&
              !(by_rule && ruled)))
             continue;
-        /* Any of them would do: staying with the last one keeps the time even. */
+        /* Any agreeing vote would do; keeping the previous offset keeps the time steady. */
         bool stays = c->wrong && near(c->offset_ms, v->offset_ms);
         believe(c, stays ? c->offset_ms : v->offset_ms, true);
         c->told_ms = c->look_ms;
@@ -126,8 +128,7 @@ static bool is_contradicted(const struct clock *c)
     return false;
 }
 
-/* Those who contradicted this node's clock have other ones now: their last word is in doubt, too.
- */
+/* Has a node recently reported a jump? Then the time adopted from the others is also uncertain. */
 static bool has_jumped_vote(const struct clock *c)
 {
     for (size_t i = 0; i < c->votes_n; i++)
@@ -139,7 +140,7 @@ static bool has_jumped_vote(const struct clock *c)
 static void decide(struct clock *c, size_t others, int32_t controller)
 {
     bool even = !c->jumped && near(c->own_ms, c->offset_ms);
-    bool by_own = c->sure && !c->wrong && even; /* until now */
+    bool by_own = c->sure && !c->wrong && even; /* was using its own clock until now */
     bool right = is_borne_out(c, c->own_ms, others, controller);
     if (!right && c->jumped && is_borne_out(c, c->wall_ms, others, controller)) {
         settle(c);
@@ -147,11 +148,11 @@ static void decide(struct clock *c, size_t others, int32_t controller)
     }
     if (!right && is_overruled(c, others, controller, !by_own))
         return;
-    /* Nobody says anything: nothing has happened, or it has waited long enough. */
+    /* No other node has an opinion: there is none, or the wait is over. */
     bool waited = (others == 0 && !c->wrong) || c->look_ms - c->told_ms >= CLOCK_ALONE_MS;
     if (right || by_own || (!c->jumped && !is_contradicted(c) && waited)) {
         believe(c, c->own_ms, false);
-    } else if (!c->wrong) { /* else the last word of the others holds */
+    } else if (!c->wrong) { /* otherwise keep the time adopted from the others */
         c->sure = false;
         c->offset_ms = even ? c->own_ms : c->offset_ms;
     } else if (has_jumped_vote(c)) {
@@ -164,7 +165,7 @@ void clock_look(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others
 {
     look_at_own(c, boot_ms, wall_ms);
     if (others == 0)
-        c->votes_n = 0; /* of nodes that have no say any more: one would be a majority */
+        c->votes_n = 0; /* one stale vote would be a majority */
     decide(c, others, controller);
 }
 
@@ -198,7 +199,7 @@ void clock_word_encode(const struct clock_word *w, struct bytes *out)
     bytes_add_u8(out, (uint8_t)((w->jumped ? JUMPED : 0) | (w->sure ? SURE : 0)));
 }
 
-/* What later versions add stands behind. */
+/* Ignores trailing fields that later versions may add. */
 bool clock_word_decode(struct slice in, struct clock_word *out)
 {
     if (in.n < WORD_BYTES || in.p[0] < WORD_VERSION)

@@ -1,15 +1,15 @@
-/* What time of the day is it, and can it be relied on? A wall clock may be wrong by any amount, and
- * be set right again; what goes by its word alone deletes what should stay. So a node's time is its
- * CLOCK_BOOTTIME, which only runs, and an offset to it that is decided here:
+/* Determines the time of day and whether it can be trusted. A wall clock may be wrong by any
+ * amount and later be corrected, so relying on it alone could delete data that should be kept. A
+ * node's time is therefore its monotonic CLOCK_BOOTTIME plus an offset that is chosen here:
  *
- *   - While the node's own clock runs evenly, and no majority says otherwise, it is that clock.
- *   - When it has jumped by more than a minute, the others decide which of the two is right, the
- *     time as it ran on or the clock. Nodes whose own clock has jumped do not count. Until then
- *     the time runs on, in doubt: nothing is to be deleted by it, or refused for good.
- *   - With nobody to ask the clock is believed when it has run evenly for an hour.
- *   - A clock that a majority contradicts is not used, however long.
+ *   - While the node's wall clock runs steadily and no majority disagrees, it is used.
+ *   - After a jump of more than a minute, the other nodes decide between the extrapolated time
+ *     and the new value. Nodes whose own clock has jumped do not count. Until then the time is
+ *     extrapolated and uncertain: nothing may be deleted or permanently rejected because of it.
+ *   - With no other node to ask, the clock is trusted after it has run steadily for an hour.
+ *   - A clock that a majority contradicts is never used.
  *
- * Having been switched off is no jump: a start begins with the clock as it is. Times are in
+ * Downtime is not a jump: a node starts with the clock's current value. Times are in
  * milliseconds; boot_ms is CLOCK_BOOTTIME. */
 #ifndef PLACEMENT_CLOCK_H
 #define PLACEMENT_CLOCK_H
@@ -18,63 +18,62 @@
 #include "base/slice.h"
 
 enum {
-    CLOCK_JUMP_MS = 60000, /* clocks that are closer agree */
-    CLOCK_ALONE_MS =
-        3600000, /* how long a clock that has jumped must run evenly, with nobody to ask */
-    CLOCK_FRESH_MS = 30000, /* what a node said counts for so long */
+    CLOCK_JUMP_MS = 60000,    /* clocks within this distance agree */
+    CLOCK_ALONE_MS = 3600000, /* steady run needed to trust a jump without peers */
+    CLOCK_FRESH_MS = 30000,   /* how long another node's report counts */
     CLOCK_VOTES_MAX = 16,
 };
 
-/* What one node tells another, and as it is sent. */
+/* The clock report that nodes exchange, and its encoding. */
 struct clock_word {
-    int64_t time_ms; /* by its own clock */
+    int64_t time_ms; /* by the sender's own clock */
     bool jumped, sure;
 };
 void clock_word_encode(const struct clock_word *w, struct bytes *out);
 bool clock_word_decode(struct slice in, struct clock_word *out);
 
-/* What another node said. */
+/* The latest report from another node. */
 struct clock_vote {
     int32_t node;
-    bool jumped;       /* its clock has, and it waits to hear more itself: does not count */
-    bool sure;         /* ... of its time: as the controller's it is enough */
-    int64_t offset_ms; /* its time less this node's boot_ms */
+    bool jumped;       /* its clock jumped, so the vote does not count */
+    bool sure;         /* trusts its time; decisive if it is the controller */
+    int64_t offset_ms; /* its time minus this node's boot_ms */
     int64_t heard_ms;
 };
 
 struct clock {
-    int64_t own_ms;    /* this node's clock less boot_ms, as it ran before it jumped */
-    int64_t anchor_ms; /* follows it slowly, so that many small steps are a jump too */
-    int64_t wall_ms;   /* the same offset as the clock says it now */
-    int64_t look_ms;   /* when that was */
+    int64_t own_ms;    /* wall clock minus boot_ms, before any jump */
+    int64_t anchor_ms; /* trails own_ms, so many small steps count as a jump */
+    int64_t wall_ms;   /* wall clock minus boot_ms at the last reading */
+    int64_t look_ms;   /* boot_ms of the last reading */
     bool jumped;
-    int64_t jumped_ms, jumped_to_ms; /* since when, and where it has run evenly since */
+    int64_t jumped_ms, jumped_to_ms; /* time of the jump, and the offset after it */
 
-    int64_t offset_ms; /* what is believed: the time is boot_ms plus it */
+    int64_t offset_ms; /* the trusted offset: time = boot_ms + offset_ms */
     bool sure;
-    bool wrong;      /* the others contradict this node's clock, and theirs is used */
-    int64_t told_ms; /* when others last had a word in it; the start */
+    bool wrong;      /* the others' time overrides this node's clock */
+    int64_t told_ms; /* when others last decided it; initially the start */
     struct clock_vote vote[CLOCK_VOTES_MAX];
     size_t votes_n;
 };
 
-/* others: how many nodes there are to ask. 0: the clock is believed at once. */
+/* others: the number of other nodes to ask. If 0, the clock is trusted at once. */
 void clock_begin(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others);
-/* After clock_begin: this process follows one that ended while the clock had jumped, and the
- * machine has not been started since. What that one had in own_ms, jumped_ms, jumped_to_ms. */
+/* Call after clock_begin if the previous process exited during an unresolved jump and the
+ * machine has not rebooted since. The arguments are that process's fields of the same names. */
 void clock_resume(struct clock *c, int64_t own_ms, int64_t jumped_ms, int64_t jumped_to_ms);
-/* Looks at the clock and decides. others: as above, now; controller: its word is enough, -1: none.
- */
+/* Takes a clock reading and updates the trusted offset. others: the current number of other
+ * nodes. controller: the node whose report alone is decisive; -1: none. */
 void clock_look(struct clock *c, int64_t boot_ms, int64_t wall_ms, size_t others,
                 int32_t controller);
-/* Another node says what time it was there at boot_ms of here. */
+/* Records another node's report of its time at this node's boot_ms. */
 void clock_heard(struct clock *c, int32_t node, const struct clock_word *word, int64_t boot_ms);
-/* What this node tells others. */
+/* Returns the report to send to other nodes. */
 struct clock_word clock_word(const struct clock *c, int64_t boot_ms);
 
-/* How far the clock is ahead of what is believed. */
+/* How far the wall clock is ahead of the trusted time. */
 int64_t clock_ahead_ms(const struct clock *c);
-/* How long a clock that has jumped is to be waited for, with nobody to ask; 0: not at all. */
+/* The time left until the clock is trusted without confirmation from other nodes; 0: none. */
 int64_t clock_left_ms(const struct clock *c, int64_t boot_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* Answers: an error in the one form that clients read, and a schema as they know it. */
+/* Writes the registry's responses: errors and schemas, in the formats that clients expect. */
 #include "registry/internal.h"
 
 #include "base/codec.h"
@@ -142,7 +142,7 @@ static struct slice resolved_text(struct registry_ctx *x, const struct view_sche
     return text;
 }
 
-/* Of Protobuf clients send a .proto text or a FileDescriptorProto in base64, and ask for either. */
+/* Protobuf clients send and request either .proto text or a base64 FileDescriptorProto. */
 struct slice registry_schema_text(struct registry_ctx *x, const struct view_schema *schema,
                                   const struct view_version *version, struct registry_files *files)
 {
@@ -154,7 +154,7 @@ struct slice registry_schema_text(struct registry_ctx *x, const struct view_sche
     size_t missing;
     bool packed = !text.n || !slice_find(text, ';');
     struct slice body = x->call ? x->call->body : SLICE_NULL;
-    /* Who registers or looks up a descriptor keeps what the answer has, to read values by it. */
+    /* A client that registers or looks up a descriptor uses the response to decode values. */
     bool asked = x->call && (slice_eq_str(registry_query(x, "format", 0), "serialized") ||
                              (body.n > 0 && !slice_find(body, ';')));
     registry_files(x, schema, version, text, files);

@@ -1,5 +1,5 @@
-/* Which subjects belong to which topic, from the topics themselves: newer serializers ask this
- * instead of making up the name "<topic>-value". */
+/* Lists the subjects associated with each topic, derived from the topics themselves. Newer
+ * serializers request this instead of constructing the name "<topic>-value". */
 #include "registry/internal.h"
 
 #include "base/codec.h"
@@ -47,7 +47,7 @@ static void put(struct registry_ctx *x, struct json_writer *w, const struct view
     bytes_free(&id);
 }
 
-/* "-" is any: the only cluster is this one. */
+/* "-" is a wildcard. As a namespace it means this cluster, the only one. */
 static bool is_any(struct slice s)
 {
     return slice_eq_str(s, "-");

@@ -1,5 +1,5 @@
-/* What clients send: a schema with its references, metadata and rules. Members that are not known
- * are passed over, for clients send new ones with each release. */
+/* Parses request bodies: a schema with its references, metadata and rules. Unknown members are
+ * ignored, because clients add new ones with each release. */
 #include "registry/internal.h"
 
 #include "schema/bundle.h"
@@ -61,7 +61,7 @@ static bool read_references(struct registry_ctx *x, const struct json_doc *doc,
     return true;
 }
 
-/* Equal ones are the same bytes. */
+/* Returns an object as canonical JSON, so that equal objects have equal bytes. */
 static struct slice canonical(struct registry_ctx *x, const struct json_doc *doc, uint32_t i)
 {
     struct bytes text = {0};
@@ -73,7 +73,8 @@ static struct slice canonical(struct registry_ctx *x, const struct json_doc *doc
     return out;
 }
 
-/* Rules are kept for clients, which carry them out; what they would stumble over is refused. */
+/* Rules are only stored here and are executed by clients. Returns why clients could not use the
+ * rule set, or NULL if it is valid. */
 static const char *wrong_rules(const struct json_doc *doc, uint32_t set)
 {
     static const struct {
@@ -87,7 +88,7 @@ static const char *wrong_rules(const struct json_doc *doc, uint32_t set)
             continue;
         if (json_type(doc, list) != JSON_ARRAY)
             return "rules must be lists";
-        if (doc->node[list].count > REGISTRY_RULES_MAX) /* each is compared with the others */
+        if (doc->node[list].count > REGISTRY_RULES_MAX) /* the name check is quadratic */
             return "a list has at most 500 rules";
         for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
             if (json_type(doc, i) != JSON_OBJECT)
@@ -110,7 +111,7 @@ static const char *wrong_rules(const struct json_doc *doc, uint32_t set)
     return NULL;
 }
 
-/* null is as good as nothing. */
+/* True if the member has this type, or is null or absent. */
 static bool is_or_none(const struct json_doc *doc, const char *member, enum json_type type)
 {
     enum json_type got = json_type(doc, json_get(doc, 0, member));
@@ -166,7 +167,7 @@ static bool read_members(struct registry_ctx *x, const struct json_doc *doc,
     return registry_read_metadata(x, doc, out) && read_references(x, doc, out);
 }
 
-/* The latest version of a subject is meant where a reference has none. */
+/* Resolves the references. One without a version refers to the subject's latest. */
 static bool settle_references(struct registry_ctx *x, struct slice context,
                               struct registration *out)
 {
@@ -220,8 +221,8 @@ static bool is_same_text(struct registry_ctx *x, const struct view_schema *s,
     return same && slice_eq(view_schema_text(s, x->arena), r->text);
 }
 
-/* Serializers send a schema again and again, also one that an earlier release accepted without the
- * limit on compiling. */
+/* Does the subject already have this schema? Serializers register a schema repeatedly, including
+ * one that an earlier release accepted without the compilation limit. */
 static bool subject_has(struct registry_ctx *x, const struct registration *r)
 {
     if (!x->call->param[0].p)
@@ -317,7 +318,7 @@ bool registry_is_valid(struct registry_ctx *x, struct registry_name name,
     if (!r->lenient || view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT ||
         has_lenient_latest(x, s))
         return true;
-    bool valid = compile(x, name.context, r, false, &strict); /* says why not */
+    bool valid = compile(x, name.context, r, false, &strict); /* writes the error response */
     schema_unref(strict);
     return valid;
 }
@@ -334,9 +335,9 @@ uint64_t registry_options(struct registry_ctx *x, struct slice context,
     return schema_custom_options(r->format, r->text, refs, n);
 }
 
-/* ---- Is it there? ---- */
+/* ---- Finding an existing version ---- */
 
-/* A registration's identity with the metadata and rules that were last asked for. */
+/* A registration's identity, cached for the metadata and rules that were last used. */
 struct identity {
     struct slice normal, metadata, rules;
     uint8_t digest[32];
@@ -390,7 +391,7 @@ const struct view_version *registry_same(struct registry_ctx *x, const struct vi
         !view_references(x->view, s->context, r->reference, r->references_n, x->arena, &refs, &n,
                          &missing))
         return v;
-    /* A contract has what its schema refers to in the text itself. */
+    /* A contract's schema has its references inlined, so compare the bundled text. */
     struct bytes whole = {0};
     struct registration one = *r;
     one.references_n = 0;

@@ -1,10 +1,10 @@
-/* A contract's Protobuf schema has what it imports in one text. Clients get it as they know it: the
- * schema's own file, and references to subjects that hold the others. */
+/* A contract stores a Protobuf schema and its imports as one text. Clients get the form that
+ * they expect: the schema's own file, with references to subjects that hold the imports. */
 #include "registry/internal.h"
 
 #include "schema/files.h"
 
-/* A version of a file's subject has the number of the contract's version that imports it. */
+/* An imported file's subject uses the same version number as the contract that imports it. */
 static bool refer(struct registry_ctx *x, const struct view_version *v,
                   const struct schema_file *file, size_t files_n, struct registry_files *out)
 {
@@ -17,7 +17,7 @@ static bool refer(struct registry_ctx *x, const struct view_version *v,
         while (i < files_n && !slice_eq(file[i].name, name))
             i++;
         if (i == files_n)
-            continue; /* Protobuf's own */
+            continue; /* a built-in Protobuf import */
         struct slice subject = slice_str(
             arena_printf(x->arena, "%.*s/%.*s", SLICE_FMT(v->subject->name), SLICE_FMT(name)));
         const struct view_subject *s = view_subject_by_name(x->view, v->subject->context, subject);
