@@ -1,5 +1,5 @@
-/* The offsets of a consumer group return where it has none: a position that it has reached since
- * the backup is never changed. */
+/* Restores a consumer group's offsets for the partitions in which it has none. An offset that
+ * the group has committed since the backup is never changed. */
 #include "backup/load.h"
 
 #include "base/mem.h"
@@ -7,7 +7,7 @@
 
 enum { FETCH_VERSION = 7, COMMIT_VERSION = 8, COMMIT_ITEMS_MAX = 500 };
 
-/* Adds all that the group has committed to *out. */
+/* Adds all of the group's committed offsets to *out. */
 static int fetch_offsets(struct kafka *k, struct slice group, struct offsets *out, struct err *err)
 {
     struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
@@ -84,7 +84,7 @@ int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry
     int rc = 0;
     offsets_init(&now);
     *added = 0;
-    /* Asking for a coordinator would create this topic. */
+    /* A dry run must not create this topic, which a coordinator lookup would do. */
     if (!dry_run || kafka_topic(k, SLICE_LIT("__consumer_offsets")) != NULL)
         do
             rc = fetch_offsets(k, item[0]->group, &now, err);

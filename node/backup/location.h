@@ -1,5 +1,5 @@
-/* Where a backup lies: a directory, or a bucket of an S3-compatible store. Files are written whole:
- * one is there with all its bytes, or not at all, whenever the program is killed. */
+/* The location of a backup: a directory, or a bucket of an S3-compatible store. Files are
+ * written atomically: even if the process is killed, a file is either complete or absent. */
 #ifndef BACKUP_LOCATION_H
 #define BACKUP_LOCATION_H
 
@@ -9,11 +9,11 @@
 enum { PLACE_GUARDS_MAX = 2 };
 
 struct place {
-    /* Replaces what was there. Durable when it returns. */
+    /* Replaces any existing file. The data is durable on return. */
     int (*put)(struct place *p, const char *name, struct slice data, struct err *err);
     /* Appends to *out. ERR_NOT_FOUND; ERR_LIMIT: more than `most` bytes. */
     int (*get)(struct place *p, const char *name, size_t most, struct bytes *out, struct err *err);
-    int (*remove)(struct place *p, const char *name, struct err *err); /* gone already: 0 */
+    int (*remove)(struct place *p, const char *name, struct err *err); /* 0 if it does not exist */
     /* For a writer, before it reads `name`: from now on put fails with ERR_CONFLICT, and remove
      * does nothing, if another process has changed the file since this one last read or wrote it.
      * At most PLACE_GUARDS_MAX names. NULL where a lock keeps other writers out. */
@@ -21,11 +21,12 @@ struct place {
     void (*close)(struct place *p);
 };
 
-/* "s3://BUCKET/PREFIX", or a directory, which is made if `make` and it is not there. */
+/* Opens "s3://BUCKET/PREFIX" or a directory. With `make`, a missing directory is created. */
 int place_open(const char *where, bool make, struct place **out, struct err *err);
 
 int place_open_folder(const char *path, bool make, struct place **out, struct err *err);
-/* `where` behind "s3://". Who and where, as the AWS tools take it from the environment. */
+/* `where` is the part after "s3://". The credentials and the endpoint come from the same
+ * environment variables as for the AWS tools. */
 int place_open_s3(const char *where, bool writes, struct place **out, struct err *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* A backup in a folder: each file is written beside its place, synced, and renamed. */
+/* A backup in a directory. Each file is written under a temporary name, synced, and renamed. */
 #include "backup/location.h"
 #include "base/mem.h"
 #include "cli/tool.h"
@@ -16,7 +16,7 @@ enum { PATH_BYTES = 1024 };
 struct folder {
     struct place place;
     char path[PATH_BYTES];
-    int dir_fd; /* locked: one program at a time */
+    int dir_fd; /* locked against other processes */
 };
 
 static int failed(const struct folder *f, const char *name, struct err *err)
@@ -39,7 +39,8 @@ static bool sync_parent(int dir_fd, const char *path)
     return ok;
 }
 
-/* The folder that the file lies in, made with those above it; -1 with errno. */
+/* Opens the file's directory, creating it and its parents if `make`. Returns -1 and sets errno
+ * on failure. */
 static int open_parent(const struct folder *f, const char *name, bool make)
 {
     char path[PATH_BYTES];
@@ -132,7 +133,7 @@ static int folder_remove(struct place *p, const char *name, struct err *err)
     char path[PATH_BYTES];
     if (unlinkat(f->dir_fd, name, 0) < 0 && errno != ENOENT)
         return failed(f, name, err);
-    /* Folders that are empty now go, too. */
+    /* Also remove directories that have become empty. */
     (void)snprintf(path, sizeof path, "%s", name);
     for (char *slash = strrchr(path, '/'); slash != NULL; slash = strrchr(path, '/')) {
         *slash = '\0';

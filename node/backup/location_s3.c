@@ -1,5 +1,5 @@
-/* A backup in a bucket. The store replaces objects atomically. There is no lock that a killed run
- * could leave behind: writers are kept apart by conditional writes of the guarded objects. */
+/* A backup in a bucket. The store replaces objects atomically. There is no lock that a killed
+ * run could leave behind; conditional writes of the guarded objects detect concurrent writers. */
 #include "backup/manifest.h"
 #include "backup/s3.h"
 #include "base/check.h"
@@ -44,8 +44,8 @@ static int send_object(struct bucket *b, const char *method, const char *name, s
     return rc;
 }
 
-/* Finds out, with an object of its own, what the store and the credentials can do. A store may
- * ignore a condition without a word, so it is given one that must fail. */
+/* Uses a temporary object to test what the store and the credentials support. A store may
+ * silently ignore conditions, so the test includes one that must fail. */
 static int probe(struct bucket *b, struct err *err)
 {
     struct bytes response = {0};
@@ -66,7 +66,7 @@ static int probe(struct bucket *b, struct err *err)
         rc == 0 && tagged && https_etag(b->s3.https)[0] != '\0' &&
         send_object(b, "PUT", name, SLICE_LIT("probe\n"),
                     "If-Match: \"00000000000000000000000000000000\"", &ignored) == ERR_CONFLICT;
-    /* Some stores reject every condition, or compare the ETag in a form of their own. */
+    /* Some stores reject every condition, or expect the ETag in a nonstandard form. */
     if (b->conditional && s3_call(&b->s3, &(struct s3_request){.method = "GET", .name = name},
                                   &response, &ignored) == 0) {
         char condition[HTTPS_ETAG_BYTES + 16];
@@ -110,7 +110,7 @@ static void note_version(struct bucket *b, struct guard *g, struct slice content
     (void)snprintf(g->etag, sizeof g->etag, "%s", https_etag(b->s3.https));
 }
 
-/* The guarded object as it is in the store now. */
+/* Reads the current version of a guarded object from the store. */
 static int read_version(struct bucket *b, const char *name, struct guard *now, struct err *err)
 {
     struct bytes content = {0};
@@ -135,7 +135,7 @@ static int put_guarded(struct bucket *b, struct guard *g, struct slice data, str
     char condition[HTTPS_ETAG_BYTES + 16] = "If-None-Match: *", sha256[DIGEST_TEXT_BYTES];
     bool conditional = b->conditional && (g->sha256[0] == '\0' || g->etag[0] != '\0');
     struct guard now;
-    int rc = conditional ? 0 : read_version(b, g->name, &now, err); /* the next best check */
+    int rc = conditional ? 0 : read_version(b, g->name, &now, err); /* fallback check */
     if (rc == 0 && !conditional && strcmp(now.sha256, g->sha256) != 0)
         return overtaken(b, err);
     if (g->sha256[0] != '\0')

@@ -394,7 +394,7 @@ static int64_t get_time(struct reader *r, uint32_t object, const char *name)
     return ms;
 }
 
-/* A name that leads out of the backup is none of ours; a topic may well be called "a..b". */
+/* Rejects names that point outside the backup. A topic name such as "a..b" is allowed. */
 static bool name_ok(const char *name)
 {
     for (const char *at = name; at != NULL; at = strchr(at, '/')) {

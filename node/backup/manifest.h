@@ -1,5 +1,5 @@
-/* What a backup holds: one JSON document with the digest of every other file. docs/how-to/backup.md
- * shows it to people. */
+/* The manifest: a JSON document that lists the contents of a backup, with the digest of every
+ * other file. docs/how-to/backup.md describes it for users. */
 #ifndef BACKUP_MANIFEST_H
 #define BACKUP_MANIFEST_H
 
@@ -13,18 +13,18 @@ enum {
     FILE_NAME_BYTES = 512,
     DIGEST_TEXT_BYTES = 65,
 };
-#define MANIFEST_DONE "manifest.json"   /* of the last backup that was finished */
-#define MANIFEST_WORK "unfinished.json" /* of the one under way, or interrupted */
+#define MANIFEST_DONE "manifest.json"   /* of the last finished backup */
+#define MANIFEST_WORK "unfinished.json" /* of a running or interrupted backup */
 
-/* A file of its own. name "": there is none. */
+/* A file in the backup. An empty name means that there is none. */
 struct manifest_file {
     char name[FILE_NAME_BYTES];
     uint64_t size_bytes;
     char sha256[DIGEST_TEXT_BYTES];
 };
 
-/* Whole record batches of one partition, as Kafka's protocol has them, from the offset `first` up
- * to `end`; or entries of the audit log by their numbers. */
+/* A file with complete record batches of one partition, in Kafka's wire format, for the offsets
+ * [first, end); or with the audit log entries that have these numbers. */
 struct manifest_chunk {
     int64_t first, end;
     int64_t oldest_ms; /* the smallest of its batches' largest timestamps; 0: unknown */
@@ -38,7 +38,7 @@ struct manifest_withheld {
 };
 
 struct manifest_partition {
-    int64_t start, end; /* the log's; its first batch may begin before the start */
+    int64_t start, end; /* of the log; the first batch may begin before start */
     struct manifest_chunk *chunk;
     size_t chunks_n, chunks_cap;
     struct manifest_withheld *withheld;
@@ -53,8 +53,8 @@ struct manifest_setting {
 
 struct manifest_topic {
     const char *name;
-    const char *id; /* a topic that was made anew under the same name is another one */
-    bool governed;  /* has a contract; else: */
+    const char *id; /* distinguishes a recreated topic of the same name */
+    bool governed;  /* has a contract */
     int32_t replicas;
     const struct manifest_setting *setting;
     size_t settings_n;
@@ -63,18 +63,18 @@ struct manifest_topic {
     /* The topic was deleted in the cluster, or replaced by another one of the same name. */
     bool deleted;
     struct manifest_file definition; /* of a deleted topic: its part of the last catalogue */
-    /* Not written: */
+    /* Not stored in the manifest: */
     bool seen;      /* this run saves it */
     bool forgotten; /* manifest_sweep removes it */
 };
 
 struct manifest {
-    const char *id; /* of this backup, for all its runs */
+    const char *id; /* the same for all runs of this backup */
     const char *cluster_id;
-    /* The data directory that was read without its cluster. NULL or "": the cluster was read. */
+    /* The data directory, if one was read instead of a running cluster; otherwise NULL or "". */
     const char *source;
-    /* Of the run that wrote this manifest, and of the finished one that it started from. NULL or
-     * "": none, or written by release 0.2.0. */
+    /* The IDs of the run that wrote this manifest and of the finished run that it started from.
+     * NULL or "" if there is none, or if release 0.2.0 wrote the manifest. */
     const char *run, *base;
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
@@ -87,12 +87,12 @@ struct manifest {
     size_t missing_n, missing_cap;
     struct map by_name; /* topic name -> its index + 1; see manifest_topic */
     size_t indexed_n;
-    struct arena arena; /* owns every text */
+    struct arena arena; /* owns all strings */
 };
 
 void manifest_init(struct manifest *m);
 void manifest_free(struct manifest *m);
-/* ERR_NOT_FOUND; ERR_CORRUPT; ERR_UNSUPPORTED: of a later release. */
+/* Fails with ERR_NOT_FOUND, ERR_CORRUPT, or ERR_UNSUPPORTED if a later release wrote it. */
 int manifest_read(struct place *p, const char *name, struct manifest *m, struct err *err);
 int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err);
 
@@ -113,13 +113,13 @@ typedef void manifest_visit(void *arg, const struct manifest_file *f,
 void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *arg);
 void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES]);
 
-/* Writes a file, and what is to be known of it. */
+/* Writes a file, and sets its size and digest in *f. */
 int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err);
-/* A file of the manifest's own, such as the catalogue: under a name of its content, beside the one
- * that the last manifest has. */
+/* Writes a metadata file, such as the catalogue. The name is derived from the content, so the
+ * file that the last manifest refers to is not overwritten. */
 int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *f, const char *what,
                      struct slice text, struct err *err);
-/* Reads one and compares its digest: ERR_CORRUPT. Appends to *out. */
+/* Appends a file to *out. Returns ERR_CORRUPT if it is missing or its digest does not match. */
 int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *out,
                  struct err *err);
 

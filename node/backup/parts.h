@@ -1,4 +1,4 @@
-/* What the files of this module share. */
+/* Declarations shared by the files of this module. */
 #ifndef BACKUP_PARTS_H
 #define BACKUP_PARTS_H
 
@@ -11,7 +11,7 @@
 enum {
     CHUNK_BYTES = 32 << 20,      /* of records in one file, and in memory */
     CHUNK_SMALL_BYTES = 4 << 20, /* the next run rewrites a smaller file, with the new records */
-    SAVE_EVERY_MS = 10000,       /* how much work a kill costs at most */
+    SAVE_EVERY_MS = 10000,       /* the most work that a kill can lose */
 };
 
 /* parts.c */
@@ -19,7 +19,7 @@ enum {
 int parts_fail(const struct err *err);
 /* Whether the options --topic select this topic; all are selected if there is none. */
 bool parts_selected(const struct cli *c, const char *topic);
-/* Whether the cluster's topic has this id of the manifest. */
+/* Whether the cluster's topic has the ID given in the manifest. */
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);
 /* Adds the offsets of the manifest's groups to *out. */
 int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err);

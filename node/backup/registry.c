@@ -1,5 +1,5 @@
-/* writ registry import: subjects, ids, settings and modes from another registry, by its own API.
- * What is there already is left as it is, so it can be repeated. */
+/* writ registry import: copies subjects, IDs, settings and modes from another registry through
+ * its API. Existing versions are left unchanged, so the import can be repeated. */
 #include "backup/backup.h"
 #include "backup/registry_source.h"
 
@@ -12,11 +12,11 @@
 
 enum { VERSIONS_MAX = 1000000, VERSIONS_PAGE_LEAST = 20 };
 
-/* One version, as the other registry has it. */
+/* One version in the source registry. */
 struct found {
     size_t subject;
     int id, version;
-    bool deleted; /* softly: stored records still name its id */
+    bool deleted; /* soft-deleted; stored records still use its ID */
     bool done, written;
     cJSON *schema;
 };
@@ -26,21 +26,21 @@ struct import {
     struct registry_source source;
     struct bytes fields;
     cJSON *subjects;
-    const char **name; /* of each */
+    const char **name; /* of each subject */
     struct found *item;
     size_t n, cap;
-    bool *skipped; /* for each subject: a contract's, which says itself what it has */
+    bool *skipped; /* per subject: a contract defines its schemas */
     unsigned made, contracts;
 };
 
-/* ---- the other registry ---- */
+/* ---- the source registry ---- */
 
 static const char *subject_name(const struct import *m, size_t i)
 {
     return m->name[i];
 }
 
-/* ":.dev:" of ":.dev:orders-value"; empty in the default context. */
+/* Returns ":.dev:" for ":.dev:orders-value", and an empty slice for the default context. */
 static struct slice context_of(const char *subject)
 {
     const char *end = strncmp(subject, ":.", 2) == 0 ? strchr(subject + 2, ':') : NULL;
@@ -110,7 +110,7 @@ static int read_subject(struct import *m, size_t i)
     return status == 0 ? CLI_UNREACHABLE : 0;
 }
 
-/* References lead to schemas that were there before, mostly with smaller ids. */
+/* Referenced schemas are older, so they usually have smaller IDs. */
 static int by_id(const void *a, const void *b)
 {
     const struct found *l = a, *r = b;
@@ -145,9 +145,9 @@ static int read_all(struct import *m)
     return rc;
 }
 
-/* ---- this one ---- */
+/* ---- the target registry ---- */
 
-/* Its status, or 0 after a failure that was told. */
+/* Sends a request to the target. Returns the HTTP status, or 0 after reporting a failure. */
 static int tell(struct import *m, const char *method, const char *root, const char *subject,
                 const char *more, cJSON *body, struct answer *a)
 {
@@ -166,7 +166,7 @@ static int tell(struct import *m, const char *method, const char *root, const ch
     return rc == 0 ? a->status : 0;
 }
 
-/* 0, or CLI_REFUSED after it was said why. */
+/* Returns 0 for a 2xx status. Otherwise returns an exit code; the failure has been reported. */
 static int must(int status, const struct answer *a, const char *what, const char *name)
 {
     if (status >= 200 && status <= 299)
@@ -176,8 +176,8 @@ static int must(int status, const struct answer *a, const char *what, const char
     return cli_fail(CLI_REFUSED, "%s of %s: %s", what, name, answer_text(a->json, "message"));
 }
 
-/* The source's highest id in the context of `last`, its version with the highest id. The source may
- * have given higher ones to schemas that it has deleted permanently. */
+/* The highest ID that the source has assigned in a context. `last` is the context's version with
+ * the highest ID, but permanently deleted schemas may have had higher ones. */
 static int highest_id(struct import *m, const struct found *last)
 {
     struct bytes path = {0};
@@ -190,7 +190,7 @@ static int highest_id(struct import *m, const struct found *last)
     return id > last->id && id < INT32_MAX ? id : last->id;
 }
 
-/* A node of an earlier release cannot do this, which does not prevent the import. */
+/* Nodes of earlier releases cannot reserve IDs. That only causes a warning. */
 static int reserve_context(struct import *m, struct slice context, int id)
 {
     struct answer a = {0};
@@ -210,7 +210,7 @@ static int reserve_context(struct import *m, struct slice context, int id)
     return status ? 0 : CLI_UNREACHABLE;
 }
 
-/* Stored records name ids whether or not their versions can be imported. */
+/* Stored records refer to these IDs even if their versions cannot be imported. */
 static int reserve_ids(struct import *m)
 {
     struct map seen = {0};
@@ -238,7 +238,7 @@ static int set_mode(struct import *m, size_t subject, const char *mode)
     return rc;
 }
 
-/* Subjects of contracts are left out: a contract says itself what it has. */
+/* Puts the subjects into mode IMPORT. Skips those whose schemas are defined by a contract. */
 static int open_subjects(struct import *m)
 {
     int n = cJSON_GetArraySize(m->subjects), rc = 0;
@@ -262,7 +262,7 @@ static int open_subjects(struct import *m)
     return rc;
 }
 
-/* A call about this version here. */
+/* Sends a request for this version to the target. */
 static int tell_version(struct import *m, const char *method, const struct found *f,
                         const char *query, struct answer *a)
 {
@@ -271,7 +271,7 @@ static int tell_version(struct import *m, const char *method, const struct found
     return tell(m, method, "/subjects", subject_name(m, f->subject), more, NULL, a);
 }
 
-/* One that is deleted here cannot be registered again. */
+/* Includes soft-deleted versions, which cannot be registered again. */
 static bool is_here(struct import *m, const struct found *f)
 {
     struct answer a = {0};
@@ -281,12 +281,13 @@ static bool is_here(struct import *m, const struct found *f)
     return here;
 }
 
-/* It is not done when it refers to one that comes later, and `last` is not set. */
+/* Leaves f->done false if the version refers to one that is not imported yet, unless `last` is
+ * set. */
 static int write_version(struct import *m, struct found *f, bool last)
 {
     struct answer a = {0};
     const char *name = subject_name(m, f->subject);
-    if (f->deleted && is_here(m, f)) { /* as it is here, it stays */
+    if (f->deleted && is_here(m, f)) { /* keep its state in the target */
         f->done = true;
         m->made++;
         return 0;
@@ -302,14 +303,14 @@ static int write_version(struct import *m, struct found *f, bool last)
     return rc;
 }
 
-/* One that is refused does not keep the others away. */
+/* A rejected version does not stop the import of the others. */
 static int write_versions(struct import *m)
 {
     struct progress progress;
     int rc = 0;
     progress_start(&progress, "Writing versions");
     for (size_t waiting = m->n, before = m->n + 1; waiting > 0 && rc != CLI_UNREACHABLE;) {
-        bool last = waiting == before; /* the round before has brought nothing */
+        bool last = waiting == before; /* the previous round made no progress */
         before = waiting;
         waiting = 0;
         for (size_t i = 0; i < m->n && rc != CLI_UNREACHABLE; i++) {
@@ -325,7 +326,7 @@ static int write_versions(struct import *m)
     return rc;
 }
 
-/* Those that refer to others go first. */
+/* In reverse order, so that a version is deleted before those that it refers to. */
 static int delete_versions(struct import *m)
 {
     int rc = 0;
@@ -342,7 +343,8 @@ static int delete_versions(struct import *m)
     return rc;
 }
 
-/* sent: the source's settings; kept: those that are stored here now. */
+/* Warns of settings that have no effect. sent: the source's settings; kept: those that the
+ * target has stored. */
 static void tell_settings(const char *name, const cJSON *sent, const cJSON *kept)
 {
     static const char *const unused[] = {"compatibilityGroup", "compatibilityPolicy",
@@ -361,7 +363,7 @@ static void tell_settings(const char *name, const cJSON *sent, const cJSON *kept
     }
 }
 
-/* The own settings of a subject, a context (":.dev:") or all (""), where it has any. */
+/* Copies the explicit settings, if any, of a subject, a context (":.dev:") or the registry (""). */
 static int copy_config(struct import *m, const char *name)
 {
     struct bytes path = {0};
@@ -372,7 +374,7 @@ static int copy_config(struct import *m, const char *name)
         path_add(&path, name);
     cJSON *config = source_get(&m->source, bytes_cstr(&path), &status);
     cJSON *level = cJSON_DetachItemFromObjectCaseSensitive(config, "compatibilityLevel");
-    /* Every registry has a level for all; its default says nothing against one that is set here. */
+    /* Every registry has a global level. If it is just the default, keep the target's. */
     if (cJSON_IsString(level) && (name[0] || strcmp(level->valuestring, "BACKWARD") != 0))
         cJSON_AddStringToObject(config, "compatibility", level->valuestring);
     if (cJSON_IsObject(config) && config->child != NULL) {
@@ -388,8 +390,8 @@ static int copy_config(struct import *m, const char *name)
     return status == 0 ? CLI_UNREACHABLE : rc;
 }
 
-/* An alias has no versions, so it is not among the subjects. Confluent's registry names it with the
- * schemas of its target. */
+/* An alias has no versions, so it is not listed among the subjects. Confluent's registry lists
+ * it with the schemas of the subject that it points to. */
 static int copy_aliases(struct import *m)
 {
     cJSON *schemas = source_list(&m->source, "/schemas?aliases=true&latestOnly=true", 1, NULL);
@@ -409,7 +411,7 @@ static int copy_aliases(struct import *m)
     return rc;
 }
 
-/* From IMPORT to what the subject had there. */
+/* Changes the subject's mode from IMPORT to its mode in the source. */
 static int copy_mode(struct import *m, size_t i)
 {
     struct bytes path = {0};
@@ -425,7 +427,8 @@ static int copy_mode(struct import *m, size_t i)
     return status == 0 ? CLI_UNREACHABLE : rc;
 }
 
-/* Of all subjects, and of each context that a subject names: not every registry lists those. */
+/* Copies the global settings and those of each context. Contexts are taken from the subject
+ * names, because not every registry lists them. */
 static int copy_common_config(struct import *m)
 {
     struct map seen = {0};
@@ -479,7 +482,7 @@ static int add_credentials(struct import *m)
     return 0;
 }
 
-/* "http://host:8080/apis/ccompat/v7" is a server and where its paths begin. */
+/* Splits a URL such as "http://host:8080/apis/ccompat/v7" into the server and the base path. */
 static int open_source(struct import *m)
 {
     const char *url = m->c->argument[0], *host = strstr(url, "://");
@@ -512,7 +515,7 @@ int registry_import_run(struct cli *c)
         rc = open_subjects(&m);
         rc = rc ? rc : write_versions(&m);
         int deleted = delete_versions(&m);
-        int settings = copy_settings(&m); /* no subject stays in mode IMPORT */
+        int settings = copy_settings(&m); /* also ends mode IMPORT */
         rc = rc ? rc : deleted ? deleted : settings;
     }
     if (rc == 0)

@@ -7,14 +7,14 @@
 enum {
     RESPONSE_MAX_BYTES = 64 << 20,
     LIST_MAX = 1000 * 1000,
-    LIMITED_ATTEMPTS = 12, /* after 429: a quota may be for a minute */
+    LIMITED_ATTEMPTS = 12, /* after 429; a quota may be per minute */
     FAILED_ATTEMPTS = 5,
     FIRST_WAIT_MS = 250,
     WAIT_MAX_MS = 60 * 1000,
 };
 
 struct response {
-    int status; /* 0: there was none, and err says why */
+    int status; /* 0: no response; see err */
     struct bytes body;
     struct err err;
 };
@@ -90,7 +90,7 @@ static void tell_failure(const struct registry_source *s, const char *path,
     cJSON_Delete(json);
 }
 
-/* absent: another status beside 404 that says that there is no such resource. */
+/* absent: a status besides 404 that also means that the resource does not exist. */
 static cJSON *get(struct registry_source *s, const char *path, int absent, int *status)
 {
     struct bytes whole = {0};
@@ -131,7 +131,7 @@ static int take_new(cJSON *list, cJSON *page, struct map *seen)
     return n;
 }
 
-/* A registry limits a page without saying so, and one that cannot page ignores or rejects the
+/* A registry may limit the page size silently, and one without paging ignores or rejects the
  * parameters. The list therefore ends with the first page that has nothing new. */
 cJSON *source_list(struct registry_source *s, const char *path, int page_least, int *status)
 {

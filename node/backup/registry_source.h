@@ -7,8 +7,8 @@
 
 struct registry_source {
     struct https *server;
-    char base[512];      /* of its paths */
-    struct slice fields; /* of each request's head; borrowed */
+    char base[512];      /* prefix of all paths */
+    struct slice fields; /* headers for every request; borrowed */
     bool has_credentials;
     bool responded; /* at least once */
     bool given_up;  /* retries have not helped, so no more are made */

@@ -1,5 +1,5 @@
-/* writ restore: the catalogue, the records, the offsets of the groups. Every step may be repeated,
- * so a restore that was killed is simply run again. Clients are let in at the end. */
+/* writ restore: restores the catalogue, the records and the group offsets. Every step can be
+ * repeated, so a restore that was killed is simply run again. Clients are admitted at the end. */
 #include "backup/backup.h"
 
 #include "backup/restore.h"
@@ -42,8 +42,8 @@ static void tell_done(const struct restore *r)
     (void)fflush(stdout);
 }
 
-/* A cluster in use is left in the state of a restore only to keep clients from writing to a topic
- * that is half loaded. An empty one keeps its clients out until all is there. */
+/* In a cluster that is in use, the restore stays open only to keep clients from writing to a
+ * partly loaded topic. A cluster that was empty keeps clients out until everything is restored. */
 static int finish(struct restore *r, int exit)
 {
     bool stays_open =
