@@ -1,7 +1,7 @@
-/* Judges a value while it reads it, as json/plain.h has it.
+/* Validates a MessagePack value while reading it, as described in json/plain.h.
  *
- * Functions take the place in the value and return the one behind what they have read, or NULL: no
- * verdict. */
+ * Functions take a position in the value and return the position after what they have read, or
+ * NULL for no verdict. */
 #include "msgpack/internal.h"
 
 #include "base/codec.h"
@@ -11,7 +11,8 @@
 #include <math.h>
 #include <stdio.h>
 
-/* Below these a number has a fraction, or is the integer that its shortest decimal says. */
+/* Below these limits, a float either has a fraction or is exactly the integer that its shortest
+ * decimal form shows. */
 #define EXACT_MAX        9007199254740992.0
 #define EXACT_SINGLE_MAX 16777216.0
 
@@ -61,7 +62,7 @@ static const uint8_t *take_real(const struct rule *r, const uint8_t *p, const ui
                                                                                     : NULL;
 }
 
-/* 0xcc to 0xd3: without a sign, then with one, of 1, 2, 4 and 8 bytes. */
+/* 0xcc to 0xd3: unsigned, then signed integers of 1, 2, 4 and 8 bytes. */
 static const uint8_t *take_long(const struct rule *r, const uint8_t *p, const uint8_t *end,
                                 uint8_t c)
 {
@@ -83,9 +84,9 @@ static const uint8_t *take_long(const struct rule *r, const uint8_t *p, const ui
 
 /* ---- values ---- */
 
-enum { SHORT_MAX = 31 }; /* bytes of a text whose length is in its first byte */
+enum { SHORT_MAX = 31 }; /* longest string with its length in the type byte */
 
-/* n bytes at p, all before end. */
+/* Are the n bytes at p valid UTF-8? They must all lie before end. */
 static inline bool is_text(const uint8_t *p, size_t n, const uint8_t *end)
 {
     return is_ascii_before(p, n, end) || utf8_valid(slice_of(p, n));
@@ -96,7 +97,7 @@ static const uint8_t *take_text(const struct plain *q, const struct rule *r, con
 {
     if ((size_t)(end - p) < n || (r->types & TYPE_STRING) == 0)
         return NULL;
-    if (r->values && !r->constant && !r->string) /* these are UTF-8 */
+    if (r->values && !r->constant && !r->string) /* enum values are known to be UTF-8 */
         return plain_is_one_of(r->values, slice_of(p, n)) ? p + n : NULL;
     return is_text(p, n, end) &&
                    ((r->free & TYPE_STRING) != 0 || plain_text_fits(q, r, slice_of(p, n)))
@@ -145,7 +146,7 @@ static const uint8_t *take_value(struct plain *q, const struct rule *r, const ui
                      : open_container(q, r, p, c & 0x0f, c < 0x90);
 }
 
-/* A member's name that is not the one expected. */
+/* Looks up a member whose name is not the expected one. */
 static const struct rule *find_member(struct plain *q, const uint8_t *p, const uint8_t *end,
                                       size_t n)
 {
@@ -164,7 +165,7 @@ bool quick_is_valid(const struct json_program *program, struct slice value,
         return false;
     q.top->n = 1;
     while (p != end) {
-        /* Most are short texts of which nothing is said but that. */
+        /* Most values are short strings with no constraint other than their type. */
         size_t n = (size_t)*p - 0xa0;
         if (n <= SHORT_MAX && (r->free & TYPE_STRING) != 0 && (size_t)(end - p) > n &&
             is_ascii_before(p + 1, n, end))

@@ -1,5 +1,6 @@
-/* One pass over the bytes. Strings are judged where they lie; what has no text in MessagePack gets
- * the one that it has in JSON, written behind the copy of the value. */
+/* Reads a MessagePack value into a JSON tape in one pass. Strings are validated in place. For
+ * values that are binary in MessagePack, their JSON text is appended after the copy of the
+ * value. */
 #include "msgpack/internal.h"
 
 #include "base/codec.h"
@@ -9,21 +10,22 @@
 #include <math.h>
 #include <stdio.h>
 
-/* The names of the object that an extension is stand at the front of the text. */
+/* An extension is read as an object. Its two member names are stored at the start of the text. */
 #define EXT_NAMES "typedata"
 
 enum {
     TLSPROXY_BYTES = 8,
-    TIMESTAMP = -1,    /* the type of an extension */
-    TEXT_PER_BYTE = 5, /* texts are at most so much longer than what they stand for, ... */
-    TEXT_ROOM = 64,    /* ... and this much */
+    TIMESTAMP = -1,    /* extension type */
+    TEXT_PER_BYTE = 5, /* most text generated per input byte */
+    TEXT_ROOM = 64,    /* additional bytes reserved for text */
 };
 
-/* Functions take the place in the value and return the one behind what they have read, or NULL. */
+/* Functions take a position in the value and return the position after what they have read, or
+ * NULL. */
 struct state {
     struct reader *r;
     struct json_doc *doc;
-    struct bytes *text; /* with room for all texts: nothing moves */
+    struct bytes *text; /* preallocated, so it is never moved */
     const uint8_t *end; /* of the value */
     uint32_t depth;
 };
@@ -46,7 +48,7 @@ static inline struct json_node *new_node(struct json_doc *doc)
     return node;
 }
 
-/* ---- what gets a text ---- */
+/* ---- values that are converted to text ---- */
 
 static inline void take_text(struct state *s, struct json_node *node, size_t from)
 {
@@ -85,7 +87,7 @@ static void put_string(struct state *s, struct json_node *node, const char *text
     take_text(s, node, from);
 }
 
-/* JSON has no word for some numbers: they are the texts that stand for them elsewhere. */
+/* JSON cannot represent NaN and the infinities, so they become the conventional strings. */
 static void put_real(struct state *s, struct json_node *node, double v, bool single)
 {
     size_t from = s->text->n;
@@ -110,7 +112,8 @@ static void put_base64(struct state *s, struct json_node *node, const uint8_t *p
 
 /* ---- extensions ---- */
 
-/* RFC 3339; false: not one of the three forms, or a year that has no four digits. */
+/* Writes the timestamp as RFC 3339. Returns false if it is not in one of the three formats, or
+ * its year is out of range. */
 static bool put_timestamp(struct state *s, struct json_node *node, const uint8_t *p, size_t n)
 {
     static const int64_t first = -62135596800, last = 253402300799; /* years 1 to 9999 */
@@ -211,10 +214,10 @@ static int64_t get_signed(const uint8_t *p, size_t n)
                     : (int64_t)v;
 }
 
-/* What begins with 0xc0 to 0xdf; `c` has been read. */
+/* Reads a value whose type byte `c`, 0xc0 to 0xdf, has been consumed. */
 static const uint8_t *read_marked(struct state *s, const uint8_t *p, uint32_t i, uint8_t c)
 {
-    /* Bytes behind the mark: a number, or a length. */
+    /* The size of the number or length that follows each type byte. */
     static const uint8_t sizes[32] = {0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 4, 8, 1, 2, 4, 8,
                                       1, 2, 4, 8, 0, 0, 0, 0, 0, 1, 2, 4, 2, 4, 2, 4};
     struct json_node *node = &s->doc->node[i];
@@ -303,7 +306,7 @@ static inline const uint8_t *read_value(struct state *s, const uint8_t *p)
     return read_marked(s, p, s->doc->n - 1, c);
 }
 
-/* A member's name. Numbers, true, false, nil and bytes are the texts that they are as values. */
+/* Reads a map key. Numbers, booleans, nil and bytes are converted to the same text as in values. */
 static inline const uint8_t *read_name(struct state *s, const uint8_t *p)
 {
     static const char *const words[] = {
@@ -329,7 +332,7 @@ static inline const uint8_t *read_name(struct state *s, const uint8_t *p)
     return p;
 }
 
-/* Closes what is complete. */
+/* Closes the containers that are complete. */
 static const uint8_t *close(struct state *s, const uint8_t *p)
 {
     struct reader *r = s->r;

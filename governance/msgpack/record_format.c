@@ -1,4 +1,4 @@
-/* MessagePack as a format of records: schemas are json's, and so is all that is said of them. */
+/* The record format for MessagePack. All operations on schemas are delegated to the json module. */
 #include "msgpack/internal.h"
 
 #include "base/mem.h"
@@ -107,7 +107,7 @@ static enum schema_verdict judge(const void *compiled, struct slice payload, voi
     return SCHEMA_MALFORMED;
 }
 
-/* ---- as JSON ---- */
+/* ---- conversion to and from JSON ---- */
 
 static uint32_t print_node(const struct json_doc *doc, uint32_t i, struct json_writer *w)
 {

@@ -12,7 +12,8 @@ enum {
     ALL = LOOK | CHANGE | BIT(READ) | BIT(WRITE) | BIT(IDEMPOTENT_WRITE),
 };
 
-/* Both without gaps but for one between Kafka's kinds of resources and ours. */
+/* Both tables are in enum order. The only gap in the enums is between Kafka's resource types and
+ * Writ's. */
 const char *const access_operation_names[ACCESS_OPERATIONS_N] = {
     "read",     "write",          "create",           "delete",        "alter",
     "describe", "cluster_action", "describe_configs", "alter_configs", "idempotent_write",
@@ -82,7 +83,7 @@ bool access_role_parse(struct slice name, enum access_role *out)
     return false;
 }
 
-/* Who runs the nodes changes nothing of what they serve, and reads no record. */
+/* An operator runs the nodes, but cannot change what they serve or read records. */
 static uint32_t operator_may(enum access_resource resource)
 {
     switch (resource) {
@@ -99,8 +100,8 @@ static uint32_t operator_may(enum access_resource resource)
     }
 }
 
-/* Of a team's things. Whose documents they are is asked by the catalogue (request.owner_checked).
- */
+/* Applies to a team's own resources. The catalogue checks who owns a document
+ * (request.owner_checked). */
 static uint32_t owner_may(enum access_resource resource)
 {
     switch (resource) {
@@ -150,7 +151,7 @@ uint32_t access_role_operations(enum access_role role, enum access_resource reso
     case ACCESS_ROLE_CONSUMER:
         return client_may(resource, role == ACCESS_ROLE_PRODUCER);
     case ACCESS_ROLE_AUDITOR:
-        return LOOK; /* of secrets that shows who has one, and no more */
+        return LOOK; /* for secrets, this shows only who has one */
     case ACCESS_ROLE_VIEWER:
         return resource == ACCESS_SECRET || resource == ACCESS_AUDIT ? 0 : LOOK;
     case ACCESS_ROLE_NONE:

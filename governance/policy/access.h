@@ -1,6 +1,6 @@
-/* Who may do what: the words in which every Kafka request and every admin route declares what it
- * needs, roles as sets of these, and the question that is asked before anything is done. Who
- * answers it is access/rules.h. */
+/* The vocabulary of access control: the operations and resources with which every Kafka request
+ * and admin route declares the permission that it needs, roles as sets of these, and the access
+ * check that precedes every action. access/rules.h decides the check. */
 #ifndef POLICY_ACCESS_H
 #define POLICY_ACCESS_H
 
@@ -17,7 +17,7 @@ enum access_operation {
     ACCESS_DELETE = 6,
     ACCESS_ALTER = 7,
     ACCESS_DESCRIBE = 8,
-    ACCESS_CLUSTER_ACTION = 9, /* what only nodes do */
+    ACCESS_CLUSTER_ACTION = 9, /* reserved for nodes */
     ACCESS_DESCRIBE_CONFIGS = 10,
     ACCESS_ALTER_CONFIGS = 11,
     ACCESS_IDEMPOTENT_WRITE = 12,
@@ -28,23 +28,24 @@ enum access_resource {
     /* Kafka's ResourceType, with its codes. */
     ACCESS_TOPIC = 2,
     ACCESS_GROUP = 3,
-    ACCESS_CLUSTER = 4, /* nodes and settings: what has no name of its own */
+    ACCESS_CLUSTER = 4, /* nodes, settings and other unnamed resources */
     ACCESS_TRANSACTIONAL_ID = 5,
-    /* What Kafka does not know: documents, and so on. */
+    /* Resources that Kafka does not have, such as documents. */
     ACCESS_TEAM = 64,
     ACCESS_PRODUCER = 65,
     ACCESS_POLICY = 66,
     ACCESS_SUBJECT = 67, /* of the schema registry */
-    ACCESS_GRANT = 68,   /* and Kafka's ACLs */
+    ACCESS_GRANT = 68,   /* includes Kafka's ACLs */
     ACCESS_QUOTA = 69,
     ACCESS_AUDIT = 70,  /* the audit log */
-    ACCESS_SECRET = 71, /* users' passwords, tokens, what the cluster itself keeps */
+    ACCESS_SECRET = 71, /* passwords, tokens and the cluster's own secrets */
 };
 
-/* Each as a bit (1 << operation). What only nodes do is in none of the roles. */
+/* All operations as bits (1 << operation). No role includes ACCESS_CLUSTER_ACTION. */
 enum { ACCESS_ALL_OPERATIONS = (1 << ACCESS_OPERATIONS_END) - (1 << ACCESS_READ) };
 
-/* "describe_configs", "transactional_id": the words of documents, the API and the command line. */
+/* The names used in documents, the API and the command line, such as "describe_configs" and
+ * "transactional_id". */
 enum { ACCESS_OPERATIONS_N = ACCESS_OPERATIONS_END - ACCESS_READ, ACCESS_RESOURCES_N = 12 };
 extern const char *const access_operation_names[ACCESS_OPERATIONS_N];
 extern const char *const access_resource_names[ACCESS_RESOURCES_N];
@@ -53,13 +54,13 @@ const char *access_resource_name(enum access_resource resource);
 bool access_operation_parse(struct slice name, enum access_operation *out);
 bool access_resource_parse(struct slice name, enum access_resource *out);
 
-/* What a request or route declares. */
+/* The permission that a request or route requires. */
 struct access_need {
     enum access_operation operation;
     enum access_resource resource;
 };
 
-/* Sets of rights. The page on access has them as a table. */
+/* Sets of permissions. The documentation of access control has a table of them. */
 enum access_role {
     ACCESS_ROLE_NONE,
     ACCESS_ROLE_ADMINISTRATOR,
@@ -73,17 +74,17 @@ enum access_role {
 };
 const char *access_role_name(enum access_role role); /* "administrator" */
 bool access_role_parse(struct slice name, enum access_role *out);
-/* The operations on such a resource that belong to the role, as bits (1 << operation). */
+/* The operations that the role permits on this type of resource, as bits (1 << operation). */
 uint32_t access_role_operations(enum access_role role, enum access_resource resource);
 
-/* Does the name fit: an exact one, or a beginning that ends in '*'? */
+/* Does the name match the pattern, which is an exact name or a prefix followed by '*'? */
 bool access_pattern_fits(struct slice pattern, struct slice name);
 
-/* The host of "10.0.0.1:5000" and "[::1]:5000". */
+/* Returns the host part of an address such as "10.0.0.1:5000" or "[::1]:5000". */
 struct slice access_host(struct slice address);
 
-/* What a named token is good for: never more than a role, and for topics (and their subjects) of
- * some names only. */
+/* The limits of a named token: at most the permissions of a role, and only for the topics (and
+ * their subjects) that match the patterns. */
 struct access_bounds {
     enum access_role role;
     const struct slice *topics; /* patterns */
@@ -98,15 +99,15 @@ struct access_question {
     struct access_need need;
     struct slice name; /* of the resource; SLICE_NULL: the cluster, or any one of that type */
     struct slice host; /* the client's address without its port; SLICE_NULL: not known */
-    bool root;         /* the cluster's own token, or the socket in the data folder: everything */
+    bool root;         /* admin token or data directory socket: all is allowed */
     const struct access_bounds *bounds; /* of a named token; NULL: none */
-    /* By which it is decided: view->access, and the view. NULL: access is off, and nobody is
-     * refused. */
+    /* The rules that decide the check (view->access), and their view. NULL: access control is
+     * off, and nothing is rejected. */
     const struct access_rules *rules;
     const struct view *view;
 };
 
-/* The shape of access_allows (access/rules.h), for tests that put their own in its place. */
+/* The type of access_allows (access/rules.h), for tests that replace it. */
 typedef bool access_function(const struct access_question *q);
 
 #endif

@@ -1,4 +1,4 @@
-/* Who asks, and how it came in. */
+/* The identity of a caller, and how it authenticated. */
 #include "policy/caller.h"
 
 #include <stdio.h>
@@ -77,7 +77,8 @@ bool caller_via_by_name(struct slice name, enum caller_via *out)
     return false;
 }
 
-/* "named-token 10.0.0.7:4711 ci shop team": the name may hold blanks and is the last. */
+/* Format: "named-token 10.0.0.7:4711 ci shop team". The principal comes last because it may
+ * contain spaces. */
 void caller_write(const struct caller *c, char out[CALLER_TEXT_BYTES])
 {
     snprintf(out, CALLER_TEXT_BYTES, "%s %s %s %s", names[c->via], c->address[0] ? c->address : "-",

@@ -1,9 +1,9 @@
-/* What a document may look like, as a JSON Schema: from the field tables, so that /openapi.json
- * cannot lack a field, or allow what parse.c refuses. What hangs on other documents, or compares
- * two fields, is not in it. */
+/* Describes the documents as JSON Schemas. These are generated from the field tables, so that
+ * /openapi.json cannot omit a field or allow what parse.c rejects. Checks that depend on other
+ * documents or compare two fields are not included. */
 #include "policy/fields.h"
 
-/* A default stands for null too. */
+/* A field that has a default may be null, which selects the default. */
 static bool may_be_null(const struct field *f)
 {
     return f->standard != NULL;
@@ -22,7 +22,7 @@ static void put_type(struct json_writer *w, const struct field *f, const char *t
     json_end_array(w);
 }
 
-/* Lengths are counted in bytes, and a character has one at least. */
+/* The limits are in bytes, and a character takes at least one byte. */
 static void put_length(struct json_writer *w, int64_t least, int64_t most)
 {
     if (least > 0)
@@ -38,7 +38,8 @@ static void put_text(struct json_writer *w, const struct field *f, const char *f
         json_member_cstr(w, "pattern", form);
 }
 
-/* Names of choices; on and off also as the booleans that YAML 1.1 makes of them. */
+/* Writes the names of the choices. on and off are also allowed as booleans, because YAML 1.1
+ * reads them that way. */
 static void put_choices(struct json_writer *w, const struct field *f, bool null)
 {
     json_name(w, "enum");
@@ -198,7 +199,7 @@ static void put_field(struct json_writer *w, const struct field *f, bool in_path
     case FIELD_KEYS:
         put_keys(w, f);
         break;
-    case FIELD_SOURCE: /* a text, or any JSON in its place */
+    case FIELD_SOURCE: /* a string, or any inline JSON value */
     case FIELD_NOT_BUILT:
         break;
     }
@@ -212,7 +213,8 @@ static struct slice group_of(const struct field *f)
     return dot != NULL ? slice_of(f->path, (size_t)(dot - f->path)) : SLICE_NULL;
 }
 
-/* The names without which the object is refused; in_group: of the fields of one group. */
+/* Writes the names of the required members. A non-empty in_group selects the fields of that
+ * group. */
 static void put_required(struct json_writer *w, const struct field_table *t, struct slice in_group,
                          bool in_path)
 {
@@ -247,7 +249,7 @@ static bool needs(const struct field_table *t, struct slice group)
     return false;
 }
 
-/* parse.c's check_topic. */
+/* Mirrors check_topic in parse.c. */
 static void put_value_rule(struct json_writer *w)
 {
     json_name(w, "if");
@@ -259,7 +261,7 @@ static void put_value_rule(struct json_writer *w)
                               "[\"object\",\"array\",\"boolean\",\"string\"],\"minLength\":1}}}"));
 }
 
-/* parse.c's check_key. */
+/* Mirrors check_key in parse.c. */
 static void put_key_rule(struct json_writer *w)
 {
     json_name(w, "if");
@@ -273,7 +275,7 @@ static void put_key_rule(struct json_writer *w)
                               "\"examples\":{\"maxItems\":0}}}"));
 }
 
-/* One group from its first field on; returns the index after its last. */
+/* Writes the group that starts at field i, and returns the index after its last field. */
 static size_t put_group(struct json_writer *w, const struct field_table *t, size_t i)
 {
     struct slice group = group_of(&t->field[i]);

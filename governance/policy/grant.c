@@ -46,7 +46,7 @@ static const struct field_choice effects[] = {
     END_OF_CHOICES,
 };
 
-/* The longest name, as a beginning with its "*". */
+/* The longest topic name, used as a prefix with a trailing "*". */
 enum { PATTERN_MAX = POLICY_TOPIC_NAME_MAX + 1 };
 
 static const struct field grant_fields[] = {

@@ -1,4 +1,4 @@
-/* What a Grant and a Quota must be beside what their field tables say. */
+/* The checks of Grant and Quota documents that their field tables cannot express. */
 #include "policy/parse.h"
 
 static void check_topics(struct parse *p, const struct name_list *topics)
@@ -41,7 +41,7 @@ static void check_names(struct parse *p, const struct grant *g)
             "needs a resource: list topics, groups or transactional_ids, or set cluster: true");
 }
 
-/* The names as bits: what is decided by. */
+/* Converts operation names to the bitmap that access checks use. */
 static uint32_t operations_of(const struct field_choice *known, const struct name_list *names)
 {
     uint32_t out = 0;

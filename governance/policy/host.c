@@ -8,8 +8,8 @@ enum { BYTES = HOST_BITS / 8, IPV4_AT = 12, IPV4_BITS = 32 };
 
 static const uint8_t mapped[IPV4_AT] = {[10] = 0xff, [11] = 0xff};
 
-/* Removes the separator and what follows it from *text, and returns the latter; SLICE_NULL: there
- * is no such separator. */
+/* Removes the separator and what follows it from *text, and returns what follows, or SLICE_NULL
+ * if there is no separator. */
 static struct slice take_suffix(struct slice *text, char separator)
 {
     const uint8_t *at = text->n ? memchr(text->p, separator, text->n) : NULL;
@@ -20,7 +20,7 @@ static struct slice take_suffix(struct slice *text, char separator)
     return suffix;
 }
 
-/* Without leading zeros, which some programs read as octal. */
+/* Rejects leading zeros, which some programs read as octal. */
 static bool parse_decimal(struct slice text, unsigned most, unsigned *out)
 {
     *out = 0;
@@ -61,7 +61,7 @@ static bool parse_group(struct slice text, uint8_t out[2])
     return text.n >= 1 && text.n <= 4;
 }
 
-/* Groups separated by single colons; *n: how many bytes they make. */
+/* Parses groups separated by single colons. *n receives the number of bytes written. */
 static bool parse_groups(struct slice text, bool may_end_in_ipv4, uint8_t out[BYTES], size_t *n)
 {
     *n = 0;

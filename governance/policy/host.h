@@ -10,7 +10,7 @@ enum { HOST_BITS = 128, HOST_TEXT_BYTES = 40 };
 
 struct host {
     uint8_t byte[HOST_BITS / 8]; /* IPv4 in its mapped form */
-    unsigned bits;               /* how many of the leading bits count; HOST_BITS: one address */
+    unsigned bits;               /* prefix length; HOST_BITS: a single address */
     struct slice zone;           /* borrowed; empty: any */
 };
 
@@ -19,9 +19,10 @@ bool host_parse(struct slice text, struct host *out);
 bool host_contains(const struct host *range, const struct host *address);
 /* Does an entry of a Grant's hosts ("*", an address or a range) apply to a client's address? */
 bool host_matches(struct slice entry, struct slice address);
-/* Why no client can ever match this entry, as static text; NULL: one can. */
+/* Returns a static string that explains why no client can match this entry, or NULL if one can. */
 const char *host_why_unmatched(struct slice entry);
-/* One spelling for all spellings of a single address, in `room`; any other text as it is. */
+/* Writes the canonical form of a single address to `room` and returns it. Any other text is
+ * returned unchanged. */
 struct slice host_normalize(struct slice text, char room[HOST_TEXT_BYTES]);
 
 #endif

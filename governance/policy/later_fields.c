@@ -1,7 +1,7 @@
-/* Fields that a contract got after the first release. Nodes of that release end when a stored
- * document has a field that they do not know; tags they keep and show. So in the catalogue such
- * fields travel as one tag, which whoever knows the fields reads back. Where nothing is set nothing
- * travels, and a document is the same text in every release. */
+/* Contract fields that were added after the first release. Nodes of that release exit if a
+ * stored document has an unknown field, but they keep and display tags. The catalogue therefore
+ * stores these fields in one tag, which newer releases convert back. If none of them is set,
+ * there is no tag, and the document has the same text in every release. */
 #include "policy/parse.h"
 
 #include "base/codec.h"
@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define LATER_TAG "writ.timestamp" /* "source=append", "past=7d", or both with a blank between */
+#define LATER_TAG "writ.timestamp" /* "source=append", "past=7d", or both, space-separated */
 
 static const char *const sources[] = {
     [TIMESTAMP_CREATE] = "source=create", [TIMESTAMP_APPEND] = "source=append"};
@@ -52,7 +52,7 @@ void later_read(struct parse *p, struct contract *c)
     for (size_t i = 0; i < c->tag_names.n; i++) {
         if (!slice_eq_str(c->tag_names.item[i], LATER_TAG))
             continue;
-        /* What the document says itself counts. */
+        /* The document's own fields take precedence over the tag. */
         if (!is_set(c) && !take_words(c, c->tag_values.item[i]))
             parse_invalid(p, "/tags/" LATER_TAG, "is reserved: use the field timestamp");
         c->tag_names.n--;

@@ -12,7 +12,7 @@ enum { GROUPS_MAX = 10 }; /* $0 to $9 */
 
 struct rule {
     pcre2_code *code;    /* NULL: DEFAULT */
-    uint32_t groups;     /* of the pattern */
+    uint32_t groups;     /* capture groups in the pattern */
     struct slice result; /* in the arena */
     char letters;        /* 'L', 'U' or 0 */
 };
@@ -23,7 +23,7 @@ struct mapping {
     struct arena arena;
 };
 
-/* ---- reading ---- */
+/* ---- parsing ---- */
 
 static struct slice skip_blanks(struct slice in)
 {
@@ -32,7 +32,8 @@ static struct slice skip_blanks(struct slice in)
     return in;
 }
 
-/* Up to a slash that has no backslash before it, and over it. False: there is none. */
+/* Consumes the input up to and including the next unescaped slash. Returns false if there is
+ * none. */
 static bool take_part(struct slice *in, struct slice *out)
 {
     for (size_t i = 0; i < in->n; i++) {
@@ -142,8 +143,8 @@ static void add(struct name *out, const uint8_t *p, size_t n)
     out->n += n;
 }
 
-/* As Java's replaceAll: $1 is a group, a backslash takes the next character as it is, and a group
- * that the pattern lacks is text. */
+/* Like Java's replaceAll: $1 is a group, and a backslash escapes the next character. A reference
+ * to a group that the pattern lacks is literal text. */
 static void replace(const struct rule *r, struct slice subject, const size_t *at, struct name *out)
 {
     for (size_t i = 0; i < r->result.n; i++) {
@@ -172,7 +173,7 @@ static void change_letters(const struct rule *r, struct name *name)
     }
 }
 
-/* >0: it fits; 0: it does not; <0: it cannot be said within the limits. */
+/* Returns >0 for a match, 0 for no match, and <0 if the limits were exceeded. */
 static int apply_one(const struct rule *r, struct slice subject, struct name *out)
 {
     if (!r->code) {
@@ -206,7 +207,7 @@ int mapping_apply(const struct mapping *m, struct slice subject, char out[MAPPIN
     struct name name = {.p = out};
     int fits = 0;
     if (!subject.n)
-        subject = SLICE_LIT(""); /* PCRE2 takes no NULL */
+        subject = SLICE_LIT(""); /* PCRE2 does not accept NULL */
     if (subject.n > MAPPING_SUBJECT_MAX)
         return err_set(err, ERR_DENIED, "its certificate's subject is too long");
     for (size_t i = 0; i < m->n && !fits; i++)

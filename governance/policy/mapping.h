@@ -1,10 +1,10 @@
-/* What name a client's certificate stands for: rules in the form of Kafka's
- * ssl.principal.mapping.rules (KIP-371), over the certificate's subject as RFC 2253 writes it.
+/* Maps a client's certificate to a principal. The rules have the syntax of Kafka's
+ * ssl.principal.mapping.rules (KIP-371) and apply to the certificate's subject in RFC 2253 form:
  *
  *   RULE:^CN=(.*?),OU=orders.*$/$1/L, DEFAULT
  *
- * The first rule whose pattern fits the whole subject counts; L and U make its result lower or
- * upper case (ASCII). DEFAULT is the subject as it is. */
+ * The first rule whose pattern matches the whole subject applies. L and U convert its result to
+ * lower or upper case (ASCII). DEFAULT uses the subject unchanged. */
 #ifndef POLICY_MAPPING_H
 #define POLICY_MAPPING_H
 
@@ -19,12 +19,12 @@ enum {
 
 struct mapping;
 
-/* The text is copied. ERR_INVALID names the rule that cannot be read. */
+/* The text is copied. On ERR_INVALID, the message names the rule that cannot be parsed. */
 int mapping_new(struct mapping **out, struct slice rules, struct err *err);
 void mapping_free(struct mapping *m); /* NULL is allowed */
 
-/* The principal with a NUL behind it. ERR_DENIED: no rule fits, or what comes of it is no name. Any
- * number of threads at a time. */
+/* Writes the NUL-terminated principal to out. ERR_DENIED: no rule matches, or the result is not
+ * a valid name. Thread-safe. */
 int mapping_apply(const struct mapping *m, struct slice subject, char out[MAPPING_NAME_MAX + 1],
                   struct err *err);
 
