@@ -1,4 +1,4 @@
-/* The outcome of a batch: for the answer, and of a refusal for the ledger too. */
+/* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
 #include "broker/produce.h"
 #include "broker/sequence.h"
 #include "broker/start.h"
@@ -9,8 +9,8 @@
 
 enum { NAMED_RECORDS_MAX = 20000 }; /* in the response to one batch */
 
-/* Is something of its transaction refused for good? Not a batch that is only too large: clients
- * split that. */
+/* Does this outcome permanently reject part of the transaction? A batch that is only too large
+ * does not, because clients split it. */
 static bool dooms(const struct produce_part *part)
 {
     return part->error == WIRE_E_INVALID_RECORD || part->error == WIRE_E_POLICY_VIOLATION ||
@@ -123,20 +123,21 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
-/* How many of its records broke the contract; told, and counted by what they broke. */
+/* Returns how many of the batch's records violated the contract. Also reports them and counts
+ * them by verdict. */
 static uint64_t spared_count(struct broker *b, const struct produce_part *part)
 {
     const struct admit_job *job = part->job;
     struct topic_counters *c = &part->partition->topic->counters;
     uint64_t n = 0, told[VERDICT_CODE_COUNT] = {0};
-    for (size_t i = 0; i < job->refusals_n; i++) /* signatures that were stored before */
+    for (size_t i = 0; i < job->refusals_n; i++) /* replayed signatures */
         spared_tell(b, part, record_rejection(b, part, &job->refusal[i]), 1);
     for (size_t i = 0; i < job->spared_n; i++) {
         told[job->spared[i].first.verdict.code] += job->spared[i].count;
         spared_tell(b, part, record_rejection(b, part, &job->spared[i].first),
                     job->spared[i].count);
     }
-    for (int i = 0; i < VERDICT_CODE_COUNT; i++) { /* those of further kinds */
+    for (int i = 0; i < VERDICT_CODE_COUNT; i++) { /* violations not listed in job->spared */
         (job->away ? c->quarantined : c->shadow)[i] += job->spared_code[i] - told[i];
         n += job->spared_code[i];
     }
@@ -148,7 +149,7 @@ void produce_count_records(struct broker *b, const struct produce_part *part, in
     struct topic_row *t = part->partition->topic;
     uint64_t spared = part->job ? spared_count(b, part) : 0;
     uint64_t accepted = (uint64_t)n - (part->job && part->job->away ? 0 : spared);
-    if (part->acks == 0 && accepted) { /* enforced, the whole batch would be refused for it */
+    if (part->acks == 0 && accepted) { /* in enforce mode, acks=0 would reject the whole batch */
         struct rejection j = part_rejection(b, part, t->view, part->partition->index);
         j.code = VERDICT_ACKS_REQUIRED;
         j.detail = slice_str(verdict_cause(j.code));
@@ -158,7 +159,7 @@ void produce_count_records(struct broker *b, const struct produce_part *part, in
     t->counters.verdict[VERDICT_ACCEPTED] += accepted;
 }
 
-/* One entry for each kind; its index is how many there are. */
+/* Adds one record error per kind of violation. Its batch_index holds the number of records. */
 void produce_tell_returned(struct produce_part *part)
 {
     struct arena *a = &part->row->arena;
@@ -189,7 +190,7 @@ void produce_tell_returned(struct produce_part *part)
     }
 }
 
-/* A batch refused as a whole, before any record was looked at. */
+/* Rejects the whole batch, before any record was examined. */
 void produce_reject_batch(struct broker *b, struct produce_part *part, enum verdict_code code,
                           int16_t error)
 {
@@ -213,7 +214,7 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     produce_refuse(b, part, error, message);
 }
 
-/* Kafka Streams, Kafka Connect and Flink, by the client ids that they give their producers. */
+/* Recognizes Kafka Streams, Kafka Connect and Flink by their producers' client IDs. */
 static bool is_framework(struct slice client_id)
 {
     static const char *const parts[] = {"-StreamThread-", "connector-producer-", "flink"};
@@ -250,7 +251,7 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
     part->record_errors_n = records_n;
 }
 
-/* Refuses the batch and names each refused record. */
+/* Rejects the batch and lists each rejected record. */
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n)
 {
@@ -266,7 +267,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
         part->record_error[i] = wire_produce_response_record_error_default;
         part->record_error[i].batch_index = refusal[i].batch_index;
         part->record_error[i].batch_index_error_message = arena_copy(a, slice_str(text));
-        if (t->governed || view_is_ladder(t)) /* else Kafka's rule of compacted topics */
+        if (t->governed || view_is_ladder(t)) /* else Kafka's rule for compacted topics */
             part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
     }
     struct slice first = part->record_error[0].batch_index_error_message;

@@ -1,4 +1,4 @@
-/* Judging: batches go to the pool and come back in any order. */
+/* Validation of produced batches. They are sent to the pool and return in any order. */
 #include "broker/quarantine.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@ static void part_send_to_pool(struct broker *b, struct produce_part *part)
     part->job = NULL;
     part->state = PART_JUDGING;
     part->job_id = job->id = ++b->next_job_id;
-    /* While the clock is in doubt: first by the one time, then by the other. */
+    /* While the clock is uncertain, try one of the two candidate times and then the other. */
     job->now_ms = part->other_time ? b->early_ms + b->late_ms - b->time_ms : b->time_ms;
     idmap_put(&b->judging, job->id, part);
     b->metrics.judged_batches++;
@@ -64,8 +64,8 @@ static bool is_by_time(enum verdict_code code)
            code == VERDICT_SIGNATURE_KEY_INACTIVE;
 }
 
-/* By the clock alone is the batch refused, or a record of it to be quarantined, and that is in
- * doubt, or was set since it was judged. */
+/* Was the batch rejected, or a record marked for quarantine, only because of the clock, while
+ * the clock is uncertain or has been set since the validation? */
 bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
 {
     int64_t set_ms = b->time_ms - job->now_ms;

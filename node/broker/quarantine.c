@@ -1,6 +1,7 @@
-/* Mode quarantine. Whoever leads the topic's partition asks who leads the same partition of its
- * quarantine, another node or this one, with a Produce that no client may send. It stands in no
- * line: a node fetches over the same connection, and the records may wait for that very Fetch. */
+/* Quarantine mode. The leader of a topic's partition sends rejected records to the leader of the
+ * matching quarantine partition, which may be this node, in a Produce that clients may not send.
+ * That request bypasses the connection's request queue: nodes also fetch over the connection,
+ * and the records may be waiting for one of those Fetch requests. */
 #include "broker/quarantine.h"
 #include "broker/sequence.h"
 
@@ -9,15 +10,16 @@
 
 #include <stdio.h>
 
-enum { PRODUCE_VERSION = 10, REQUEST_HEAD_BYTES = 1024 /* with the topic's name */ };
+enum { PRODUCE_VERSION = 10, REQUEST_HEAD_BYTES = 1024 /* includes the topic's name */ };
 
-/* ---- who leads the topic ---- */
+/* ---- on the topic's leader ---- */
 
 static const struct topic_row *quarantine_of(const struct broker *b, const struct topic_row *t)
 {
     char name[BROKER_TOPIC_NAME_MAX + 1];
     struct ladder_name l;
-    if (view_is_rung(t->view) && view_ladder_name(t->view, &l)) { /* what a redrive leaves dead */
+    if (view_is_rung(t->view) &&
+        view_ladder_name(t->view, &l)) { /* redrive failures stay dead letters */
         const struct view_topic *dead = view_ladder_topic(b->view, &l, LADDER_DEAD);
         return dead ? topic_by_name(b, dead->name) : NULL;
     }
@@ -39,7 +41,7 @@ size_t quarantine_max_bytes(const struct broker *b)
     return most > REQUEST_HEAD_BYTES ? most - REQUEST_HEAD_BYTES : 0;
 }
 
-/* The request with its length. */
+/* Builds the request, including its length prefix. */
 static struct buf *quarantine_request(struct broker *b, const struct produce_part *part,
                                       struct slice topic, int32_t partition, int32_t correlation_id)
 {
@@ -77,7 +79,7 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
     bool own = leader == b->config.node_id;
     if (!own && (!to || to->replica_port <= 0))
         return "the quarantine's partition has no leader; try again";
-    b->next_away_id = b->next_away_id % INT32_MAX + 1; /* one that comes round again is answered */
+    b->next_away_id = b->next_away_id % INT32_MAX + 1; /* old IDs are answered before a wrap */
     part->away_id = b->next_away_id;
     part->away_node = leader;
     part->state = PART_QUARANTINING;
@@ -114,7 +116,7 @@ bool quarantine_response(struct broker *b, struct buf *frame)
     if (correlation_id >= 0)
         return false;
     struct produce_part *part = idmap_remove(&b->away, (uint64_t) - (int64_t)correlation_id);
-    if (part) { /* else nobody waits for it any more */
+    if (part) { /* otherwise the part no longer waits */
         arena_reset(&b->replica_arena);
         produce_quarantined(b, part, quarantine_answer(buf_bytes(frame), &b->replica_arena));
     }
@@ -146,7 +148,7 @@ bool quarantine_take_own(struct broker *b)
     return any;
 }
 
-/* ---- who leads the quarantine ---- */
+/* ---- on the quarantine's leader ---- */
 
 bool quarantine_by(const struct broker *b, const struct request_row *row)
 {
@@ -154,8 +156,9 @@ bool quarantine_by(const struct broker *b, const struct request_row *row)
     return !row->conn_id || (c && peer_is_node(c->node));
 }
 
-/* Does its sender lead the topic's partition? What a leader sent before it died may come long
- * after its successor has sent the same, when no sequence tells it any more. */
+/* Is the sender still the leader of the topic's partition? A failed leader's request may arrive
+ * long after its successor sent the same records, when sequence numbers no longer reveal the
+ * duplicate. */
 static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
 {
     const struct wire_produce_request *req = part->row->request;
@@ -174,7 +177,7 @@ static bool quarantine_is_from_leader(const struct broker *b, const struct produ
            t->view->partition[i].leader_epoch == req->from_epoch;
 }
 
-/* Refused records belong to the transaction that sent them. */
+/* Rejected records belong to the transaction that sent them. */
 static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
 {
     const struct wire_produce_request *req = part->row->request;
@@ -191,8 +194,8 @@ static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
     return gate_check(b, part->partition, part->row, &part->gate);
 }
 
-/* What a producer sends again after a lost answer comes here again with the same sequence. Those
- * between are not missing: they had nothing to refuse. */
+/* A producer's retry after a lost response arrives here with the same sequence number. Gaps in
+ * the sequence are normal: those batches had no rejected records. */
 bool quarantine_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;

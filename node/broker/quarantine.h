@@ -1,31 +1,32 @@
-/* Mode quarantine: refused records are stored in the quarantine of their topic before the others of
- * their batch are. Who leads the topic's partition sends them to who leads the quarantine's
- * (docs/decisions/0017-quarantined-first.md). */
+/* Quarantine mode: rejected records are stored in their topic's quarantine before the rest of
+ * their batch is stored. The leader of the topic's partition sends them to the leader of the
+ * quarantine's partition (docs/decisions/0017-quarantined-first.md). */
 #ifndef BROKER_QUARANTINE_H
 #define BROKER_QUARANTINE_H
 
 #include "broker/produce.h"
 
-/* ---- who leads the topic ---- */
+/* ---- on the topic's leader ---- */
 
 bool quarantine_exists(const struct broker *b, const struct topic_row *t);
-size_t quarantine_max_bytes(const struct broker *b); /* of a batch that can be sent there */
+size_t quarantine_max_bytes(const struct broker *b); /* largest batch that can be sent */
 
-/* Sends what part->job has for the quarantine; produce_quarantined tells what became of it. NULL:
- * it is under way; else why it cannot be. */
+/* Sends the rejected records in part->job; produce_quarantined receives the result. Returns NULL
+ * if they were sent, or else the reason why not. */
 const char *quarantine_send(struct broker *b, struct produce_part *part);
-/* An answer of a node, or of this one: the frame is taken. False: it is to another request. */
+/* Handles a response from another node or this one, and takes the frame. Returns false if it
+ * belongs to another request. */
 bool quarantine_response(struct broker *b, struct buf *frame);
-/* The connection to the node has ended: what was sent there gets no answer. */
+/* Fails the requests sent to a node whose connection has closed. */
 void quarantine_closed(struct broker *b, int32_t node);
-/* Answers that this node has given itself. False: there were none. */
+/* Handles the responses that this node sent to itself. Returns false if there were none. */
 bool quarantine_take_own(struct broker *b);
 
-/* ---- who leads the quarantine ---- */
+/* ---- on the quarantine's leader ---- */
 
-/* May this request write here? Only nodes write to a quarantine, and to nothing else. */
+/* May this request write to a quarantine? Only nodes may, and they write to no other topic. */
 bool quarantine_by(const struct broker *b, const struct request_row *row);
-/* It is the batch's turn. False: it waits for room. */
+/* Handles the batch at the head of the queue. Returns false if it must wait for space. */
 bool quarantine_decide(struct broker *b, struct produce_part *part);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "policy/host.h"
 
-/* Clients give a request up after 30 s: what is owed beyond that is paid by the next pauses. */
+/* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */
 enum { PAUSE_MAX_MS = 25000 };
 
 static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_BYTES])
@@ -17,7 +17,7 @@ static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_B
                                         [QUOTA_CONNECTIONS] = q->connections}};
 }
 
-/* NULL: it has no quota. */
+/* Returns NULL if the connection has no quota. */
 static struct quota_payer *payer_of(struct broker *b, struct conn *c)
 {
     if (!c || c->node != PEER_CLIENT || c->administers)
@@ -39,8 +39,8 @@ void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint6
         quota_charge(p, kind, amount, b->now_ms);
 }
 
-/* The quotas that throttle a request, as bits. As in Kafka, request time is the only one for all.
- */
+/* Returns the quotas that throttle a request, as bits. As in Kafka, only the request time quota
+ * applies to every request. */
 static unsigned kinds_of(int16_t api_key)
 {
     switch (api_key) {
@@ -82,7 +82,7 @@ static void rest(struct broker *b, struct conn *c, unsigned kinds)
     c->rest_kinds = (c->rest.place ? c->rest_kinds : 0) | kinds;
     if (until_ms <= from_ms)
         return;
-    /* What had come already when the rest began was served, and makes it longer. */
+    /* Requests already received when the pause began were served, and they extend it. */
     b->metrics.throttled += !c->rest.place;
     b->metrics.throttled_ms += (uint64_t)(until_ms - from_ms);
     deadlines_remove(&b->rests, &c->rest);
@@ -100,7 +100,7 @@ void quotas_conn_opened(struct broker *b, struct conn *c)
     rest(b, c, 1u << QUOTA_CONNECTIONS);
 }
 
-/* A quota that was raised or removed counts at once. */
+/* Raising or removing a quota takes effect immediately. */
 static void shorten_rests(struct broker *b)
 {
     size_t at = 0;

@@ -1,6 +1,6 @@
-/* Quotas of clients (quota/quota.h): what is charged to whom, and the pauses that follow. A client
- * hears of its pause by the answer (throttle_time_ms), and is not read from while it lasts, as with
- * Kafka (KIP-219). A quota throttles only its own kind of request. Nodes, and administrators on the
+/* Client quotas (quota/quota.h): charges usage to clients and pauses them. As in Kafka
+ * (KIP-219), the response reports the pause in throttle_time_ms, and the connection is not read
+ * during it. A quota throttles only its own kind of request. Nodes, and administrators on the
  * admin listener, have no quota. */
 #ifndef BROKER_QUOTAS_H
 #define BROKER_QUOTAS_H
@@ -8,13 +8,13 @@
 #include "broker/conn.h"
 
 void quotas_view_moved(struct broker *b);
-/* The client has taken so much. */
+/* Charges this amount to the client. */
 void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount);
-/* How long it has to pause after a request of this API, as the answer says; 0: not at all. */
+/* Returns the pause to report in the response to a request of this API; 0: none. */
 int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key);
-/* The most records that one Fetch may bring it. */
+/* Returns the limit on the record data that one Fetch may return to the client. */
 uint64_t quotas_fetch_most(struct broker *b, struct conn *c);
-/* The pause begins: it is not read from until that is over (EFFECT_RESUME). */
+/* Starts the pause. The connection is not read until it ends (EFFECT_RESUME). */
 void quotas_rest(struct broker *b, struct conn *c, int16_t api_key);
 /* Charges a new connection, which may begin with a pause. */
 void quotas_conn_opened(struct broker *b, struct conn *c);

@@ -1,4 +1,4 @@
-/* What is done about damage, and when. One survey and one repair are under way at a time. An
+/* Schedules surveys and repairs of damage. At most one survey and one repair run at a time. An
  * *attempt* goes through the damaged segments of a replica, with one job for each. */
 #include "broker/repair.h"
 #include "broker/fetch_wait.h"
@@ -15,7 +15,7 @@ struct repair_work {
     struct work work;
     struct topic_id topic;
     int32_t index;
-    struct survey *survey; /* one of the two; owned */
+    struct survey *survey; /* owned; either this or repair is set */
     struct repair *repair;
 };
 
@@ -54,7 +54,7 @@ static void wake_at(struct repairs *r, int64_t ms)
     r->wake_ms = ms < r->wake_ms ? ms : r->wake_ms;
 }
 
-/* ---- work on the disk ---- */
+/* ---- disk work ---- */
 
 static void work_run(struct work *work)
 {
@@ -151,7 +151,7 @@ static void survey_worked(struct broker *b, struct repair_work *w)
     }
 }
 
-/* ---- the end of a job ---- */
+/* ---- finishing a job ---- */
 
 static void attempt_end(struct broker *b, struct partition *p)
 {
@@ -170,7 +170,8 @@ static void attempt_end(struct broker *b, struct partition *p)
     state->rechecked = false;
 }
 
-/* A range is lost only if all of it is; `failed`: what was gathered could not be put in place. */
+/* A range is marked lost only if all of it is lost. `failed`: the gathered copies could not be
+ * written. */
 static void mark_ranges(struct broker *b, const struct repair_job *job, struct partition *p,
                         bool failed)
 {
@@ -195,7 +196,7 @@ static void mark_ranges(struct broker *b, const struct repair_job *job, struct p
     damage_tell(b, p, DAMAGE_EVENT_LOST, &lost, -1);
 }
 
-/* placed: what was gathered is in the log now. */
+/* `placed`: the gathered copies are now in the log. */
 static void job_end(struct broker *b, struct partition *p, bool placed, bool failed)
 {
     struct repairs *r = b->repairs;
@@ -265,7 +266,7 @@ bool repair_worked(struct broker *b, struct work *work)
     return true;
 }
 
-/* ---- a job ---- */
+/* ---- running a job ---- */
 
 static void job_place(struct broker *b, struct repair_job *job, struct partition *p)
 {
@@ -282,7 +283,8 @@ static void job_place(struct broker *b, struct repair_job *job, struct partition
         job_end(b, p, false, true);
         return;
     }
-    /* A start goes on from the note, and must not need a marker that the copy lacks. */
+    /* A restart continues from the saved producer state, and must not need a marker that the
+     * copy lacks. */
     if (!repair_overwrites(job->repair) && p->noted_offset < job->end)
         rebuild_note(b, p);
     struct repair_work *w = work_new(p);
@@ -313,9 +315,10 @@ static void job_continue(struct broker *b)
         job_end(b, p, false, false);
 }
 
-/* Damage that stays is examined again before each attempt: the file may have been restored, or a
- * read may have failed only once. The ranges take turns, because two suspicions in a segment would
- * also block the intact records between them. The next one follows at once if one has healed. */
+/* Remaining damage is examined again before each attempt, because the file may have been
+ * restored or the read error transient. Ranges are checked one at a time, because two suspect
+ * ranges in a segment would also block the intact records between them. If a range has healed,
+ * the next is checked immediately. */
 static void recheck(struct partition *p)
 {
     struct partition_repair *state = &p->repair;
@@ -395,7 +398,7 @@ void repair_closed(struct broker *b, int32_t node)
     }
 }
 
-/* ---- whose turn it is ---- */
+/* ---- scheduling ---- */
 
 static bool waits_for_copies(const struct partition *p)
 {
@@ -405,8 +408,8 @@ static bool waits_for_copies(const struct partition *p)
     return d || plog_has_suspicion(p->log);
 }
 
-/* What is remembered of producers and signatures is read from the log again, and the replica may
- * lead. Only what is stable can be read. */
+/* Reloads producer state and signatures from the log, after which the replica may lead. Only
+ * stable records can be read. */
 static void complete(struct broker *b, struct partition *p)
 {
     if (waits_for_copies(p))
@@ -422,8 +425,9 @@ static void complete(struct broker *b, struct partition *p)
         role_apply(b, p);
 }
 
-/* What was read back without lost records is wrong once they have returned. A leader resigns until
- * it has read them; it must not forget a change of the ISR that is under way. */
+/* State that was loaded without the lost records is wrong once they are restored. A leader
+ * resigns until it has read them, but first waits for any pending ISR change, which it must not
+ * forget. */
 static void reopen_gap(struct broker *b, struct partition *p)
 {
     if (p->lead && !replica_leader_is_settled(p->lead)) {
@@ -434,8 +438,8 @@ static void reopen_gap(struct broker *b, struct partition *p)
     role_apply(b, p);
 }
 
-/* The partition is offline while an incomplete replica is named its leader, whatever becomes of the
- * repair. The other in-sync replicas are proposed in turn. */
+/* The partition is offline while an incomplete replica is its leader, regardless of the repair.
+ * Offers the leadership to the other in-sync replicas in turn. */
 static void give_way(struct broker *b, struct partition *p)
 {
     const struct view_partition *v = p->view;
@@ -447,7 +451,7 @@ static void give_way(struct broker *b, struct partition *p)
     wake_at(b->repairs, next_ms > b->now_ms ? next_ms : b->now_ms + BROKER_HAND_OVER_MS);
 }
 
-/* True: it has damage or a suspicion. */
+/* Returns true if the replica has known or suspected damage. */
 static bool look_at(struct broker *b, struct partition *p)
 {
     struct repairs *r = b->repairs;
@@ -477,7 +481,7 @@ static bool look_at(struct broker *b, struct partition *p)
     return true;
 }
 
-/* The replica whose attempt has been due longest; NULL: none has a damaged range. */
+/* Returns the replica whose attempt is most overdue, or NULL if none has a damaged range. */
 static struct partition *look_at_all(struct broker *b)
 {
     struct partition *next = NULL;

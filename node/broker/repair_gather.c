@@ -1,7 +1,7 @@
-/* Gathering copies of the damaged offsets of one segment. The other replicas are asked in turn for
- * the first offset that is missing, so each may provide another part. A batch is accepted when its
- * CRC holds and it has the offset and leader epoch that this log's books expect: two replicas with
- * the same epoch at an offset hold the same batch. */
+/* Gathers copies of the damaged offsets of one segment. The other replicas are asked in turn for
+ * the first missing offset, so each may provide a different part. A batch is accepted if its CRC
+ * is valid and it has the offset and leader epoch that this log's metadata expects: two replicas
+ * with the same epoch at an offset hold the same batch. */
 #include "broker/repair_state.h"
 #include "broker/stable.h"
 
@@ -19,7 +19,7 @@ static int64_t most(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-/* The books may have forgotten the epochs below the log start. */
+/* The log may no longer know the epochs below its start. */
 static int32_t epoch_at(const struct partition *p, int64_t offset, int64_t *end)
 {
     int32_t epoch = plog_epoch_at(p->log, offset), found;
@@ -64,7 +64,8 @@ static void note_abort(void *arg, int64_t producer_id, int64_t first_offset, int
     }
 }
 
-/* Without its abort marker a consumer would also leave out the producer's later transactions. */
+/* Rebuilds the abort markers in a skipped range. Without one, a consumer would also drop the
+ * producer's later transactions. */
 static void add_skipped(struct repair_job *job, const struct partition *p, int64_t from, int64_t to)
 {
     struct bytes batch = {0};
@@ -93,15 +94,16 @@ static void add_skipped(struct repair_job *job, const struct partition *p, int64
 
 /* ---- compaction ---- */
 
-/* Replicas compact by themselves, and a deleted key must not come back. So what one of the two has
- * dropped tombstones for must be gone from the other. `to`: where the copy ends. */
+/* Replicas compact independently, and a deleted key must not reappear. If either replica has
+ * dropped a tombstone, the other must have dropped the records that it deletes. `to` is the end
+ * of the copy. */
 static bool compaction_allows(struct repair_job *job, struct partition *p,
                               const struct copy_response *r, int64_t to)
 {
     struct partition_repair *state = &p->repair;
     int64_t theirs = most(r->cleaned, r->purged), ours = most(job->plan.cleaned, job->plan.purged);
     if (job->at < job->plan.purged && theirs < job->plan.purged)
-        return false; /* the request has made that replica compact further */
+        return false; /* our request makes that replica compact further */
     if (job->adopts && theirs < state->adopt_cleaned)
         return false;
     if (job->adopts)
@@ -112,7 +114,7 @@ static bool compaction_allows(struct repair_job *job, struct partition *p,
     state->adopt_at = 0;
     state->adopt_cleaned = least(theirs, state->adopt_until);
     if (job->adopts)
-        job->until = job->at; /* it begins again with the next attempt */
+        job->until = job->at; /* the next attempt starts over */
     return false;
 }
 
@@ -128,8 +130,8 @@ static void compaction_note(struct repair_job *job, const struct copy_response *
 
 /* ---- batches of another replica ---- */
 
-/* A batch that compaction has grown may reach beyond both ends of what is wanted, but has no record
- * there. False: it does not belong into this log. */
+/* A batch whose offset range was extended by compaction may reach past both ends of the wanted
+ * range, but has no records there. Returns false if the batch does not belong in this log. */
 static bool take_batch(struct repair_job *job, const struct partition *p,
                        const struct wire_batch *batch)
 {
@@ -170,7 +172,7 @@ static bool next_batch(struct slice *rest, struct wire_batch *batch)
     return true;
 }
 
-/* COPY_BATCHES: job->at has moved. */
+/* Returns COPY_BATCHES if job->at has advanced. */
 static enum copy_outcome take_batches(struct repair_job *job, struct partition *p,
                                       const struct copy_response *r)
 {
@@ -178,7 +180,7 @@ static enum copy_outcome take_batches(struct repair_job *job, struct partition *
     int64_t from = job->at, to = from;
     for (struct slice rest = r->batches; next_batch(&rest, &batch);) {
         if (!wire_batch_crc_ok(&batch))
-            return COPY_LATER; /* changed on its way */
+            return COPY_LATER; /* corrupted in transit */
         to = least(wire_batch_last_offset(&batch) + 1, job->until);
     }
     if (to <= from)
@@ -206,7 +208,7 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     const struct view_partition *v = p->view;
     int32_t node = job->asked_node;
     enum copy_outcome outcome = r ? r->outcome : COPY_LATER;
-    /* An earlier release cannot say whether it is intact, but is the better guess. */
+    /* An earlier release cannot report whether it is intact, but is still the better choice. */
     bool may_lead =
         r && (r->intact || outcome == COPY_UNSUPPORTED) && view_ids_have(v->isr, v->isr_n, node);
     job->asked_id = 0;
@@ -238,14 +240,14 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     }
 }
 
-/* ---- what to ask for next ---- */
+/* ---- choosing the next request ---- */
 
 /* Every replica has been asked for job->at. */
 static void leave_gap(struct repair_job *job, struct partition *p)
 {
     enum damage_state state = job->gap_waits ? DAMAGE_WAITING : DAMAGE_LOST;
     struct repair_gap *last = job->gaps_n ? &job->gap[job->gaps_n - 1] : NULL;
-    /* Force is for nodes that are gone. One that responds may well have the records. */
+    /* A forced skip is meant for nodes that are gone. A node that responds may have the records. */
     bool forced = job->skip == DAMAGE_SKIP_ALWAYS && !job->gap_busy;
     if (job->skip == DAMAGE_SKIP_ALWAYS && !forced)
         p->repair.why = "another replica is not ready to provide them; stop its node to skip them";
@@ -261,7 +263,7 @@ static void leave_gap(struct repair_job *job, struct partition *p)
     offset_begin(job, job->gap_next);
 }
 
-/* False: the segment has no more. */
+/* Starts on the next damaged range. Returns false if the segment has no more. */
 static bool range_begin(struct repair_job *job, const struct partition *p)
 {
     const struct plog_damage *d = plog_damage_from(p->log, job->at);

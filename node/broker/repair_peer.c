@@ -7,9 +7,9 @@
 
 enum { PRODUCE_VERSION = 10, REQUEST_BYTES = 52, RESPONSE_HEAD_BYTES = 26 };
 
-static const uint64_t read_mark = UINT64_C(1) << 62; /* beside the row's id in the id of a read */
+static const uint64_t read_mark = UINT64_C(1) << 62; /* ORed with the row's ID to form a read ID */
 
-/* ---- the asking replica ---- */
+/* ---- the requesting replica ---- */
 
 int32_t repair_peer_ask(struct broker *b, const struct view_node *to, const struct copy_request *q)
 {
@@ -58,7 +58,7 @@ struct copy_response repair_peer_decode(struct broker *b, struct slice frame)
 
 struct copying {
     struct copy_request q;
-    struct partition *p; /* NULL: it is not here */
+    struct partition *p; /* NULL: not on this node */
     struct bytes out;
 };
 
@@ -78,8 +78,8 @@ static struct copying copying_of(const struct broker *b, const struct request_ro
     return c;
 }
 
-/* A compacted replica may have forgotten which transactions were aborted. So it gets none of their
- * records, and none of a transaction that is still open here. */
+/* A compacted replica may have forgotten which transactions were aborted. It is therefore sent
+ * no records of aborted transactions, or of transactions that are still open here. */
 static bool copy_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct copying *c = arg;
@@ -103,7 +103,7 @@ static bool copy_batch(void *arg, int64_t base_offset, struct slice bytes)
     return last + 1 < c->q.until && c->out.n < BROKER_REPAIR_COPY_BYTES;
 }
 
-/* COPY_BATCHES: the log may be read there. */
+/* Returns COPY_BATCHES if the log can be read at the requested offset. */
 static enum copy_outcome outcome_at(const struct copying *c, int64_t *next)
 {
     if (!c->p)
@@ -132,9 +132,10 @@ static void respond(struct broker *b, struct request_row *row)
     bytes_add_be64(&c.out, c.p ? (uint64_t)plog_cleaned_offset(c.p->log) : 0);
     bytes_add_be64(&c.out, c.p ? (uint64_t)plog_purged_offset(c.p->log) : 0);
     if (outcome == COPY_BATCHES) {
-        plog_scan(b->store, c.p->log, c.q.offset, copy_batch, &c, NULL); /* or what is before it */
+        plog_scan(b->store, c.p->log, c.q.offset, copy_batch, &c,
+                  NULL); /* on error, send what was read */
         outcome = c.out.n > RESPONSE_HEAD_BYTES ? COPY_BATCHES : COPY_LATER;
-        if (c.q.offset < c.q.purged) /* else the copy may have records whose tombstones have gone */
+        if (c.q.offset < c.q.purged) /* else the copy may hold records whose tombstones are gone */
             plog_clean_request(c.p->log, c.q.purged);
     }
     c.out.p[0] = (uint8_t)outcome;

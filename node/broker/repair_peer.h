@@ -10,12 +10,12 @@ struct copy_request {
     struct topic_id topic;
     int32_t partition;
     int64_t offset, until;
-    int64_t cleaned, purged; /* of the asking replica (log/clean.h) */
+    int64_t cleaned, purged; /* of the requesting replica (log/clean.h) */
 };
 
 enum copy_outcome {
-    COPY_BATCHES, /* from the one that holds the offset on */
-    COPY_DAMAGED, /* here too, up to `next` */
+    COPY_BATCHES, /* starting with the batch that holds the offset */
+    COPY_DAMAGED, /* damaged here too, up to `next` */
     COPY_ABSENT,  /* the log ends before the offset */
     COPY_LATER,
     COPY_UNSUPPORTED, /* an earlier release */
@@ -29,12 +29,12 @@ struct copy_response {
     struct slice batches;
 };
 
-/* Returns the correlation id of the response. */
+/* Sends the request, and returns its correlation ID. */
 int32_t repair_peer_ask(struct broker *b, const struct view_node *to, const struct copy_request *q);
 /* The result borrows from the frame. */
 struct copy_response repair_peer_decode(struct broker *b, struct slice frame);
 
 void repair_peer_serve(struct broker *b, struct request_row *row);
-bool repair_peer_read_done(struct broker *b, uint64_t id); /* false: it is another's read */
+bool repair_peer_read_done(struct broker *b, uint64_t id); /* false: not a repair read */
 
 #endif

@@ -1,4 +1,4 @@
-/* What the files about damage share. */
+/* State shared by the files that handle damage. */
 #ifndef BROKER_REPAIR_STATE_H
 #define BROKER_REPAIR_STATE_H
 
@@ -24,27 +24,27 @@ struct repair_gap {
     enum damage_state state;
 };
 
-/* One attempt at one segment: copies are gathered, then put in place. */
+/* One attempt at one segment: copies are gathered, then written. */
 struct repair_job {
     struct topic_id topic;
     int32_t index;
-    struct repair *repair; /* owned; NULL while it is with the shell */
-    int64_t from, end;     /* it began at this offset; the segment's end */
+    struct repair *repair; /* owned; NULL while the shell has it */
+    int64_t from, end;     /* the job's first offset; the segment's end */
     bool gathered;
     struct repair_plan plan;
 
-    int64_t at, until; /* the offsets that are being asked for */
+    int64_t at, until; /* the offsets being requested */
     enum damage_skip skip;
     bool adopts;
-    uint32_t turn, tried; /* the replica that is asked next; how many were asked for `at` */
-    int64_t gap_next;     /* from here on one of those may have something */
+    uint32_t turn, tried; /* the next replica to ask; how many were asked for `at` */
+    int64_t gap_next;     /* a replica already asked may have data from here on */
     bool gap_waits;
-    bool gap_busy;                   /* one of those has responded that it cannot provide it yet */
+    bool gap_busy;                   /* a replica responded that it is not ready */
     int32_t silent[REPLICA_SET_MAX]; /* nodes that are not asked again in this attempt */
     int32_t silent_n;
     int32_t asked_node, asked_id; /* asked_id 0: no request is under way */
     int64_t asked_until_ms;
-    int32_t source, lacking; /* nodes; -1: none. `lacking` is in sync without them */
+    int32_t source, lacking; /* node IDs or -1; `lacking` is in sync without the offsets */
 
     struct repair_gap *gap; /* owned */
     size_t gaps_n, gaps_cap;
@@ -54,17 +54,17 @@ struct repair_job {
 struct damage_note;
 
 struct repairs {
-    int64_t wake_ms; /* INT64_MAX: nothing is to be done */
-    bool any;        /* a replica had damage or a suspicion at the last look */
+    int64_t wake_ms; /* INT64_MAX: nothing to do */
+    bool any;        /* the last check found known or suspected damage */
     bool surveying;
-    bool awaits_stable; /* an incomplete replica does: every step looks at it */
+    bool awaits_stable; /* an incomplete replica waits; checked every step */
     int64_t survey_again_ms;
     struct repair_job *job; /* owned; NULL: none */
 
-    struct caller skipper; /* who asked for a skip last, and why */
+    struct caller skipper; /* caller and reason of the last skip request */
     char skip_reason[256];
 
-    struct damage_note *notes; /* owned: wait for the audit log, the oldest first */
+    struct damage_note *notes; /* owned; queued for the audit log, oldest first */
     size_t notes_n;
     bool note_sent;
     int64_t note_again_ms;
@@ -101,7 +101,7 @@ void damage_notes_free(struct repairs *r);
 
 /* Sends the next request, or sets job->gathered. */
 void gather_continue(struct broker *b, struct repair_job *job, struct partition *p);
-/* The response to the request that is under way; NULL: none has come. */
+/* Handles the response to the outstanding request; NULL: none arrived. */
 void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
                  const struct copy_response *response);
 

@@ -1,4 +1,4 @@
-/* Signed records that were stored before (replays.c). */
+/* Detection of replayed signed records (replays.c). */
 #ifndef BROKER_REPLAYS_H
 #define BROKER_REPLAYS_H
 
@@ -6,16 +6,16 @@
 
 enum { REPLAY_INSERTED = -2, REPLAY_TOO_OLD_MARK = -3 };
 enum replay_result {
-    REPLAY_NONE,    /* nothing seen before; all signatures are remembered now */
-    REPLAY_RETRY,   /* all stored before, byte for byte: base_offset and needed_offset are set */
-    REPLAY_REFUSED, /* the job's refusals say which */
-    REPLAY_AWAY,    /* mode quarantine: the pool is to split off what job->seen names */
-    REPLAY_WAIT,    /* the record it repeats is on its way to the disk */
+    REPLAY_NONE,    /* no replay; all signatures are now remembered */
+    REPLAY_RETRY,   /* exact copy of stored records; base_offset and needed_offset are set */
+    REPLAY_REFUSED, /* the job's refusals list the replays */
+    REPLAY_AWAY,    /* quarantine mode: the pool must split off job->seen */
+    REPLAY_WAIT,    /* the original record is not on disk yet */
     REPLAY_FULL,    /* retriable */
-    REPLAY_OPEN,    /* likewise: it is in the open transaction of another producer */
+    REPLAY_OPEN,    /* retriable: the original is in another producer's open transaction */
 };
 enum replay_result replays_check(struct broker *b, struct produce_part *part);
-/* After REPLAY_NONE, when the batch is not appended yet: it will be asked about again. */
+/* Undoes REPLAY_NONE for a batch that was not appended and will be checked again. */
 void replays_forget(struct broker *b, const struct produce_part *part);
 
 #endif
