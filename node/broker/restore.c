@@ -1,11 +1,12 @@
-/* A backup comes back: an operator's Produce writes batches as they were stored, at their old
- * offsets and with their old times, while the catalogue says that one is being restored (view.h).
- * They were judged when they came first, so nobody judges them again: a signature would be too old
- * by now. Its memory is filled all the same, so that a record of the last minutes is not taken
- * twice.
+/* Restores a backup. While the catalogue shows a restore in progress (view.h), an operator's
+ * Produce writes batches as they were stored, with their original offsets and timestamps. They
+ * were validated when first produced and are not validated again, since their signatures would
+ * have expired. The replay memory is still filled, so that a record from the last few minutes is
+ * not accepted twice.
  *
- * A log has no gaps, so a batch goes where it belongs or nowhere: the first one says where a fresh
- * log begins, one that is stored already is acknowledged, and any other is refused. */
+ * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
+ * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
+ * rejected. */
 #include "broker/restore.h"
 #include "broker/isr.h"
 #include "broker/lead.h"
@@ -27,7 +28,7 @@ bool restore_by(const struct broker *b, const struct request_row *row)
 bool restore_hides(const struct broker *b, const struct request_row *row,
                    const struct view_topic *t)
 {
-    /* A Produce with acks=0 has only the connection's id; the node's own requests have none. */
+    /* A Produce with acks=0 has only the connection's ID. The node's own requests have none. */
     return view_topic_is_restoring(b->view, t) && row->conn_id != 0 &&
            (!row->conn || (row->conn->node == PEER_CLIENT && !row->conn->administers));
 }
@@ -42,7 +43,7 @@ struct partition *restore_find_partition(const struct broker *b, const struct re
     return NULL;
 }
 
-/* Are these whole batches without gaps? *end: the offset behind the last one. */
+/* Are these complete batches without gaps? *end is the offset after the last one. */
 static bool check_run(struct slice records, int64_t *first, int64_t *end, struct err *why)
 {
     *first = *end = -1;
@@ -69,8 +70,8 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
     return *first >= 0;
 }
 
-/* Nothing has ever been written here: the log shall begin at this offset. Followers find that they
- * are below its start, and do the same. */
+/* Makes a log that was never written start at this offset. Followers find that they are below
+ * its start, and do the same. */
 static void begin_at(struct broker *b, struct partition *p, int64_t offset)
 {
     log_event(LOG_INFO, "broker", "restored from an offset on", LOG_S("topic", p->topic->name),
@@ -86,7 +87,7 @@ static void begin_at(struct broker *b, struct partition *p, int64_t offset)
     isr_look(b, p);
 }
 
-/* What is left of a run whose first batches are stored already, up to `next`. */
+/* Returns the run without its leading batches below `next`, which are already stored. */
 static struct slice skip_stored(struct slice records, int64_t next, int64_t *first)
 {
     struct wire_batch batch;
@@ -105,7 +106,7 @@ static void append_run(struct broker *b, struct produce_part *part)
     while (left.n > 0) {
         struct wire_batch batch;
         int code = wire_batch_parse(left, &batch, NULL);
-        ASSERT(code == 0); /* check_run has seen it */
+        ASSERT(code == 0); /* check_run has parsed it */
         struct store_batch in = {
             .buf = part->row->frame,
             .bytes = batch.bytes,
@@ -153,7 +154,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
         records = part->batch.bytes = skip_stored(records, next, &first);
     if (records.n > store_room_max(b->store)) {
         produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
-    } else if (end <= next) { /* sent again after a lost answer */
+    } else if (end <= next) { /* a retry after a lost response */
         part->base_offset = first;
         part->needed_offset = end;
         produce_wait(b, part);

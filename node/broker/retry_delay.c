@@ -3,7 +3,7 @@
 
 #include "base/log.h"
 
-/* What was appended until then is due. While the clock is in doubt its earlier time counts. */
+/* Records appended by this time are due. While the clock is uncertain, the earlier time is used. */
 static int64_t due_until_ms(const struct broker *b, const struct partition *p)
 {
     return b->early_ms - view_ladder_delay_ms(p->topic->view);
@@ -16,8 +16,8 @@ static bool still_waits(const struct partition *p, int64_t until_ms)
            w->offset >= plog_start_offset(p->log);
 }
 
-/* The first one in the log's order, so that nothing behind it is early where two leaders' clocks
- * differ. The log is asked once for each batch that becomes due. */
+/* Returns the first offset in log order that is not due, so that no later record is delivered
+ * early if two leaders' clocks differ. The log is searched once for each batch that becomes due. */
 static int64_t first_waiting(const struct broker *b, struct partition *p)
 {
     int64_t until_ms = due_until_ms(b, p), offset = -1, appended_ms = -1;
@@ -31,7 +31,7 @@ static int64_t first_waiting(const struct broker *b, struct partition *p)
                   LOG_T("why", err.msg));
         return plog_start_offset(p->log);
     }
-    if (offset < 0 || offset >= p->high_watermark) /* that one may still be taken back */
+    if (offset < 0 || offset >= p->high_watermark) /* it may still be truncated */
         return p->high_watermark;
     p->waiting = (struct partition_waiting){.offset = offset,
                                             .appended_ms = appended_ms,
@@ -67,7 +67,7 @@ bool ladder_is_read_whole(const struct broker *b, struct slice topic, struct sli
 
 /* ---- metrics ---- */
 
-/* Of the partitions that this node leads; false: it leads none. */
+/* Counts over the partitions that this node leads. Returns false if it leads none. */
 static bool count_held(const struct broker *b, const struct topic_row *t, uint64_t *n)
 {
     bool leads = false;
@@ -77,7 +77,7 @@ static bool count_held(const struct broker *b, const struct topic_row *t, uint64
         if (!p || !p->lead)
             continue;
         int64_t from = view_is_rung(t->view) ? first_waiting(b, p) : plog_start_offset(p->log);
-        if (p->outcomes) /* markers and aborted records alone are no dead letters */
+        if (p->outcomes) /* markers and aborted records are not dead letters */
             from = unread_first(b, p, from, p->high_watermark).offset;
         *n += from < p->high_watermark ? (uint64_t)(p->high_watermark - from) : 0;
         leads = true;

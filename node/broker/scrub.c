@@ -65,7 +65,8 @@ static void pass_end(struct broker *b, enum scrub_kind kind)
     }
 }
 
-/* The first replica varies, so that a node that restarts often does not always read the same. */
+/* The first replica is random, so that a node that restarts often does not always read the same
+ * data. */
 static void passes_begin(struct broker *b)
 {
     struct scrubber *s = b->scrubber;

@@ -5,33 +5,34 @@
 #include "broker/partition.h"
 
 struct txn_batch sequence_batch(const struct wire_batch *batch);
-/* Is it a duplicate, wherever it stands in the queue? *stored says of what. Only a question: what a
- * gap means is decided when it is the batch's turn. */
+/* Is the batch a duplicate, regardless of its place in the queue? *stored describes the
+ * original. Gaps are evaluated later, when the batch reaches the head of the queue. */
 bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                         struct txn_stored *stored);
-/* When it is its turn. 0: next, or not idempotent. -1: a duplicate, *stored says of what. Else the
- * Kafka error. */
+/* Checks the batch at the head of the queue. Returns 0 if it is next in sequence or not
+ * idempotent, -1 if it is a duplicate of *stored, or else the Kafka error. */
 int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        struct txn_stored *stored, const char **message);
-/* The same of a batch that comes back from the quarantine: there may be others between, and none
- * comes a second time. */
+/* Like sequence_check, for a batch redriven from the quarantine. Gaps are allowed, and no batch
+ * is stored twice. */
 int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
                           struct txn_stored *stored, const char **message);
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        int64_t base_offset);
 void sequence_tick(struct broker *b);
-/* A batch of the partition is told to come again, with this error: those behind it are told the
- * same until it has come. */
+/* Records that a batch was deferred with this retriable error. Later batches of the partition
+ * get the same error until it has been resent. */
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
-                      int16_t error); /* batch: NULL: none in particular */
-/* A batch is refused for good: what follows is out of sequence (45). */
+                      int16_t error); /* batch may be NULL */
+/* Records a permanent rejection. Later batches get OUT_OF_ORDER_SEQUENCE_NUMBER. */
 void sequence_refused(struct partition *p, const struct wire_batch *batch);
-/* The same in a transaction: a later one may go on behind the batch's sequence numbers. */
+/* Records a permanent rejection in a transaction. A later transaction may continue after the
+ * batch's sequence numbers. */
 void sequence_rejected_in_transaction(const struct broker *b, struct partition *p,
                                       const struct wire_batch *batch);
-/* A batch was sent to this node for a partition that it does not lead (yet). */
+/* Call when a batch arrives for a partition that this node does not lead, or not yet. */
 void sequence_unled(struct broker *b);
-/* This node begins to lead. */
+/* Call when this node becomes the leader. */
 void sequence_lead(const struct broker *b, struct partition *p);
 
 #endif

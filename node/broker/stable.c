@@ -1,4 +1,4 @@
-/* A partition's memory of transactions, for readers. It is made when the first one comes. */
+/* A partition's transaction state, as readers need it. It is created with the first transaction. */
 #include "broker/stable.h"
 
 #include "log/clean.h"
@@ -10,7 +10,7 @@ int64_t partition_stable_offset(const struct partition *p)
         open = 0;
     if (open >= p->high_watermark)
         return p->high_watermark;
-    int64_t start = plog_start_offset(p->log); /* DeleteRecords may have cut into it */
+    int64_t start = plog_start_offset(p->log); /* DeleteRecords may have passed `open` */
     return open > start ? open : start < p->high_watermark ? start : p->high_watermark;
 }
 
@@ -29,8 +29,8 @@ void partition_aborted(const struct partition *p, int64_t from, int64_t to, abor
 {
     if (!p->outcomes)
         return;
-    /* Told of one whose marker compaction has dropped, a client would leave out all that follows
-     * of its producer. Its records went before the marker. */
+    /* Omit transactions whose marker compaction has dropped, or a client would discard all later
+     * records of that producer. Their records were removed before the marker. */
     int64_t purged = plog_purged_offset(p->log);
     txn_aborted_each(txn_outcomes_aborted(p->outcomes), from > purged ? from : purged, to, visit,
                      arg);

@@ -10,17 +10,16 @@ int64_t partition_stable_offset(const struct partition *p);
 /* Does the transactional batch of this producer at this offset belong to a transaction whose abort
  * marker is in this replica's log? Final below the last stable offset. */
 bool partition_is_aborted(const struct partition *p, int64_t producer_id, int64_t offset);
-/* The first offset of the producer's transaction that has no marker yet; -1: it has none. */
+/* Returns the first offset of the producer's transaction that has no marker yet, or -1. */
 int64_t partition_open_since(const struct partition *p, int64_t producer_id);
-/* Aborted transactions that overlap [from, to), by rising first offset; last_offset is the
- * marker's.
- */
+/* Visits the aborted transactions that overlap [from, to), in order of first offset. last_offset
+ * is the marker's offset. */
 typedef void (*aborted_visit)(void *arg, int64_t producer_id, int64_t first_offset,
                               int64_t last_offset);
 void partition_aborted(const struct partition *p, int64_t from, int64_t to, aborted_visit visit,
                        void *arg);
 
 struct txn_outcomes *partition_outcomes(struct broker *b,
-                                        struct partition *p); /* made if need be */
+                                        struct partition *p); /* created on demand */
 
 #endif

@@ -1,22 +1,25 @@
-/* The log start (start.c): once told to a client it never goes back. */
+/* The log start (start.c). Once reported to a client, it never moves back. */
 #ifndef BROKER_START_H
 #define BROKER_START_H
 
 #include "broker/partition.h"
 
-/* Nothing here tells anybody: what moves is noted (CHANGED_START, CHANGED_WISH). */
+/* These functions notify no waiters. They only record changes (CHANGED_START, CHANGED_WISH). */
 
-/* What clients may be told of it; -1: this node does not know enough yet (it leads since a moment,
- * and some replica that may lead has not told its own), or does not lead. */
+/* Returns the log start that may be reported to clients. Returns -1 if this node is not the
+ * leader, or has just become leader and a replica that may lead has not yet reported its own
+ * start. */
 int64_t start_told(const struct partition *p);
-void start_lead(struct partition *p);   /* it leads from now on */
-void start_resign(struct partition *p); /* it does no more */
-/* DeleteRecords, retention: as far as `offset`, when the in-sync replicas are there. */
+void start_lead(struct partition *p);   /* this node becomes the leader */
+void start_resign(struct partition *p); /* this node stops leading */
+/* For DeleteRecords and retention: raises the start to `offset` once the in-sync replicas have
+ * raised theirs. */
 void start_wish(struct broker *b, struct partition *p, int64_t offset);
-/* A follower has told its start, the ISR is another one, or this log's start has moved. */
+/* Call when a follower has reported its start, the ISR has changed, or this log's start has
+ * moved. */
 void start_moved(struct broker *b, struct partition *p);
-/* A leader's word: the start it wishes, and the one that is held. */
+/* Applies the leader's requested start, and the start that all possible leaders hold. */
 void start_follow(struct broker *b, struct partition *p, int64_t wish, int64_t held);
-void start_retain(struct broker *b); /* what retention asks for, of all that this node leads */
+void start_retain(struct broker *b); /* applies retention to partitions led here */
 
 #endif

@@ -1,4 +1,4 @@
-/* The view becomes rows (topics.c). */
+/* Builds the broker's topic and partition rows from the view (topics.c). */
 #ifndef BROKER_TOPICS_H
 #define BROKER_TOPICS_H
 
@@ -6,7 +6,7 @@
 
 void topics_switch_view(struct broker *b, const struct view *view);
 void topics_remove_orphans(struct broker *b);
-void topics_forget_batches(struct broker *b); /* at the end: frees what queued batches own */
+void topics_forget_batches(struct broker *b); /* at shutdown: frees what queued batches own */
 void topics_free_all(struct broker *b);
 
 #endif

@@ -12,11 +12,11 @@ int16_t transactions_find(struct broker *b, struct slice id, struct coordinator 
         return WIRE_E_INVALID_REQUEST;
     if (error || !groups_may_be_old(b, *out))
         return error;
-    *out = NULL; /* it might fence a producer that has a newer epoch from its successor */
+    *out = NULL; /* it might fence a producer that got a newer epoch from its successor */
     return WIRE_E_NOT_COORDINATOR;
 }
 
-/* ---- messages that come ---- */
+/* ---- incoming messages ---- */
 
 static void refuse_question(struct broker *b, const struct wire_txn_post *post, int16_t error)
 {
@@ -55,9 +55,9 @@ void transactions_hear(struct broker *b, const struct wire_txn_post *post)
     }
 }
 
-/* ---- messages that go ---- */
+/* ---- outgoing messages ---- */
 
-/* By this node's view; -1: nobody. */
+/* Returns the destination node according to this node's view, or -1 if there is none. */
 static int32_t post_node(const struct broker *b, const struct wire_txn_post *post)
 {
     bool to_partition = post->kind < TXN_ASK;
@@ -83,7 +83,7 @@ static void posts_send(struct broker *b, int32_t node, struct wire_txn_post *pos
     broker_peer_send(b, to, broker_request(b, &h, &req));
 }
 
-/* One frame for each node, in the order of the messages. node[] is used up. */
+/* Sends one frame to each node, preserving message order. Overwrites node[]. */
 static void posts_send_all(struct broker *b, struct txn_out *out, int32_t *node)
 {
     struct wire_txn_post *same = arena_alloc(&out->arena, out->posts_n * sizeof *same);
@@ -120,7 +120,7 @@ static void posts_carry(struct broker *b, struct txn_out *out)
         } else if (node[i] == b->config.node_id) {
             node[i] = -1;
             transactions_hear(b, post);
-        } else if (node[i] < 0) { /* others wait behind the batch that asks */
+        } else if (node[i] < 0) { /* fail now: other batches wait behind this one */
             refuse_question(b, post, WIRE_E_COORDINATOR_NOT_AVAILABLE);
         }
     }
@@ -147,7 +147,7 @@ bool transactions_step(struct broker *b)
     return true;
 }
 
-/* ---- time, life, metrics ---- */
+/* ---- timers, lifecycle and metrics ---- */
 
 void transactions_tick(struct broker *b)
 {

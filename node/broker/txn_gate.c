@@ -4,13 +4,13 @@
 
 #include "base/log.h"
 
-/* It is said again until it is answered, or its time is over. */
+/* A request to a coordinator, resent until it gets a response or times out. */
 struct question {
     struct deadline due;
     struct wire_txn_post post;
-    uint64_t row_id;           /* what follows lies in that row, and goes with it */
+    uint64_t row_id;           /* the row that owns gate and part */
     struct txn_gate *gate;     /* borrowed */
-    struct produce_part *part; /* borrowed; of TXN_DOOM */
+    struct produce_part *part; /* borrowed; only for TXN_DOOM */
     int64_t until_ms;
 };
 
@@ -52,7 +52,7 @@ static struct question *question_new(struct broker *b, const struct partition *p
 static void doom_end(struct produce_part *part, int16_t error)
 {
     if (error != WIRE_E_COORDINATOR_NOT_AVAILABLE)
-        return; /* whatever else it is, that transaction will not commit */
+        return; /* with any other result, the transaction cannot commit */
     part->error = WIRE_E_NOT_ENOUGH_REPLICAS;
     part->error_message = "the transaction's coordinator does not respond; try again";
     part->record_errors_n = 0;
@@ -82,7 +82,7 @@ static void question_end(struct broker *b, struct question *q, int16_t error)
         partition_note(b, p, CHANGED_PERMIT);
 }
 
-/* TXN_WAIT: what the partition knows does not tell. */
+/* Returns TXN_WAIT if the partition's own state is not enough to decide. */
 static int16_t gate_look(const struct broker *b, const struct partition *p, struct txn_gate *g)
 {
     int64_t permitted =
@@ -147,7 +147,7 @@ void gate_hear(struct broker *b, const struct wire_txn_post *post)
         question_end(b, q, 0);
         return;
     }
-    /* A permit is of no use yet when its coordinator's view is behind, or a marker is. */
+    /* A permit is not usable yet if the coordinator's view or a marker is lagging. */
     if (passes_soon(error) || (!error && !q->part && p && gate_look(b, p, q->gate) == TXN_WAIT))
         question_again(b, q, BROKER_TXN_ASK_SOON_MS);
     else

@@ -1,6 +1,6 @@
-/* No transaction can hang: a partition takes its batches, and a group its offsets, only with the
- * permit of its coordinator, who will then send a marker. Mostly the permit has come when the
- * client added the partition; else it is asked for here. */
+/* Prevents hanging transactions. A partition accepts a transaction's batches, and a group its
+ * offsets, only with a permit from the coordinator, which will later send a marker. The permit
+ * usually arrives when the client adds the partition. Otherwise it is requested here. */
 #ifndef BROKER_TXN_GATE_H
 #define BROKER_TXN_GATE_H
 
@@ -9,23 +9,25 @@
 
 struct produce_part;
 
-/* Of one batch or commit; lies in its row's arena. */
+/* State for one batch or offset commit, in its row's arena. */
 struct txn_gate {
-    struct slice id; /* transactional; NULL: it is in no transaction */
+    struct slice id; /* transactional ID; NULL: not in a transaction */
     int64_t producer_id;
     int16_t epoch;
-    bool joins;     /* a quarantine, which adds itself */
-    int64_t number; /* of its transaction; -1: not known yet. It never passes as of another */
+    bool joins;     /* a quarantine, which adds itself to the transaction */
+    int64_t number; /* the transaction's number, fixed once known; -1: unknown */
     bool asking;
-    int16_t error; /* the answer */
+    int16_t error; /* the coordinator's response */
 };
 
-/* 0: it may be stored now. TXN_WAIT: call again when the partition tells CHANGED_PERMIT, or, of a
- * row that is no Produce, when that is resumed. COORDINATOR_NOT_AVAILABLE: it is to be sent again.
- * Else why it is refused. */
+/* Returns 0 if the write may be stored now. On TXN_WAIT, call again when the partition reports
+ * CHANGED_PERMIT or, for requests other than Produce, when the row is resumed. On
+ * COORDINATOR_NOT_AVAILABLE, the client must retry. Any other error is the reason for a
+ * rejection. */
 int16_t gate_check(struct broker *b, struct partition *p, struct request_row *row,
                    struct txn_gate *g);
-/* The part is refused for good. Its row waits until the transaction cannot commit any more. */
+/* Call when the part is permanently rejected. Its row waits until the transaction can no longer
+ * commit. */
 void gate_doom(struct broker *b, struct partition *p, struct produce_part *part);
 void gate_hear(struct broker *b, const struct wire_txn_post *post); /* TXN_PERMIT */
 void gate_tick(struct broker *b);

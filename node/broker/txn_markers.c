@@ -3,12 +3,12 @@
 #include "broker/rebuild.h"
 #include "broker/stable.h"
 
-/* What its coordinator is told when the marker is replicated. */
+/* A pending notification to the coordinator, sent when the marker is replicated. */
 struct marker_wait {
-    struct wire_txn_post post; /* owns its id */
+    struct wire_txn_post post; /* owns its transactional ID */
     int64_t offset;            /* that the high watermark must reach */
-    uint64_t record;           /* of groups: the last record of the offsets that it has committed */
-    int64_t until_ms;          /* then the coordinator has asked again */
+    uint64_t record;           /* groups topic: last record of the offsets that it committed */
+    int64_t until_ms;          /* by then the coordinator will have resent its request */
 };
 
 bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
@@ -61,11 +61,11 @@ static void marker_await(struct broker *b, const struct partition *p,
     w.post.transactional_id = slice_of(mem_strndup((const char *)id.p, id.n), id.n);
     MEM_ROOM(t->marker, t->markers_n, t->markers_cap, 16);
     t->marker[t->markers_n++] = w;
-    /* A marker that comes again may be replicated already; and those that wait in vain must go. */
+    /* A resent marker may already be replicated, and expired waits must be removed. */
     t->markers_moved |= w.offset <= p->high_watermark || t->marker[0].until_ms <= b->now_ms;
 }
 
-/* What cannot be done now is not answered: the coordinator says it again. */
+/* A request that cannot be handled now gets no response. The coordinator resends it. */
 void markers_hear(struct broker *b, const struct wire_txn_post *post)
 {
     struct partition *p = txn_led(b, post);
@@ -79,7 +79,7 @@ void markers_hear(struct broker *b, const struct wire_txn_post *post)
                            .commit = post->kind == TXN_COMMIT,
                            .coordinator_epoch = post->leader_epoch,
                            .number = post->number};
-    if (m.number <= w.last.number) { /* it would end the next transaction */
+    if (m.number <= w.last.number) { /* a duplicate marker would end the next transaction */
         m.had = m.number < w.last.number || w.last.had;
     } else {
         m.had =
@@ -94,7 +94,7 @@ void markers_hear(struct broker *b, const struct wire_txn_post *post)
     marker_await(b, p, post, m.had);
 }
 
-/* True: it waits no more. */
+/* Returns true if the wait is over. */
 static bool marker_look(struct broker *b, const struct marker_wait *w)
 {
     const struct partition *p = txn_led(b, &w->post);

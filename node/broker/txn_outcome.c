@@ -1,5 +1,5 @@
-/* The memories of ids and signatures hold offsets and know nothing of transactions. So nothing has
- * to be taken back at an abort, or at a start: the question is asked when a repeat comes. */
+/* The memories of IDs and signatures hold only offsets and ignore transactions. Nothing needs
+ * undoing on an abort or a restart, because the outcome is looked up when a repeat arrives. */
 #include "broker/txn_outcome.h"
 #include "broker/stable.h"
 
@@ -21,7 +21,7 @@ bool txn_outcome_read_header(struct broker *b, struct partition *p, int64_t offs
         (!range.verified && plog_verify(b->store, p->log, &range, NULL)) ||
         b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
         return false;
-    be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* as if it ended here */
+    be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* parse the header only */
     if (wire_batch_parse(slice_of(h, sizeof h), out, NULL))
         return false;
     out->bytes = out->records = SLICE_NULL;
@@ -52,7 +52,7 @@ static void note_any(void *arg, int64_t producer_id, int64_t first_offset, int64
     *(bool *)arg = true;
 }
 
-/* Mostly no transaction is near, and nothing has to be read. */
+/* Usually no transaction overlaps the offset, and nothing has to be read. */
 static bool is_in_doubt(const struct partition *p, int64_t offset)
 {
     bool any = offset >= partition_stable_offset(p);

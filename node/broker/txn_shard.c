@@ -15,8 +15,8 @@ static bool shard_has_room(void *arg, size_t more_bytes)
     return group_entry_has_room(c->shard, more_bytes);
 }
 
-/* This node's view is younger than its election, so it has every topic that an earlier coordinator
- * has seen: one that it lacks is gone. */
+/* This node's view is newer than its election, so it has every topic that an earlier coordinator
+ * has seen. A topic missing from it has been deleted. */
 static int32_t shard_leader_epoch(void *arg, const uint8_t topic[16], int32_t partition)
 {
     const struct coordinator *c = arg;

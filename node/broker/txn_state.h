@@ -1,5 +1,5 @@
-/* What the broker's files for transactions share: messages on their way out (txn/post.h), questions
- * to coordinators (txn_gate.c), markers that are not replicated yet (txn_markers.c). */
+/* State shared by the broker's transaction files: outgoing messages (txn/post.h), requests to
+ * coordinators (txn_gate.c), and markers that are not yet replicated (txn_markers.c). */
 #ifndef BROKER_TXN_STATE_H
 #define BROKER_TXN_STATE_H
 
@@ -10,7 +10,7 @@ struct marker_wait;
 
 struct transactions {
     struct txn_out out;   /* sent before the step ends */
-    struct txn_out taken; /* while it is */
+    struct txn_out taken; /* the messages being sent */
     struct idmap questions;
     struct deadlines questions_due;
     uint64_t next_question;
@@ -26,8 +26,8 @@ static inline struct txn_time txn_now(const struct broker *b)
     return (struct txn_time){b->now_ms, b->group_time.doubted ? -1 : b->time_ms};
 }
 
-/* The partition that a message is about, if this node leads it. Also of a topic that is deleted and
- * kept: it may come back. */
+/* Returns the partition that a message refers to, if this node leads it. Includes soft-deleted
+ * topics, because they may be restored. */
 static inline struct partition *txn_led(const struct broker *b, const struct wire_txn_post *post)
 {
     const struct topic_row *t = topic_by_id(b, post->topic_id);

@@ -3,11 +3,11 @@
 
 #include "base/codec.h"
 
-enum { BATCHES_MAX = 10000 }; /* passed over in one search */
+enum { BATCHES_MAX = 10000 }; /* skipped in one search */
 
 enum holds { HOLDS_NONE, HOLDS_RECORD, HOLDS_UNKNOWN };
 
-/* By the header alone: has the batch a record at `from` or later? */
+/* Judging by the header alone, does the batch have a record at `from` or later? */
 static enum holds header_holds(const struct partition *p, const struct wire_batch *batch,
                                int64_t base_offset, int64_t from)
 {
@@ -30,7 +30,7 @@ static bool records_reach(struct slice bytes, int64_t from)
     return found;
 }
 
-/* The usual case, which must not read and verify a whole batch. */
+/* Fast path for the usual case, which avoids reading and verifying a whole batch. */
 static bool is_record_at(const struct broker *b, struct partition *p, int64_t offset)
 {
     struct plog_range range;
@@ -39,7 +39,7 @@ static bool is_record_at(const struct broker *b, struct partition *p, int64_t of
     if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) || range.size_bytes == 0 ||
         b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
         return false;
-    be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* as if it ended here */
+    be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* parse the header only */
     return !wire_batch_parse(slice_of(h, sizeof h), &batch, NULL) && batch.base_offset <= offset &&
            header_holds(p, &batch, batch.base_offset, offset) == HOLDS_RECORD;
 }
@@ -86,7 +86,7 @@ struct unread unread_first(const struct broker *b, struct partition *p, int64_t 
     if (is_record_at(b, p, s.at) || plog_scan(b->store, p->log, s.at, search_batch, &s, NULL) ||
         s.found)
         return (struct unread){s.at, s.at < partition_stable_offset(p)};
-    /* All groups that have read everything stand in the same gap, so one is remembered. */
+    /* All groups that are caught up are in the same gap, so only one gap is cached. */
     s.at = s.passed < BATCHES_MAX || s.at > end ? end : s.at;
     p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
     return (struct unread){s.at, s.at == end};

@@ -1,6 +1,7 @@
-/* Where the next record for a consumer lies. Many offsets have none: transaction markers, aborted
- * and quarantined records, repeats of `once`, and what compaction has removed. Clients commit the
- * offset after the last record that they received, so these must not count as lag. */
+/* Finds the next record that a consumer would receive. Many offsets have none: transaction
+ * markers, aborted and quarantined records, repeats dropped by `once`, and records removed by
+ * compaction. Clients commit the offset after the last record that they received, so these must
+ * not count as lag. */
 #ifndef BROKER_UNREAD_H
 #define BROKER_UNREAD_H
 
@@ -8,12 +9,12 @@
 
 struct unread {
     int64_t offset; /* in the batch of the first record; `end` if there is none */
-    bool settled;   /* false: its transaction may abort, or the search will go on next time */
+    bool settled;   /* false: its transaction may abort, or the search is unfinished */
 };
-/* Searches [from, end) of a partition that is led here. It may read the disk. What cannot be read
+/* Searches [from, end) of a partition that this node leads. May read the disk. Unreadable data
  * counts as a record. */
 struct unread unread_first(const struct broker *b, struct partition *p, int64_t from, int64_t end);
-/* Has an earlier search shown that there is none? This reads nothing. */
+/* Has an earlier search shown that the range has no record? Does not read the disk. */
 bool unread_is_known_empty(const struct partition *p, int64_t from, int64_t end);
 
 #endif

@@ -1,4 +1,4 @@
-/* How far consumers see a partition: the one place where that is decided. */
+/* The only place that decides how much of a partition consumers can see. */
 #include "broker/visible.h"
 #include "broker/retry_delay.h"
 #include "broker/stable.h"

@@ -1,14 +1,14 @@
-/* How far consumers see a partition (visible.c). */
+/* How much of a partition consumers can see (visible.c). */
 #ifndef BROKER_VISIBLE_H
 #define BROKER_VISIBLE_H
 
 #include "broker/conn.h"
 #include "broker/partition.h"
 
-/* Fetch and ListOffsets show consumers what is below this offset, and nothing else. committed:
- * isolation.level=read_committed. When it rises, CHANGED_WATERMARK or CHANGED_START must be noted:
- * at these the fetches that wait look again. On a retry ladder's rung it also rises with the
- * time: they wait no longer than ladder_due_in_ms. */
+/* Fetch and ListOffsets show consumers only the records below this offset. `committed` means
+ * isolation.level=read_committed. When the offset rises, CHANGED_WATERMARK or CHANGED_START must
+ * be noted, which wakes waiting fetches. In a retry topic it also rises with time, so fetches
+ * wait no longer than ladder_due_in_ms. */
 int64_t visible_offset(const struct broker *b, const struct conn *c, struct partition *p,
                        bool committed);
 

@@ -1,7 +1,7 @@
-/* Who waits for what happens to a partition: producers for their batches to be stable and
- * replicated, readers for records, DeleteRecords for the log start, the coordinator of its groups,
- * and the fetcher that tells the leader how far this node is. The rest of the broker notes what has
- * changed (partition_note) and does not know them. */
+/* Notifies everything that waits on a partition: producers waiting for batches to be stable and
+ * replicated, readers waiting for records, DeleteRecords waiting for the log start, the group
+ * coordinator, and the fetcher that reports this node's progress to the leader. The rest of the
+ * broker only records changes (partition_note) and does not know the waiters. */
 #include "broker/waiters.h"
 #include "broker/deletes.h"
 #include "broker/fetch_wait.h"
@@ -15,7 +15,7 @@ static void tell_readers(struct broker *b, struct partition *p, unsigned change)
 {
     if (change & CHANGED_ROLE)
         fetch_role_moved(b, p);
-    if (change & (CHANGED_WATERMARK | CHANGED_START)) /* the last stable offset moves with both */
+    if (change & (CHANGED_WATERMARK | CHANGED_START)) /* both can move the last stable offset */
         fetch_moved(b, p, true);
     if (change & CHANGED_LOG)
         fetch_moved(b, p, false);
@@ -54,7 +54,7 @@ void waiters_tell(struct broker *b)
     while (b->changed) {
         struct partition *p = b->changed;
         if (p->changed & CHANGED_LOG)
-            offsets_moved(b, p); /* may note more of it */
+            offsets_moved(b, p); /* may record further changes */
         unsigned change = p->changed;
         b->changed = p->changed_next;
         p->changed = 0;
@@ -73,7 +73,7 @@ void waiters_tell_view(struct broker *b)
 
 void waiters_end(struct broker *b, struct partition *p, int16_t error)
 {
-    tell(b, p, p->changed); /* what was reached before has been reached */
+    tell(b, p, p->changed); /* first complete what has already succeeded */
     produce_fail_all(b, p, error);
     deletes_fail_all(b, p, error);
     groups_resign(b, p);

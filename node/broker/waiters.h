@@ -1,20 +1,21 @@
-/* Who waits for what happens to a partition (waiters.c). Nobody else tells them. */
+/* Notification of everything that waits on a partition (waiters.c). No other code notifies these
+ * waiters. */
 #ifndef BROKER_WAITERS_H
 #define BROKER_WAITERS_H
 
 #include "broker/partition.h"
 
-/* Tells all that was noted (partition_note), and what follows from it. */
+/* Delivers all changes recorded by partition_note, and any that result from them. */
 void waiters_tell(struct broker *b);
-/* There is another view: the same, and who waits for views. */
+/* Like waiters_tell, after a view change. Also notifies those waiting for a view. */
 void waiters_tell_view(struct broker *b);
-/* This node leads it no more: batches, DeleteRecords and groups that wait get this error. */
+/* Call when this node stops leading. Waiting batches, DeleteRecords and groups get this error. */
 void waiters_end(struct broker *b, struct partition *p, int16_t error);
-/* The partition is removed: nobody waits for it any more. */
+/* Call when the partition is removed. Ends all waits on it. */
 void waiters_dismiss(struct broker *b, struct partition *p, int16_t error);
-/* A topic is removed: groups forget what they have committed of it. */
+/* Call when a topic is removed. Groups drop their committed offsets for it. */
 void waiters_topic_gone(struct broker *b, struct slice topic);
-/* It was deleted, but kept, and is back. */
+/* Call when a soft-deleted topic is restored. */
 void waiters_topic_back(struct broker *b, struct slice topic);
 
 #endif

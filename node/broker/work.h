@@ -1,4 +1,4 @@
-/* What costs more than a step of the broker may: done on a thread of the judge pool. */
+/* Work that is too expensive for a broker step. It runs on a thread of the validation pool. */
 #ifndef BROKER_WORK_H
 #define BROKER_WORK_H
 
@@ -7,16 +7,17 @@
 
 struct disk;
 
-/* First in a struct of whoever wants it done. Pure: `run` touches nothing but that struct. */
+/* Embedded as the first member of the requester's struct. Pure: `run` touches only that struct. */
 struct work {
-    uint64_t id; /* comes back with it */
-    /* Not NULL: it reads and writes files through this, for as long as it takes. A shell with
-     * threads gives it one apart from the pool, and that thread's disk, in the order of coming. */
+    uint64_t id; /* returned with the result */
+    /* If not NULL, the work does file I/O through this and may take any amount of time. A shell
+     * with threads runs such work in arrival order on a thread outside the pool, using that
+     * thread's disk. */
     struct disk *disk;
-    bool overwrites;   /* it writes into the middle of a file; else it only appends */
-    struct work *next; /* the shell's */
+    bool overwrites;   /* writes into the middle of a file; else only appends */
+    struct work *next; /* for the shell's use */
     void (*run)(struct work *w);
-    void (*free)(struct work *w); /* when nobody waits for it any more */
+    void (*free)(struct work *w); /* called when the result is no longer wanted */
 };
 
 #endif

@@ -1,4 +1,5 @@
-/* What the core begins with: who this node is, and the request that makes a cluster. */
+/* Initial input of the member core: this node's identity, and the request that creates a
+ * cluster. */
 #include "control/internal.h"
 
 #include "base/check.h"
@@ -12,7 +13,8 @@ static void get_random(void *out, size_t n)
     ASSERT(got == (ssize_t)n);
 }
 
-/* A node that began alone registers at once; the others may come late, or never. */
+/* Lists the initial voters, which may register late or never. A node that starts alone registers
+ * immediately. */
 static void name_voters(const struct link_bundle *b, struct request *r)
 {
     if (b->voters_n < 2)
@@ -43,7 +45,7 @@ static struct request *bootstrap(const struct control_config *k)
     r->ca_key_pem = arena_copy(&r->arena, slice_str(b->ca_key_pem));
     name_voters(b, r);
     get_random(r->random, sizeof r->random);
-    /* The cluster's id is made of it: the one that the certificates name. */
+    /* The cluster ID is derived from these bytes, and must match the one in the certificates. */
     if (base64url_get(slice_str(b->identity.cluster_id), id, sizeof id, &n) && n == sizeof id)
         memcpy(r->random, id, sizeof id);
     return r;

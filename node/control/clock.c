@@ -1,5 +1,5 @@
-/* What time of the day it is: placement/clock.h decides, this looks at the machine's clock, asks
- * the voters for theirs, and tells the other threads. */
+/* Tracks the wall-clock time. placement/clock.h makes the decisions. This file reads the
+ * machine's clock, asks the voters for theirs, and publishes the result to the other threads. */
 #include "control/internal.h"
 
 #include "base/log.h"
@@ -16,28 +16,28 @@
 #define NO_BOOT_ID   "-"
 
 enum {
-    ASK_MS = 5000, /* between two questions to the voters */
+    ASK_MS = 5000, /* between requests to the voters */
     ASK_SOON_MS = 500,
     CALL_MS = 2000,
     NOTE_AGAIN_MS = 10000,   /* after the note could not be written */
-    NOTE_UPTIME_MS = 600000, /* without a boot id, the uptime is noted this often */
+    NOTE_UPTIME_MS = 600000, /* without a boot ID, the uptime is saved this often */
 };
 
 enum { MUTE_MAX = 8 };
 
-/* The clock's state in the data directory. The first three are those of struct clock. */
+/* The clock's state in the data directory. The first three fields mirror struct clock. */
 struct note {
     int64_t own_ms, jumped_ms, jumped_to_ms; /* jumped_ms 0: it has not jumped */
     int64_t uptime_ms;                       /* when the note was written */
 };
 
 struct telling {
-    int64_t ask_ms; /* when the voters are asked for theirs again */
+    int64_t ask_ms; /* when to query the voters' clocks again */
     char boot_id[40];
     bool has_note;
     struct note note;
     int64_t note_again_ms;  /* 0: the last write succeeded */
-    int32_t mute[MUTE_MAX]; /* nodes that cannot tell: of an older release */
+    int32_t mute[MUTE_MAX]; /* nodes of an older release, without LINK_CLOCK */
 };
 
 struct question {
@@ -59,9 +59,9 @@ static int32_t *find_mute(struct control *c, int32_t node)
     return NULL;
 }
 
-/* Voters to ask. One of an older release has nothing to say and does not count, but as the
- * controller: its heartbeats tell. Before there is a catalogue a node that can be reached is not
- * alone. */
+/* Counts the voters to query. A voter of an older release cannot respond and counts only if it
+ * is the controller, whose heartbeats carry its time. Before a catalogue exists, a node that has
+ * a peer link is assumed not to be alone. */
 static size_t others(struct control *c)
 {
     const struct view *view = member_view(c->member);
@@ -114,7 +114,8 @@ void clock_asked(struct control *c, struct link_answer *to)
     bytes_free(&out);
 }
 
-/* An older release's clock is one among others: it tells what the machine says, right or wrong. */
+/* An older release reports its machine's clock unchecked, so it counts as just one clock among
+ * the others. */
 void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
 {
     if (find_mute(c, controller))
@@ -122,7 +123,7 @@ void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
                     thread_boot_ms());
 }
 
-/* ---- over a restart ---- */
+/* ---- persistence across restarts ---- */
 
 /* A node that has no other voter to ask would begin by trusting its clock. Its data directory
  * therefore records how the clock relates to the machine's uptime, and any jump that is in doubt.
@@ -199,8 +200,8 @@ static void note(struct control *c, int64_t now_ms)
     }
 }
 
-/* False: it is not a note, or the machine has rebooted since. Without a boot id on either side,
- * only a lower uptime proves a reboot. Release 0.2.0 wrote no uptime. */
+/* Returns false if the text is not a note, or the machine has rebooted since. If either boot ID
+ * is missing, only a lower uptime proves a reboot. Release 0.2.0 wrote no uptime. */
 static bool read_note(const struct telling *t, const char *text, int64_t now_ms, struct note *out)
 {
     int64_t *number[] = {&out->own_ms, &out->jumped_ms, &out->jumped_to_ms, &out->uptime_ms};
@@ -218,7 +219,7 @@ static bool read_note(const struct telling *t, const char *text, int64_t now_ms,
     return now_ms >= out->uptime_ms && now_ms >= out->jumped_ms;
 }
 
-/* A jump while the process was not running counts like one that it has seen. */
+/* A jump while the process was stopped is treated like one that it observed. */
 static void resume(struct control *c, int64_t now_ms)
 {
     struct telling *t = c->telling;
@@ -246,7 +247,7 @@ static void resume(struct control *c, int64_t now_ms)
     }
 }
 
-/* ---- telling ---- */
+/* ---- reporting ---- */
 
 static void tell_people(const struct clock *before, const struct clock *now)
 {
