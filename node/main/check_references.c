@@ -12,7 +12,7 @@ static const struct json_limits limits = {.max_depth = 128};
 struct side {
     struct bytes *request;
     struct json_doc doc;
-    uint32_t list; /* JSON_NONE: it has no documents */
+    uint32_t list; /* JSON_NONE if there are no documents */
 };
 
 static void open_side(struct side *s, struct bytes *request)
@@ -27,7 +27,8 @@ static uint32_t first_of(const struct side *s)
     return s->list == JSON_NONE ? JSON_NONE : json_first(&s->doc, s->list);
 }
 
-/* NULL: it is no contract with a schema; or it is at fault, which the judge will tell. */
+/* Returns NULL if the document is not a contract with a schema, or if it is invalid, which
+ * validation reports later. */
 static struct document *contract_at(const struct side *s, uint32_t i)
 {
     struct document_errors errors = {0};
@@ -49,7 +50,8 @@ static void find_referring(const struct side *s, struct map *names)
     }
 }
 
-/* A fault that is one whatever the registry has must not go away with the schema. */
+/* Detects schema errors that do not depend on the registry. Replacing the schema must not hide
+ * them. */
 static bool is_at_fault(const struct document *d)
 {
     const struct contract *k = &d->topic;
@@ -66,7 +68,7 @@ static bool is_at_fault(const struct document *d)
     return fault;
 }
 
-/* A policy may ask for examples, so one stays where there were any. */
+/* A policy may require examples, so keep one if the contract had any. */
 static void empty_schema(struct contract *k)
 {
     static const char *const empty[] = {

@@ -1,13 +1,13 @@
-/* writ check: a schema with value.references is whole only where a cluster's registry is. One that
- * says nothing stands in for it, so that all the rest of its contract is judged. */
+/* writ check: a schema with value.references can be resolved only by a cluster's registry. It is
+ * replaced with an empty placeholder, so that the rest of its contract can be validated. */
 #ifndef MAIN_CHECK_REFERENCES_H
 #define MAIN_CHECK_REFERENCES_H
 
 #include "base/bytes.h"
 
-/* Two requests with "documents": what is in force (may be empty), and the change. A topic that has
- * references in either gets a stand-in in both, so that no real schema is compared with one. Tells
- * on standard error what is not judged. */
+/* `before` is the current state (may be empty) and `now` is the change; both are requests with
+ * "documents". A topic that has references in either gets a placeholder in both, so that no real
+ * schema is compared with a placeholder. Reports on standard error what is not validated. */
 void stand_in_put(struct bytes *before, struct bytes *now);
 
 #endif

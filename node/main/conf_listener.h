@@ -1,4 +1,4 @@
-/* The setting `listener`: NAME=HOST:PORT and what else that listener has. */
+/* Parses the `listener` setting: NAME=HOST:PORT followed by options. */
 #ifndef MAIN_CONF_LISTENER_H
 #define MAIN_CONF_LISTENER_H
 
@@ -7,7 +7,7 @@
 
 enum { CONF_LISTENERS_MAX = 8, CONF_LISTENER_NAME_MAX = 32 };
 
-enum conf_certificates { /* of clients */
+enum conf_certificates { /* client certificates */
                          CERTIFICATES_NONE,
                          CERTIFICATES_OPTIONAL,
                          CERTIFICATES_REQUIRED,
@@ -15,15 +15,15 @@ enum conf_certificates { /* of clients */
 
 struct conf_listener {
     char name[CONF_LISTENER_NAME_MAX + 1];
-    char listen[256], advertise[256]; /* advertise: never empty; port 0: the one that it gets */
+    char listen[256], advertise[256]; /* advertise is never empty; port 0: the bound port */
     bool tls;
     enum conf_certificates certificates;
     unsigned logins; /* LOGIN_* */
 };
 
-/* none, optional, required; false: it is neither. */
+/* Parses "none", "optional" or "required". Returns false for anything else. */
 bool conf_certificates(struct slice text, enum conf_certificates *out);
-/* All of them, each right by itself; what must hold between them too. */
+/* Parses all listeners, and validates them individually and against each other. */
 int conf_listeners(const struct config *c, struct conf_listener out[CONF_LISTENERS_MAX], size_t *n,
                    struct err *err);
 

@@ -29,7 +29,7 @@ bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user
     struct jwt_who who;
     if (oidc_verify((struct oidc *)arg, token, now_ms, &who, NULL))
         return false;
-    if (!caller_name_ok(slice_str(who.principal))) { /* in Grants it would be several: team:shop */
+    if (!caller_name_ok(slice_str(who.principal))) { /* Grants would read team:shop as a group */
         log_event(LOG_WARN, "main", "a token is of nobody", LOG_T("principal", who.principal));
         return false;
     }

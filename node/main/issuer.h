@@ -1,4 +1,4 @@
-/* The issuer of tokens as the settings name it (room oidc), for all doors. */
+/* Connects the configured token issuer (module oidc) to all listeners. */
 #ifndef MAIN_ISSUER_H
 #define MAIN_ISSUER_H
 
@@ -7,10 +7,11 @@
 #include "policy/caller.h"
 
 int issuer_start(struct node *n, struct err *err);
-/* As broker_config has it; arg: the node's oidc. user: room for a principal and a NUL. */
+/* The token callback of broker_config. `arg` is the node's oidc; `user` receives the principal,
+ * NUL-terminated. */
 bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user[128],
                   int64_t *expires_ms);
-/* The same for a bearer token of the admin API; one that is no JWT is not looked at. */
+/* The same for a bearer token of the admin API. Tokens that are not JWTs are ignored. */
 void issuer_enter(const struct node *n, struct slice token, struct caller *c);
 void issuer_alarm(const struct node *n, struct json_writer *w);
 void issuer_metrics(const struct node *n, struct bytes *out);

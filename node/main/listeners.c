@@ -12,9 +12,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* ---- with TLS ---- */
+/* ---- TLS listeners ---- */
 
-/* A certificate is a login, unless all must show one: then it is asked for besides. */
+/* An optional certificate replaces the login. If certificates are required, the client must log
+ * in as well. */
 static bool needs_login(const struct conf_listener *l, bool certified)
 {
     return l->logins && !(certified && l->certificates == CERTIFICATES_OPTIONAL);
@@ -38,7 +39,7 @@ static bool accepts_principal(struct node *n, const struct tlsproxy_client *g)
     return false;
 }
 
-/* On a thread of the front's. */
+/* Runs on a TLS proxy thread. */
 static void enter(void *arg, const struct tlsproxy_client *g)
 {
     const struct tls_door *e = arg;
@@ -62,7 +63,8 @@ bool doors_admin_is_plain(const struct node *n)
     return strcmp(n->config.admin_tls, "off") == 0;
 }
 
-/* Who logs in besides does that again, and may stay with its certificate. */
+/* A client that also logs in reauthenticates that way, so it need not reconnect to present its
+ * certificate again. */
 static int64_t lifetime_ms(const struct config *c, const struct conf_listener *l)
 {
     return needs_login(l, true) ? 0 : c->login_lifetime_ms;
@@ -75,7 +77,8 @@ static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *
 {
     const struct config *c = &n->config;
     enum conf_certificates certificates;
-    (void)conf_certificates(slice_str(c->admin_certificates), &certificates); /* checked */
+    (void)conf_certificates(slice_str(c->admin_certificates),
+                            &certificates); /* already validated */
     *out = (struct tlsproxy_listener){.host = host,
                                       .whom = "the admin API",
                                       .waits = true,
@@ -177,7 +180,7 @@ void doors_free(struct node *n)
     mem_free(n->doors);
 }
 
-/* ---- all of them ---- */
+/* ---- all listeners ---- */
 
 uint32_t doors_descriptors(const struct config *c)
 {
@@ -204,8 +207,8 @@ static void open_one(struct doors *d, size_t i, struct runtime_config *config)
         .visitor = {.listener = (uint32_t)i + 1, .login_needed = needs_login(l, false)}};
 }
 
-/* kafka-listen, or the first of the others when that is off: the address that `writ status` shows
- * and that nodes of the first release tell their clients. */
+/* Sets up the primary address: kafka-listen, or the first other listener if that is off. `writ
+ * status` shows it, and nodes of the first release advertise it to their clients. */
 static void open_first(struct node *n, struct runtime_config *config)
 {
     const struct config *c = &n->config;
@@ -220,7 +223,7 @@ static void open_first(struct node *n, struct runtime_config *config)
     }
     address_split(told, n->kafka_host, &n->kafka_port);
     config->broker.advertised_host = slice_str(n->kafka_host);
-    config->broker.advertised_port = *c->kafka_advertise ? n->kafka_port : 0; /* 0: as it listens */
+    config->broker.advertised_port = *c->kafka_advertise ? n->kafka_port : 0; /* 0: bound port */
 }
 
 int doors_open(struct node *n, struct runtime_config *config, struct err *err)
@@ -255,9 +258,9 @@ void doors_opened(struct node *n)
     address_join(n->kafka_host, n->kafka_port, n->kafka_address, sizeof n->kafka_address);
 }
 
-/* ---- told ---- */
+/* ---- status, alarms and metrics ---- */
 
-/* By these, commands with --data verify the other nodes (cli/client.h). */
+/* Commands run with --data use these fields to verify the other nodes (cli/client.h). */
 static void put_certificate(const struct doors *d, struct json_writer *w)
 {
     uint8_t digest[TLSPROXY_DIGEST_BYTES];
@@ -291,7 +294,7 @@ void doors_status(const struct node *n, struct json_writer *w)
     json_end_array(w);
 }
 
-/* A controller of the first release does not write down what it is told of them. */
+/* A controller of the first release does not record the listeners that a node registers. */
 static void alarm_unknown(const struct node *n, struct json_writer *w)
 {
     const struct view *v = admin_view(n->admin);

@@ -7,14 +7,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The folder of a path, "." if it names none. */
+/* Returns the directory part of a path, or "." if it has none. */
 static const char *folder_of(const char *path, char copy[PATH_MAX])
 {
     snprintf(copy, PATH_MAX, "%s", path);
     return dirname(copy);
 }
 
-/* What stands behind the data folder in this path, which is there; NULL: it lies elsewhere. */
+/* Returns the part of an existing path that follows the data directory, or NULL if the path is
+ * outside it. */
 static const char *below(const struct config *c, const char *path, char real[PATH_MAX])
 {
     char data[PATH_MAX];
@@ -37,7 +38,7 @@ void log_place_make(const struct config *c)
     if (below(c, folder_of(folder, above), real))
         (void)mkdir(folder, 0750);
     else if (made)
-        (void)rmdir(c->data); /* it is not what is missing */
+        (void)rmdir(c->data); /* the log is not in it after all */
 }
 
 void log_place_name(const struct config *c, char out[256])

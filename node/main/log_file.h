@@ -1,13 +1,14 @@
-/* A log file inside the data folder: it is opened first, so that it tells of all that follows. */
+/* Support for a log file inside the data directory. The log is opened first, so that it covers
+ * the rest of startup. */
 #ifndef MAIN_LOG_FILE_H
 #define MAIN_LOG_FILE_H
 
 #include "main/conf.h"
 
-/* Makes the data folder, and one of the log's own in it, if log-file lies there and they are
- * missing. What cannot be made is told by who needs it. */
+/* If log-file is in the data directory, creates that directory and the log's subdirectory as
+ * needed. Failures are reported later, by the code that needs the directory. */
 void log_place_make(const struct config *c);
-/* The entry of the data folder that is the log's; "": it lies elsewhere. */
+/* Gets the name of the data directory's entry that holds the log, or "" if the log is elsewhere. */
 void log_place_name(const struct config *c, char out[256]);
 
 #endif

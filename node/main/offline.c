@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 enum {
-    ELECTION_MS = 3000, /* a node that has no lease for so long is not waiting for an election */
+    ELECTION_MS = 3000, /* no lease for this long is more than an election */
     LOOK_MS = 50,
     TRIES_MAX = 3, /* the files of a running node may change while they are copied */
     START_MAX_MS = 600000,
@@ -118,7 +118,7 @@ static int await_ready(pid_t *pid, const char *path, struct err *err)
 
 /* ---- */
 
-/* Names the replicas that may lack acknowledged records, and returns their number. */
+/* Prints the replicas that may lack acknowledged records, and returns their number. */
 static size_t tell_behind(const struct remains *r, const struct recovery *plan, const char *topic)
 {
     size_t n = 0;

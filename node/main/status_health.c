@@ -3,7 +3,7 @@
 #include "runtime/metrics.h"
 #include "threads/thread.h"
 
-enum { ELECTION_MS = 3000 }; /* an ordinary change of the controller takes less */
+enum { ELECTION_MS = 3000 }; /* a normal controller change takes less */
 
 static void alarm_majority(const struct control_facts *f, struct json_writer *w)
 {

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 
-/* The broker reports each name once a minute while a client asks for it. */
+/* The broker reports each topic once a minute while a client requests it. */
 enum { SHOWN_MS = 150 * 1000 };
 
 static void copy_text(char *out, size_t size, struct slice text)

@@ -1,5 +1,5 @@
-/* A connection as such: made, waited for, marked for the next turn, killed, buried; what is queued
- * for it, and the lanes that it may stand in. What its death means for others net_turn tells. */
+/* Basic connection handling: creation, polling, marking for the next turn, closing and freeing;
+ * also the output queue and the lanes. net_turn notifies others when a connection has closed. */
 #include "net/conn.h"
 
 #include "base/check.h"
@@ -35,7 +35,7 @@ static uint32_t take_slot(struct net *n)
 static uint32_t *open_count(const struct conn *c)
 {
     struct net_stats *s = &c->net->stats;
-    /* Those that were dialled count when they stand (peer.c). */
+    /* Outgoing connections are counted once they are established (peer.c). */
     return c->kind == CONN_CLIENT ? &s->open : c->kind == CONN_REPLICA ? &s->replica_open : NULL;
 }
 
@@ -43,7 +43,7 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node)
 {
     struct conn *c = MEM_NEW(struct conn);
     int rc = uv_poll_init(n->loop, &c->poll, fd);
-    if (rc) { /* the kernel has no room for one more: as if it had not been accepted */
+    if (rc) { /* out of kernel resources: treat as not accepted */
         log_event(LOG_WARN, "runtime", "connection refused", LOG_T("why", uv_strerror(rc)));
         n->stats.refused++;
         close(fd);
@@ -70,12 +70,12 @@ void conn_set_options(int fd, enum conn_kind kind)
     int on = 1, send_bytes = NET_SEND_BUFFER_BYTES;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    /* A peer that never reads costs the kernel this much and no more. */
+    /* Limit the kernel memory used by a peer that never reads. */
     setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &send_bytes, sizeof send_bytes);
     if (kind == CONN_CLIENT)
         return;
-    /* A node that is cut off sends no reset. What was sent and is not acknowledged, or a window
-     * that stays shut, ends the connection; an idle one is asked every second. */
+    /* An unreachable node sends no reset. Close the connection if sent data stays unacknowledged
+     * or the window stays closed, and probe an idle one every second. */
     unsigned silence_ms = REPLICA_SILENCE_MS;
     int every_s = 1, times = REPLICA_SILENCE_MS / 1000;
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &silence_ms, sizeof silence_ms);
@@ -114,7 +114,7 @@ void conn_arm(struct conn *c)
         want = UV_WRITABLE;
     else if (c->tls && (c->proving || c->tls->write_wants_read || c->tls->read_wants_write))
         want = c->tls->write_wants_read ? UV_READABLE : UV_WRITABLE;
-    /* A connection that is not read from still notices that its peer has gone. */
+    /* Detect a disconnect even while the connection is not being read. */
     if (!want)
         want = UV_DISCONNECT;
     if (want == c->armed)
@@ -123,7 +123,7 @@ void conn_arm(struct conn *c)
     uv_poll_start(&c->poll, want, c->net->on_ready);
 }
 
-/* ---- what is to be sent ---- */
+/* ---- output queue ---- */
 
 void conn_push(struct conn *c, struct out_part part)
 {
@@ -199,7 +199,7 @@ void lane_leave(struct conn *c)
     c->net->stats.resting -= l == &c->net->heavy;
 }
 
-/* ---- its end ---- */
+/* ---- closing ---- */
 
 void conn_proof_ended(struct conn *c)
 {
@@ -219,7 +219,7 @@ static void proof_failed(struct conn *c, const char *why)
     uint64_t now_ms = uv_now(n->loop);
     conn_proof_ended(c);
     n->stats.handshakes_failed++;
-    if (!c->from) /* dialled: peer.c tells it */
+    if (!c->from) /* outgoing connection: peer.c logs it */
         return;
     if (n->proof_logged_ms && now_ms - n->proof_logged_ms < NET_PROOF_LOG_MS) {
         n->proofs_unlogged++;
@@ -257,7 +257,7 @@ void conn_kill(struct conn *c, const char *why)
         --*open_count(c);
     lane_leave(c);
     conn_release(c);
-    conn_mark(c); /* net_turn buries it, and tells lane and peer */
+    conn_mark(c); /* net_turn frees it and notifies lane and peer */
     uv_poll_stop(&c->poll);
     c->why = why;
 }
@@ -295,7 +295,7 @@ void conn_bury(struct conn *c)
         c->net->stats.stalled--;
     tls_session_free(c->tls);
     uv_close((uv_handle_t *)&c->poll, on_closed);
-    /* Only now: uv_close takes the number out of epoll, where a new connection may not stand yet.
-     */
+    /* Close last: uv_close removes the descriptor from epoll, so a new connection must not have
+     * reused its number yet. */
     close(c->fd);
 }

@@ -12,19 +12,19 @@
 #include <time.h>
 
 enum {
-    REFRESH_MS = 300000, /* an issuer takes back a key by leaving it out */
+    REFRESH_MS = 300000, /* an issuer revokes a key by omitting it */
     FILE_REFRESH_MS = 10000,
     RETRY_MS = 10000,
-    FIRST_RETRY_MS = 1000, /* while nobody can come in */
-    ASK_PAUSE_MS = 5000,   /* between two fetches, however many unknown keys are named */
-    TELL_PAUSE_MS = 1000,  /* between two lines of the log about refused tokens */
+    FIRST_RETRY_MS = 1000, /* while there are no keys, so nobody can log in */
+    ASK_PAUSE_MS = 5000,   /* minimum between fetches for unknown keys */
+    TELL_PAUSE_MS = 1000,  /* minimum between logs of rejected tokens */
 };
 
 struct oidc {
     char *issuer, *keys, *authorities, *token_file;
-    struct jwt_terms terms; /* its texts are owned */
+    struct jwt_terms terms; /* strings are owned */
     pthread_t thread;
-    pthread_mutex_t lock; /* of all below; held for moments only */
+    pthread_mutex_t lock; /* protects the fields below; held only briefly */
     pthread_cond_t wake;
     struct jwt_rules *rules; /* NULL: no keys yet */
     struct oidc_facts facts;
@@ -49,7 +49,7 @@ static bool is_stopping(void *arg)
     return stopping;
 }
 
-/* ---- the thread that fetches ---- */
+/* ---- fetcher thread ---- */
 
 static void tell(const struct oidc *o, const struct oidc_facts *before, const struct err *err)
 {
@@ -83,7 +83,7 @@ static void fetch(struct oidc *o)
     }
     bool stopping = o->stopping;
     pthread_mutex_unlock(&o->lock);
-    if (!stopping) /* only this thread writes what is told */
+    if (!stopping) /* no lock: only this thread writes the logged fields */
         tell(o, &before, &err);
     jwt_rules_drop(old);
     bytes_free(&text);
@@ -96,7 +96,8 @@ static int64_t pause_ms(const struct oidc *o)
     return source_is_file(o->keys) ? FILE_REFRESH_MS : REFRESH_MS;
 }
 
-/* Until it is time, or somebody has named a key that is not here. False: it is to end. */
+/* Waits until the next fetch is due or a token names an unknown key. Returns false if the thread
+ * must exit. */
 static bool wait_for_next(struct oidc *o)
 {
     int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
@@ -125,7 +126,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ---- */
+/* ---- public interface ---- */
 
 static void release(struct oidc *o)
 {
@@ -183,7 +184,8 @@ void oidc_stop(struct oidc *o)
     o->stopping = true;
     pthread_cond_signal(&o->wake);
     pthread_mutex_unlock(&o->lock);
-    /* A resolver may take long; the process ends without it then. */
+    /* Name resolution may block for a long time. In that case, let the process exit without
+     * joining the thread. */
     struct timespec until;
     (void)clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += 2;
@@ -191,7 +193,7 @@ void oidc_stop(struct oidc *o)
         release(o);
 }
 
-/* Whoever has a bad token may try often: one line a second. */
+/* Logs at most one line per second, because a client with a bad token may retry often. */
 static void tell_refused(struct oidc *o, const struct err *err)
 {
     int64_t now_ms = clock_ms(CLOCK_MONOTONIC);

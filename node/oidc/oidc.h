@@ -1,6 +1,6 @@
-/* The issuer of tokens (OpenID Connect): its public keys, brought by a thread of its own, and the
- * question whether a token is good. Who asks never waits for the issuer: while it cannot be reached
- * its last keys count. */
+/* Verifies tokens of an OpenID Connect issuer. A dedicated thread fetches the issuer's public
+ * keys, so callers never wait for the issuer. While it is unreachable, its last keys remain in
+ * use. */
 #ifndef OIDC_OIDC_H
 #define OIDC_OIDC_H
 
@@ -10,31 +10,31 @@ struct oidc;
 
 struct oidc_config {
     const char *issuer;      /* "https://login.example.com/realms/shop" */
-    const char *keys;        /* URL or file of its JWK Set; "": as its discovery document says */
-    const char *authorities; /* file of those trusted for fetching; NULL or "": the system's */
-    const char *token_file;  /* of a bearer token for fetching; NULL or "": none */
+    const char *keys;        /* JWK Set URL or file; "": use discovery */
+    const char *authorities; /* CA file for fetching; NULL or "": system CAs */
+    const char *token_file;  /* bearer token for fetching; NULL or "": none */
     struct jwt_terms terms;
 };
 
-/* Begins to fetch. ERR_INVALID: an address that keys must not come from. */
+/* Starts fetching keys. Returns ERR_INVALID if the address is not an allowed key source. */
 int oidc_start(struct oidc **out, const struct oidc_config *config, struct err *err);
-void oidc_stop(struct oidc *o); /* NULL is allowed. Nobody asks any more */
+void oidc_stop(struct oidc *o); /* accepts NULL; no calls may follow */
 
-/* Any thread; costs a signature. ERR_DENIED with why; ERR_UNAVAILABLE: no keys yet. A key that is
- * not known is asked for at the issuer, so the same token may pass a moment later. */
+/* Callable from any thread; costs one signature check. Returns ERR_DENIED with a reason, or
+ * ERR_UNAVAILABLE if there are no keys yet. An unknown key triggers a fetch, so the same token
+ * may be accepted a moment later. */
 int oidc_verify(struct oidc *o, struct slice token, int64_t now_ms, struct jwt_who *out,
                 struct err *err);
 
 struct oidc_facts {
     size_t keys;
-    int64_t fetched_ms; /* wall clock, when the keys came last; 0: never */
-    char problem[256];  /* why the last attempt failed; "": it did not */
+    int64_t fetched_ms; /* wall clock of the last successful fetch; 0: never */
+    char problem[256];  /* why the last fetch failed; "" if it did not */
     uint64_t accepted, refused;
 };
 void oidc_facts(struct oidc *o, struct oidc_facts *out);
 
-/* Are keys that come from here those of the issuer? https://, a file, or http:// at this machine.
- */
+/* Checks that a key source can be trusted: it must be https://, a file, or http:// on loopback. */
 int oidc_check_source(const char *source, struct err *err);
 
 #endif

@@ -125,7 +125,7 @@ static int get(const struct source *s, const char *url, const char *accept, stru
     return rc ? rc : check_status(s, url, status, err);
 }
 
-/* OpenID Connect Discovery 1.0, 4: the document must be the issuer's own. */
+/* OpenID Connect Discovery 1.0, 4: the document must name the configured issuer. */
 static int discover(const struct source *s, char keys[URL_MAX], struct err *err)
 {
     const char *issuer = s->issuer;

@@ -1,4 +1,4 @@
-/* Where an issuer's keys come from. */
+/* Reads an issuer's keys from a file or a URL. */
 #ifndef OIDC_SOURCE_H
 #define OIDC_SOURCE_H
 
@@ -8,14 +8,14 @@
 #include <stdbool.h>
 
 struct source {
-    const char *issuer, *keys; /* keys "": the issuer's discovery document names the address */
+    const char *issuer, *keys;            /* keys "": use the issuer's discovery document */
     const char *authorities, *token_file; /* "": none */
-    bool (*stopped)(void *arg);           /* ends what waits */
+    bool (*stopped)(void *arg);           /* returns true to cancel a wait */
     void *arg;
 };
 
 bool source_is_file(const char *source);
-/* The text of the JWK Set. */
+/* Reads the text of the JWK Set. */
 int source_read(const struct source *s, struct bytes *out, struct err *err);
 
 #endif

@@ -9,14 +9,14 @@ enum { PURSES_SWEPT_FROM = 1024 };
 
 #define US_PER_MS 1000
 #define US_PER_S  1000000
-/* No debt is longer than a day: sums stay far from the end of 64 bits. */
+/* Debt is capped at one day, so that sums cannot overflow 64 bits. */
 #define DEBT_MAX_US (86400ll * US_PER_S)
 
 struct quota_purse {
     struct slice key; /* owned */
     int64_t rate;
-    int64_t paid_us;  /* what was taken is paid for at this time */
-    uint64_t edition; /* of the rules that gave it its rate */
+    int64_t paid_us;  /* time at which past usage is paid off */
+    uint64_t edition; /* version of the rules that set the rate */
     uint32_t refs;
 };
 
@@ -75,7 +75,7 @@ void quota_book_free(struct quota_book *q)
     mem_free(q);
 }
 
-/* Lengths stand in front, so that no two sets of names give the same key. */
+/* Names are length-prefixed, so that different sets of names never give the same key. */
 static struct slice key_of(struct quota_book *q, int kind, const struct slice *name)
 {
     bytes_clear(&q->key);
@@ -102,7 +102,7 @@ void quota_set_rules(struct quota_book *q, const struct quota_rule *rule, size_t
                 rate->of[k] = -1;
             map_put(&q->rules, key, rate);
         }
-        /* Two documents about the same: the smaller limit counts, whatever their order. */
+        /* If two documents name the same client, the lower limit wins regardless of order. */
         for (int k = 0; k < QUOTA_KINDS; k++)
             if (rule[i].rate[k] > 0 && (rate->of[k] < 0 || rule[i].rate[k] < rate->of[k]))
                 rate->of[k] = rule[i].rate[k];
@@ -114,8 +114,8 @@ bool quota_is_empty(const struct quota_book *q)
     return q->rules.n == 0;
 }
 
-/* Purses that nobody holds are kept while they are not full, so that a client does not get rid of
- * its debt by connecting anew. */
+/* Frees unreferenced buckets that are full. The others are kept, so that a client cannot clear
+ * its debt by reconnecting. */
 static void sweep(struct quota_book *q, int64_t now_us)
 {
     struct quota_purse **full = mem_zalloc(q->purses.n + 1, sizeof(struct quota_purse *));
@@ -134,8 +134,8 @@ static void sweep(struct quota_book *q, int64_t now_us)
     q->sweep_from = 2 * q->purses.n < PURSES_SWEPT_FROM ? PURSES_SWEPT_FROM : 2 * q->purses.n;
 }
 
-/* What had been taken when the rules changed is paid for at the higher rate. A lower one applies
- * only to what is taken afterwards. */
+/* If the rate rises, usage from before the rule change is paid off at the new rate. A lower rate
+ * applies only to later usage. */
 static void purse_set_rate(const struct quota_book *q, struct quota_purse *p, int64_t rate)
 {
     int64_t full_us = q->edition_us - (int64_t)QUOTA_BURST_MS * US_PER_MS;
@@ -168,7 +168,8 @@ static struct quota_purse *purse_get(struct quota_book *q, int kind, const struc
     return p;
 }
 
-/* The order in which Kafka looks. In a rule a name is the client's own, "*", or not asked. */
+/* Kafka's lookup order. A rule matches the client's own name ('='), has the default ('*'), or
+ * omits the name (0). */
 static const struct {
     char principal, client_id;
 } order[] = {{'=', '='}, {'=', '*'}, {'=', 0}, {'*', '='},
@@ -192,7 +193,7 @@ static struct quota_purse *find(struct quota_book *q, int kind, const struct sli
         char how[2] = {order[i].principal, order[i].client_id};
         struct slice rule[3] = {asked(how[0], own[0]), asked(how[1], own[1]), SLICE_LIT("")};
         const struct rate *r = rule_at(q, kind, rule);
-        /* Of "*" each one has his own purse. */
+        /* Under "*", each name gets its own bucket. */
         struct slice payer[3] = {how[0] ? own[0] : SLICE_LIT(""), how[1] ? own[1] : SLICE_LIT(""),
                                  SLICE_LIT("")};
         if (r)
@@ -234,7 +235,7 @@ void quota_leave(struct quota_payer *p)
     *p = (struct quota_payer){0};
 }
 
-/* Microseconds in which the rate brings so much. */
+/* Returns the microseconds needed to earn `amount` at the bucket's rate. */
 static int64_t worth_us(const struct quota_purse *p, enum quota_kind kind, uint64_t amount)
 {
     double per_s = kind == QUOTA_REQUESTS ? (double)p->rate * US_PER_S / 100 : (double)p->rate;
