@@ -2,8 +2,8 @@
 
 #include "base/mem.h"
 
-/* As the node has them: versions that a first contract takes over, and that are tried on a value
- * that names none. */
+/* The same limits as in the node: how many versions a first contract adopts, and how many are
+ * tried on a value that names no schema. */
 enum { TAKEN_OVER_MAX = 16, TRIED_MAX = 32 };
 
 static const struct json_limits limits = {.max_depth = 1024};
@@ -17,7 +17,7 @@ static void put_subject(const struct contract *k, bool is_key, struct bytes *pat
     bytes_free(&subject);
 }
 
-/* The version that the registry answers with; its schema is NULL when there is none. */
+/* Requests a version from the registry. The result's schema is NULL if there is none. */
 static struct named_schema ask_version(struct named *n, const char *path, const struct bytes *body)
 {
     struct named_schema found = {0};
@@ -52,7 +52,7 @@ static void find_own(struct takens *t, const struct contract *k, bool is_key)
 
 /* ---- older versions ---- */
 
-/* The schema as the last contract that had it compiled it; NULL: none had it. */
+/* Compiles the schema as in the last contract that used it. Returns NULL if none did. */
 static struct schema *of_contract(const struct json_doc *history, int32_t id)
 {
     struct document_errors errors = {0};
@@ -71,8 +71,8 @@ static struct schema *of_contract(const struct json_doc *history, int32_t id)
     return schema;
 }
 
-/* From the latest version back, until one is not read by this contract or by the one that came
- * after it. */
+/* Collects versions from the latest backwards. Stops at the first that cannot be read by this
+ * contract or by the contract that followed that version. */
 static void walk_versions(struct takens *t, const struct contract *k, bool is_key,
                           const struct json_doc *history)
 {
@@ -165,7 +165,7 @@ void takens_close(struct takens *t)
     named_free(&t->named);
 }
 
-/* ---- what the judge asks ---- */
+/* ---- validator callbacks ---- */
 
 void takens_find(void *arg, bool is_key, const struct frame_name *name, struct judge_named *out)
 {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 enum {
-    TROUBLE_MS = 20000, /* for a leader, and for the log start to move */
+    TROUBLE_MS = 20000, /* wait for a leader, or for the log start to move */
     PAUSE_MS = 100,
-    OFFSETS_MAX_BYTES = 4000, /* in one request; a larger topic takes several */
+    OFFSETS_MAX_BYTES = 4000, /* per request; a larger topic needs several */
 };
 
 struct cut {
@@ -17,7 +17,7 @@ struct cut {
     struct kafka k;
     struct slice topic;
     int32_t partitions_n, only; /* only: -1 for all */
-    int64_t offset, time_ms;    /* -1: not given; neither: the end */
+    int64_t offset, time_ms;    /* -1: not given; both -1: cut at the end */
     int64_t *before;            /* owned; 0 where nothing is to be deleted */
     int64_t records;
 };
@@ -91,7 +91,7 @@ static int find_offsets(struct cut *u)
     return rc;
 }
 
-/* The partitions from *next on, as many as fit into one request. */
+/* Requests the cut for as many partitions, from *next on, as fit into one request. */
 static int request_cut(const struct cut *u, int32_t *next)
 {
     struct bytes path = {0}, accept = {0};

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 enum {
-    WINDOW_MIN = 1000, /* offsets of each partition that are looked at first */
-    WINDOW_TIMES = 8,  /* more each time that too few were wanted */
+    WINDOW_MIN = 1000, /* offsets per partition in the first scan */
+    WINDOW_TIMES = 8,  /* growth factor when too few records matched */
 };
 
 struct mark {
@@ -27,14 +27,15 @@ static int compare_marks(const void *a, const void *b)
     return x->offset < y->offset ? -1 : x->offset > y->offset;
 }
 
-/* How much of a partition has been looked at, and where its chosen records begin. */
+/* How much of a partition has been scanned, and where its chosen records begin. */
 struct part {
-    int64_t start, end; /* of all */
-    int64_t seen;       /* from here on */
-    size_t first, left; /* its marks; those behind `left` are chosen */
+    int64_t start, end; /* the whole offset range */
+    int64_t seen;       /* scanned from this offset on */
+    size_t first, left; /* indexes of marks; chosen from `left` on */
 };
 
-/* The next window of each partition, towards its start. False: all has been seen. */
+/* Moves each partition to its next window, towards the start. Returns false if everything has
+ * been scanned. */
 static bool step_back(struct reader *r, struct part *part, int64_t window)
 {
     bool more = false;

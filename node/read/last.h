@@ -1,11 +1,11 @@
-/* Where the last records of a topic begin. */
+/* Finds where the last records of a topic begin. */
 #ifndef READ_LAST_H
 #define READ_LAST_H
 
 #include "kafkaclient/reader.h"
 
-/* Of partitions that are opened to be read whole: moves their `next` so that the last n records
- * that `wanted` takes come, and what stands between them. */
+/* The partitions must be open over their whole range. Moves their `next` so that reading returns
+ * the last n records that `wanted` accepts, along with the records between them. */
 int last_find(struct reader *r, size_t n,
               bool (*wanted)(void *arg, const struct reader_record *rec), void *arg,
               struct err *err);

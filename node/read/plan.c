@@ -9,11 +9,11 @@ enum { GROUPS_MAX = 500, SAMPLE_MAX = 1000000 };
 
 struct planning {
     struct cli *c;
-    uint64_t sample; /* 0: none is asked for */
-    cJSON *groups;   /* each with its committed offsets; NULL: not asked yet */
+    uint64_t sample; /* 0: no sample requested */
+    cJSON *groups;   /* with committed offsets; NULL: not loaded yet */
     struct bytes impact;
-    bool loses; /* refused, because the topic holds records */
-    int missed; /* something could not be looked at, which has been told: the command's end */
+    bool loses; /* rejected because the topic holds records */
+    int missed; /* exit code of a failed lookup, already reported */
 };
 
 static void add_impact(struct planning *p, const char *code, const char *topic, const char *detail,
@@ -33,7 +33,7 @@ static void add_impact(struct planning *p, const char *code, const char *topic, 
     json_end_object(&w);
 }
 
-/* ---- who reads it ---- */
+/* ---- consumer groups ---- */
 
 static int load_groups(struct planning *p)
 {
@@ -51,7 +51,7 @@ static int load_groups(struct planning *p)
         path_add(&path, answer_text(group, "name"));
         if (rc == 0 && n++ < GROUPS_MAX)
             rc = answer_any(p->c, "GET", bytes_cstr(&path), NULL, &a);
-        if (rc == 0 && a.status == 200 && a.json) { /* else it has gone meanwhile */
+        if (rc == 0 && a.status == 200 && a.json) { /* else deleted meanwhile */
             cJSON_AddItemToArray(p->groups, a.json);
             a.json = NULL;
         }
@@ -63,7 +63,7 @@ static int load_groups(struct planning *p)
     return rc;
 }
 
-/* How far it is behind in the topic; -1: it does not read it. */
+/* Returns the group's lag in the topic, or -1 if it does not read the topic. */
 static double lag_of(const cJSON *group, const char *topic)
 {
     const cJSON *offset;
@@ -77,7 +77,7 @@ static double lag_of(const cJSON *group, const char *topic)
     return lag;
 }
 
-/* "read by the groups billing, search"; nothing when there are none. */
+/* Appends "read by the groups billing, search", or nothing if there are no readers. */
 static int put_readers(struct planning *p, const char *topic, struct bytes *text)
 {
     const cJSON *group;
@@ -105,7 +105,7 @@ static int tell_readers(struct planning *p, const char *topic)
     return rc;
 }
 
-/* ---- its last records ---- */
+/* ---- sampling the last records ---- */
 
 static struct document *document_named(const struct json_doc *request, const char *topic)
 {
@@ -148,7 +148,8 @@ static bool changes(const cJSON *change, const char *pointer)
     return false;
 }
 
-/* Does it change which records the topic takes? A first contract has no fields that differ. */
+/* True if the change affects which records the topic accepts. A first contract lists no changed
+ * fields, and counts as such a change. */
 static bool changes_rules(const cJSON *change)
 {
     const cJSON *fields = cJSON_GetObjectItemCaseSensitive(change, "fields"), *field;
@@ -176,7 +177,8 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
     p->missed = rc ? rc : p->missed;
 }
 
-/* Among what the node says of the change's impact, byte for byte as it stands. */
+/* Appends our items to the "impact" array of the node's response, leaving its other bytes
+ * unchanged. */
 static void put_impact(struct planning *p, struct bytes *body)
 {
     struct json_doc doc = {0};
@@ -214,7 +216,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
         put_impact(p, &out->body);
     }
     json_free(&request);
-    cJSON_Delete(out->json); /* who called parses the whole */
+    cJSON_Delete(out->json); /* the caller parses the extended body */
     out->json = NULL;
     return rc;
 }

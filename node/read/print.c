@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-enum { SHOWN_MAX_BYTES = 16 << 10 }; /* of a value, to people */
+enum { SHOWN_MAX_BYTES = 16 << 10 }; /* per value, in human-readable output */
 
 static struct sign_record take_record(struct printer *p, const struct reader_record *r)
 {
@@ -18,9 +18,9 @@ static struct sign_record take_record(struct printer *p, const struct reader_rec
     return (struct sign_record){p->origin, r->wire.key, r->wire.value, p->header, n};
 }
 
-/* ---- for people ---- */
+/* ---- human-readable output ---- */
 
-/* As some languages write bytes: \xNN is one, so each can be told again. */
+/* Writes a byte string literal, b"...". Each \xNN is one byte, so the bytes can be recovered. */
 static void add_bytes(struct bytes *out, struct slice s)
 {
     bytes_add_str(out, "b\"");
@@ -35,7 +35,8 @@ static void add_bytes(struct bytes *out, struct slice s)
     bytes_add_u8(out, '"');
 }
 
-/* Terminals obey DEL and U+0080 to U+009F, as they do the controls below, which are no text. */
+/* Terminals interpret DEL and U+0080 to U+009F as controls. Values with lower control characters
+ * are already classified as binary. */
 static bool is_obeyed_at(struct slice s, size_t i)
 {
     return s.p[i] == 0x7F || (s.p[i] == 0xC2 && i + 1 < s.n && s.p[i + 1] < 0xA0);
@@ -49,7 +50,7 @@ static bool is_obeyed(struct slice s)
     return false;
 }
 
-/* In JSON they stand only within strings, where an escape means the same. */
+/* In JSON these characters occur only within strings, so escaping them keeps the meaning. */
 static void add_escaped(struct bytes *out, struct slice json)
 {
     for (size_t i = 0; i < json.n; i++) {
@@ -57,12 +58,13 @@ static void add_escaped(struct bytes *out, struct slice json)
             bytes_add_u8(out, json.p[i]);
             continue;
         }
-        i += json.p[i] == 0xC2; /* the second byte is the character's number */
+        i += json.p[i] == 0xC2; /* the second byte equals the code point */
         bytes_printf(out, "\\u%04x", json.p[i]);
     }
 }
 
-/* Only a record's first line begins in the first column, so no value can pretend to be one. */
+/* Indents continuation lines. Only a record's first line starts in column one, so a value cannot
+ * imitate a record. */
 static void add_lines(struct bytes *out, struct slice s)
 {
     for (size_t i = 0; i < s.n; i++) {
@@ -95,7 +97,7 @@ static void add_shown(struct bytes *out, enum shown kind, struct slice s)
     }
 }
 
-/* A key, a header's name or its value, on the line where it stands. */
+/* Appends a key, header name or header value without breaking the line. */
 static void add_short(struct bytes *out, enum shown kind, struct slice s)
 {
     bool long_one = kind == SHOWN_TEXT && memchr(s.p, '\n', s.n) != NULL;
@@ -151,9 +153,9 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
     bytes_add_str(out, kind == SHOWN_NULL ? " (deletes the key)\n" : "\n");
 }
 
-/* ---- for programs ---- */
+/* ---- machine-readable output ---- */
 
-/* "name", or "name_base64" for what is neither JSON nor text. */
+/* Writes the member "name", or "name_base64" if the value is neither JSON nor text. */
 static void put_shown(struct json_writer *w, const char *name, enum shown kind, struct slice s)
 {
     char other[32];
@@ -234,7 +236,8 @@ void printer_record(struct printer *p, const struct reader_record *r)
     (void)output_value(p->c, bytes_slice(&p->line));
 }
 
-/* A key that is shown as JSON is found by any text of that value, and a string without quotes. */
+/* A key shown as JSON matches any equivalent JSON text. A JSON string also matches without its
+ * quotes. */
 static bool means(struct printer *p, struct slice json, struct slice key)
 {
     struct json_doc *doc = &p->values.doc;
@@ -253,7 +256,7 @@ bool printer_has_key(struct printer *p, const struct reader_record *r, struct sl
     enum shown kind = values_show(&p->values, &p->values.key, &s, &text);
     if (kind == SHOWN_JSON) {
         bool found = means(p, text, key);
-        p->values.readable ^= true; /* the key may be from the other kind of output */
+        p->values.readable ^= true; /* `key` may come from the other output format */
         found = found || (values_show(&p->values, &p->values.key, &s, &text) == SHOWN_JSON &&
                           means(p, text, key));
         p->values.readable ^= true;

@@ -1,4 +1,4 @@
-/* One record for people, or as a line of JSON. */
+/* Prints one record in human-readable form or as a line of JSON. */
 #ifndef READ_PRINT_H
 #define READ_PRINT_H
 
@@ -9,16 +9,16 @@
 struct printer {
     const struct cli *c;
     struct slice topic;
-    struct slice origin; /* whose contract and signatures its records have: a quarantine's topic */
+    struct slice origin; /* topic of the contract and signatures, e.g. a quarantine's source */
     struct values values;
     struct signers signers;
-    struct sign_header *header; /* of the record at hand */
+    struct sign_header *header; /* headers of the current record */
     size_t headers_cap;
     struct bytes line;
 };
 
 void printer_record(struct printer *p, const struct reader_record *r);
-/* Is that its key: the bytes themselves, or what is shown for them in any output? */
+/* True if `key` matches the record's key, either as raw bytes or as shown in any output format. */
 bool printer_has_key(struct printer *p, const struct reader_record *r, struct slice key);
 void printer_free(struct printer *p);
 

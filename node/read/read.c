@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 enum {
-    LAST_N = 10,             /* shown when nobody says from where */
-    OPEN_TROUBLE_MS = 30000, /* until a dead node's partitions have another leader */
-    TOLD_AFTER_MS = 3000,    /* trouble that takes longer is told */
-    TROUBLE_MAX_MS = 120000, /* and waited out that long */
+    LAST_N = 10,             /* records shown without --from */
+    OPEN_TROUBLE_MS = 30000, /* wait for a failed node's leaders to be replaced */
+    TOLD_AFTER_MS = 3000,    /* report failures that last longer */
+    TROUBLE_MAX_MS = 120000, /* give up after this long */
     FOLLOW_WAIT_MS = 500,
 };
 
@@ -24,20 +24,20 @@ struct look {
     struct kafka k;
     struct reader r;
     struct printer p;
-    struct slice key;  /* only records with it; p == NULL: any */
+    struct slice key;  /* filter by this key; p == NULL: no filter */
     int32_t partition; /* -1: all */
     uint64_t limit;    /* 0: none */
     bool last, follow;
 };
 
-static volatile sig_atomic_t stopped; /* the signal that asked to stop */
+static volatile sig_atomic_t stopped; /* the signal received, or 0 */
 
 static void on_signal(int number)
 {
     stopped = number;
 }
 
-/* The first one ends the command after a whole record; the second one at once. */
+/* The first signal ends the command after a complete record; a second one ends it immediately. */
 static void watch_signals(void)
 {
     struct sigaction act = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND};
@@ -45,7 +45,7 @@ static void watch_signals(void)
     (void)sigaction(SIGTERM, &act, NULL);
 }
 
-/* ---- what was asked for ---- */
+/* ---- options and start position ---- */
 
 static int take_options(struct look *l)
 {
@@ -73,7 +73,7 @@ static bool is_offset(const char *text)
     return text[0] != '\0' && strspn(text, "0123456789") == strlen(text) && strlen(text) < 19;
 }
 
-/* An offset, a time, "start" or "end" -> the offset in one partition. */
+/* Converts an offset, a time, "start" or "end" to an offset in one partition. */
 static int find_place(struct look *l, const char *option, const char *text,
                       const struct reader_partition *p, int64_t *out)
 {
@@ -151,7 +151,7 @@ static int find_start(struct look *l)
 
 /* ---- reading ---- */
 
-/* From here on only what is new. */
+/* Removes the end offsets, so that the reader follows new records. */
 static void go_on(struct look *l)
 {
     for (int32_t i = 0; i < l->r.partitions_n; i++)
@@ -159,7 +159,8 @@ static void go_on(struct look *l)
             l->r.partition[i].end = READER_ENDLESS;
 }
 
-/* A node has died, and perhaps another one takes over. False: it takes too long. */
+/* Decides whether to retry after a node failure, since another node may take over. Returns false
+ * on timeout or for other errors. */
 static bool wait_out(const struct err *err, int64_t *since_ms)
 {
     int64_t now_ms = clock_monotonic_ms();
@@ -172,7 +173,8 @@ static bool wait_out(const struct err *err, int64_t *since_ms)
     return now_ms - *since_ms < TROUBLE_MAX_MS;
 }
 
-/* The program that reads what is printed has ended; a write would say so, but none may come. */
+/* True if the process reading our output has exited. A write would detect this, but there may be
+ * nothing to write. */
 static bool reader_has_gone(void)
 {
     struct pollfd out = {.fd = STDOUT_FILENO};
@@ -246,8 +248,8 @@ static void tell_undecided(const struct look *l)
                           i);
 }
 
-/* The topic whose contract and signatures the records have. That a name is of a retry ladder, and
- * not only looks so, the cluster says. */
+/* Returns the topic whose contract and signatures apply to the records. If the name looks like
+ * that of a retry topic, asks the cluster whether it really is one. */
 static struct slice origin_of(const struct cli *c, const char *topic)
 {
     struct slice name = slice_str(topic), of = name;
@@ -298,7 +300,7 @@ int read_run(struct cli *c)
     }
     kafka_close(&l.k);
     printer_free(&l.p);
-    if (stopped != 0) { /* as the shell expects it */
+    if (stopped != 0) { /* die by the signal, as the shell expects */
         (void)fflush(stdout);
         (void)raise(stopped);
     }

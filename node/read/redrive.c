@@ -1,10 +1,11 @@
-/* writ redrive. The node judges, stores the good ones and puts the others behind the end of the
- * quarantine (node/broker/produce.c); here its batches are handed over one by one, each with a
- * producer id and a sequence that follow from its place in the quarantine. So one that is handed
- * over again, because the answer was lost or this program ended, is stored once. What has been
- * handed over is deleted there: its log start is all that has to be remembered.
+/* writ redrive. The node validates the records, stores the valid ones and appends the others to
+ * the quarantine again (node/broker/produce.c). This file submits the quarantine's batches one
+ * by one, each with a producer ID and sequence derived from its position there. A batch that is
+ * resubmitted, because the response was lost or this program exited, is therefore stored only
+ * once. Submitted batches are deleted from the quarantine, so its log start is the only progress
+ * state.
  *
- * A group's dead letters are taken in the same way, and go to the first rung of its ladder. */
+ * A group's dead letters are handled in the same way, and go to its first retry topic. */
 #include "read/read.h"
 
 #include "base/codec.h"
@@ -33,19 +34,19 @@ struct reason {
 struct redrive {
     struct cli *c;
     struct kafka k;
-    struct slice topic; /* where they go */
-    char *quarantine;   /* owned; where they lie: a group's dead letters too */
-    const char *group;  /* NULL: they are the topic's refused ones */
+    struct slice topic; /* destination */
+    char *quarantine;   /* owned; source: quarantine or dead-letter topic */
+    const char *group;  /* NULL: redrive the topic's quarantine */
     char rung[LADDER_NAME_SIZE];
     bool asks; /* --dry-run */
     uint64_t seen, refused, total;
-    uint64_t left_out, repeats; /* of those seen: superseded; dropped by `once` */
+    uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     struct superseded superseded;
-    uint64_t undecided; /* offsets from where a transaction is open */
+    uint64_t undecided; /* offsets held back by an open transaction */
     struct reason reason[REASONS_MAX];
     size_t reasons_n;
     struct progress progress;
-    struct bytes batch; /* the one that is handed over */
+    struct bytes batch; /* the batch being submitted */
 };
 
 static volatile sig_atomic_t stopped;
@@ -78,7 +79,7 @@ static int64_t producer_of(const struct redrive *r, int32_t partition)
     return (int64_t)(id >> 2) | QUARANTINE_PRODUCER_ID;
 }
 
-/* All of its records were sent to the same partition. */
+/* Finds the batch's original partition, which is the same for all its records. */
 static int partition_of(const struct wire_batch *b, int32_t *out, struct err *err)
 {
     struct bytes plain = {0};
@@ -105,7 +106,7 @@ static int partition_of(const struct wire_batch *b, int32_t *out, struct err *er
     return rc;
 }
 
-/* A ladder's topics have as many partitions each. */
+/* A group's retry and dead-letter topics all have the same number of partitions. */
 static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, struct err *err)
 {
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->topic);
@@ -151,7 +152,8 @@ static int hand_over_once(struct redrive *r, int32_t partition,
                : rc;
 }
 
-/* *waits: nothing was done, because a transaction in the topic may have written its keys. */
+/* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
+ * written its keys. */
 static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
                      struct err *err)
 {
@@ -178,7 +180,8 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
             rc = hand_over_once(r, partition, &answer, err);
         while (kafka_again(&r->k, rc, &since_ms));
     }
-    /* An interrupted redrive has stored it, when fewer of its records were superseded. */
+    /* An interrupted redrive already stored this batch, at a time when fewer of its records were
+     * superseded. */
     if (rc == ERR_CONFLICT && left_out > 0 && answer != NULL &&
         answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
         return 0;
@@ -225,7 +228,7 @@ static int forget(struct redrive *r, int32_t partition, int64_t offset, struct e
     return rc;
 }
 
-/* What one Fetch has brought; the answer that held it is gone with the next request. */
+/* A copy of one Fetch's result, because the next request invalidates the response. */
 struct fetched {
     struct bytes records;
     struct records_aborted aborted;
@@ -285,7 +288,7 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
     return rc;
 }
 
-/* ---- all of it ---- */
+/* ---- the whole quarantine ---- */
 
 static int find_superseded(struct redrive *r, struct err *err)
 {
@@ -305,7 +308,8 @@ static int find_superseded(struct redrive *r, struct err *err)
     return r->asks ? 0 : rc;
 }
 
-/* What lies there now; what is refused again goes behind it. */
+/* Redrives up to the current end offsets. Records that are rejected again are appended after
+ * them. */
 static int redrive_all(struct redrive *r, struct err *err)
 {
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
@@ -340,7 +344,7 @@ static int redrive_all(struct redrive *r, struct err *err)
     return rc;
 }
 
-/* It stands in the audit log before anything is done. */
+/* Records the redrive in the audit log before anything is changed. */
 static int tell_audit(const struct redrive *r)
 {
     struct bytes path = {0};
@@ -430,7 +434,7 @@ static void tell(const struct redrive *r)
                      r->undecided);
 }
 
-/* Where they lie, and where they go. */
+/* Determines the source and destination topics. */
 static int find_names(struct redrive *r)
 {
     char spelled[LADDER_NAME_SIZE], dead[LADDER_NAME_SIZE];

@@ -83,7 +83,7 @@ static int parse_target(struct reset *r)
             "(2026-12-21, today; UTC) or a duration before now (2h), not \"%s\"",
             to);
     if (r->target == TO_TIME && r->value < 0)
-        r->value = 0; /* negative times have special meanings in ListOffsets */
+        r->value = 0; /* negative times are special in ListOffsets */
     return 0;
 }
 
@@ -104,7 +104,7 @@ static int find_group(struct reset *r)
     kind_path(&path, "groups", r->c->argument[0]);
     int64_t until_ms = clock_monotonic_ms() + TROUBLE_MS;
     int rc = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
-    while (rc == 0 && a.status == 503 && clock_monotonic_ms() < until_ms) { /* a new coordinator */
+    while (rc == 0 && a.status == 503 && clock_monotonic_ms() < until_ms) { /* coordinator change */
         answer_free(&a);
         clock_pause_ms(CLI_JOB_PAUSE_MS);
         rc = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
