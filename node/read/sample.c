@@ -15,16 +15,16 @@ struct sample {
     struct judge_context ctx;
     struct judge_seen seen;
     struct judge_scratch *scratch;
-    struct sign_header *header; /* of the record that is judged */
+    struct sign_header *header; /* headers of the record being validated */
     size_t headers_cap;
     uint64_t judged, refused;
-    struct who who[WHO_MAX]; /* the last one: all that have no room */
+    struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;
     char first[600];
 };
 
-/* The judge's rules that ask for nothing but the record and the contract. The others go by when it
- * came, over which connection, and by the keys of that time. */
+/* The validation rules that depend only on the record and the contract. The others depend on the
+ * arrival time, the connection, or the keys valid at that time. */
 static const char *const rules[] = {
     "record.size", "tombstone", "key", "headers", "signature.present", "value.schema",
 };
@@ -63,8 +63,8 @@ bool sample_depends_on(const char *pointer)
     return is_among(pointer, fields, sizeof fields / sizeof fields[0]);
 }
 
-/* A signature's key is called PRODUCER/KEY. It is not checked here: the record was, when it came.
- */
+/* A signature's key ID is PRODUCER/KEY. The signature is not verified here, because the record
+ * was checked on arrival. */
 static void producer_of(const struct reader_record *r, char out[80])
 {
     struct sign_envelope e;

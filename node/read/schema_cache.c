@@ -7,7 +7,7 @@
 #include "schema/bundle.h"
 
 enum {
-    NAMED_MAX = 1000, /* those that come after are not looked for */
+    NAMED_MAX = 1000, /* further schemas are not looked up */
     REFERENCES_MAX = 256,
     DEPTH_MAX = 16,
 };
@@ -41,7 +41,7 @@ static bool has(const struct texts *t, struct slice name)
 
 static bool take_references(struct texts *t, const struct json_doc *doc, unsigned depth);
 
-/* One version of a subject, with what it refers to before it. */
+/* Adds one version of a subject, preceded by the schemas that it references. */
 static bool take_reference(struct texts *t, struct slice name, const char *subject,
                            const char *version, unsigned depth)
 {
@@ -113,7 +113,8 @@ uint64_t named_identity(enum schema_format format, struct slice text)
     return identity;
 }
 
-/* A contract has in one text what applications register with references. */
+/* Inlines the references first, because a contract has in one text what applications register
+ * with references. */
 static uint64_t identity_of(const struct texts *t, enum schema_format format, struct slice text)
 {
     struct bytes whole = {0};
@@ -132,7 +133,7 @@ const char *named_type(enum schema_format format)
     return types[format];
 }
 
-/* Avro, where it does not say. */
+/* The default is Avro. */
 static enum schema_format format_of(const struct json_doc *doc)
 {
     for (enum schema_format f = SCHEMA_JSON; f <= SCHEMA_MSGPACK; f++)

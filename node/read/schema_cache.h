@@ -1,4 +1,4 @@
-/* Schemas that values name: asked from the registry, each once. */
+/* A cache of the schemas that values name. Each is fetched from the registry once. */
 #ifndef READ_SCHEMA_CACHE_H
 #define READ_SCHEMA_CACHE_H
 
@@ -7,30 +7,32 @@
 
 struct named_schema {
     struct frame_name name;
-    struct schema *schema; /* NULL: there is none, or this program cannot use it */
-    uint64_t identity;     /* as named_identity has it */
+    struct schema *schema; /* NULL: not found, or unusable by this program */
+    uint64_t identity;     /* see named_identity */
 };
 
 struct named {
     const struct cli *c;
-    struct schema_options options; /* with which they are compiled */
+    struct schema_options options; /* for compiling the schemas */
     struct named_schema *item;     /* owned */
     size_t n, cap;
-    bool unanswered; /* the registry has not said whether it has one of them */
+    bool unanswered; /* a lookup failed without a definite response */
 };
 
-/* Its schema is borrowed until named_free. */
+/* The returned schema is borrowed until named_free. */
 struct named_schema named_find(struct named *n, const struct frame_name *name);
 void named_free(struct named *n);
 
-/* The registry's schemaType of a format that has schemas. */
+/* Returns the registry's schemaType for a format, which must be one that has schemas. */
 const char *named_type(enum schema_format format);
-/* Equal for texts that the registry takes for the same schema. The text compiles. */
+/* Returns a hash that is equal for texts that the registry treats as the same schema. The text
+ * must compile. */
 uint64_t named_identity(enum schema_format format, struct slice text);
-/* Puts what a contract's value.references name into its schema, as the node does when it applies
- * it. False: one of them cannot be had. */
+/* Inlines a contract's value.references into its schema, as the node does when it applies the
+ * contract. Returns false if a reference cannot be resolved. */
 bool named_put_references(struct named *n, struct document *d);
-/* Asks the registry. The document's texts live in the arena. False: there is none. */
+/* Sends a request to the registry. The text of `doc` is allocated in the arena. Returns false if
+ * no document was received. */
 bool named_ask(struct named *n, const char *path, const struct bytes *body, struct arena *arena,
                struct json_doc *doc);
 

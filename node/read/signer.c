@@ -3,9 +3,10 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-enum { KEYS_MAX = 1000 }; /* those that come after are asked for each time */
+enum { KEYS_MAX = 1000 }; /* further keys are fetched each time */
 
-/* kid is PRODUCER/KEY. A key is public, whereas the reader may not see its Producer. */
+/* kid is PRODUCER/KEY. Fetches the key itself, which is public, because the user may lack
+ * permission to see the Producer. */
 static void ask(const struct cli *c, struct signer_key *out)
 {
     const char *slash = strchr(out->kid, '/');

@@ -1,4 +1,5 @@
-/* Who signed a record, and does the signature hold? Keys come from the admin API, each once. */
+/* Finds out who signed a record and verifies the signature. Each key is fetched once from the
+ * admin API. */
 #ifndef READ_SIGNER_H
 #define READ_SIGNER_H
 
@@ -7,9 +8,9 @@
 
 enum signer_state {
     SIGNER_NONE,    /* not signed */
-    SIGNER_VALID,   /* by this key, for this topic, key and value */
-    SIGNER_INVALID, /* altered, copied from another topic, or no signature at all */
-    SIGNER_UNKNOWN, /* there is no such key (any more) */
+    SIGNER_VALID,   /* valid for this topic, key and value */
+    SIGNER_INVALID, /* altered, copied from another topic, or malformed */
+    SIGNER_UNKNOWN, /* the signing key does not exist (any more) */
 };
 
 struct signer_key {
@@ -22,7 +23,7 @@ struct signers {
     const struct cli *c;
     struct signer_key *item; /* owned */
     size_t n, cap;
-    char kid[SIGN_PROTECTED_MAX_BYTES]; /* of the last record, "" when it cannot be read */
+    char kid[SIGN_PROTECTED_MAX_BYTES]; /* of the last record; "" if unreadable */
 };
 
 enum signer_state signers_check(struct signers *s, const struct sign_record *r);

@@ -16,7 +16,7 @@ static const struct column columns[] = {
 
 struct sized {
     cJSON *item;
-    int64_t *largest; /* of each partition's replicas */
+    int64_t *largest; /* size of each partition's largest replica */
     int32_t partitions_n;
     int64_t size, disk;
 };

@@ -6,13 +6,13 @@
 #include <poll.h>
 #include <stdlib.h>
 
-enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* of a contract that does not set it */
+enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* default if the contract sets none */
 enum { OPEN_PAUSE_MS = 100, OPEN_WAIT_MS = 3000 };  /* for a transaction to end */
 
 struct write {
     bool present;
-    bool stamped; /* its time is the broker's */
-    bool early;   /* it was there before this redrive began */
+    bool stamped; /* time_ms is the broker's append time */
+    bool early;   /* written before this redrive began */
     int64_t offset, time_ms;
 };
 
@@ -21,7 +21,7 @@ struct writes {
     uint64_t old;                    /* quarantined records that are older than memory_ms */
 };
 
-/* What the quarantine's headers say of a record. */
+/* A record's origin, according to its quarantine headers. */
 struct origin {
     int32_t partition;
     int64_t offset; /* -1: not known */
@@ -78,7 +78,7 @@ static struct origin origin_of(const struct wire_record *record)
     struct wire_header_iter it;
     struct wire_record_header h;
     wire_header_iter_init(&it, record);
-    while (wire_header_next(&it, &h)) /* it counts only as the last one */
+    while (wire_header_next(&it, &h)) /* the offset header must be last */
         o.offset = slice_eq_str(h.key, QUARANTINE_OFFSET_HEADER) ? number_of(h.value) : -1;
     return o;
 }
@@ -91,7 +91,7 @@ static struct slice key_of(struct superseded *s, int32_t partition, struct slice
     return bytes_slice(&s->key);
 }
 
-/* To the ends that the reader has. progress: NULL after the first scan. */
+/* Reads up to the reader's end offsets. `progress` is NULL after the first scan. */
 static int read_topic(struct superseded *s, struct progress *progress, struct err *err)
 {
     const struct reader_record *r;
@@ -114,7 +114,7 @@ static int read_topic(struct superseded *s, struct progress *progress, struct er
     return rc;
 }
 
-/* wanted: by partition of the topic. */
+/* Sets wanted[i] for each partition i of the topic that has quarantined records. */
 static int read_quarantine(struct superseded *s, struct slice quarantine, bool *wanted,
                            struct err *err)
 {
@@ -187,8 +187,8 @@ int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided
     return rc;
 }
 
-/* Without an offset, as release 0.2.0 quarantined records, times decide; in a tie the topic wins.
- */
+/* Records quarantined by release 0.2.0 have no offset, so compare times instead. In a tie, the
+ * topic's record wins. */
 static bool is_later(const struct write *w, const struct origin *o, int64_t time_ms)
 {
     if (o->offset >= 0)
@@ -196,8 +196,8 @@ static bool is_later(const struct write *w, const struct origin *o, int64_t time
     return w->time_ms >= o->came_ms || (!w->stamped && w->time_ms >= time_ms);
 }
 
-/* A redrive keeps the order of the quarantine. So a redriven record can be newer only than one that
- * a redrive has rejected again, which then has the offset that it would have had. */
+/* A redrive preserves the quarantine's order, so a redriven record can only overtake one that a
+ * redrive rejected again. Such a record carries the offset that it would have had. */
 static bool has_overtaken(const struct write *w, const struct origin *o, int64_t time_ms)
 {
     if (w->offset < o->offset)

@@ -1,5 +1,5 @@
-/* Which quarantined records of a compacted topic have a key that has been written since. Redriving
- * one would make an old value the current one, or bring back a deleted key. */
+/* Finds the quarantined records of a compacted topic whose key has been written since. Redriving
+ * one would make an old value current, or bring back a deleted key. */
 #ifndef READ_SUPERSEDED_H
 #define READ_SUPERSEDED_H
 
@@ -9,9 +9,10 @@
 #include "kafkaclient/reader.h"
 
 struct superseded {
-    bool compacted; /* otherwise no record is superseded, and only superseded_free may be called */
-    int64_t memory_ms; /* how long the topic keeps the last write of a key at least */
-    /* Records that are older than that and whose key the topic lacks: it may have been deleted. */
+    bool compacted;    /* if false, none is superseded; call only superseded_free */
+    int64_t memory_ms; /* minimum retention of a key's last write */
+    /* The number of records older than memory_ms whose key is not in the topic, and so may have
+     * been deleted. */
     uint64_t doubtful;
     struct reader topic;
     struct map keys; /* partition and key of each quarantined record -> its last writes */
@@ -19,13 +20,14 @@ struct superseded {
     struct bytes key;
 };
 
-/* Reads the topic's contract. 0, or an exit code after a message. superseded_free in any case. */
+/* Reads the topic's contract. Returns 0, or an exit code after printing a message. Call
+ * superseded_free in either case. */
 int superseded_init(struct superseded *s, const struct cli *c, const char *topic);
 /* Reads the quarantine and the partitions of the topic that its records are for. */
 int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
                     struct slice quarantine, struct err *err);
-/* Reads what has been written to the partition meanwhile. *undecided: a transaction that is still
- * open hides part of it. */
+/* Reads what has been written to the partition since the last read. Sets *undecided if an open
+ * transaction hides part of it. */
 int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err);
 /* Appends the quarantine's batch without its superseded records, or nothing if none is left, and
  * sets *left_out to their number. */

@@ -98,7 +98,8 @@ static int find_at(struct transactions *t, struct slice topic, int32_t partition
                              (long long)offset, SLICE_FMT(topic), partition);
 }
 
-/* Each attempt looks again, so that a later transaction of the producer is left alone. */
+/* Each attempt looks up the transaction again, to avoid aborting a later one of the same
+ * producer. */
 static int abort_at(struct transactions *t, const struct cli *c, struct transaction *x,
                     struct err *err)
 {

@@ -28,8 +28,8 @@ static int by_producer(const void *left, const void *right)
                    ((const struct transaction *)right)->producer_id);
 }
 
-/* A partition knows only producer ids, and the coordinators supply the rest. They are not waited
- * for, because their loss is a reason to run this command. */
+/* Adds the coordinators' details, since a partition knows only producer IDs. Does not wait for
+ * unavailable coordinators, because their loss is a reason to run this command. */
 static void add_ids(struct transactions *t)
 {
     struct transaction *found = t->item;

@@ -6,7 +6,7 @@
 #include "kafkaclient/kafka.h"
 
 struct transaction {
-    struct slice id, state; /* empty if no coordinator tells the caller about it */
+    struct slice id, state;                      /* empty if no coordinator reports it */
     int64_t producer_id, started_ms, timeout_ms; /* -1: not known */
     int32_t epoch, coordinator;
     struct wire_describe_transactions_response_topic *topic;

@@ -5,8 +5,8 @@
 
 static const struct json_limits limits = {.max_depth = 1024, .allow_duplicates = true};
 
-/* A contract that a later release wrote may be more than this one knows: then values are shown as
- * those of a topic without one. */
+/* A contract written by a later release may use features unknown to this one. Values are then
+ * shown as if the topic had no contract. */
 static void take_contract(struct values *v, struct slice answer)
 {
     struct document_errors errors = {0};
@@ -82,8 +82,8 @@ enum shown values_kind(struct slice s)
     return utf8_valid(s) ? SHOWN_TEXT : SHOWN_BINARY;
 }
 
-/* Without a schema a text such as 12 or true stays a text, so that a topic's values do not change
- * their kind; what is whole as a JSON object or array is one. */
+/* Without a schema, only a complete object or array is shown as JSON. Text such as 12 or true
+ * stays text, so that the type does not vary between a topic's values. */
 static enum shown show_plain(struct values *v, struct slice s, struct slice *out)
 {
     if (s.n > 1 && (s.p[0] == '{' || s.p[0] == '[') && is_json(v, s)) {
@@ -95,8 +95,8 @@ static enum shown show_plain(struct values *v, struct slice s, struct slice *out
     return values_kind(s);
 }
 
-/* By a schema, into v->text. index: where the record says which of its messages it is; NULL: it
- * does not. */
+/* Decodes with a schema into v->text. `index` holds the record's message index, which selects a
+ * message of the schema, or is NULL if there is none. */
 static bool print_by(struct values *v, const struct schema *schema, struct slice *index,
                      struct slice *s)
 {
@@ -113,7 +113,8 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
     return true;
 }
 
-/* By the schema that the record names, whatever the contract says: it may be older than that. */
+/* Decodes with the schema that the record names, regardless of the contract, because the record
+ * may predate the contract. */
 static bool print_named(struct values *v, const struct values_part *part,
                         const struct sign_record *r, struct slice s)
 {

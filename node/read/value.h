@@ -1,5 +1,5 @@
-/* Values and keys as people and programs read them: JSON where a schema or the bytes say what they
- * are, else text, else bytes. */
+/* Formats values and keys for output: as JSON if a schema or the bytes themselves allow it,
+ * otherwise as text, otherwise as bytes. */
 #ifndef READ_VALUE_H
 #define READ_VALUE_H
 
@@ -9,13 +9,13 @@
 #include "sign/sign.h"
 
 enum shown {
-    SHOWN_NULL,   /* there is none */
+    SHOWN_NULL,   /* null key or value */
     SHOWN_JSON,   /* one line */
     SHOWN_TEXT,   /* UTF-8 */
-    SHOWN_BINARY, /* as it is */
+    SHOWN_BINARY, /* raw bytes */
 };
 
-/* Values, or keys. */
+/* How to decode either the values or the keys. */
 struct values_part {
     struct schema *schema; /* the contract's; NULL: none */
     enum framing framing;
@@ -24,23 +24,23 @@ struct values_part {
 
 struct values {
     struct values_part value, key;
-    bool readable; /* decimals, dates and the like as people write them */
+    bool readable; /* show decimals, dates, etc. in readable form */
     struct named named;
     struct schema_scratch *scratch;
     struct json_doc doc;
-    struct bytes text; /* of the last one that was shown */
+    struct bytes text; /* the last formatted result */
 };
 
-/* The topic's contract, from the admin API. 0, or an exit code after a message. may_lack: that
- * there is no such topic is no failure (a quarantine outlives its own). values_close in any case.
- */
+/* Fetches the topic's contract from the admin API. With may_lack, a missing topic is not an
+ * error (a quarantine can outlive its topic). Returns 0, or an exit code after printing a
+ * message. Call values_close in either case. */
 int values_open(struct values *v, const struct cli *c, struct slice topic, bool may_lack);
 void values_close(struct values *v);
 
-/* A value or key of a record with these headers. *out: as the result says, valid until the next
- * call. */
+/* Formats the record's value or key, using its headers. *out has the returned kind and is valid
+ * until the next call. */
 enum shown values_show(struct values *v, const struct values_part *part,
                        const struct sign_record *r, struct slice *out);
-enum shown values_kind(struct slice s); /* of bytes that have no schema: text or not */
+enum shown values_kind(struct slice s); /* classifies bytes without a schema */
 
 #endif

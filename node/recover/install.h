@@ -1,10 +1,11 @@
-/* How the files of a recovery replace the old ones, so that a crash at any moment leaves either the
- * old state or one from which the next start or the next `writ recover` completes the new one.
+/* Replaces the old files with the recovered ones. A crash at any point leaves either the old
+ * state or one that the next startup or `writ recover` completes. One directory is renamed
+ * through three stages:
  *
- *   recovery.tmp/new/   is written and synced; it counts for nothing
- *   recovery/           is its name from the moment at which the recovery counts. Each old file
- *                       moves into it, and then the one in new/ takes its place
- *   before-recovery-N/  is its name at the end, with the old files in it */
+ *   recovery.tmp/new/   The new files are written and synced, but have no effect yet.
+ *   recovery/           The recovery is committed. Each old file is moved in here, and then
+ *                       the one in new/ takes its place.
+ *   before-recovery-N/  The recovery is complete. The directory holds the old files. */
 #ifndef RECOVER_INSTALL_H
 #define RECOVER_INSTALL_H
 
@@ -15,15 +16,15 @@
 #define INSTALL_STAGE     "recovery.tmp"
 #define INSTALL_STAGE_NEW INSTALL_STAGE "/new"
 
-/* Takes the lock that a node holds while it runs. ERR_CONFLICT: one does. Close *lock_fd to end it.
- */
+/* Takes the lock that a running node holds, or returns ERR_CONFLICT if it is held. Close
+ * *lock_fd to release it. */
 int install_lock(const char *data, int *lock_fd, struct err *err);
-/* The following two need the lock. */
+/* These two functions require the lock. */
 int install_commit(const char *data, struct err *err);
 int install_finish(const char *data, struct err *err);
 
 bool install_is_pending(const char *data);
-/* For the start of a node: completes what is pending, under the lock. */
+/* Called at node startup. Takes the lock and completes a pending recovery. */
 int install_resume(const char *data, struct err *err);
 
 #endif

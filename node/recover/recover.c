@@ -47,7 +47,7 @@ static int check_options(const struct cli *c)
     return 0;
 }
 
-/* ---- who survives ---- */
+/* ---- the survivors ---- */
 
 static bool is_same(const struct survivor *a, const struct survivor *b)
 {
@@ -88,7 +88,7 @@ static int read_files(struct job *j)
                           self->id);
 }
 
-/* Every survivor comes to the same choice, whatever the order of the files. */
+/* A total order, so every survivor makes the same choice regardless of the order of the files. */
 static bool is_newer(const struct survivor *a, const struct survivor *b)
 {
     if (a->version != b->version)
@@ -120,7 +120,7 @@ static int make_plan(struct job *j)
     return 0;
 }
 
-/* ---- is the rest really lost? ---- */
+/* ---- checking that the other nodes are lost ---- */
 
 static bool answers(struct slice address)
 {
@@ -156,7 +156,7 @@ static int check_needed(const struct job *j)
                             "intact. If that is another program, add --accept split-cluster",
                             n->id, SLICE_FMT(n->peer_address));
     }
-    bool newest = true; /* an older catalogue may not know who votes */
+    bool newest = true; /* an older catalogue may list outdated voters */
     for (size_t i = 0; i < j->files_n; i++)
         newest &= j->file[i].version <= j->r->self.version;
     if (!newest || left <= voters / 2 || (overridden && lost))
@@ -168,7 +168,7 @@ static int check_needed(const struct job *j)
                     lost ? ", and replace the lost nodes with writ node replace" : "");
 }
 
-/* ---- */
+/* ---- the command ---- */
 
 static void tell_done(const struct job *j)
 {
@@ -199,7 +199,7 @@ static int recover(struct job *j)
     return text ? 0 : report_print(j->c, j->r, &j->plan, true);
 }
 
-/* The node could not read files that belong to root. */
+/* Switches to the directory's owner, because the node could not read files owned by root. */
 static int become_owner(const char *data)
 {
     char path[PATH_MAX];

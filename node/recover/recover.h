@@ -1,4 +1,4 @@
-/* writ recover: makes a working cluster of the nodes that survive the loss of a majority. */
+/* writ recover: forms a working cluster from the surviving nodes after a majority is lost. */
 #ifndef RECOVER_RECOVER_H
 #define RECOVER_RECOVER_H
 
