@@ -9,7 +9,7 @@ static bool is_lost(const struct view_node *n, const struct recovery *plan)
     return !view_node_is_gone(n) && !recover_survives(plan, n->id);
 }
 
-/* Replicas of partitions that were created after this copy of the catalogue. */
+/* Counts the replicas of partitions that were created after this copy of the catalogue. */
 static size_t unknown_replicas(const struct view *v, const struct recovery *plan)
 {
     size_t n = 0;
@@ -89,7 +89,7 @@ static int print_value(const struct cli *c, const struct remains *r, const struc
 struct totals {
     size_t of[RECOVER_LOST + 1];
     size_t groups; /* partitions of the groups' topic that are not in sync */
-    size_t weaker; /* topics that will acknowledge with fewer replicas than they ask for */
+    size_t weaker; /* topics left with fewer than min_insync_replicas */
 };
 
 static int32_t surviving(const struct view_partition *p, const struct recovery *plan)
@@ -118,7 +118,7 @@ static void print_topic(const struct view_topic *t, const struct recovery *plan,
     y->weaker += weaker;
 }
 
-/* The time of the last audit record that was made again from Raft's log; "" if there is none. */
+/* Gets the time of the last audit record regenerated from Raft's log, or "" if there is none. */
 static void last_change(const struct remains *r, char out[TIME_TEXT_SIZE])
 {
     size_t at = r->audit.n ? r->audit.n - 1 : 0;

@@ -1,11 +1,11 @@
-/* What a recovery keeps and what it may lose, for the operator. */
+/* Reports to the operator what a recovery keeps and what it may lose. */
 #ifndef RECOVER_REPORT_H
 #define RECOVER_REPORT_H
 
 #include "cli/tool.h"
 #include "recover/survivor.h"
 
-/* As text, or in the format of -o. `done`: the recovery has been made. */
+/* Prints text, or the format given by -o. `done` means that the recovery has been performed. */
 int report_print(const struct cli *c, const struct remains *r, const struct recovery *plan,
                  bool done);
 

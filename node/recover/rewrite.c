@@ -17,7 +17,7 @@
 
 #define AUDIT_FILE "audit/audit.log"
 
-enum { TERM_GAP = 1000 }; /* beyond the elections that the lost nodes may have held */
+enum { TERM_GAP = 1000 }; /* skips terms that the lost nodes may have used */
 
 static int decide(struct remains *r, const struct recovery *plan, const char *reason,
                   struct err *err)
@@ -57,8 +57,9 @@ static int write_raft(const struct remains *r, bool first, const char *stage, st
     return rc;
 }
 
-/* The old file may go beyond the catalogue, by changes that reached this node but not its Raft log.
- * It is kept as far as the snapshot covers it; the rest was made again from the entries. */
+/* The old file may be ahead of the catalogue, with changes that reached this node but not its
+ * Raft log. Copy only the part that the snapshot covers; the rest was regenerated from the log
+ * entries. */
 static bool copy_audit(const struct remains *r, FILE *out)
 {
     static const char prefix[] = "{\"seq\":";
@@ -107,8 +108,9 @@ static void add_peer(struct cluster_peers *peers, const struct view_node *n)
     memcpy(p->link_public, n->link_key, sizeof p->link_public);
 }
 
-/* A lost node keeps only a former key, so it is told that it was removed from the first moment. The
- * bundle forgets the first voters, who would otherwise be let in until the catalogue is there. */
+/* A lost node's key becomes a former key, so that the node is rejected as removed right from
+ * startup. The initial voters are cleared from the bundle, because they would otherwise be
+ * accepted until the catalogue is available. */
 static int write_identity(struct remains *r, const struct recovery *plan, int stage_fd,
                           struct err *err)
 {

@@ -1,12 +1,13 @@
-/* The control files with which a survivor starts after a recovery. The first voter gets the
- * recovered catalogue. The others get none, and fetch it from that node as if they had joined. */
+/* Writes the control files with which a survivor starts after a recovery. The first voter gets
+ * the recovered catalogue. The others get none, and fetch it from that node as if they had
+ * joined. */
 #ifndef RECOVER_REWRITE_H
 #define RECOVER_REWRITE_H
 
 #include "recover/survivor.h"
 
-/* Writes and installs them in `target`: the data directory, whose lock the caller holds, or its
- * shadow. `reason` is for the audit log and may be NULL. */
+/* Writes and installs the files in `target`, which is the data directory (the caller holds its
+ * lock) or its temporary copy. `reason` is for the audit log and may be NULL. */
 int rewrite_directory(struct remains *r, const struct recovery *plan, const char *reason,
                       const char *target, struct err *err);
 

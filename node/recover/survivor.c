@@ -46,7 +46,7 @@ static void on_apply(void *arg, uint64_t index, uint64_t term, struct slice entr
     result_free(&result);
 }
 
-/* The image that a node keeps while it does not vote counts if it is newer than Raft's log. */
+/* Loads the catalogue image that a non-voting node keeps, if it is newer than Raft's log. */
 static int load_image(struct remains *r, int dir_fd, struct err *err)
 {
     struct stat st;
@@ -113,7 +113,7 @@ static int load_replicas(struct survivor *s, int dir_fd, struct err *err)
     return rc;
 }
 
-/* ---- */
+/* ---- opening and closing ---- */
 
 static int load(struct remains *r, int dir_fd, struct err *err)
 {

@@ -1,4 +1,4 @@
-/* What a data directory holds, read without changing it and without the rest of its cluster. */
+/* Reads the state of a data directory without modifying it or contacting its cluster. */
 #ifndef RECOVER_SURVIVOR_H
 #define RECOVER_SURVIVOR_H
 
@@ -6,13 +6,13 @@
 #include "identity/cluster_file.h"
 #include "recover/temporary_copy.h"
 
-/* What the survivors tell each other, in a file. It has no secrets. */
+/* The summary that survivors exchange in a file. It contains no secrets. */
 struct survivor {
     char cluster_id[64];
     int32_t id;
     uint64_t raft_id;      /* identifies the data directory */
     uint64_t broker_epoch; /* of the last start that reached a controller */
-    uint64_t version;      /* of its catalogue; 0: it has none */
+    uint64_t version;      /* catalogue version; 0: no catalogue */
     uint64_t last_term;
     struct recover_replica *replica; /* owned; sorted */
     size_t replicas_n;
@@ -28,12 +28,12 @@ struct remains {
     struct link_bundle bundle;
     struct catalogue *catalogue;
     const struct view *view; /* before the recovery */
-    uint64_t term;           /* Raft's */
+    uint64_t term;           /* Raft term */
     /* The audit records of the entries that were applied here, from number audit_from on. */
     struct bytes audit;
     uint64_t audit_from;
 };
-/* remains_close in any case. */
+/* Call remains_close even on failure. */
 int remains_open(struct remains **out, const char *data, struct err *err);
 void remains_close(struct remains *r);
 

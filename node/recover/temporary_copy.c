@@ -28,7 +28,8 @@ int tree_remove(const char *path)
     return ok || errno == ENOENT ? 0 : -errno;
 }
 
-/* The directory holds the node's keys, so it must go however this process and its children end. */
+/* Forks a process that removes the directory. It holds the node's keys, so it must be removed no
+ * matter how this process and its children exit. */
 static int start_keeper(struct shadow *s, struct err *err)
 {
     int ends[2];
@@ -39,7 +40,7 @@ static int start_keeper(struct shadow *s, struct err *err)
         (void)setsid();
         (void)signal(SIGTERM, SIG_IGN);
         (void)dup2(ends[0], STDIN_FILENO);
-        closefrom(STDIN_FILENO + 1); /* above all the data directory's lock, which it would keep */
+        closefrom(STDIN_FILENO + 1); /* in particular, do not keep the data directory's lock */
         while (read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR)
             ;
         _exit(tree_remove(s->path) ? 1 : 0);
@@ -49,11 +50,11 @@ static int start_keeper(struct shadow *s, struct err *err)
     return 0;
 }
 
-/* ---- filling it ---- */
+/* ---- filling the copy ---- */
 
 struct filling {
     const struct shadow *s;
-    int from, to; /* the two directories */
+    int from, to; /* directory descriptors */
     struct err *err;
 };
 typedef int (*entry_visit)(struct filling *f, const char *name);
@@ -64,7 +65,7 @@ static int failed(const struct filling *f, const char *what, const char *name, i
                    error == ENOSPC ? "; set TMPDIR to a directory with more free space" : "");
 }
 
-/* A file that is absent is left out: a running node may just have removed it. */
+/* Skips a missing file, because a running node may just have removed it. */
 static int copy_file(struct filling *f, const char *name)
 {
     int from = openat(f->from, name, O_RDONLY | O_CLOEXEC);
@@ -113,7 +114,7 @@ static int copy_checkpoint(struct filling *f, const char *name)
     return strstr(name, "/checkpoint.") ? copy_file(f, name) : 0;
 }
 
-/* In the order in which the files refer to each other, in case the node is running. */
+/* Copies in the order in which the files refer to each other, in case the node is running. */
 static int fill(struct filling *f)
 {
     static const char *const files[] = {"node.json", "token",    CLUSTER_FILE,

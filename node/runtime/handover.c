@@ -1,4 +1,4 @@
-/* Clients that have come in elsewhere: with TLS, or by the admin port. */
+/* Passes clients that were accepted by the TLS proxy or on the admin port to the data thread. */
 #include "runtime/internal.h"
 
 #include "address/address.h"
@@ -16,7 +16,7 @@ struct guest {
     struct caller caller;
 };
 
-/* On the data thread; b NULL: it has ended. */
+/* Runs on the data thread. b is NULL if the broker has stopped. */
 static void enter(void *arg, struct broker *b)
 {
     struct guest *g = arg;

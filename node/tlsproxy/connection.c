@@ -16,7 +16,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* ---- what TLS reads and writes ---- */
+/* ---- OpenSSL's BIO ---- */
 
 static int take_input(BIO *b, char *out, size_t n, size_t *got)
 {
@@ -57,7 +57,7 @@ BIO_METHOD *passage_method(void)
     return m;
 }
 
-/* ---- who it is ---- */
+/* ---- client identity ---- */
 
 static void note(struct passage *s)
 {
@@ -65,7 +65,7 @@ static void note(struct passage *s)
     const char *why = ERR_reason_error_string(e);
     long verify = SSL_get_verify_result(s->ssl);
     if (*s->why)
-        return; /* on_verify knows it better */
+        return; /* on_verify has set a more precise reason */
     if (verify != X509_V_OK)
         (void)snprintf(s->why, sizeof s->why, "its certificate: %s",
                        X509_verify_cert_error_string(verify));
@@ -76,7 +76,7 @@ static void note(struct passage *s)
         (void)snprintf(s->why, sizeof s->why, "%s", why ? why : "TLS failed");
 }
 
-/* The certificate is good; it must be somebody's, too. */
+/* The certificate must be valid and must also map to a principal. */
 static int on_verify(int ok, X509_STORE_CTX *ctx)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(ctx, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -99,9 +99,9 @@ static int on_verify(int ok, X509_STORE_CTX *ctx)
     return 0;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
-/* Small answers at once, dead clients noticed. */
+/* Send small responses without delay, and detect dead clients. */
 static void set_options(int fd)
 {
     int on = 1;
@@ -117,7 +117,7 @@ struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door 
     struct passage *s = MEM_NEW(struct passage);
     BIO *bio = BIO_new(method);
     s->ssl = SSL_new(ctx);
-    ASSERT(s->ssl && bio); /* memory */
+    ASSERT(s->ssl && bio); /* fails only when out of memory */
     BIO_set_data(bio, s);
     BIO_set_init(bio, 1);
     SSL_set_bio(s->ssl, bio, bio);
@@ -148,9 +148,10 @@ void passage_free(struct passage *s)
     mem_free(s);
 }
 
-/* ---- what epoll waits for ---- */
+/* ---- epoll registration ---- */
 
-/* Nothing is wanted: it is taken out, since an end is told all the same, again and again. */
+/* If no events are wanted, remove the socket from epoll, which would otherwise report a hangup
+ * repeatedly. */
 static void arm(struct passage *s, struct side *side, uint32_t want)
 {
     struct epoll_event ev = {.events = want, .data.ptr = side};
@@ -171,7 +172,7 @@ void passage_leave(struct passage *s)
     arm(s, &s->inner, 0);
 }
 
-/* ---- what was not taken ---- */
+/* ---- unsent data ---- */
 
 static void keep(struct backlog *b, const uint8_t *p, size_t n)
 {
@@ -185,7 +186,7 @@ static void keep(struct backlog *b, const uint8_t *p, size_t n)
     *b = (struct backlog){.p = all, .n = b->n + n};
 }
 
-/* How many bytes the socket took; -1: it is dead. */
+/* Returns the number of bytes sent, or -1 if the socket has failed. */
 static ssize_t push(int fd, const uint8_t *p, size_t n)
 {
     ssize_t sent = n ? send(fd, p, n, MSG_DONTWAIT | MSG_NOSIGNAL) : 0;
@@ -210,8 +211,8 @@ static bool drain(struct backlog *b, int fd)
 
 /* ---- to the client ---- */
 
-/* What TLS has written since. Nothing stays behind, whatever happens: the next connection of this
- * thread would send it. */
+/* Sends or queues OpenSSL's pending output. The shared buffer must be emptied even on failure,
+ * or the thread's next connection would send its contents. */
 static bool send_sealed(struct passage *s)
 {
     struct bytes *b = &s->scratch->sealed;
@@ -258,7 +259,7 @@ static bool read_inner(struct passage *s)
 
 /* ---- from the client ---- */
 
-/* Its first word: now somebody serves it. */
+/* On the client's first data, creates the socket pair and passes one end to the server. */
 static bool enter(struct passage *s)
 {
     int pair[2];
@@ -285,7 +286,7 @@ static bool give(struct passage *s, const uint8_t *p, size_t n)
         return false;
     atomic_fetch_add_explicit(&s->door->stats->in_bytes, n, memory_order_relaxed);
     ssize_t sent = s->deaf ? (ssize_t)n : push(s->inner.fd, p, n);
-    if (sent < 0) { /* whoever serves has closed; what it said before still goes out */
+    if (sent < 0) { /* the server has closed; still deliver its output */
         s->deaf = true;
         return true;
     }
@@ -293,7 +294,7 @@ static bool give(struct passage *s, const uint8_t *p, size_t n)
     return true;
 }
 
-/* All that has come, as plain text. */
+/* Decrypts all received input and forwards it. */
 static bool unseal(struct passage *s)
 {
     struct scratch *w = s->scratch;
@@ -312,7 +313,7 @@ static bool unseal(struct passage *s)
     return ok && give(s, w->plain, n);
 }
 
-/* It is told why, and may read that before the connection is gone. */
+/* Sends the TLS alert, and gives the client time to read it before closing. */
 static bool refuse(struct passage *s)
 {
     note(s);
@@ -322,7 +323,8 @@ static bool refuse(struct passage *s)
     return send_sealed(s);
 }
 
-/* It is to show its certificate anew when that has ended, or sooner. */
+/* Sets when the client must reconnect: when its certificate expires or after lifetime_ms,
+ * whichever comes first. */
 static void set_end(struct passage *s)
 {
     const X509 *own = SSL_get0_peer_certificate(s->ssl);
@@ -364,7 +366,8 @@ static bool take(struct passage *s, const uint8_t *p, size_t n)
     return false;
 }
 
-/* It does not begin with TLS, and need not here: it goes on as it is. */
+/* If the client does not start with TLS and the listener allows plaintext, passes its socket
+ * directly to the server and returns true. */
 static bool is_plain(struct passage *s)
 {
     enum { HANDSHAKE_RECORD = 22 }; /* RFC 8446 5.1 */
@@ -407,9 +410,10 @@ static bool read_client(struct passage *s)
     return true;
 }
 
-/* ---- all together ---- */
+/* ---- event handling ---- */
 
-/* Tells each side of the other's end, once it has all that came before. False: both have ended. */
+/* Forwards end of stream in each direction once the preceding data is sent. Returns false when
+ * both sides have ended. */
 static bool settle(struct passage *s)
 {
     if (s->client_ended && !s->in.n && !s->inner_told && s->inner.fd >= 0) {
@@ -470,7 +474,7 @@ static bool flush(struct passage *s)
 {
     if (s->out.n && !drain(&s->out, s->client.fd))
         return false;
-    if (s->inner_ended && s->deadline_ms) /* as long as it takes something */
+    if (s->inner_ended && s->deadline_ms) /* extend while the client keeps reading */
         s->deadline_ms = s->scratch->now_ms + TLSPROXY_LINGER_MS;
     return true;
 }

@@ -1,5 +1,6 @@
-/* One connection: TLS on the client's side, a plain socket pair on the other, and what either has
- * not taken yet. It belongs to one thread (struct carrier) at a time. Internal to the room. */
+/* One proxied connection (a "passage"): TLS on the client's side, a plaintext socket pair on the
+ * other, and the data that either side has not accepted yet. It belongs to one thread (struct
+ * carrier) at a time. Internal to the module. */
 #ifndef TLSPROXY_CONNECTION_H
 #define TLSPROXY_CONNECTION_H
 
@@ -11,13 +12,13 @@
 
 struct passage;
 
-/* What a thread has for all of its connections, one after the other. */
+/* Per-thread state and buffers, used by the thread's connections in turn. */
 struct scratch {
     int epoll_fd;
     uint64_t now_ms;
-    struct slice input;      /* of the client, for TLS to take */
-    uint8_t *cipher, *plain; /* what was read last */
-    struct bytes sealed;     /* of TLS, for the client */
+    struct slice input;      /* client data for OpenSSL to read */
+    uint8_t *cipher, *plain; /* the most recently read data */
+    struct bytes sealed;     /* OpenSSL's output for the client */
 };
 
 struct tlsproxy_stats {
@@ -25,16 +26,16 @@ struct tlsproxy_stats {
     _Atomic uint32_t open;
 };
 
-/* A door as its connections see it. */
+/* The listener state that its connections need. */
 struct door {
-    struct tlsproxy_listener is; /* without its texts */
+    struct tlsproxy_listener is; /* `host` is cleared */
     const struct mapping *mapping;
     struct tlsproxy_stats *stats;
 };
 
-/* What epoll tells of. */
+/* A descriptor registered with epoll. */
 struct side {
-    struct passage *passage; /* NULL: not one of a passage */
+    struct passage *passage; /* NULL: not part of a connection */
     int fd;                  /* -1: none */
     uint32_t armed;
 };
@@ -46,47 +47,47 @@ struct backlog {
 
 enum passage_state {
     PASSAGE_HANDSHAKE,
-    PASSAGE_SILENT,  /* proven, and nothing said */
-    PASSAGE_OPEN,    /* somebody serves it */
-    PASSAGE_REFUSED, /* told why; what it still sends is thrown away */
+    PASSAGE_SILENT,  /* handshake done, no data yet */
+    PASSAGE_OPEN,    /* passed to the server */
+    PASSAGE_REFUSED, /* alert sent; further input is discarded */
 };
 
 struct passage {
     struct passage *next, *prev;
-    struct scratch *scratch; /* of its thread */
+    struct scratch *scratch; /* the owning thread's */
     const struct door *door;
     enum passage_state state;
     struct side client, inner;
     SSL *ssl;                      /* owned */
-    struct backlog in, out, early; /* early: came with the end of the handshake */
+    struct backlog in, out, early; /* early: arrived with the end of the handshake */
     uint32_t in_chunk, out_chunk;
-    bool client_ended, inner_ended; /* no more comes from there */
-    bool client_told, inner_told;   /* and it knows that no more comes from the other */
-    bool deaf;                      /* nobody reads what the client says */
+    bool client_ended, inner_ended; /* end of stream received from that side */
+    bool client_told, inner_told;   /* end of stream forwarded to that side */
+    bool deaf;                      /* the server no longer reads */
     bool dead;
     size_t shaken_bytes;
     uint64_t began_ms, deadline_ms; /* deadline_ms: 0: none */
-    uint64_t until_ms;              /* then it is to come anew; 0: never */
-    bool leaves;                    /* for that: nothing more is taken from the client */
-    uint64_t edition;               /* of what its certificate has been judged by */
+    uint64_t until_ms;              /* when the client must reconnect; 0: never */
+    bool leaves;                    /* must reconnect: its input is no longer read */
+    uint64_t edition;               /* version of the trust store that verified it */
     char peer[ADDRESS_TEXT_BYTES];
     char principal[MAPPING_NAME_MAX + 1]; /* "": none */
-    char why[256];                        /* of a failure */
+    char why[256];                        /* reason for a failure */
 };
 
 struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door *door, int fd,
                             const struct address *from);
 void passage_free(struct passage *s);
-/* From now on it is of this thread. False: it has ended. */
+/* Attaches the connection to the calling thread. Returns false if it has ended. */
 bool passage_join(struct passage *s, struct scratch *scratch);
 void passage_leave(struct passage *s);
-/* False: it has ended, or could not go on (why). */
+/* Handles epoll events. Returns false if the connection has ended or failed (see `why`). */
 bool passage_ready(struct passage *s, const struct side *side, uint32_t events);
-/* The client is to come anew: what it has said already is answered first. */
+/* Makes the client reconnect. Requests that were already read receive their responses first. */
 void passage_dismiss(struct passage *s);
-/* The end of all: what was said to the client and has come this far is sent. */
+/* Before closing, sends the client any server output that is already available. */
 void passage_finish(struct passage *s);
-/* What TLS reads from and writes to: the scratch of the passage's thread. */
+/* Creates the BIO method through which OpenSSL uses the thread's scratch buffers. */
 BIO_METHOD *passage_method(void);
 
 #endif

@@ -17,27 +17,27 @@
 
 enum { CERTIFICATE, KEY, PASSWORD, CLIENT_CA, CLIENT_CRL, FILES };
 
-/* As a file was when it was read. */
+/* The state of a file when it was read, for detecting changes. */
 struct mark {
     struct timespec changed; /* contents, owner or mode */
     ino_t inode;
     off_t size;
 };
 
-/* How long something is good. */
+/* When something expires, and when its renewal is due. */
 struct term {
     _Atomic int64_t end_ms, due_ms;
-    int64_t warned_ms; /* when the log was last told that it ends */
+    int64_t warned_ms; /* when the last expiry warning was logged */
 };
 
 struct keys {
     char *file[FILES]; /* "": none */
     struct mark mark[FILES];
     SSL_CTX *ctx;
-    uint64_t edition; /* how often ctx has been made */
+    uint64_t edition; /* incremented for each new ctx */
     struct term certificate, lists;
-    pthread_mutex_t lock;                  /* for writing what follows, and for other threads */
-    char problem[TLSPROXY_PROBLEM_BYTES];  /* why the last reload failed; "": it did not */
+    pthread_mutex_t lock; /* for writing the fields below, or reading them from other threads */
+    char problem[TLSPROXY_PROBLEM_BYTES];  /* why the last reload failed, or "" */
     uint8_t sha256[TLSPROXY_DIGEST_BYTES]; /* of the certificate in use */
 };
 
@@ -47,7 +47,7 @@ static void set_term(struct term *t, int64_t end_ms, int64_t due_ms)
     atomic_store(&t->due_ms, due_ms);
 }
 
-/* Also of what stands between it and its authority. */
+/* Records the earliest expiry of the certificate and its intermediates. */
 static void note_end(struct keys *k, SSL_CTX *ctx)
 {
     STACK_OF(X509) *chain = NULL;
@@ -110,8 +110,8 @@ static int load(const struct keys *k, SSL_CTX *ctx, int64_t *lists_end_ms, int64
     int rc = load_own(k, ctx, err);
     if (rc || !*k->file[CLIENT_CA])
         return rc;
-    /* Clients are not told the authorities' names: many show no certificate when theirs is of none
-     * of them, and then never hear why they are not let in. */
+    /* Do not send the CA names to clients. Many send no certificate if theirs is from another
+     * CA, and then never learn why they were rejected. */
     rc = read_file(k, CLIENT_CA, KEYFILE_CERTIFICATES, &authorities, err);
     if (!rc)
         keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
@@ -140,8 +140,8 @@ static SSL_CTX *make_context(void)
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(ctx, 0);
     SSL_CTX_set_max_cert_list(ctx, TLSPROXY_CERTIFICATES_BYTES);
-    /* What stands between certificate and authority is in the file, and not to be looked for with
-     * each handshake. */
+    /* The file contains the intermediate certificates, so do not build the chain on every
+     * handshake. */
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
     return ctx;
 }

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 
-/* Attributes that have a word; others are written as their number and the DER of their value. */
+/* Attributes that have a keyword. Others are written as their OID and the DER of their value. */
 static const char *word_of(int nid)
 {
     static const struct {
@@ -46,7 +46,7 @@ static void add_number(const ASN1_OBJECT *type, const ASN1_STRING *value, struct
 
 static void add_text(struct slice text, struct bytes *out)
 {
-    size_t first = 0, last = text.n; /* blanks at both ends are escaped */
+    size_t first = 0, last = text.n; /* escape leading and trailing spaces */
     while (first < text.n && text.p[first] == ' ')
         first++;
     while (last > first && text.p[last - 1] == ' ')
@@ -85,7 +85,7 @@ static bool add_entry(const X509_NAME_ENTRY *e, struct bytes *out)
 bool subject_text(const X509_NAME *name, struct bytes *out)
 {
     int end = X509_NAME_entry_count(name);
-    while (end > 0) { /* the last one is written first; those of one set keep their order */
+    while (end > 0) { /* sets in reverse order, members of a set in order */
         int first = end - 1, set = X509_NAME_ENTRY_set(X509_NAME_get_entry(name, end - 1));
         while (first > 0 && X509_NAME_ENTRY_set(X509_NAME_get_entry(name, first - 1)) == set)
             first--;

@@ -1,5 +1,5 @@
-/* A certificate's subject as text, letter by letter as Java's X500Principal.getName writes it
- * (RFC 2253), because rules for names are written against that. */
+/* Formats a certificate's subject exactly as Java's X500Principal.getName does (RFC 2253),
+ * because principal mapping rules are written for that format. */
 #ifndef TLSPROXY_SUBJECT_H
 #define TLSPROXY_SUBJECT_H
 
@@ -7,7 +7,7 @@
 
 #include <openssl/x509.h>
 
-/* False: it cannot be read. */
+/* Returns false if the name cannot be read. */
 bool subject_text(const X509_NAME *name, struct bytes *out);
 
 #endif

@@ -1,4 +1,5 @@
-/* The doors: who is accepted, whose thread he comes to, and what is told of it all. */
+/* The TLS listeners: accepting clients, assigning them to threads, and reporting status and
+ * metrics. */
 #include "tlsproxy/tlsproxy.h"
 
 #include "base/log.h"
@@ -16,9 +17,9 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* One socket that listens. */
+/* A listening socket. */
 struct listening {
-    struct side side; /* first: epoll tells of it */
+    struct side side; /* must be first: epoll returns its address */
     size_t door;
 };
 
@@ -33,12 +34,12 @@ struct tlsproxy {
     struct keys *keys;
     BIO_METHOD *method;
     struct tlsproxy_stats stats;
-    struct carrier greeter; /* accepts and shakes hands */
+    struct carrier greeter; /* accepts clients and performs handshakes */
     struct carrier carrier[TLSPROXY_CARRIERS_MAX];
     size_t carriers_n;
     _Atomic bool open[TLSPROXY_DOORS_MAX], stopping;
 
-    /* Of the greeter's thread: */
+    /* Used only by the greeter's thread: */
     uint64_t rest_until_ms;
     uint64_t files_ms, logged_ms;
     uint32_t unlogged;
@@ -50,7 +51,7 @@ static void on_failed(void *arg, const struct passage *s)
 {
     struct tlsproxy *f = arg;
     uint64_t now_ms = f->greeter.scratch.now_ms;
-    if (!*s->why) /* it has looked whether somebody listens */
+    if (!*s->why) /* only a probe of the port */
         return;
     atomic_fetch_add(&f->stats.failed, 1);
     if (f->logged_ms && now_ms - f->logged_ms < TLSPROXY_LOG_MS) {
@@ -63,7 +64,7 @@ static void on_failed(void *arg, const struct passage *s)
     f->unlogged = 0;
 }
 
-/* To the thread that has the fewest. */
+/* Passes the connection to the carrier that has the fewest. */
 static void on_proven(void *arg, struct passage *s)
 {
     struct tlsproxy *f = arg;
@@ -75,7 +76,7 @@ static void on_proven(void *arg, struct passage *s)
     carrier_take(least, s);
 }
 
-/* There is room for one more in the handshake. Who takes long gives way. */
+/* True if another handshake can start. At the limit, drops the oldest one if it is too slow. */
 static bool has_room(struct tlsproxy *f)
 {
     struct carrier *g = &f->greeter;
@@ -125,7 +126,7 @@ static void on_listening(void *arg, struct side *side)
     }
 }
 
-/* Listens where it is wanted now. */
+/* Enables or disables accepting on each listening socket, as currently needed. */
 static void arm_doors(struct tlsproxy *f)
 {
     const struct carrier *g = &f->greeter;
@@ -144,7 +145,7 @@ static void arm_doors(struct tlsproxy *f)
     }
 }
 
-/* Who is in by a certificate that does not count any more goes. */
+/* Makes the carriers close connections whose certificates are no longer trusted. */
 static void trust_anew(struct tlsproxy *f)
 {
     for (size_t i = 0; i < f->carriers_n; i++)
@@ -164,7 +165,7 @@ static void on_round(void *arg)
     arm_doors(f);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static int listen_at(struct tlsproxy *f, size_t i, const struct tlsproxy_listener *d,
                      struct err *err)
@@ -276,7 +277,7 @@ void tlsproxy_free(struct tlsproxy *f)
     mem_free(f);
 }
 
-/* ---- told ---- */
+/* ---- status and metrics ---- */
 
 void tlsproxy_certificate(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms)
 {

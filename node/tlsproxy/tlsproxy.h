@@ -1,12 +1,12 @@
-/* TLS ends here, in threads of its own. Who comes to a door is shaken hands with; when it has said
- * its first word, the plain end of a socket pair goes to whoever serves that door, with what the
- * handshake has proven. From then on bytes are carried both ways between bounded buffers, so who
- * serves sees an ordinary socket, and its back-pressure reaches the client.
+/* Terminates TLS on dedicated threads. After the handshake, when a client sends its first data,
+ * the listener's server receives the plaintext end of a socket pair and the client's verified
+ * identity. Data then passes in both directions through bounded buffers, so the server sees an
+ * ordinary socket and its backpressure reaches the client.
  *
- *   tlsproxy_start   binds the doors, reads the files, starts the threads
- *   tlsproxy_open    lets in those who came to a door that was to wait
- *   tlsproxy_stop    nobody new; who is there stays until its other end is closed
- *   tlsproxy_free    ends what is left */
+ *   tlsproxy_start   binds the listeners, reads the files and starts the threads
+ *   tlsproxy_open    starts accepting on a listener that has `waits` set
+ *   tlsproxy_stop    stops accepting; connections stay until their other end is closed
+ *   tlsproxy_free    closes the remaining connections */
 #ifndef TLSPROXY_TLSPROXY_H
 #define TLSPROXY_TLSPROXY_H
 
@@ -18,40 +18,41 @@
 
 struct tlsproxy;
 
-enum tlsproxy_certificates { /* of those who come */
+enum tlsproxy_certificates { /* client certificates */
                              TLSPROXY_CERTIFICATES_NONE,
                              TLSPROXY_CERTIFICATES_OPTIONAL,
                              TLSPROXY_CERTIFICATES_REQUIRED,
 };
 
-/* Who has come in. */
+/* An accepted client. */
 struct tlsproxy_client {
-    int fd;                 /* the callee's from now on */
+    int fd;                 /* ownership passes to the callee */
     struct slice peer;      /* "127.0.0.1:5000" */
-    struct slice principal; /* that its certificate stands for; SLICE_NULL: it showed none */
+    struct slice principal; /* from its certificate; SLICE_NULL: none presented */
 };
 
 struct tlsproxy_listener {
-    const char *host, *whom; /* whom: for messages, "Kafka clients" */
-    int port;                /* 0: a free one */
-    bool waits;              /* for tlsproxy_open */
-    bool plain_too;          /* who does not begin with TLS is let in as it is */
+    const char *host, *whom; /* whom: for messages, e.g. "Kafka clients" */
+    int port;                /* 0: any free port */
+    bool waits;              /* accept only after tlsproxy_open */
+    bool plain_too;          /* also accept plaintext clients */
     enum tlsproxy_certificates certificates;
-    /* Who has shown a certificate is to come anew after so long, or when that ends; 0: only then.
-     */
+    /* A client with a certificate must reconnect after this long, or when the certificate
+     * expires. 0: only when it expires. */
     int64_t lifetime_ms;
-    void (*enter)(void *arg, const struct tlsproxy_client *g); /* on a thread of the front */
+    void (*enter)(void *arg, const struct tlsproxy_client *g); /* runs on a TLS thread */
     void *arg;
 };
 
 struct tlsproxy_config {
-    /* Files (httpclient/keyfile.h), read anew when they change; client_ca, client_crl "": none. */
+    /* Files (httpclient/keyfile.h), reloaded when they change. client_ca and client_crl may be
+     * "". */
     const char *certificate, *key, *client_ca, *client_crl;
-    const char *password_file;            /* of those that are encrypted; NULL or "": none */
-    const char *rules;                    /* of names: policy/mapping.h */
+    const char *password_file;            /* for encrypted files; NULL or "": none */
+    const char *rules;                    /* principal mapping: policy/mapping.h */
     const struct tlsproxy_listener *door; /* all borrowed during tlsproxy_start */
     size_t doors_n;
-    uint32_t connections_max; /* of all doors */
+    uint32_t connections_max; /* total for all listeners */
 };
 
 int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, struct err *err);
@@ -60,12 +61,12 @@ void tlsproxy_open(struct tlsproxy *f, size_t door);
 void tlsproxy_stop(struct tlsproxy *f);
 void tlsproxy_free(struct tlsproxy *f); /* NULL is allowed */
 
-/* When the certificate that is shown, or one between it and its authority, ends, and from when on
- * there should be a new one. */
+/* Gets the earliest expiry of the server certificate and its intermediates, and when renewal is
+ * due. */
 void tlsproxy_certificate(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms);
-/* The same of the revocation lists; INT64_MAX: there are none. */
+/* The same for the revocation lists; INT64_MAX if there are none. */
 void tlsproxy_lists(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms);
-/* Why the files as they are now cannot be loaded. False: they are in use. */
+/* Gets the reason why the current files cannot be loaded. Returns false if they are in use. */
 enum { TLSPROXY_PROBLEM_BYTES = 512 };
 bool tlsproxy_problem(const struct tlsproxy *f, char out[TLSPROXY_PROBLEM_BYTES]);
 /* The SHA-256 fingerprint of the certificate that is presented now. */

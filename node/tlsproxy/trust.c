@@ -9,7 +9,8 @@ int64_t trust_time_ms(const ASN1_TIME *t)
     return t && ASN1_TIME_to_tm(t, &tm) ? (int64_t)timegm(&tm) * 1000 : INT64_MAX;
 }
 
-/* The first that is overdue counts. A new one is due when a tenth of its time is left. */
+/* Keeps the earliest expiry of all lists. Renewal is due when a tenth of a list's validity
+ * period is left. */
 static void note(const X509_CRL *list, int64_t *end_ms, int64_t *due_ms)
 {
     int64_t end = trust_time_ms(X509_CRL_get0_nextUpdate(list));

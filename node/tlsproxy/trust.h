@@ -1,6 +1,7 @@
-/* Whose certificates count: of the clients' authorities, less those that these have revoked. A list
- * counts wherever there is one; the authority that has signed a client's own certificate must have
- * one. An overdue list goes on counting: who is in it stays out. Internal to the room. */
+/* Client certificate trust: a certificate must come from a client CA and must not be revoked.
+ * Revocation lists are checked at every level of the chain that has one, and the CA that signed
+ * the client's own certificate must have one. An expired list still applies, so the certificates
+ * on it stay rejected. Internal to the module. */
 #ifndef TLSPROXY_TRUST_H
 #define TLSPROXY_TRUST_H
 
@@ -13,10 +14,10 @@ void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end
                      int64_t *due_ms);
 /* OpenSSL's verification callback for the rules above. */
 int trust_verify(int ok, X509_STORE_CTX *ctx);
-/* Does the certificate that somebody has shown count still? Who has shown none is trusted. */
+/* True if the client's certificate is still trusted, or if it presented none. */
 bool trust_holds(X509_STORE *store, const SSL *ssl);
 
-/* When it ends, Unix time in ms; INT64_MAX: never. */
+/* Converts to Unix time in ms. Returns INT64_MAX (never) if the time is absent or invalid. */
 int64_t trust_time_ms(const ASN1_TIME *t);
 
 #endif
