@@ -23,7 +23,7 @@ static void unlink_passage(struct carrier *c, struct passage *s)
     atomic_fetch_sub(&c->passages_n, 1);
 }
 
-/* Its memory stays until epoll's last events have been looked at. */
+/* The connection is freed later, after the current epoll events have been handled. */
 static void end(struct carrier *c, struct passage *s)
 {
     if (s->state != PASSAGE_OPEN && c->failed)
@@ -61,7 +61,7 @@ static void after(struct carrier *c, struct passage *s, bool lives)
     }
 }
 
-/* A few at a time: who is in is served meanwhile. */
+/* Revalidates a few certificates per iteration, so that clients are still served meanwhile. */
 static void judge(struct carrier *c)
 {
     int left = TLSPROXY_JUDGED_PER_TURN, ended = 0;
@@ -104,7 +104,7 @@ void carrier_take_own(struct carrier *c, struct passage *s)
     join(c, s);
 }
 
-/* False: the thread is to end. */
+/* Returns false if the thread must exit. */
 static bool receive(struct carrier *c)
 {
     uint64_t count;

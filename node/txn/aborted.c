@@ -17,7 +17,7 @@ void txn_aborted_free(struct txn_aborted *a)
     *a = (struct txn_aborted){0};
 }
 
-/* The first whose marker is at or behind the offset. */
+/* Returns the index of the first abort whose marker is at or after the offset. */
 static size_t first_from(const struct txn_aborted *a, int64_t offset)
 {
     size_t low = 0, high = a->n;
@@ -45,7 +45,7 @@ static void leave_out(struct txn_aborted *a, int64_t marker_offset)
     a->left_out[a->left_out_n++] = marker_offset;
 }
 
-/* One from before the last list, which did not have it. */
+/* Adds an abort that precedes the last list but was omitted from it. */
 static void add_left_out(struct txn_aborted *a, const struct txn_abort *abort)
 {
     size_t at = first_from(a, abort->marker_offset);
@@ -121,7 +121,7 @@ void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset)
     a->n = first_from(a, end_offset);
     while (a->index_n && a->index[a->index_n - 1] >= end_offset)
         a->index_n--;
-    /* What is not behind a list any more is unlisted anyway. */
+    /* Entries that no longer precede a list count as unlisted anyway, so drop them. */
     size_t kept = 0;
     for (size_t i = 0; i < a->left_out_n; i++)
         if (a->index_n && a->left_out[i] < a->index[a->index_n - 1])
@@ -131,7 +131,8 @@ void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset)
 
 void txn_aborted_trim(struct txn_aborted *a, int64_t start_offset, int64_t cleaned_offset)
 {
-    /* Other replicas may be compacted less far, and need the next list whole. */
+    /* Keep unlisted aborts: other replicas may be less compacted, and need the next list to be
+     * complete. */
     int64_t listed = a->index_n ? a->index[a->index_n - 1] : 0;
     int64_t needless = cleaned_offset < listed ? cleaned_offset : listed;
     start_offset = needless > start_offset ? needless : start_offset;

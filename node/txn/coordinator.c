@@ -1,4 +1,4 @@
-/* The coordinator as a whole: its life, its time, what is told of it. */
+/* The coordinator's lifecycle, timeouts and reporting. */
 #include "txn/internal.h"
 
 #define ID_OF(node, field) ((struct txn_id *)((char *)(node)-offsetof(struct txn_id, field)))
@@ -57,7 +57,7 @@ void txn_coordinator_stored(struct txn_coordinator *c, uint64_t number, struct t
 
 static void time_out(struct txn_coordinator *c, struct txn_id *t)
 {
-    if (t->unsure) { /* a producer that merely has nothing to send is not fenced */
+    if (t->unsure) { /* do not fence a producer that is merely idle */
         ending_begin(c, t, ENDING_PROBE_FENCE, t->result);
         return;
     }
@@ -65,8 +65,8 @@ static void time_out(struct txn_coordinator *c, struct txn_id *t)
     ending_force(c, t);
 }
 
-/* A probe's record keeps all its partitions until it is through: who takes it over must hear
- * each of them. */
+/* A probe's record keeps all its partitions until the probe finishes, because a coordinator that
+ * takes over needs a report from each of them. */
 static void tidy(struct txn_coordinator *c, struct txn_id *t)
 {
     t->tidy_at_ms = INT64_MAX;
@@ -112,7 +112,7 @@ int64_t txn_coordinator_deadline_ms(const struct txn_coordinator *c)
     return deadlines_next_ms(&c->timers);
 }
 
-/* ---- what is told ---- */
+/* ---- reporting ---- */
 
 static struct txn_fact fact_of(const struct txn_id *t)
 {
@@ -179,7 +179,7 @@ void txn_coordinator_check_invariants(const struct txn_coordinator *c)
         }
         ASSERT(unmarked == t->unmarked_n && (t->ending || unmarked == 0));
         ASSERT(t->timer.place && (id_is_stored(c, t) || t->storing.place));
-        /* No transaction hangs: something is due, or a record is on its way. */
+        /* No transaction hangs: a timer is set, or a record is being stored. */
         ASSERT(!t->open || t->timeout_at_ms != INT64_MAX);
         ASSERT(!t->ending || t->mark_at_ms != INT64_MAX || !id_is_stored(c, t));
     }

@@ -1,9 +1,10 @@
-/* The coordinator of the transactional ids that belong to one partition of the internal topic
- * (KIP-98, KIP-360). Pure core: requests, messages of partitions, time and what the log has
- * committed go in; records, messages and answers come out. docs/internals/txn.md has the protocol.
+/* The coordinator for the transactional IDs of one partition of the internal topic (KIP-98,
+ * KIP-360). It is a pure core: its inputs are requests, messages from partitions, time and the
+ * log's commits; its outputs are records, messages and responses. docs/internals/txn.md
+ * describes the protocol.
  *
- * It keeps no requests. One that cannot be answered yet is told TXN_WAIT; its number comes back in
- * txn_out.woken when something has changed, and the same call is made again. */
+ * It does not store requests. A call that cannot complete yet returns TXN_WAIT. When something
+ * has changed, the request's number appears in txn_out.woken, and the caller repeats the call. */
 #ifndef TXN_COORDINATOR_H
 #define TXN_COORDINATOR_H
 
@@ -12,40 +13,42 @@
 
 struct txn_coordinator;
 
-/* Beside Kafka's errors, of which a fenced producer gets PRODUCER_FENCED. */
+/* Results in addition to Kafka's error codes. A fenced producer gets PRODUCER_FENCED. */
 enum {
     TXN_WAIT = -2,
-    TXN_NEEDS_ID = -3, /* call again with a producer id that was never used */
-    TXN_LATE = -4,     /* it belongs to a transaction that has ended: answer nothing */
+    TXN_NEEDS_ID = -3, /* call again with an unused producer ID */
+    TXN_LATE = -4,     /* for a finished transaction: send no response */
 };
 
 struct txn_coordinator_config {
-    int32_t epoch;           /* of its leadership, for markers */
-    int32_t timeout_max_ms;  /* that a producer may ask for */
-    size_t record_max_bytes; /* that the log takes; 0: enough */
+    int32_t epoch;           /* leader epoch, written into markers */
+    int32_t timeout_max_ms;  /* longest timeout that a producer may request */
+    size_t record_max_bytes; /* the log's record size limit; 0: none */
     uint64_t seed;
     struct txn_out *out; /* borrowed */
     void *arg;
-    /* Writes the id's record (value NULL: it is gone); returns its rising number in the log. */
+    /* Writes the ID's record (a NULL value deletes it) and returns its increasing number in the
+     * log. */
     uint64_t (*put)(void *arg, struct slice id, struct slice value);
     bool (*has_room)(void *arg, size_t more_bytes);
-    /* -1: the partition does not exist any more. */
+    /* Returns -1 if the partition no longer exists. */
     int32_t (*leader_epoch)(void *arg, const uint8_t topic[16], int32_t partition);
 };
 
-/* What time it is; every call that can change something is told. */
+/* The current time, passed to every call that can change state. */
 struct txn_time {
-    int64_t now_ms; /* only runs */
-    int64_t day_ms; /* of the day, for what is written down; -1: in doubt */
+    int64_t now_ms; /* monotonic */
+    int64_t day_ms; /* wall clock, for records; -1: not trusted */
 };
 
 struct txn_coordinator *txn_coordinator_new(const struct txn_coordinator_config *config);
-/* Who waits is woken. */
+/* Wakes all waiting requests. */
 void txn_coordinator_free(struct txn_coordinator *c);
-/* The last record of an id, before any other call. False: it cannot be read. */
+/* Loads an ID's latest record; must precede all other calls. Returns false if the record is
+ * malformed. */
 bool txn_coordinator_load(struct txn_coordinator *c, struct slice id, struct slice value,
                           struct txn_time now);
-/* Records up to this number are on all replicas in sync. */
+/* Reports that the records up to this number are on all in-sync replicas. */
 void txn_coordinator_stored(struct txn_coordinator *c, uint64_t number, struct txn_time now);
 void txn_coordinator_tick(struct txn_coordinator *c, struct txn_time now);
 int64_t txn_coordinator_deadline_ms(const struct txn_coordinator *c);
@@ -55,19 +58,19 @@ void txn_coordinator_check_invariants(const struct txn_coordinator *c);
 
 struct txn_call {
     uint64_t request;
-    uint64_t connection; /* higher for one that was opened later */
+    uint64_t connection; /* higher for later connections */
     struct slice id;
-    int64_t producer_id; /* InitProducerId: -1, or what it has had so far */
+    int64_t producer_id; /* InitProducerId: its current ID, or -1 */
     int16_t epoch;
     struct txn_time now;
 };
 
-/* Kept from one try of a request to the next. */
+/* State kept between attempts of one request. */
 struct txn_init {
     int32_t timeout_ms;
     int64_t unused_id; /* -1 until TXN_NEEDS_ID */
     bool granted;
-    int64_t producer_id; /* the answer */
+    int64_t producer_id; /* result, together with epoch */
     int16_t epoch;
 };
 int16_t txn_init(struct txn_coordinator *c, const struct txn_call *call, struct txn_init *init);
@@ -84,7 +87,7 @@ int16_t txn_end(struct txn_coordinator *c, const struct txn_call *call, bool com
 
 void txn_hear(struct txn_coordinator *c, const struct wire_txn_post *post, struct txn_time now);
 
-/* ---- what is told ---- */
+/* ---- reporting ---- */
 
 struct txn_fact {
     struct slice id;
@@ -92,16 +95,17 @@ struct txn_fact {
     int64_t producer_id;
     int16_t epoch;
     int32_t timeout_ms;
-    int64_t started_ms; /* of the day; -1: none is going on */
+    int64_t started_ms; /* wall clock; -1: no transaction in progress */
 };
 void txn_each(const struct txn_coordinator *c, void (*visit)(void *arg, const struct txn_fact *f),
               void *arg);
-/* False: no such id. *partition: those of the transaction that is going on, sorted, in `a`. */
+/* Returns false if the ID does not exist. *partition receives the partitions of the current
+ * transaction, sorted and allocated in `a`. */
 bool txn_describe(const struct txn_coordinator *c, struct slice id, struct arena *a,
                   struct txn_fact *fact, struct txn_partition **partition, size_t *n);
 
 struct txn_stats {
-    uint64_t ids, open, ending; /* now */
+    uint64_t ids, open, ending; /* current counts */
     uint64_t commits, aborts, timeouts, dooms;
 };
 void txn_coordinator_stats(const struct txn_coordinator *c, struct txn_stats *out);

@@ -1,5 +1,5 @@
-/* The end of a transaction: the decision is written, then each of its partitions is told until it
- * has the marker on all replicas in sync. The producer's next transaction may run meanwhile. */
+/* Ends a transaction: writes the decision, then sends a marker to each partition until it is on
+ * all in-sync replicas. The producer's next transaction may run meanwhile. */
 #include "txn/internal.h"
 
 #include <string.h>
@@ -23,7 +23,8 @@ struct txn_partition post_partition(const struct wire_txn_post *post)
     return at;
 }
 
-/* It may ask for the new epoch, as no other producer has come (KIP-360). */
+/* Fences the producer. It may still request the new epoch, because no other producer has taken
+ * over (KIP-360). */
 static void fence(struct txn_id *t)
 {
     t->former_id = t->producer_id;
@@ -36,8 +37,8 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
                   enum result result)
 {
     ASSERT(t->open && !t->ending);
-    /* A producer that goes on will mostly write where it wrote: that stays listed, and adding it
-     * again needs no record. */
+    /* A producer that continues usually writes to the same partitions. Keep them listed, so that
+     * adding them again needs no new record. */
     bool goes_on = ending == ENDING_DECIDED && t->timeout_at_ms != INT64_MAX;
     for (size_t i = 0; i < t->places_n; i++) {
         struct place *p = &t->place[i];
@@ -52,7 +53,7 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
     t->open = t->unsure = t->doomed = t->cut = t->had = false;
     t->ending = ending;
     t->result = result;
-    t->mark_at_ms = INT64_MAX; /* when the record is stored */
+    t->mark_at_ms = INT64_MAX; /* set once the record is stored */
     t->mark_pause_ms = TXN_MARK_AGAIN_MS;
     id_write(c, t, true);
 }
@@ -104,7 +105,7 @@ void ending_mark(struct txn_coordinator *c, struct txn_id *t)
     for (size_t i = 0; i < t->places_n; i++) {
         struct place *p = &t->place[i];
         if (!p->unmarked && p->added && t->cut && id_is_stored(c, t)) {
-            struct wire_txn_post early = post_about(t, &p->at); /* confirmed in its own ending */
+            struct wire_txn_post early = post_about(t, &p->at); /* confirmed later, when it ends */
             early.kind = TXN_ABORT;
             early.leader_epoch = c->config.epoch;
             txn_out_post(c->config.out, &early);
@@ -112,7 +113,7 @@ void ending_mark(struct txn_coordinator *c, struct txn_id *t)
         if (!p->unmarked)
             continue;
         if (c->config.leader_epoch(c->config.arg, p->at.topic, p->at.partition) < 0) {
-            t->had = true; /* nobody can tell any more */
+            t->had = true; /* partition deleted: assume it had records */
             place_marked(t, p);
             continue;
         }
@@ -139,7 +140,7 @@ void ending_hear(struct txn_coordinator *c, struct txn_id *t, const struct wire_
     if (!p || !p->unmarked || post->producer_id != t->producer_id || post->number != t->number - 1)
         return;
     if (post->kind == TXN_APPENDED) {
-        /* A later leader that holds a permit would go on taking batches for it. */
+        /* A later leader that holds a permit would still accept batches for this transaction. */
         p->sealed |= post->number > t->inherited && post->leader_epoch >= p->permitted;
     } else {
         t->had |= post->kind == TXN_STORED;

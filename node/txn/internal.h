@@ -1,4 +1,5 @@
-/* The coordinator's rows, and what its files offer each other. Each calls those above it. */
+/* The coordinator's internal state and the functions that its files share. Each file calls only
+ * those listed before it. */
 #ifndef TXN_INTERNAL_H
 #define TXN_INTERNAL_H
 
@@ -9,51 +10,51 @@
 #include "txn/coordinator.h"
 #include "wire/error.h"
 
-/* The numbers are in records. */
+/* The values of these enums are stored in records. */
 enum result { RESULT_NONE, RESULT_COMMIT, RESULT_ABORT };
 enum ending {
     ENDING_NONE,
-    ENDING_DECIDED, /* as `result` says */
-    /* Of a transaction that may not exist (`unsure`): it is aborted, and the partitions tell
-     * whether there was anything. Only then does it become the result, and: */
+    ENDING_DECIDED, /* the outcome is in `result` */
+    /* For a transaction that may not exist (`unsure`): send abort markers, and let the
+     * partitions report whether it had records. Only if it did does the abort become the result. */
     ENDING_PROBE,
-    ENDING_PROBE_FENCE, /* its producer is fenced, whose time was over */
+    ENDING_PROBE_FENCE, /* probe on timeout; if it had records, also fence */
 };
 
 struct place {
     struct txn_partition at;
     int32_t permitted; /* the highest leader epoch that was given a permit */
-    int64_t used;      /* number of the last transaction that had it */
-    bool listed;       /* the last record says that the present transaction may have written here */
-    bool added;        /* it is in the present transaction */
-    bool unmarked;     /* the marker of the one before is not known to be stored */
-    bool sealed;       /* but no leader takes batches for that one any more */
+    int64_t used;      /* number of the last transaction that added it */
+    bool listed;       /* per the last record, the transaction may write here */
+    bool added;        /* part of the current transaction */
+    bool unmarked;     /* the previous marker is not known to be stored */
+    bool sealed;       /* no leader accepts the previous one's batches */
 };
 
 struct txn_id {
     struct slice name; /* owned */
     int64_t producer_id, former_id;
-    int16_t epoch, former_epoch; /* former: who may ask for the present ones again */
+    int16_t epoch, former_epoch; /* former_*: may request the current ID and epoch */
     int32_t timeout_ms;
-    int64_t number;    /* of the transaction that is open, or next */
-    int64_t inherited; /* up to this one other coordinators may have given permits */
+    int64_t number;    /* number of the open or next transaction */
+    int64_t inherited; /* other coordinators may have permitted up to this */
     bool open, doomed;
-    bool cut;    /* its time was over while the one before still lacked markers: it is fenced */
-    bool unsure; /* open as far as the log says: the coordinator before may have begun it */
+    bool cut;    /* timed out and fenced while the previous one lacked markers */
+    bool unsure; /* loaded as open: the previous coordinator may have begun it */
     enum result result;
-    enum ending ending;  /* of number - 1 */
-    bool had;            /* some partition had records of it */
+    enum ending ending;  /* for transaction number - 1 */
+    bool had;            /* some partition had records of number - 1 */
     struct place *place; /* owned, sorted */
     size_t places_n, places_cap, unmarked_n;
-    int64_t started_ms; /* of the day */
-    /* By now_ms; INT64_MAX: never. */
+    int64_t started_ms; /* wall clock */
+    /* Deadlines on the now_ms clock; INT64_MAX: never. */
     int64_t timeout_at_ms, tidy_at_ms, mark_at_ms, expire_at_ms;
     int32_t mark_pause_ms;
-    uint64_t needed;   /* the record without which nothing may be said of it */
+    uint64_t needed;   /* record that must be stored before responding */
     uint64_t ended_by; /* the connection of the last EndTxn */
     uint64_t waiter[TXN_WAITERS_MAX];
     size_t waiters_n;
-    struct deadline timer, storing; /* in timers; in storing, by `needed` */
+    struct deadline timer, storing; /* nodes in `timers` and `storing` (keyed by `needed`) */
 };
 
 struct txn_coordinator {
@@ -61,10 +62,11 @@ struct txn_coordinator {
     struct map ids;
     struct deadlines timers, storing;
     uint64_t stored;
-    /* Does it still lead? A record that is stored says so; 0: none is on its way for that. */
+    /* The number of the pending record that, once stored, confirms that this coordinator still
+     * leads; 0: none. */
     uint64_t confirming;
     int64_t confirmed_until_ms;
-    uint64_t doubter[TXN_DOUBTERS_MAX]; /* requests that wait for it */
+    uint64_t doubter[TXN_DOUBTERS_MAX]; /* requests awaiting confirmation */
     size_t doubters_n;
     struct txn_time now;
     struct txn_stats stats;
@@ -77,26 +79,27 @@ static inline bool id_is_stored(const struct txn_coordinator *c, const struct tx
     return t->needed <= c->stored;
 }
 
-/* ---- state.c: rows and their records ---- */
+/* ---- state.c: transactional IDs and their records ---- */
 struct txn_id *id_new(struct txn_coordinator *c, struct slice name);
 void id_free(struct txn_coordinator *c, struct txn_id *t);
-void id_schedule(struct txn_coordinator *c, struct txn_id *t); /* after a time of it has changed */
+void id_schedule(struct txn_coordinator *c, struct txn_id *t); /* call after changing a deadline */
 int16_t id_wait(struct txn_id *t, uint64_t request);
 void id_wake(struct txn_coordinator *c, struct txn_id *t);
 struct place *place_find(const struct txn_id *t, const struct txn_partition *at);
 struct place *place_new(struct txn_id *t, const struct txn_partition *at);
-/* needed: nothing more is said of the id until the record is stored. */
+/* Writes the ID's record. If `needed`, responses about the ID wait until it is stored. */
 void id_write(struct txn_coordinator *c, struct txn_id *t, bool needed);
-/* Soon its record says exactly what is. */
+/* Schedules a rewrite of the ID's record, so that it matches the current state exactly. */
 void id_tidy_soon(struct txn_coordinator *c, struct txn_id *t);
 
 /* ---- ending.c: from the decision to the last marker ---- */
 void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending ending,
                   enum result result);
-/* The open transaction is aborted against its producer's will, who is fenced. */
+/* Aborts the open transaction and fences its producer. */
 void ending_force(struct txn_coordinator *c, struct txn_id *t);
-/* The same while the one before lacks markers: a partition that is away must not hold up the
- * readers of the others. These get their abort markers at once, and the ending follows. */
+/* The same, while the previous transaction still lacks markers. An unavailable partition must
+ * not block consumers of the others, so these get their abort markers immediately, and the
+ * regular ending follows later. */
 void ending_cut(struct txn_coordinator *c, struct txn_id *t);
 void ending_mark(struct txn_coordinator *c, struct txn_id *t);
 void ending_hear(struct txn_coordinator *c, struct txn_id *t, const struct wire_txn_post *post);

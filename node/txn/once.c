@@ -1,6 +1,6 @@
-/* A ring of entries, and chains through it from the newest entry of a bucket to older ones. Entries
- * have running numbers, and links name these: what has left the ring is known by its number, so
- * that expiry touches no chain. */
+/* A ring of entries with hash chains, each running from a bucket's newest entry to older ones.
+ * Links are entry sequence numbers. The number shows whether an entry has left the ring, so
+ * expiry need not update any chain. */
 #include "txn/once.h"
 
 #include "base/check.h"
@@ -11,7 +11,7 @@ struct entry {
     uint8_t id[TXN_ONCE_ID_BYTES];
     int64_t offset;
     uint32_t stored_s;
-    uint32_t older; /* number of the next one in its chain */
+    uint32_t older; /* number of the next entry in the chain */
 };
 
 enum {
@@ -25,8 +25,8 @@ struct txn_once {
     struct txn_once_budget *budget;
     uint64_t *topic_bytes;
     uint64_t seed;
-    struct entry *ring; /* owned, as is: */
-    uint32_t *bucket;   /* cap of them; each the number of its newest entry */
+    struct entry *ring; /* owned */
+    uint32_t *bucket;   /* owned; `cap` numbers of the newest entries */
     uint32_t cap, head, n;
     uint32_t first; /* number of the entry at head */
 };
@@ -52,7 +52,7 @@ void txn_once_free(struct txn_once *m)
     mem_free(m);
 }
 
-/* The i-th from the oldest on. */
+/* Returns the i-th oldest entry. */
 static struct entry *entry_at(const struct txn_once *m, uint32_t i)
 {
     uint32_t at = m->head + i;
@@ -70,7 +70,7 @@ static void push(struct txn_once *m, const struct entry *e)
     uint32_t *bucket = bucket_of(m, e->id);
     struct entry *to = entry_at(m, m->n);
     *to = *e;
-    /* A number that has left the ring would be given again after 2^32 others. */
+    /* Do not link to an entry that has left the ring: its number is reused after 2^32 entries. */
     to->older = *bucket - m->first < m->n ? *bucket : m->first - 1;
     *bucket = m->first + m->n++;
 }
@@ -96,8 +96,8 @@ static void resize(struct txn_once *m, uint32_t cap)
     *m = next;
 }
 
-/* Grows by `step`, and near the end by half of the places that are left: other partitions need
- * room too. */
+/* Grows by `step`, but by at most half of the remaining slots unless more are needed, because
+ * other partitions need space too. */
 static bool grow(struct txn_once *m, size_t n, uint64_t step, uint64_t left)
 {
     uint64_t need = (uint64_t)m->n + n;

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* A transaction from its first batch until its marker has settled. */
+/* A transaction, from its first batch until its marker has settled below the high watermark. */
 struct span {
     struct writer *writer;
     int64_t first_offset, since_ms;
@@ -17,7 +17,7 @@ struct span {
 
 struct writer {
     int64_t id, last_ms;
-    struct span *open; /* without a marker */
+    struct span *open; /* the transaction that has no marker yet */
     struct txn_last last;
     struct txn_permit permit;
     size_t unsettled;
@@ -28,7 +28,7 @@ struct writer {
 struct unsettled {
     int64_t offset;
     struct writer *writer;
-    struct span *span; /* NULL: it ended nothing */
+    struct span *span; /* NULL: no transaction was open */
     struct txn_last before;
 };
 
@@ -39,7 +39,7 @@ struct txn_outcomes {
     size_t spans_n;
     struct unsettled *marker; /* by offset */
     size_t markers_n, markers_cap;
-    int64_t settled_offset; /* behind the last marker that cannot be taken back */
+    int64_t settled_offset; /* offset after the last settled marker */
     struct txn_aborted aborted;
 };
 
@@ -74,8 +74,8 @@ static void writer_link(struct txn_outcomes *o, struct writer *w, int64_t now_ms
     o->youngest = w;
 }
 
-/* Those that are silent since `until_ms`, at most so many; one that is still needed counts as
- * heard. */
+/* Forgets up to `most` writers that have been idle since `until_ms`. A writer that is still
+ * needed is marked as active instead. */
 static void writers_forget(struct txn_outcomes *o, int64_t until_ms, size_t most, int64_t now_ms)
 {
     for (; most > 0 && o->oldest && o->oldest->last_ms <= until_ms; most--) {
@@ -198,7 +198,7 @@ void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int
     if (m->number >= 0)
         w->last = (struct txn_last){m->number, m->coordinator_epoch, m->epoch, m->had};
     else
-        w->permit.number = -1; /* its coordinator is asked again */
+        w->permit.number = -1; /* the permit must be requested again */
 }
 
 void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark)
@@ -223,7 +223,7 @@ bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset)
         const struct unsettled *u = &o->marker[--o->markers_n];
         u->writer->unsettled--;
         u->writer->last = u->before;
-        u->writer->open = u->span; /* one that began behind the marker goes below */
+        u->writer->open = u->span; /* a later transaction's span is freed below */
     }
     while (o->last && o->last->first_offset >= end_offset) {
         if (o->last->writer->open == o->last)
@@ -350,7 +350,7 @@ static bool writers_decode(struct txn_outcomes *o, struct slice part, int64_t no
     return true;
 }
 
-/* ended: those with a marker, by the bytes of their producer and first offset. */
+/* `ended` receives the spans that have a marker, keyed by their encoded first offset. */
 static bool spans_decode(struct txn_outcomes *o, struct slice part, struct map *ended,
                          int64_t now_ms)
 {

@@ -1,9 +1,10 @@
-/* What one replica of a partition knows of transactions: which are open and since where, which were
- * aborted, and each producer's last marker. All of it follows from the log, so leader and followers
- * keep it alike; only permits are the leader's, and in memory alone.
+/* The transaction state of one replica: the open transactions and their first offsets, the
+ * aborted ones, and each producer's last marker. All of it is derived from the log, so the
+ * leader and its followers have the same state. Permits are the exception: only the leader has
+ * them, and only in memory.
  *
- * A marker counts for readers when the high watermark has passed it. Until then it can be taken
- * back, and what it has replaced is kept for that. */
+ * A marker takes effect for consumers (it "settles") when the high watermark passes it. Until
+ * then it can be truncated, so the state that it replaced is kept. */
 #ifndef TXN_OUTCOMES_H
 #define TXN_OUTCOMES_H
 
@@ -15,7 +16,7 @@ struct txn_outcomes;
 struct txn_outcomes *txn_outcomes_new(uint64_t seed);
 void txn_outcomes_free(struct txn_outcomes *o); /* NULL is allowed */
 
-/* ---- the log, in its order ---- */
+/* ---- log events, in log order ---- */
 
 /* A transactional batch with records. */
 void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t offset,
@@ -23,17 +24,18 @@ void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t off
 void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int64_t offset,
                          int64_t now_ms);
 void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark);
-/* The log now ends here. False: what had settled went too; make it anew from the log. */
+/* Call when the log is truncated. Returns false if settled markers were removed too; the caller
+ * must then rebuild the state from the log. */
 bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset);
-/* Forgets producers that have been silent for a day. */
+/* Forgets producers that have been idle for a day. */
 void txn_outcomes_expire(struct txn_outcomes *o, int64_t now_ms);
 
-/* ---- what follows ---- */
+/* ---- derived state ---- */
 
-/* Of the oldest transaction that is open, or whose marker has not settled; INT64_MAX: none.
- * *since_ms (may be NULL): when this replica saw it begin. */
+/* Returns the first offset of the oldest transaction that is open or has an unsettled marker, or
+ * INT64_MAX if there is none. *since_ms (may be NULL) receives when this replica saw it begin. */
 int64_t txn_outcomes_first_open(const struct txn_outcomes *o, int64_t *since_ms);
-/* For the leader: is there room for it? */
+/* For the leader: whether the limits allow another batch or marker. */
 bool txn_outcomes_takes_batch(const struct txn_outcomes *o, int64_t producer_id);
 bool txn_outcomes_takes_marker(const struct txn_outcomes *o);
 struct txn_aborted *txn_outcomes_aborted(struct txn_outcomes *o);
@@ -45,15 +47,15 @@ struct txn_last {
     int16_t epoch;
     bool had;
 };
-/* Its coordinator's word that a transaction may write here. */
+/* The coordinator's permission for a transaction to write to this partition. */
 struct txn_permit {
     int64_t number, after; /* after: the marker that must be in the log first; -1: none */
-    int32_t leader_epoch;  /* it is good while this one lasts */
+    int32_t leader_epoch;  /* valid only during this leader epoch */
     int16_t epoch;
-    uint64_t id_hash; /* of the transactional id, on which rights were checked */
+    uint64_t id_hash; /* hash of the authorized transactional ID */
 };
 struct txn_writer {
-    int64_t open_offset; /* where its transaction without a marker begins; -1: it has none */
+    int64_t open_offset; /* first offset of its open transaction; -1: none */
     struct txn_last last;
 };
 /* o may be NULL. */
@@ -63,7 +65,7 @@ void txn_outcomes_each_open(const struct txn_outcomes *o,
 
 void txn_outcomes_permit(struct txn_outcomes *o, int64_t producer_id,
                          const struct txn_permit *permit, int64_t now_ms);
-/* The number of the transaction that may write here now; -1: none may. */
+/* Returns the number of the transaction that may write here now, or -1 if there is none. */
 int64_t txn_outcomes_permitted(const struct txn_outcomes *o, int64_t producer_id, int16_t epoch,
                                int32_t leader_epoch);
 bool txn_outcomes_permit_is_of(const struct txn_outcomes *o, int64_t producer_id, uint64_t id_hash);
@@ -71,8 +73,8 @@ bool txn_outcomes_permit_is_of(const struct txn_outcomes *o, int64_t producer_id
 /* ---- the note (docs/internals/txn.md) ---- */
 
 void txn_outcomes_encode(const struct txn_outcomes *o, struct bytes *out);
-/* Into an empty one. `list` gives what the marker at an offset lists, or nothing when it has gone.
- * False: malformed. */
+/* Decodes into an empty object. `list` returns the abort list of the marker at an offset, or an
+ * empty slice if the marker is gone. Returns false if the note is malformed. */
 typedef struct slice (*txn_list_at)(void *arg, int64_t marker_offset);
 bool txn_outcomes_decode(struct txn_outcomes *o, struct slice in, txn_list_at list, void *arg,
                          int64_t now_ms);

@@ -1,25 +1,26 @@
-/* What producers and partitions ask of the coordinator. */
+/* Handles the requests that producers and partitions send to the coordinator. */
 #include "txn/internal.h"
 
 #include "base/log.h"
 
-enum { EPOCH_LAST = INT16_MAX - 2 };       /* that is given out: fencing needs one more */
-enum { ID_BYTES = 128, PLACE_BYTES = 24 }; /* of a record, about */
+enum { EPOCH_LAST = INT16_MAX - 2 };       /* highest epoch issued; fencing needs one more */
+enum { ID_BYTES = 128, PLACE_BYTES = 24 }; /* approximate sizes in a record */
 
 static bool has_room(const struct txn_coordinator *c, size_t more_bytes)
 {
     return c->config.has_room(c->config.arg, more_bytes);
 }
 
-/* These refusals end a producer, and a coordinator that was replaced and does not know it yet would
- * give them to those who are right. True: it has first to get a record stored. */
+/* These errors are fatal to a producer, and a coordinator that has been replaced without knowing
+ * it would return them to valid producers. Returns true if it must first confirm its leadership
+ * by storing a record. */
 static bool is_in_doubt(struct txn_coordinator *c, int16_t error)
 {
     if ((error != WIRE_E_PRODUCER_FENCED && error != WIRE_E_INVALID_PRODUCER_ID_MAPPING &&
          error != WIRE_E_INVALID_TXN_STATE) ||
         c->now.now_ms < c->confirmed_until_ms)
         return false;
-    if (!c->confirming) /* the end of an id that cannot exist */
+    if (!c->confirming) /* write a tombstone for an impossible ID */
         c->confirming = c->config.put(c->config.arg, SLICE_LIT(""), SLICE_NULL);
     return true;
 }
@@ -44,9 +45,9 @@ static int16_t init_granted(struct txn_coordinator *c, struct txn_id *t,
         init->producer_id = t->producer_id;
         init->epoch = t->epoch;
     }
-    if (init->producer_id != t->producer_id || init->epoch != t->epoch) /* another came meanwhile */
+    if (init->producer_id != t->producer_id || init->epoch != t->epoch) /* superseded meanwhile */
         return call->producer_id < 0 ? WIRE_E_CONCURRENT_TRANSACTIONS : WIRE_E_PRODUCER_FENCED;
-    /* With the last marker no partition takes anything of the epoch before. */
+    /* After the last marker, no partition accepts batches of the previous epoch. */
     return id_is_stored(c, t) && !t->ending ? 0 : id_wait(t, call->request);
 }
 
@@ -57,7 +58,7 @@ static void init_take_id(struct txn_id *t, struct txn_init *init)
     init->unused_id = -1;
 }
 
-/* The next epoch; when these are used up, another producer id. */
+/* Increments the epoch, or assigns a new producer ID when the epochs are exhausted. */
 static int16_t init_raise(struct txn_coordinator *c, struct txn_id *t, const struct txn_call *call,
                           struct txn_init *init)
 {
@@ -140,7 +141,7 @@ static int16_t producer_refusal(const struct txn_id *t, int64_t producer_id, int
     return epoch != t->epoch || epoch > EPOCH_LAST ? WIRE_E_PRODUCER_FENCED : 0;
 }
 
-/* 0: the request may be looked at now. */
+/* Returns 0 if the request can be processed now. */
 static int16_t request_turn(struct txn_coordinator *c, struct txn_id *t,
                             const struct txn_call *call)
 {
@@ -148,8 +149,8 @@ static int16_t request_turn(struct txn_coordinator *c, struct txn_id *t,
     int16_t error = producer_refusal(t, call->producer_id, call->epoch);
     if (error)
         return error;
-    /* Requests do not say which transaction they mean. But a client that has ended one by a later
-     * connection has given this one up, with all that was still in it. */
+    /* Requests do not identify their transaction. But a client that has ended one on a later
+     * connection has abandoned this connection and all requests on it. */
     if (call->connection < t->ended_by)
         return TXN_LATE;
     return id_is_stored(c, t) && t->ending <= ENDING_DECIDED ? 0 : id_wait(t, call->request);
@@ -219,7 +220,8 @@ static int16_t add_decide(struct txn_coordinator *c, const struct txn_call *call
         return error;
     if (!id_is_stored(c, t))
         return id_wait(t, call->request);
-    /* The batch that follows this answer must not pass for one of the transaction before. */
+    /* A batch sent after this response must not be mistaken for part of the previous
+     * transaction. */
     for (size_t i = 0; i < n; i++) {
         const struct place *p = place_find(t, &partition[i]);
         if (p->unmarked && !p->sealed)
@@ -243,7 +245,7 @@ static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call
     int16_t error = request_turn(c, t, call);
     if (error)
         return error;
-    if (!t->open) { /* it is asked again; or there is nothing to abort */
+    if (!t->open) { /* a retry, or there is nothing to abort */
         t->ended_by = call->connection;
         return t->result == wanted || (!commit && !t->result) ? 0 : WIRE_E_INVALID_TXN_STATE;
     }
@@ -251,7 +253,8 @@ static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call
         return WIRE_E_INVALID_TXN_STATE;
     if (t->ending)
         return id_wait(t, call->request);
-    /* It may mean the one that has committed: then it must not be told that it is aborted. */
+    /* The request may refer to the transaction that has committed, which must not be reported as
+     * aborted. */
     if (t->unsure && !commit && t->result == RESULT_COMMIT)
         ending_begin(c, t, ENDING_PROBE, t->result);
     else
@@ -264,9 +267,9 @@ int16_t txn_end(struct txn_coordinator *c, const struct txn_call *call, bool com
     return surely(c, call, end_decide(c, call, commit));
 }
 
-/* ---- questions of partitions ---- */
+/* ---- requests from partitions ---- */
 
-/* CONCURRENT_TRANSACTIONS: it is to ask again in a moment. */
+/* CONCURRENT_TRANSACTIONS tells the partition to retry shortly. */
 static int16_t question_refusal(struct txn_coordinator *c, struct txn_id *t,
                                 const struct wire_txn_post *post)
 {
@@ -305,7 +308,7 @@ static void question_answer(struct txn_coordinator *c, struct txn_id *t,
         permit(c, t, place_find(t, &at), post->question);
 }
 
-/* Operators know the producer's id alone, and ask seldom. */
+/* Scans all IDs, because operators know only the producer ID and such requests are rare. */
 static void cancel(struct txn_coordinator *c, const struct wire_txn_post *post)
 {
     struct map_iter it = {0};
