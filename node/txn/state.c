@@ -1,4 +1,4 @@
-/* A transactional id in memory and in the log. */
+/* The state of a transactional ID, in memory and in its log record. */
 #include "txn/internal.h"
 
 #include "base/codec.h"
@@ -33,20 +33,20 @@ static int64_t sooner(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-/* While markers are on their way it is looked at when they are sent again. */
+/* While markers are outstanding, the timeout is checked only when they are resent. */
 void id_schedule(struct txn_coordinator *c, struct txn_id *t)
 {
     int64_t own = t->ending ? t->mark_at_ms : t->open ? t->timeout_at_ms : t->expire_at_ms;
     int64_t at = sooner(own, t->tidy_at_ms);
     if (t->timer.place && t->timer.at_ms <= at)
-        return; /* it is looked at then, and scheduled anew */
+        return; /* the earlier timer will reschedule it */
     deadlines_remove(&c->timers, &t->timer);
     deadlines_add(&c->timers, &t->timer, at);
 }
 
 int16_t id_wait(struct txn_id *t, uint64_t request)
 {
-    if (t->waiters_n == TXN_WAITERS_MAX) { /* the oldest has been given up by its client */
+    if (t->waiters_n == TXN_WAITERS_MAX) { /* drop the oldest, which its client has abandoned */
         t->waiters_n--;
         memmove(t->waiter, t->waiter + 1, t->waiters_n * sizeof *t->waiter);
     }
@@ -105,7 +105,8 @@ void id_tidy_soon(struct txn_coordinator *c, struct txn_id *t)
     id_schedule(c, t);
 }
 
-/* Those of which there is nothing to say go. True: some are only listed. */
+/* Also removes the partitions that are neither listed nor awaiting a marker. Returns true if
+ * some are listed but not added. */
 static bool places_encode(struct txn_id *t, struct arena *a, struct wire_txn_state_value *v)
 {
     bool spare = false;
@@ -157,8 +158,8 @@ void id_write(struct txn_coordinator *c, struct txn_id *t, bool needed)
     id_schedule(c, t);
 }
 
-/* What is left of `span_ms` that began at a time of the day; a wrong clock takes at most all but
- * `least_ms` of it. */
+/* Returns the remainder of a period of `span_ms` that began at wall-clock time `began_ms`. In
+ * case the clock is wrong, the result is at least min(least_ms, span_ms). */
 static int64_t left_ms(struct txn_time now, int64_t began_ms, int64_t span_ms, int64_t least_ms)
 {
     int64_t passed = began_ms >= 0 && now.day_ms > began_ms ? now.day_ms - began_ms : 0;

@@ -1,8 +1,8 @@
-/* Client ids that have a meaning for the broker on connections through the admin listener. */
+/* Client IDs that the broker treats specially on connections through the admin listener. */
 #ifndef WIRE_CLIENT_IDS_H
 #define WIRE_CLIENT_IDS_H
 
-/* Its OffsetCommit is a reset: it succeeds or fails as a whole, and it is audited. */
+/* An OffsetCommit from this client is a reset: it is atomic and audited. */
 #define WIRE_CLIENT_GROUP_RESET "writ-group-reset"
 
 #endif
