@@ -5,11 +5,11 @@
 #include "backup/load.h"
 #include "backup/saved.h"
 
-/* What has become of a topic of the manifest. */
+/* The restore state of a topic in the manifest. */
 enum restore_topic {
     TOPIC_SKIPPED, /* not selected, or left as it is */
     TOPIC_CREATED, /* by this run; in a dry run it does not exist */
-    TOPIC_RELATED, /* the cluster has it: the saved topic itself, or one restored from it */
+    TOPIC_RELATED, /* exists: the saved topic, or one restored from it */
     TOPIC_FOREIGN, /* the cluster has another topic of this name */
     TOPIC_LOADED,  /* it has the records of the backup */
     TOPIC_FAILED,
@@ -18,7 +18,7 @@ enum restore_topic {
 struct restore {
     struct cli *c;
     bool beside, dry_run;
-    bool half_loaded; /* a topic that this run created lacks records that another run can add */
+    bool half_loaded; /* a topic created by this run lacks records that a rerun can add */
     struct load l;
     struct reach reach;
     struct manifest m;
@@ -27,14 +27,14 @@ struct restore {
     enum restore_topic *state; /* of each topic of m */
     size_t documents, topics, groups;
     size_t failures;    /* things that could not be restored; each has been reported */
-    size_t unreachable; /* of these, because a node or the backup could not be reached */
-    size_t tolerable;   /* of these, such that clients are let in all the same */
+    size_t unreachable; /* failures because a node or the backup was unreachable */
+    size_t tolerable;   /* failures that do not keep clients out */
 };
 
-/* The functions that return an int without an err return an exit code, after a message. */
+/* Functions that return an int but take no err print a message and return an exit code. */
 
-/* restore_check.c: finds all that can be known before anything is changed, and completes the
- * archive with what the options ask for. */
+/* restore_check.c: runs all checks that are possible before anything is changed, and applies the
+ * options to the archive. */
 int restore_check(struct restore *r);
 
 /* restore_catalogue.c */
@@ -46,8 +46,8 @@ int restore_catalogue(struct restore *r);
 /* restore_records.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);
-/* The records of the topics that are CREATED, RELATED or FOREIGN, then the offsets of their groups.
- * Fails only if nothing can continue. */
+/* Restores the records of the CREATED, RELATED and FOREIGN topics, then the offsets of their
+ * groups. Fails only if the whole restore must stop. */
 int restore_records(struct restore *r, struct err *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* Sends the catalogue of a backup to the cluster piece by piece, and reports what became of it. */
+/* Sends the catalogue of a backup to the cluster in pieces, and reports the outcome. */
 #include "backup/restore.h"
 
 #include "base/codec.h"
@@ -11,7 +11,7 @@ struct report_lists {
     size_t subjects_left;
 };
 
-/* Every piece may be repeated, so a change of the controller does not end the restore. */
+/* Every piece is idempotent, so it is retried if the controller changes. */
 static int post(struct restore *r, const char *path, const struct bytes *body, struct answer *a)
 {
     int64_t since_ms = clock_monotonic_ms();
@@ -80,7 +80,7 @@ static void take_item(struct restore *r, struct report_lists *lists, const cJSON
         struct err why;
         (void)err_set(&why, ERR_CONFLICT, "%s", note);
         restore_failed(r, is_topic ? "the topic" : kind, slice_str(name), &why);
-        r->tolerable += t != NULL && t->deleted; /* the saved cluster ran without it too */
+        r->tolerable += t != NULL && t->deleted; /* already deleted in the saved cluster */
     } else if (strcmp(kind, ARCHIVE_TOKEN) == 0 && strstr(note, "revoked") != NULL) {
         list_add(&lists->revoked, "", name);
     } else if (note[0] != '\0') {
@@ -111,7 +111,7 @@ static int send_piece(struct restore *r, enum archive_piece kind, const struct b
     return exit;
 }
 
-/* What was withdrawn after the backup, only people know. */
+/* Lists what was restored, because only the operator knows what was revoked after the backup. */
 static void tell_lists(const struct restore *r, struct report_lists *l)
 {
     char when[TIME_TEXT_SIZE];

@@ -1,11 +1,12 @@
-/* Before a restore changes anything: may the caller do it, does the catalogue restore, can the
- * cluster hold it, and which records would retention delete at once? */
+/* Checks before a restore changes anything: the caller's permission, whether the catalogue can
+ * be restored, whether the cluster is large enough, and which records retention would delete at
+ * once. */
 #include "backup/restore.h"
 
 #include "base/codec.h"
 
 enum {
-    LEVEL_WAIT_MS = 10000, /* the nodes of a new cluster report their release with a heartbeat */
+    LEVEL_WAIT_MS = 10000, /* new nodes report their release in a heartbeat */
     LEVEL_PAUSE_MS = 200,
     EXPIRES_SOON_MS = 3600000,
     EXPIRING_TOLD_MAX = 50,
@@ -22,8 +23,7 @@ static enum governance governance_of(const char *word)
     return GOVERNANCE_UNSET;
 }
 
-/* A dry run of nothing: the cluster rejects it for every reason that does not depend on the backup.
- */
+/* Sends an empty dry run, to find any reason for rejection that does not depend on the backup. */
 static int ask_cluster(struct restore *r, enum governance *governance)
 {
     int64_t since_ms = clock_monotonic_ms();
@@ -90,7 +90,8 @@ static int check_patterns(const struct restore *r)
                     cli_value(r->c, "topic"));
 }
 
-/* Lowers *oldest_ms to the partition's oldest batch. Release 0.2.0 did not note it. */
+/* Lowers *oldest_ms to the time of the partition's oldest batch. Release 0.2.0 did not record
+ * that time, so the first file is read in that case. */
 static int find_oldest(struct restore *r, const struct manifest_partition *p, int64_t *oldest_ms,
                        struct err *err)
 {
@@ -168,7 +169,7 @@ int restore_check(struct restore *r)
         return cli_usage(r->c, "--governance takes on, optional or off, and cannot be combined "
                                "with --beside");
     int exit = kafka_open(&r->l.k, r->c);
-    r->l.k.backs_up = true; /* it compares what the cluster has with the backup */
+    r->l.k.backs_up = true; /* it reads records to compare them with the backup */
     if (exit == 0 && kafka_know_releases(&r->l.k, &err) != 0)
         exit = parts_fail(&err);
     if (exit == 0)

@@ -1,4 +1,4 @@
-/* Records and offsets return topic by topic. Nothing that the cluster has is deleted or replaced,
+/* Restores records and offsets topic by topic. Nothing in the cluster is deleted or replaced,
  * and a topic that fails does not stop the others. */
 #include "backup/restore.h"
 
@@ -142,7 +142,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
     return rc;
 }
 
-/* Only for records that are there, and no further than these go. */
+/* Drops the offset unless its partition was restored, and caps it at the end of the saved
+ * records. */
 static void fit_offset(struct restore *r, struct offset *o)
 {
     const struct manifest_topic *t = manifest_topic(&r->m, (const char *)o->topic.p);

@@ -18,8 +18,8 @@ enum {
     ERROR_MAX_BYTES = 1 << 20,
 };
 
-/* A variable, or its alternative, without the white space around it: a secret that was stored from
- * a file often ends in a newline. NULL if neither has a value. */
+/* Returns an environment variable or its alternative, or NULL if neither has a value. White
+ * space is trimmed, because a secret that was stored from a file often ends in a newline. */
 static const char *variable(struct s3 *s, const char *name, const char *alternative)
 {
     const char *const names[] = {name, alternative};
@@ -84,7 +84,7 @@ static void add_headers(const struct s3 *s, const struct s3_request *r, const ch
     unsigned n = 0;
     SHA256(body, r->body.n, digest);
     hex_add(&sha, slice_of(digest, SHA256_DIGEST_LENGTH));
-    /* Buckets with object lock require a checksum; this is the one that every store knows. */
+    /* Buckets with object lock require a checksum, and MD5 is the one that every store supports. */
     if (strcmp(r->method, "PUT") == 0 && EVP_Digest(body, r->body.n, digest, &n, EVP_md5(), NULL))
         base64_add(&md5, slice_of(digest, n));
     struct sigv4 signature = {.access_key = s->access_key,

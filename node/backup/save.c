@@ -1,5 +1,5 @@
-/* writ backup: takes a cut through the cluster, and adds what is new since the last run to the
- * backup. What cannot be reached is named, and does not keep the rest from being saved. */
+/* writ backup: takes a consistent cut of the cluster and adds to the backup what is new since
+ * the last run. Unreachable parts are reported, and the rest is still saved. */
 #include "backup/backup.h"
 
 #include "backup/save.h"
@@ -31,7 +31,7 @@ static int add_resource(struct save *s, const char *path, const char *name)
     return exit;
 }
 
-/* An exit code. */
+/* Returns an exit code. */
 static int read_catalogue(struct save *s)
 {
     struct answer a = {0};
@@ -48,7 +48,7 @@ static int read_catalogue(struct save *s)
     bytes_clear(&s->catalogue);
     bytes_add_slice(&s->catalogue, bytes_slice(&a.body));
     answer_free(&a);
-    if (exit == 0) /* as release 0.2.0 expects them, whose writ restore can read this backup too */
+    if (exit == 0) /* in the form that writ restore of release 0.2.0 can read */
         exit = add_resource(s, "/v1/restore/users", NULL);
     if (exit == 0)
         exit = add_resource(s, "/v1/access", "rights");
@@ -59,8 +59,8 @@ static int read_catalogue(struct save *s)
 
 /* ---- the run ---- */
 
-/* Fixes the offsets of the groups, the transactions, the topics and their ends. Groups come first,
- * so that none is ahead of the saved records. */
+/* Determines the group offsets, the transactions, the topics and their end offsets. Groups come
+ * first, so that none is ahead of the saved records. */
 static int take_cut(struct save *s, struct err *err)
 {
     int rc = save_list_topics(s, err);
@@ -117,7 +117,7 @@ static int save_all(struct save *s)
     return rc != 0 ? parts_fail(&err) : 0;
 }
 
-/* For the metric of the backup's age. The backup itself does not depend on it. */
+/* Reports the backup to the cluster, for the metric of its age. A failure is only a warning. */
 static void note_complete(struct save *s)
 {
     struct client_target *t = s->c->target;
@@ -167,8 +167,8 @@ static int save_run(struct save *s, const char *where)
     s->k.trouble_max_ms = BOUNDS_FAILOVER_MS;
     s->reach.k = &s->k;
     const char *cluster_id = json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena);
-    /* The logs of a node on its own can end in records that its cluster later replaces, and that no
-     * other node has, so none of them may continue another's backup. */
+    /* The logs of an isolated node can end in records that no other node has and that the
+     * cluster later replaces. A backup is therefore continued only from the same source. */
     const char *source = !s->c->audit_end
                              ? ""
                              : arena_printf(&s->arena, "data directory of node %d at version %lld",

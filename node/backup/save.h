@@ -13,20 +13,20 @@ struct save {
     struct manifest m;
     struct cut cut;
     struct bytes catalogue; /* as JSON */
-    struct json_doc doc;    /* of it */
+    struct json_doc doc;    /* the parsed catalogue */
     struct bound *bound;    /* the partitions of the selected topics, topic by topic */
     size_t bounds_n;
     struct save_topic *topic; /* the selected topics, as the cluster has them */
     size_t topics_n;
-    struct map present; /* name -> anything: every topic of the cluster */
-    struct arena arena; /* of the two lists */
+    struct map present; /* the set of all topic names in the cluster */
+    struct arena arena; /* owns bound and topic */
     struct progress progress;
-    uint64_t done, total; /* offsets; some have no record */
+    uint64_t done, total; /* in offsets, some of which have no record */
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t checkpoint_ms;
-    bool transaction_hung; /* one did not end in time; the run waits for no other */
-    size_t refused;        /* of m.missing, those that will not go away when nodes return */
+    bool transaction_hung; /* a wait timed out; do not wait for other transactions */
+    size_t refused;        /* entries of m.missing not caused by unavailable nodes */
 };
 
 struct save_topic {
@@ -39,14 +39,14 @@ struct save_topic {
 /* save_state.c */
 /* Reads the manifest to continue from, and claims the backup for this run. */
 int save_claim(struct save *s, const char *cluster_id, const char *source, struct err *err);
-/* Writes unfinished.json: now, or if the last time was long enough ago. */
+/* Writes unfinished.json if `now` is set or SAVE_EVERY_MS has passed since the last write. */
 int save_checkpoint(struct save *s, bool now, struct err *err);
-/* Makes the run's manifest the backup's, and deletes the files that it does not need. */
+/* Stores the run's manifest as the finished one, and deletes the files that it does not need. */
 int save_commit(struct save *s, struct err *err);
-/* Records, and tells, that the backup lacks something. */
+/* Records and reports that something is missing from the backup. */
 void save_missing(struct save *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Moves the last file of the partition into *data if it is small, to be written again with more.
- * A damaged one is dropped instead, and p->end goes back. */
+/* If the partition's last file is small, moves it into *data to be rewritten with new records.
+ * If it is damaged, it is dropped instead and p->end is lowered. */
 int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *data,
                     struct manifest_chunk *chunk, struct err *err);
 /* Drops the files that end at or before `start`. */
@@ -67,8 +67,8 @@ int save_await_transactions(struct save *s, struct err *err);
 int save_records(struct save *s, struct err *err);
 
 /* save_damage.c */
-/* Takes the result of reading a file of the backup. Damage is reported, sets *damaged, and is no
- * error. */
+/* Handles the result of reading a file of the backup. If the file is damaged, prints a warning,
+ * sets *damaged and returns 0. */
 int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
 /* Reads a file only to see whether it is damaged. */
 int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
@@ -76,8 +76,8 @@ int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged
 int save_check_own_files(struct save *s, struct err *err);
 
 /* save_audit.c */
-/* Fails if the cluster was recovered, or set back in another way, since the last run: other records
- * can then have the offsets of saved ones. */
+/* Fails if the cluster was recovered or otherwise rolled back since the last run, because the
+ * saved offsets may then hold different records. */
 int save_check_history(struct save *s, struct err *err);
 int save_audit(struct save *s, struct err *err);
 

@@ -29,7 +29,7 @@ static void page_free(struct page *p)
     bytes_free(&p->items);
 }
 
-/* The number of an entry; 0 if there is none, or if only a temporary node has it. */
+/* The sequence number of an entry; 0 if there is none, or if only a temporary node has it. */
 static int64_t seq_of(const struct save *s, const struct page *p, uint32_t entry)
 {
     int64_t seq = 0;

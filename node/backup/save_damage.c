@@ -1,4 +1,4 @@
-/* Damaged files of the backup itself. One must not keep later runs from saving, and what the
+/* Handles damaged files in the backup itself. They must not block later runs, and data that the
  * cluster still has is saved again. */
 #include "backup/save.h"
 
@@ -8,7 +8,7 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
     *damaged = false;
     if (rc != ERR_CORRUPT)
         return rc;
-    /* A file may be missing because a run that has overtaken this one has deleted it. */
+    /* The file may be missing because a newer run has taken over and deleted it. */
     if (s->place->guard != NULL && (rc = save_checkpoint(s, true, &why)) != 0) {
         *err = why;
         return rc;
@@ -26,7 +26,7 @@ int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged
     return save_tolerate(s, rc, damaged, err);
 }
 
-/* `lost` describes the content if this run cannot write it again; else it is NULL. */
+/* `lost` describes the content if this run cannot write it again, and is NULL otherwise. */
 static int discard_damaged(struct save *s, struct manifest_file *f, const char *lost,
                            struct err *err)
 {

@@ -8,7 +8,7 @@
 enum {
     RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
     RESTARTS_MAX = 5,
-    UNDECIDED = 1000,          /* a result of read_on: a transaction is open at the next offset */
+    UNDECIDED = 1000,          /* from read_on: open transaction at the next offset */
     OPEN_WAIT_MS = 20 * 60000, /* longer than transactions may take by default */
     OPEN_PAUSE_MS = 200,
     OPEN_TOLD_MS = 400,
@@ -20,14 +20,14 @@ struct copy {
     struct manifest_partition *p;
     struct bound *bound;
     struct bytes records;        /* of the file being filled */
-    struct manifest_chunk chunk; /* of it; chunk.end is the offset to read next */
-    /* Tombstones below this offset were missing when the first records were read; -1: not yet. */
+    struct manifest_chunk chunk; /* that file; chunk.end is the next offset to read */
+    /* Tombstones below this offset were already purged when reading began; -1: not known yet. */
     int64_t purged;
     int restarts;
     struct records_aborted aborted;
     struct manifest_withheld *open; /* transactions whose marker has not been seen yet */
     size_t open_n, open_cap;
-    int64_t open_since_ms; /* since when it waits for a transaction; 0: it does not */
+    int64_t open_since_ms; /* start of the wait for a transaction; 0: not waiting */
 };
 
 /* ---- open transactions ---- */
@@ -53,7 +53,7 @@ int save_await_transactions(struct save *s, struct err *err)
         for (size_t i = 0; i < n; i++)
             if (b[i].unreachable == NULL && b[i].offset[BOUND_STABLE] < b[i].offset[BOUND_END])
                 b[open++] = b[i];
-        /* With nodes missing, the coordinator that could end it may be among them. */
+        /* If nodes are down, the transaction's coordinator may be one of them. */
         bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
         s->transaction_hung = open > 0 && waited_ms >= OPEN_WAIT_MS;
         n = !s->transaction_hung && !degraded ? open : 0;
@@ -184,7 +184,7 @@ static void add_batch(struct copy *c, const struct wire_batch *b)
     c->s->saved += (uint64_t)b->records_count;
 }
 
-/* The batches of a response up to the end of the cut, each validated. */
+/* Validates and adds the batches of a response, up to the end of the cut. */
 static int take_batches(struct copy *c, const struct wire_fetch_response_partition *got,
                         struct err *err)
 {
@@ -269,8 +269,8 @@ static int read_on(struct copy *c, struct err *err)
                : rc;
 }
 
-/* Returns errors of the backup's location. *failure is an error of the cluster: what was read
- * before it is saved. */
+/* Returns errors of the backup's location. An error of the cluster goes into *failure, and the
+ * records read before it are saved. */
 static int copy_records(struct copy *c, struct err *failure, struct err *err)
 {
     int64_t since_ms = 0;
@@ -421,8 +421,8 @@ const char *save_why_unreachable(const struct save *s, const struct bound *b)
                : b->unreachable;
 }
 
-/* Brings the partition's entry up to the start of its log. Sets b->unreachable if it is not to be
- * read. */
+/* Updates the partition's entry to the current start of its log. Sets b->unreachable if the
+ * partition must be skipped. */
 static void prepare(struct save *s, const struct manifest_topic *t, struct bound *b)
 {
     struct manifest_partition *p = &t->partition[b->partition];
@@ -446,7 +446,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, struct bound
     save_drop_before(s, p, start);
     p->start = start;
     p->end = p->chunks_n > 0 ? p->end : start;
-    p->withheld_n = 0; /* they had committed when the last run saw them, so this cut has them */
+    p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
 }
 

@@ -12,7 +12,8 @@
 
 enum { MISSING_TOLD_MAX = 200, MISSING_BYTES = 1024 };
 
-/* An unfinished manifest that another run's commit has overtaken may name deleted files. */
+/* Can this unfinished manifest be resumed? If another run has committed since, it may name
+ * deleted files. */
 static bool continues(const struct manifest *work, const struct manifest *done)
 {
     return strcmp(work->base, done->run) == 0 ||
@@ -47,8 +48,8 @@ static int read_manifests(struct save *s, struct err *err)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-/* A whole run may have passed between reading the manifests and the claim, leaving no trace of its
- * own claim. */
+/* Another run may have started and finished between reading the manifests and our claim, leaving
+ * no trace of its own claim. */
 static int confirm_base(struct save *s, struct err *err)
 {
     struct manifest done;
