@@ -1,8 +1,9 @@
-/* WriteTxnMarkers (27). Of a node: messages about transactions, without an answer. Of an operator
- * (kafka-transactions abort): the coordinator is asked to abort the whole transaction, so that
- * nothing of it commits elsewhere. Only where none has done so after a while is the marker written
- * here alone. A marker without topics (writ transaction abort) is for this node's coordinators; its
- * result is one partition of a topic without a name. */
+/* WriteTxnMarkers (27). From a node, it carries transaction messages and gets no response. From
+ * an operator (kafka-transactions abort), it asks the coordinator to abort the whole
+ * transaction, so that no part of it commits elsewhere. The marker is written to this partition
+ * alone only if no coordinator has acted after a while. A marker without topics (writ
+ * transaction abort) is for this node's coordinators, and its result is one partition of an
+ * unnamed topic. */
 #include "broker/groups.h"
 #include "broker/txn_markers.h"
 #include "kafka/audit.h"
@@ -20,7 +21,7 @@ struct item {
     const asked_marker *marker;
     struct slice topic;
     struct wire_write_txn_markers_response_partition *answer;
-    int64_t first_offset; /* of the transaction; -1: it is answered */
+    int64_t first_offset; /* of the transaction; -1: the item is complete */
 };
 
 struct abort_work {
@@ -74,7 +75,7 @@ static void item_begin(struct broker *b, struct item *i, int16_t refused)
               LOG_I("producer_id", m->producer_id), LOG_I("offset", i->first_offset));
 }
 
-/* True: it is answered. */
+/* Returns true when the item is complete. */
 static bool item_look(struct broker *b, struct item *i, int64_t waited_ms)
 {
     const asked_marker *m = i->marker;
@@ -147,7 +148,7 @@ static int16_t abort_at_coordinator(struct broker *b, struct request_row *row,
     for (const struct coordinator *c = b->coordinators; c; c = c->next)
         if (c->transactions)
             txn_each(c->transactions, match_ongoing, &s);
-    if (!s.id.p) /* the client asks again who coordinates it, and what became of it */
+    if (!s.id.p) /* the client looks up the coordinator and the state again */
         return WIRE_E_NOT_COORDINATOR;
     struct view_config producer = number_value(row, "producer_id", m->producer_id);
     log_event(LOG_WARN, "transactions", "an operator aborts a transaction",

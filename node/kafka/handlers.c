@@ -1,4 +1,4 @@
-/* The table of Kafka's handlers, made from wire/api.def. */
+/* The table of Kafka request handlers, generated from wire/api.def. */
 #include "kafka/handlers.h"
 #include "kafka/kafka.h"
 

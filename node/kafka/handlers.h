@@ -1,4 +1,4 @@
-/* What every handler needs: the request, topics and partitions, and whether the client may. */
+/* Common includes for handlers: requests, topics and partitions, and permission checks. */
 #ifndef KAFKA_HANDLERS_H
 #define KAFKA_HANDLERS_H
 

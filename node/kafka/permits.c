@@ -1,4 +1,4 @@
-/* Which topics Kafka's requests may make and change. */
+/* Decides which topics Kafka requests may create and change. */
 #include "kafka/permits.h"
 
 #include "policy/policy.h"

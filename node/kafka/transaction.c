@@ -4,7 +4,7 @@
 
 int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)
 {
-    if (b->view->level < VIEW_LEVEL_ONCE) /* as the older node answers */
+    if (b->view->level < VIEW_LEVEL_ONCE) /* respond as an older node would */
         return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
     if (refused)
@@ -26,7 +26,7 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .now = txn_now(b)};
     if (b->view->level >= VIEW_LEVEL_ONCE)
         return error ? error : transactions_find(b, id, c);
-    /* Another node may have named this one by a view that has the level already. */
+    /* Another node, whose view already has the level, may have directed the client here. */
     struct coordinator *found;
     int16_t elsewhere = transactions_find(b, id, &found);
     return elsewhere ? elsewhere : error;

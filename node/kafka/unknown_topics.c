@@ -1,6 +1,7 @@
-/* Topics that clients ask for in vain. In a governed name space none is made by using it, so a
- * producer never sends its record: it asks who leads the topic until the record's time is over, and
- * shows a time-out. The ledger and the log say why, once in a while for each name. */
+/* Reports requests for topics that do not exist. In a governed namespace, topics are not created
+ * on first use. A producer therefore never sends its record: it asks for the topic's leader
+ * until the record expires, and reports a timeout. The ledger and the log record the real
+ * reason, rate-limited per name. */
 #include "kafka/unknown_topics.h"
 #include "kafka/denied.h"
 #include "kafka/permits.h"
@@ -8,7 +9,7 @@
 #include "access/seen.h"
 #include "base/log.h"
 
-/* False: it was told a moment ago, or too many others were. */
+/* Returns false if this name, or too many others, were reported recently. */
 static bool unknown_topic_is_due(struct broker *b, struct slice name)
 {
     uint64_t hash = hash_bytes(name, 0);
@@ -88,8 +89,8 @@ static bool has_text(struct slice text, const char *part)
     return text.n && memmem(text.p, text.n, part, strlen(part));
 }
 
-/* A Metadata request does not say what it is for. The producers of librdkafka and of the Java
- * client allow the creation of topics in it, and the Java client names its consumers as such. Other
+/* A Metadata request does not reveal its purpose. Producers of librdkafka and the Java client
+ * allow topic creation in it, and the Java client's default client IDs identify consumers. Other
  * libraries send the same request for both, and a denied write must not be missed. */
 static bool is_lookup_of_reader(const struct conn *c, const struct request_row *row)
 {

@@ -10,9 +10,9 @@
 enum {
     CALL_TIMEOUT_MS = 60000,
     FRAME_MAX_BYTES = 128 << 20,
-    TROUBLE_MAX_MS = 120000, /* a node may be restarted meanwhile, or the controller change */
+    TROUBLE_MAX_MS = 120000, /* long enough for a restart or a controller change */
     PAUSE_MS = 200,
-    METADATA_VERSION = 12, /* with topic ids */
+    METADATA_VERSION = 12, /* includes topic IDs */
     FIND_COORDINATOR_VERSION = 3,
     LIST_OFFSETS_VERSION = 7,
 };
@@ -42,7 +42,7 @@ static int take_node(struct kafka *k, const cJSON *item, int32_t own)
     *n = (struct kafka_node){.id = (int32_t)id->valuedouble, .target = *k->c->target};
     n->target.others[0] = '\0';
     k->first = n->id == own ? k->nodes_n - 1 : k->first;
-    /* The one that was asked is reached as it was; its own word may be another network's. */
+    /* Keep the address used for the queried node: its advertised one may be on another network. */
     if (n->id != own && client_target_parse(&n->target, admin, &err) != 0)
         return cli_fail(CLI_REFUSED, "node %d: %s", n->id, err.msg);
     /* A node with admin-tls: optional advertises http://, and accepts TLS on the same port. */
@@ -50,7 +50,7 @@ static int take_node(struct kafka *k, const cJSON *item, int32_t own)
     return 0;
 }
 
-/* Those that are not known yet. */
+/* Fetches the node list and adds the nodes that are not yet known. */
 static int learn_nodes(struct kafka *k)
 {
     struct answer health = {0};
@@ -166,7 +166,7 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
 {
     struct kafka_node *n = find_node(k, node);
     struct bytes text = {0};
-    if (n == NULL && learn_nodes(k) == 0) /* it has joined since */
+    if (n == NULL && learn_nodes(k) == 0) /* it may have joined since */
         n = find_node(k, node);
     if (n == NULL)
         return err_set(err, ERR_UNAVAILABLE, "node %d is not known", node);
@@ -198,7 +198,7 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
     return rc;
 }
 
-/* ---- who leads what ---- */
+/* ---- metadata and leaders ---- */
 
 int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *request,
                    void **response, struct err *err)
@@ -230,7 +230,7 @@ int kafka_metadata(struct kafka *k, bool again, struct err *err)
     int rc = kafka_call_any(k, WIRE_METADATA, METADATA_VERSION, &req, &response, err);
     if (rc != 0)
         return rc;
-    /* Decoded once more, to outlive the answer. */
+    /* Decode a copy so that it outlives the response buffer. */
     struct bytes text = {0};
     void *kept;
     rc = wire_encode_response(WIRE_METADATA, METADATA_VERSION, response, &text);

@@ -1,6 +1,6 @@
-/* Kafka's protocol as an operator speaks it to the nodes of a cluster: each connection begins at
- * the admin port, where the token is shown (POST /v1/kafka), and has the caller's rights. Blocking;
- * one request at a time. */
+/* Kafka protocol client for the command line. Each connection starts on a node's admin listener,
+ * where it presents the token (POST /v1/kafka), and has the caller's permissions. Calls block,
+ * and only one request is outstanding at a time. */
 #ifndef KAFKACLIENT_KAFKA_H
 #define KAFKACLIENT_KAFKA_H
 
@@ -24,63 +24,63 @@ struct kafka_node {
 struct kafka {
     const struct cli *c;
     char client_id[32];                /* "writ-" and the command, for the nodes' logs */
-    bool backs_up;                     /* reads everything, if the caller runs the cluster */
-    int64_t trouble_max_ms;            /* how long kafka_again goes on; 2 minutes unless changed */
-    const volatile sig_atomic_t *stop; /* not 0: kafka_again does not. May be NULL */
+    bool backs_up;                     /* read everything; for cluster administrators */
+    int64_t trouble_max_ms;            /* retry limit of kafka_again; default 2 minutes */
+    const volatile sig_atomic_t *stop; /* nonzero stops kafka_again; may be NULL */
     struct kafka_node node[KAFKA_NODES_MAX];
     size_t nodes_n;
-    size_t first;        /* the node that kafka_call_any asks first: one that has answered */
-    struct bytes frame;  /* the last answer: what was decoded points into it */
-    struct arena arena;  /* of the last answer */
-    struct arena places; /* of `metadata` */
+    size_t first;        /* kafka_call_any starts here: it last responded */
+    struct bytes frame;  /* last response; decoded data points into it */
+    struct arena arena;  /* for the last response */
+    struct arena places; /* for `metadata` */
     const struct wire_metadata_response *metadata;
     int64_t controller_asked_ms, no_controller_since_ms; /* kafka_lacks_controller */
-    int64_t purged_offset; /* by the last records_fetch: tombstones below it may be missing */
+    int64_t purged_offset; /* from the last records_fetch: tombstones below may be missing */
 };
 
-/* Which nodes there are; c->target is the one that answers first. 0, or an exit code after a
- * message. */
+/* Discovers the cluster's nodes. c->target is tried first. Returns 0, or prints a message and
+ * returns an exit code. */
 int kafka_open(struct kafka *k, const struct cli *c);
 void kafka_close(struct kafka *k);
 /* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */
 bool kafka_read_as_backup(struct kafka *k);
-/* ERR_UNSUPPORTED: a node is of a release that lets operators write no records. */
+/* Returns ERR_UNSUPPORTED if some node runs a release that does not let operators write records. */
 int kafka_know_releases(struct kafka *k, struct err *err);
 
-/* One request, and its decoded answer, valid until the next. ERR_UNAVAILABLE: nobody there, or the
- * connection broke; try again. */
+/* Sends one request and returns the decoded response, valid until the next call. ERR_UNAVAILABLE
+ * means that the node is unreachable or the connection broke, and the caller may retry. */
 int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, const void *request,
                void **response, struct err *err);
-/* What any node can answer: the first one that does. */
+/* Sends a request that any node can serve, trying the nodes in turn until one responds. */
 int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *request,
                    void **response, struct err *err);
 
-/* Topics, leaders and coordinators, asked for anew when `again`. */
+/* Loads the metadata of topics and leaders, or reloads it if `again` is set. */
 int kafka_metadata(struct kafka *k, bool again, struct err *err);
 const struct wire_metadata_response_topic *kafka_topic(const struct kafka *k, struct slice name);
-/* ERR_UNAVAILABLE while nobody leads it. */
+/* Returns ERR_UNAVAILABLE while the partition has no leader. */
 int kafka_leader(struct kafka *k, struct slice topic, int32_t partition, int32_t *node,
                  struct err *err);
-/* As ListOffsets has it: the first offset of that time or later, -1 when there is none. */
+/* As in ListOffsets: the first offset at or after that time, or -1 if there is none. */
 int kafka_offset(struct kafka *k, struct slice topic, int32_t partition, int64_t time,
                  int64_t *offset, struct err *err);
-/* First and next offset of what consumers can read. */
+/* Returns the start and end offsets of what consumers can read. */
 int kafka_offsets(struct kafka *k, struct slice topic, int32_t partition, int64_t *start,
                   int64_t *end, struct err *err);
 int kafka_coordinator(struct kafka *k, struct slice group, int32_t *node, struct err *err);
 
-/* An error of one partition or group: ERR_UNAVAILABLE when it is worth a second try, ERR_DENIED
- * when the caller lacks a right. */
+/* Converts the Kafka error of a partition or group: ERR_UNAVAILABLE if it is retriable,
+ * ERR_DENIED if the caller lacks a permission. */
 int kafka_error(int16_t code, const char *what, struct slice name, int32_t partition,
                 struct err *err);
-/* The same, where it is known which right it takes: "read". */
+/* Like kafka_error, but names the required permission, e.g. "read". */
 int kafka_error_of(const char *right, int16_t code, const char *what, struct slice name,
                    int32_t partition, struct err *err);
-/* Whether the node that answers has been without a controller for longer than an election takes.
- * No leader is replaced then, so waiting for one is of no use. To be asked repeatedly. */
+/* Has the target node been without a controller for longer than an election takes? If so, no
+ * leader can be replaced and waiting for one is pointless. Must be called repeatedly. */
 bool kafka_lacks_controller(struct kafka *k);
-/* After an ERR_UNAVAILABLE: waits a little, looks again who leads what, and says whether to go on:
- * since_ms is when the trouble began (0: now), and is bounded. */
+/* After ERR_UNAVAILABLE, pauses, refreshes the metadata and returns whether to retry. *since_ms
+ * is when the failures began (0: now), and limits the total time. */
 bool kafka_again(struct kafka *k, int rc, int64_t *since_ms);
 
 #endif

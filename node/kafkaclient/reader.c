@@ -4,9 +4,9 @@
 
 enum {
     FETCH_VERSION = 11,
-    PART_MIN_BYTES = 64 << 10, /* of a partition in one answer, when there are many */
+    PART_MIN_BYTES = 64 << 10, /* per partition and response, when there are many */
     BATCH_PLAIN_MAX_BYTES = 128 << 20,
-    PROGRESS_WAIT_MS = 500, /* for records that are known to be there */
+    PROGRESS_WAIT_MS = 500, /* wait for records that are known to exist */
 };
 
 /* ---- opening ---- */
@@ -102,7 +102,7 @@ void reader_close(struct reader *r)
 
 /* ---- from batches to records ---- */
 
-/* The next batch that has come and is wanted. 1, 0: none is left, or an error. */
+/* Opens the next wanted batch among those fetched. Returns 1, 0 if none is left, or an error. */
 static int open_batch(struct reader *r, struct reader_partition *p, struct err *err)
 {
     while (p->batches_at < p->batches.n) {
@@ -143,7 +143,7 @@ static void take_record(struct reader_partition *p, const struct wire_record *fo
     p->ready = true;
 }
 
-/* Makes the partition's next record ready, if it has come. */
+/* Makes the partition's next record ready, if it has been fetched. */
 static int advance(struct reader *r, struct reader_partition *p, struct err *err)
 {
     int rc = 0;
@@ -165,7 +165,7 @@ static int advance(struct reader *r, struct reader_partition *p, struct err *err
                 take_record(p, &found);
         }
     }
-    if (p->ready && p->record.offset >= p->end) { /* a gap stood before the end */
+    if (p->ready && p->record.offset >= p->end) { /* a gap preceded the end */
         p->ready = false;
         p->next = p->end;
     }
@@ -174,14 +174,14 @@ static int advance(struct reader *r, struct reader_partition *p, struct err *err
                               (long long)p->next - 1);
 }
 
-/* ---- from nodes to batches ---- */
+/* ---- fetching batches ---- */
 
 static bool is_hungry(const struct reader_partition *p)
 {
     return !p->ready && p->next < p->end;
 }
 
-/* What retention has deleted is passed over; an end that moved back is waited for. */
+/* Skips records that retention has deleted. If the end has moved back, the caller must retry. */
 static int pass_deleted(struct reader *r, struct reader_partition *p, struct err *err)
 {
     int64_t start, end;
@@ -225,7 +225,7 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
     return rc == 0 && deleted != NULL ? pass_deleted(r, deleted, err) : rc;
 }
 
-/* One request to a node for all that it leads and that is wanted. */
+/* Sends one Fetch to a node for all the wanted partitions that it leads. */
 static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_partition *list,
                     int32_t n, int64_t wait_ms, bool *came, struct err *err)
 {
@@ -248,7 +248,7 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     return rc != 0 ? rc : take_answer(r, response, came, err);
 }
 
-/* Asks each leader once; *came: something did. Each waits for its part of wait_ms. */
+/* Fetches once from each leader, which gets a share of wait_ms. Sets *came if anything arrived. */
 static int fetch_all(struct reader *r, int64_t wait_ms, bool *came, struct err *err)
 {
     size_t n = (size_t)r->partitions_n;
@@ -283,9 +283,9 @@ static int fetch_all(struct reader *r, int64_t wait_ms, bool *came, struct err *
     return rc;
 }
 
-/* ---- in order ---- */
+/* ---- merging in time order ---- */
 
-/* The earliest record that is ready. *missing: records that are there have not come yet. */
+/* Finds the earliest ready record. Sets *missing if existing records have not been fetched yet. */
 static int look(struct reader *r, struct reader_partition **first, bool *missing, bool *endless,
                 struct err *err)
 {

@@ -1,5 +1,5 @@
-/* The records of a topic one after the other: all partitions in order of their times, decompressed,
- * over changes of leaders. Of transactions only those that are committed. */
+/* Reads a topic's records one at a time: decompressed, merged across partitions by timestamp,
+ * and across leader changes. Transactional records are returned only if committed. */
 #ifndef KAFKACLIENT_READER_H
 #define KAFKACLIENT_READER_H
 
@@ -17,43 +17,45 @@ struct reader_record {
 struct reader_partition {
     int32_t index;
     int64_t next;     /* the offset to read next */
-    int64_t end;      /* not read: this one and what follows. READER_ENDLESS: waits for new ones */
-    bool undecided;   /* the end was moved back to a transaction that is open */
-    bool unreachable; /* reader_open_some: it is left out */
-    /* The reader's own: */
+    int64_t end;      /* exclusive; READER_ENDLESS: wait for new records */
+    bool undecided;   /* `end` was lowered to an open transaction */
+    bool unreachable; /* skipped by reader_open_some */
+    /* Private to the reader: */
     struct records_aborted aborted;
-    struct bytes batches; /* as they came; */
-    size_t batches_at;    /* the next one begins here */
-    struct bytes plain;   /* the records of the one at hand */
+    struct bytes batches; /* as fetched */
+    size_t batches_at;    /* position of the next batch */
+    struct bytes plain;   /* decompressed records of the current batch */
     struct wire_batch batch;
     struct wire_record_iter records;
-    bool open, ready;            /* a batch is; a record is */
+    bool open, ready;            /* a batch is open; a record is ready */
     struct reader_record record; /* when ready */
 };
 
 struct reader {
     struct kafka *k;
     char *topic;
-    struct reader_partition *partition; /* all of the topic, by their numbers */
+    struct reader_partition *partition; /* all partitions, by index */
     int32_t partitions_n;
     struct wire_codec_scratch *codec;
-    struct reader_partition *taken; /* whose record the caller has */
+    struct reader_partition *taken; /* partition of the record last returned */
 };
 
-/* All that the topic holds now, from the first record on. ERR_NOT_FOUND: no such topic.
- * reader_close in any case. */
+/* Opens a reader on the topic's current contents, from the first record. Returns ERR_NOT_FOUND
+ * if there is no such topic. Call reader_close even on error. */
 int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct err *err);
-/* The same for one partition (-1: all). One whose leader cannot be reached is marked and counts as
- * empty; the nodes are waited for once in all, and not at all without a controller. */
+/* Like reader_open, for one partition (-1: all). A partition whose leader is unreachable is
+ * marked and treated as empty. It waits for unavailable nodes only once in total, and not at all
+ * if there is no controller. */
 int reader_open_some(struct reader *r, struct kafka *k, struct slice topic, int32_t only,
                      struct err *err);
-/* Another part of it, at any time. */
+/* Selects another range of the partition. May be called at any time. */
 void reader_seek(struct reader_partition *p, int64_t next, int64_t end);
 void reader_close(struct reader *r);
 
-/* 1: *out is the next record, valid until the next call; 0: the end, or with an endless partition:
- * nothing came for wait_ms; or an error. What retention deletes meanwhile is passed over. Other
- * calls with the same `k` may stand between. After ERR_UNAVAILABLE it may be called again. */
+/* Returns 1 with the next record in *out, valid until the next call. Returns 0 at the end or,
+ * with an endless partition, if nothing arrived for wait_ms. Otherwise returns an error, and may
+ * be called again after ERR_UNAVAILABLE. Records that retention deletes meanwhile are skipped.
+ * Other calls on the same `k` may be interleaved. */
 int reader_next(struct reader *r, int64_t wait_ms, const struct reader_record **out,
                 struct err *err);
 

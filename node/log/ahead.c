@@ -1,4 +1,4 @@
-/* Which bytes behind a range to check before they are asked for. It reads nothing from the disk. */
+/* Chooses the bytes after a range to verify before they are requested. Does no disk I/O. */
 #include "log/internal.h"
 
 /* The end of the recently checked bytes that follow a position. */
@@ -38,7 +38,7 @@ bool plog_range_ahead(struct plog *p, const struct plog_range *sent, uint64_t by
                                .next_offset = g->base + last->offset};
     memcpy(out->path, sent->path, sizeof out->path);
     out->epoch = log_epoch_find(p, out->first_offset, &out->epoch_until);
-    return out->next_offset <= out->epoch_until; /* the check knows only one epoch exactly */
+    return out->next_offset <= out->epoch_until; /* verification handles only one epoch exactly */
 }
 
 void plog_range_refresh(const struct plog *p, struct plog_range *r)

@@ -1,5 +1,5 @@
-/* Compaction as the store's owner sees it: when a round is due, its beginning, and what it has made
- * after each step. */
+/* The store owner's side of compaction: deciding when a round is due, starting it, and applying
+ * its results after each step. */
 #include "log/clean_round.h"
 
 #include "base/mem.h"
@@ -14,7 +14,7 @@ static int64_t most(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-/* ---- the books ---- */
+/* ---- compaction state ---- */
 
 int64_t plog_cleaned_offset(const struct plog *p)
 {
@@ -65,9 +65,9 @@ bool store_clean_prepare(struct store *s)
     return ready;
 }
 
-/* ---- when ---- */
+/* ---- scheduling ---- */
 
-/* Half of the time between both lags is for the segment, half for the round. */
+/* The time between the two lags is split evenly between the open segment and the round. */
 int64_t clean_segment_ms(const struct clean_rules *rules)
 {
     int64_t least_ms = most(rules->min_lag_ms / LOG_CLEAN_LAG_PARTS, LOG_CLEAN_SEGMENT_LEAST_MS);
@@ -80,7 +80,7 @@ static bool is_young(const struct log_segment *g, const struct clean_rules *rule
     return rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms);
 }
 
-/* No truncation is on its way to the journal, which may take back what came before it. */
+/* True if no truncation is waiting to be journalled, which could undo earlier changes. */
 static bool is_settled(const struct plog *p)
 {
     return !p->deleted && !p->reset_wanted && p->generation == p->generation_durable;
@@ -164,7 +164,8 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->start = p->start;
     r->from = need->from;
     r->keys_end = need->supersedes ? need->end : need->from;
-    /* A tombstone may have got its time on another replica: here it must have done its work. */
+    /* A tombstone's horizon may come from another replica. Purge it only after it was applied
+     * here. */
     r->purge_below = least(rules->purge_below, p->cleaned);
     r->segment_bytes = (uint64_t)least((int64_t)log_segment_most_bytes(p), LOG_CLEAN_FILE_BYTES);
     r->batch_bytes = store_room_max(s);
@@ -204,7 +205,7 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
                                      .max_offset = o->max_offset,
                                      .horizon_ms = o->horizon_ms,
                                      .spared = spared}};
-    /* Inputs are done in their order, so what is done stays done when the round ends early. */
+    /* Inputs are processed in order, so the progress is kept even if the round ends early. */
     if (r->keys_end > r->from) {
         w.cleaned = most(w.cleaned, least(w.end, r->keys_end));
     }
@@ -239,8 +240,8 @@ static void end_early(struct clean_round *r, enum clean_state outcome)
     r->phase = r->phase == PHASE_OVER ? PHASE_OVER : PHASE_END;
 }
 
-/* A start counts when it is synced: until then what lies below it is read, so a round must not
- * leave it out and call it cleaned. */
+/* Uses only the synced log start. Until a new start is synced, records below it can still be
+ * read, so a round must not skip them and mark them as cleaned. */
 static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
 {
     r->start = p->start;
@@ -248,9 +249,9 @@ static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
         return;
     }
     if (r->input[r->phase == PHASE_KEYS ? r->at : r->out.first].end <= r->start) {
-        return; /* retention has taken it, which also explains an error: the next step goes on */
+        return; /* removed by retention, which explains any error; continue */
     }
-    if (r->code) { /* a hole may have been made in what it was reading */
+    if (r->code) { /* a hole may have been punched in its input */
         const struct clean_input *in = &r->input[r->at];
         const struct log_segment *g = log_segment_find(p, in->base, in->generation);
         bool punched = g && g->hole != in->hole;
@@ -259,7 +260,7 @@ static void look(struct plog *p, struct clean_round *r, struct disk_ops *ops)
         }
         end_early(r, punched ? CLEAN_GIVEN_UP : CLEAN_FAILED);
     } else if (r->phase == PHASE_MADE && r->input[r->out.first].end <= p->start_wanted) {
-        end_early(r, CLEAN_GIVEN_UP); /* a replay would not find what it replaces */
+        end_early(r, CLEAN_GIVEN_UP); /* replay would not find the replaced segments */
     } else if (r->phase == PHASE_MADE) {
         put_in_place(p, r, ops);
     }
@@ -285,7 +286,8 @@ enum clean_state store_clean_stepped(struct store *s, struct clean_round *r, boo
         err_set(err, r->err.code, "%s", r->err.msg);
     } else if (r->outcome == CLEAN_DONE && r->keys_end > r->from && r->keys_end > p->cleaned) {
         log_swap(p, &(struct log_swap){.cleaned = r->keys_end, .purged = p->purged});
-    } else if (!p && !store_find(s, &r->id)) { /* its file may have kept the folder from going */
+    } else if (!p &&
+               !store_find(s, &r->id)) { /* its file may have blocked the directory's removal */
         log_path_dir(&r->id, dir);
         disk_ops_add(ops, DISK_FILES, DISK_REMOVE, dir);
     }
