@@ -1,6 +1,6 @@
-/* What a round makes of one batch. All that it meets is decided, so the records of aborted
- * transactions go and those of committed ones become plain: then no record needs a marker any more.
- * Tombstones and markers get the time at which they may go into their batch's header (KIP-534). */
+/* Compaction of one batch. A round sees only decided transactions, so it removes aborted records
+ * and turns committed ones into plain records, which need no marker. The time at which
+ * tombstones and markers may be purged is stored in their batch's header (KIP-534). */
 #include "log/clean_round.h"
 
 #include "base/mem.h"
@@ -23,7 +23,8 @@ void clean_round_producer(struct clean_round *r, int64_t producer_id, int64_t ol
         (struct clean_producer){producer_id, seeks ? 0 : oldest_offset, seeks};
 }
 
-/* Those of one producer do not overlap, so an offset is equal to the one that it lies in. */
+/* A producer's transactions do not overlap, so an offset compares equal to the one containing
+ * it. */
 static int by_transaction(const void *a, const void *b)
 {
     const struct clean_aborted *x = a, *y = b;
@@ -77,16 +78,16 @@ static int records_of(struct clean_round *r, const struct wire_batch *b,
     return e;
 }
 
-/* The records of a batch with their keys hashed, some at a time: the map is far larger than the
- * processor's caches. */
+/* Iterates over a batch's records and hashes their keys in groups, to prefetch from a map that
+ * is far larger than the CPU caches. */
 enum { WALK_RECORDS = 32 };
 struct walk {
     struct wire_record_iter it;
-    int code; /* of the iterator's last step */
+    int code; /* result of the iterator's last step */
     size_t at, n;
     struct keyed {
         struct wire_record record;
-        struct clean_hashed key; /* if there are a key and a map */
+        struct clean_hashed key; /* set if the record has a key and there is a map */
     } ahead[WALK_RECORDS];
 };
 
@@ -97,7 +98,7 @@ static void walk_begin(struct clean_round *r, const struct wire_batch *b, struct
     w->at = w->n = 0;
 }
 
-/* NULL: there is no more; w->code is 0 then, or says what is wrong. */
+/* Returns NULL at the end, with w->code set to 0 or to an error. */
 static const struct keyed *walk_next(struct clean_round *r, struct walk *w)
 {
     if (w->at == w->n) {
@@ -136,12 +137,12 @@ int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
     return w.code;
 }
 
-/* What is found among the records of a batch; which of them stay is in r->stays. */
+/* Summary of a batch's surviving records. r->stays has a flag for each record. */
 struct sifted {
-    struct wire_record_iter records; /* at the first */
+    struct wire_record_iter records; /* positioned at the first record */
     int32_t n;
     int64_t newest;
-    bool deletes; /* a tombstone or marker stays */
+    bool deletes; /* a tombstone or marker is kept */
 };
 
 static bool is_over(const struct clean_round *r, const struct wire_batch *b, int64_t offset)
@@ -178,7 +179,7 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
     return w.code;
 }
 
-/* The batch with the records that stay, at their offsets, under the header `h`. */
+/* Rebuilds the batch with header `h` and the surviving records, which keep their offsets. */
 static int rebuild(struct clean_round *r, const struct wire_batch *b, const struct wire_batch *h,
                    struct sifted *f)
 {
@@ -205,14 +206,14 @@ static int rebuild(struct clean_round *r, const struct wire_batch *b, const stru
         return e;
     }
     log_batch_patch(r->made.p, b->base_offset, b->partition_leader_epoch);
-    if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* no follower would take it */
+    if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* followers would reject it */
         return err_set(&r->err, ERR_LIMIT, "after recompression it would have %zu bytes",
                        r->made.n);
     }
     return 0;
 }
 
-/* The header of what stays: its attributes and base time. */
+/* Computes the attributes and base timestamp of the compacted batch. */
 static struct wire_batch header_of(const struct clean_round *r, const struct wire_batch *b,
                                    const struct sifted *f)
 {

@@ -1,5 +1,6 @@
-/* The newest offset of each key, in 16 bytes a key. Keys are known by 96 bits of a keyed hash: that
- * two of ten million look alike has a chance of 1 in 10^15, and nobody can choose such a pair. */
+/* Map from each key to its newest offset, at 16 bytes per key. Keys are identified by 96 bits of
+ * a keyed hash. The chance of a collision among ten million keys is 1 in 10^15, and an attacker
+ * cannot construct one. */
 #include "log/clean_round.h"
 
 #include "base/mem.h"
@@ -26,7 +27,7 @@ struct clean_hashed clean_keys_hash(const struct clean_keys *k, struct slice key
     return (struct clean_hashed){hash_bytes(key, k->seed[0]), (uint32_t)second, (uint32_t)at};
 }
 
-/* Its slot, or the free one that it would take. */
+/* Returns the key's slot, or the free slot where it would be inserted. */
 static struct clean_key *find(const struct clean_keys *k, struct clean_hashed key)
 {
     uint64_t at = key.at;

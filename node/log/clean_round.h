@@ -1,4 +1,4 @@
-/* The insides of a round of compaction, shared by the clean*.c files. */
+/* Internal state of a compaction round, shared by the clean*.c files. */
 #ifndef LOG_CLEAN_ROUND_H
 #define LOG_CLEAN_ROUND_H
 
@@ -10,8 +10,8 @@
 
 struct clean_key {
     uint64_t hash;
-    uint32_t more;   /* of the hash: 96 bits in all */
-    uint32_t offset; /* behind clean_keys.from, plus 1; 0: the slot is free */
+    uint32_t more;   /* more hash bits, for 96 in total */
+    uint32_t offset; /* relative to clean_keys.from, plus 1; 0: free slot */
 };
 
 struct clean_keys {
@@ -21,15 +21,15 @@ struct clean_keys {
     uint64_t seed[2];
 };
 
-/* For keys at the offsets [from, end), as far as the memory goes. */
+/* Sizes the map for the keys at offsets [from, end), within the memory limit. */
 void clean_keys_init(struct clean_keys *k, int64_t from, int64_t end, const struct clean_means *m);
 
-/* A key as the map knows it, and where the search for it begins. */
+/* A key's hash and the slot where probing starts. */
 struct clean_hashed {
     uint64_t hash;
     uint32_t more, at;
 };
-/* Also sends for that slot: who hashes several keys before using them waits for memory once. */
+/* Also prefetches the slot, so that hashing several keys before use overlaps the cache misses. */
 struct clean_hashed clean_keys_hash(const struct clean_keys *k, struct slice key);
 bool clean_keys_put(struct clean_keys *k, struct clean_hashed key,
                     int64_t offset);                                         /* false: full */
@@ -37,7 +37,7 @@ int64_t clean_keys_get(const struct clean_keys *k, struct clean_hashed key); /* 
 
 /* ---- the round ---- */
 
-/* A closed segment as it was at the beginning. */
+/* Snapshot of a closed segment at the start of the round. */
 struct clean_input {
     int64_t base, end;
     uint32_t generation, size, hole;
@@ -51,27 +51,27 @@ struct clean_aborted {
 
 struct clean_producer {
     int64_t id;
-    int64_t from; /* its batches from here on keep their headers, and its markers stay */
-    /* All that is remembered of it lies above the round, and a truncation may take it: then its
-     * last batch within the round tells its sequence. */
+    int64_t from; /* from here on, its batch headers and markers are kept */
+    /* All of its remembered batches lie above the round, and a truncation may remove them. Its
+     * last batch within the round must then supply its sequence. */
     bool seeks;
 };
 
-/* The file that is being made of the inputs [first, clean_round.at]. */
+/* The output file being built from the inputs [first, clean_round.at]. */
 struct clean_output {
     size_t first;
-    bool trial;   /* nothing is written: most of an old segment may need no change */
-    bool changed; /* it is not its one input */
-    bool exists;  /* the file */
+    bool trial;   /* dry run: an old segment may need no change */
+    bool changed; /* differs from its single input */
+    bool exists;  /* the file has been created */
     uint32_t generation;
-    struct bytes tail; /* not written yet; the last batch always is, since it may grow */
+    struct bytes tail; /* unwritten bytes; always has the last batch, which may grow */
     uint64_t written;
-    size_t last_at; /* in the tail */
+    size_t last_at; /* position of the last batch in `tail` */
     bool may_grow, has_grown;
     struct log_index *index; /* owned */
     int64_t max_timestamp, max_offset;
-    int64_t horizon_ms; /* the first at which a tombstone or marker of it may go; 0: it has none */
-    int64_t purged;     /* behind the last one that went */
+    int64_t horizon_ms; /* earliest purge time of its tombstones or markers; 0: none */
+    int64_t purged;     /* offset after the last one purged */
     uint64_t removed_records, purged_records;
 };
 
@@ -79,30 +79,30 @@ enum clean_phase {
     PHASE_NEW,
     PHASE_KEYS,
     PHASE_COPY,
-    PHASE_MADE, /* the output is synced, and waits for the store */
-    PHASE_END,  /* the next step gives back what is held */
+    PHASE_MADE, /* the output is synced and waits to be installed */
+    PHASE_END,  /* the next step releases resources */
     PHASE_OVER,
 };
 
 struct clean_round {
     enum clean_phase phase;
     enum clean_state outcome;
-    int code; /* of the last step */
+    int code; /* result of the last step */
     struct err err;
 
     struct plog_id id;
     uint32_t plog_no, plog_generation, plog_repairs;
     struct clean_means means;
-    int64_t time_ms, horizon_ms; /* now; for the tombstones that it meets first */
-    int64_t start;               /* of the log, as of the last step */
-    int64_t from, keys_end;      /* of the records whose keys count */
+    int64_t time_ms, horizon_ms; /* now; horizon for newly seen tombstones */
+    int64_t start;               /* log start, as of the last step */
+    int64_t from, keys_end;      /* offsets whose keys go into the map */
     int64_t purge_below;
-    uint64_t segment_bytes, batch_bytes; /* the most of an output, and of a batch in it */
-    int64_t span_ms;                     /* the most between the appends of one output */
+    uint64_t segment_bytes, batch_bytes; /* maximum size of an output and of a batch */
+    int64_t span_ms;                     /* maximum span of append times in one output */
     uint32_t index_interval;
-    uint32_t next_generation; /* one for each input is its own */
+    uint32_t next_generation; /* first of those reserved, one per input */
 
-    struct log_epoch *epoch; /* owned: those of the log, for the check of each batch */
+    struct log_epoch *epoch; /* owned: the log's epochs, to verify batches */
     uint32_t epochs_n;
     struct clean_input *input; /* owned */
     size_t inputs_n, at;
@@ -117,27 +117,27 @@ struct clean_round {
     struct log_reader reader; /* of input `at`, if `reads` */
     bool reads;
     struct clean_output out;
-    struct clean_counts counts; /* since the store last looked */
+    struct clean_counts counts; /* since the last store_clean_stepped */
 
-    /* Of one batch. */
+    /* Scratch space for one batch. */
     struct wire_codec_scratch *codec;
     struct bytes records, stays, made;
 };
 
-/* ---- clean_batch.c: what becomes of one batch ---- */
+/* ---- clean_batch.c: compacting one batch ---- */
 
 void clean_lists_sort(struct clean_round *r);
-/* Takes its keys into the map. Where that is full, keys_end comes down. */
+/* Adds the batch's keys to the map. Lowers keys_end if the map fills up. */
 int clean_batch_keys(struct clean_round *r, const struct wire_batch *b);
 
 struct clean_left {
-    struct slice bytes; /* the batch itself, or r->made; none: only its offsets are left */
-    bool may_grow;      /* nobody needs to know where it ended */
+    struct slice bytes; /* the original batch or r->made; empty: only offsets remain */
+    bool may_grow;      /* its last offset may be extended */
 };
 int clean_batch_left(struct clean_round *r, const struct wire_batch *b, struct clean_left *out);
 
 /* ---- clean_step.c ---- */
-/* Goes on behind the output that was made, or with `at` after one that is dropped. */
+/* Ends the current output, finished or dropped, and continues with input `at`. */
 void clean_output_end(struct clean_round *r, size_t at);
 
 #endif

@@ -1,11 +1,11 @@
-/* The steps of a round: reading keys, then writing segments anew. Nothing here knows the store. */
+/* The steps of a round: read the keys, then rewrite the segments. Does not access the store. */
 #include "log/clean_round.h"
 
 #include "base/mem.h"
 
 /* ---- reading ---- */
 
-/* 1: the next batch of the input; 0: its end. */
+/* Returns 1 with the input's next batch, 0 at its end, or an error. */
 static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batch *b)
 {
     const struct clean_input *in = &r->input[r->at];
@@ -22,7 +22,7 @@ static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batc
                                  .cap = x->cap};
     }
     x->disk = disk;
-    if (x->position < in->hole) { /* an empty batch takes the offsets of the hole */
+    if (x->position < in->hole) { /* an empty batch covers the hole's offsets */
         int32_t epoch = log_epoch_in(r->epoch, r->epochs_n, in->base);
         wire_batch_put_empty(r->hole_batch, in->base, in->hole_offset - 1, epoch < 0 ? 0 : epoch);
         x->position = in->hole;
@@ -49,7 +49,7 @@ static int in_batch(struct clean_round *r, const struct wire_batch *b, int code)
     return code ? err_wrap(&r->err, "the batch at offset %lld", (long long)b->base_offset) : 0;
 }
 
-/* One batch into the map. A map that is full ends the round with the segment that filled it. */
+/* Adds one batch's keys to the map. If the map fills up, this segment is the round's last. */
 static int read_keys(struct clean_round *r, struct disk *disk)
 {
     struct wire_batch b;
@@ -84,7 +84,7 @@ static uint64_t output_bytes(const struct clean_output *o)
     return o->written + o->tail.n;
 }
 
-/* May the input behind `at` go into the same file, which has so many bytes by then? */
+/* May the input after `at` be appended to the same output, which by then has `bytes` bytes? */
 static bool may_join(const struct clean_round *r, uint64_t bytes)
 {
     const struct clean_input *first = &r->input[r->out.first], *next = &r->input[r->at + 1];
@@ -92,8 +92,8 @@ static bool may_join(const struct clean_round *r, uint64_t bytes)
         next->appended_ms - first->created_ms > r->span_ms) {
         return false;
     }
-    /* What is next to nothing gets no file of its own. A large one is not copied again for each
-     * small one that comes behind it. */
+    /* A tiny output does not get its own file. A large one is not copied again for each small
+     * segment that follows it. */
     return (bytes + next->size <= r->segment_bytes || bytes <= LOG_CLEAN_TRIFLE_BYTES) &&
            (r->out.changed || bytes <= LOG_CLEAN_JOIN_BYTES ||
             bytes <= (uint64_t)next->size * LOG_CLEAN_JOIN_TIMES);
@@ -117,7 +117,7 @@ static void output_begin(struct clean_round *r, bool changed)
     r->reads = false;
 }
 
-/* Without keys only those are read in which something's time is over. */
+/* A round without keys reads only the segments that have expired tombstones or markers. */
 static bool has_work(const struct clean_round *r, const struct clean_input *in)
 {
     return in->end > r->start &&
@@ -137,7 +137,7 @@ void clean_output_end(struct clean_round *r, size_t at)
     }
 }
 
-/* The first n bytes of the tail. */
+/* Writes the first n bytes of the tail. */
 static int output_write(struct clean_round *r, struct disk *disk, size_t n)
 {
     struct clean_output *o = &r->out;
@@ -160,7 +160,7 @@ static int output_write(struct clean_round *r, struct disk *disk, size_t n)
     return 0;
 }
 
-/* A batch that has grown would tell a wrong sequence of its producer. */
+/* An extended batch loses its producer ID, because it would imply a wrong sequence number. */
 static void output_seal(struct clean_output *o)
 {
     if (o->has_grown) {
@@ -191,8 +191,8 @@ static int output_add(struct clean_round *r, struct disk *disk, struct slice byt
     return e;
 }
 
-/* Nothing is left of the batch: the last one takes its offsets, but never those of another leader
- * epoch, because replicas learn from batches where epochs begin. */
+/* Extends the last batch over the offsets of a removed one. It never crosses a leader epoch,
+ * because replicas learn from the batches where epochs begin. */
 static bool output_grow(struct clean_output *o, const struct wire_batch *gone)
 {
     struct log_batch last;
@@ -223,7 +223,7 @@ static int copy_batch(struct clean_round *r, struct disk *disk, const struct wir
     return output_add(r, disk, left.bytes, left.may_grow);
 }
 
-/* The journal will refer to the file: it is on the disk before, with its name and its folder's. */
+/* The journal will refer to the file, so first sync it and both directory entries above it. */
 static int output_finish(struct clean_round *r, struct disk *disk)
 {
     char path[DISK_PATH_MAX], dir[DISK_PATH_MAX];
@@ -274,7 +274,7 @@ static void output_remove(struct clean_round *r, struct disk *disk)
     char path[DISK_PATH_MAX];
     if (r->out.exists) {
         output_path(r, path);
-        disk->remove(disk, path); /* else the next start does */
+        disk->remove(disk, path); /* on failure, the next startup removes it */
         r->out.exists = false;
     }
 }
@@ -291,7 +291,7 @@ static void begin(struct clean_round *r)
     }
 }
 
-/* Retention has taken what it reads, or what its output began with: it goes on behind that. */
+/* Skips ahead if retention has removed the input being read or the output's first input. */
 static void follow_start(struct clean_round *r, struct disk *disk)
 {
     if ((r->phase == PHASE_COPY || r->phase == PHASE_MADE) &&
@@ -315,7 +315,7 @@ void clean_round_step(struct clean_round *r, struct disk *disk)
     }
     if (r->phase == PHASE_END) {
         output_remove(r, disk);
-        mem_free(r->keys.slot); /* here, since it takes its time */
+        mem_free(r->keys.slot); /* freed in the step because it is slow */
         r->keys = (struct clean_keys){0};
         r->phase = PHASE_OVER;
     }

@@ -1,5 +1,5 @@
-/* The books of damage: which offsets of a segment are suspected, and which are known to be
- * unreadable. They are kept in memory; a checkpoint notes only which segments have any. */
+/* Damage tracking: which offsets of a segment are suspected, and which are known to be
+ * unreadable. This state is kept in memory. A checkpoint records only which segments have any. */
 #include "log/internal.h"
 
 #include "base/mem.h"
@@ -115,7 +115,8 @@ void plog_damage_mark(struct plog *p, int64_t offset, struct damage_marks marks)
     if (!d || d->first > offset) {
         return;
     }
-    /* Damage that stays is to be known after a restart. A checkpoint needs a group before it. */
+    /* Lasting damage must be known after a restart. The checkpoint needs a journal group before
+     * it. */
     if (d->marks.state == DAMAGE_FOUND && marks.state != DAMAGE_FOUND && p->watermark >= 0) {
         log_watermark_push(p->store, p);
         p->store->inherited = true;
@@ -134,7 +135,7 @@ void plog_path_at(const struct plog *p, int64_t offset, char path[DISK_PATH_MAX]
     log_path_segment(&p->id, g->base, g->generation, ".log", path);
 }
 
-/* A part of a known range keeps its marks. A range that has grown is a new finding. */
+/* A part of a known range keeps its marks. A range that has grown counts as new damage. */
 static struct plog_damage inherit_marks(const struct log_segment *g, struct plog_damage d)
 {
     const struct plog_damage *old = log_damage_above(g, d.first);

@@ -13,11 +13,11 @@ void log_epochs_cut(struct plog *p, int64_t offset)
 void log_epoch_add(struct plog *p, int32_t epoch, int64_t offset)
 {
     const struct log_epoch *last = p->epochs_n ? &p->epoch[p->epochs_n - 1] : NULL;
-    /* Of the same epoch, yet below its start: the first batch of an empty log may be. */
+    /* The first batch of an empty log may have the last epoch but lie below its start offset. */
     if (last && (last->epoch > epoch || (last->epoch == epoch && last->start_offset <= offset))) {
         return;
     }
-    log_epochs_cut(p, offset); /* those without records */
+    log_epochs_cut(p, offset); /* drop epochs that have no records */
     if (p->epochs_n == LOG_EPOCHS_MAX) {
         memmove(p->epoch, p->epoch + 1, (--p->epochs_n) * sizeof *p->epoch);
     }

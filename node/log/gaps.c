@@ -4,9 +4,9 @@
 #include "log/internal.h"
 #include "wire/batch.h"
 
-/* ---- gaps that are known ---- */
+/* ---- cache of known gaps ---- */
 
-/* A consumer that waits in a long gap asks for it again and again. */
+/* Gaps are cached because a consumer that waits in a long one requests it repeatedly. */
 struct log_gaps {
     struct log_gap {
         int64_t first, next;
@@ -54,7 +54,7 @@ bool plog_range_may_have_gaps(const struct plog *p, const struct plog_range *r)
 struct sifting {
     const struct plog_sieve *sieve;
     struct plog_sifted *out;
-    uint32_t passed; /* batches that were left out since the last piece */
+    uint32_t passed; /* batches skipped since the last piece */
 };
 
 static bool sift_batch(void *arg, uint32_t position, const struct log_batch *b)
@@ -82,7 +82,7 @@ static bool sift_batch(void *arg, uint32_t position, const struct log_batch *b)
     return true;
 }
 
-/* Moves *from behind the first batch of the range if that is to be left out. */
+/* Advances *from past the range's first batch if that batch should be skipped. */
 static int pass_first(struct plog *p, const struct plog_range *range,
                       const struct plog_sieve *sieve, struct log_mark *from, struct err *err)
 {

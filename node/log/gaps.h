@@ -13,27 +13,27 @@ struct plog_piece {
 };
 
 struct plog_sieve {
-    int64_t offset;     /* that the range was read for */
-    int64_t limit;      /* below which it was read */
-    uint64_t max_bytes; /* of all pieces, unless the first batch alone has more */
+    int64_t offset;     /* the offset that the range was read for */
+    int64_t limit;      /* the limit that it was read with */
+    uint64_t max_bytes; /* in total, unless the first batch alone is larger */
     uint32_t max_pieces;
 };
 
 struct plog_sifted {
-    struct plog_piece *piece; /* the caller's, with room for max_pieces */
-    uint32_t pieces_n;        /* 0: the range has no record at or behind the offset */
+    struct plog_piece *piece; /* caller's array of max_pieces entries */
+    uint32_t pieces_n;        /* 0: no record at or after the offset */
     uint64_t size_bytes;
     int64_t gap_first, gap_next; /* the gap between the last piece and the range's end, if any */
 };
 
-/* False: the range, which must be verified, can be served whole. Reads nothing. */
+/* Returns false if the range, which must be verified, can be served whole. Does no I/O. */
 bool plog_range_may_have_gaps(const struct plog *p, const struct plog_range *r);
 /* Finds the pieces of a verified range from its batch headers. A first batch whose records all lie
  * before the offset is left out, unless it is the last one below the limit: some clients can pass
  * the rest of that batch only if they receive it. Errors as in plog_read. */
 int plog_range_sift(struct store *s, struct plog *p, const struct plog_range *r,
                     const struct plog_sieve *sieve, struct plog_sifted *out, struct err *err);
-/* The end of a gap around the offset that was sifted recently; else the offset itself. */
+/* Returns the end of a recently sifted gap that contains `offset`, or else `offset` itself. */
 int64_t plog_gap_end(const struct plog *p, int64_t offset);
 
 #endif

@@ -51,7 +51,7 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
     struct first_live f = {.start = p->start};
     bool active = g == log_active(p);
     if (p->start != p->start_wanted || (!active && g[1].base <= p->start)) {
-        return; /* a recovery may have dropped the segment before it comes to the record */
+        return; /* recovery might drop the segment before replaying the record */
     }
     if (active && (p->stable.offset != p->end.offset || !log_segment_may_add(p))) {
         return;
@@ -66,7 +66,7 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
     g->hole_offset = f.offset;
     log_damage_punch(g);
     if (active) {
-        log_roll(p); /* reserving space ahead would fill the hole again */
+        log_roll(p); /* preallocation would fill the hole again */
     }
     struct log_entry *e = log_entry_push(s, LOG_START, p);
     e->value = p->start;
@@ -78,7 +78,7 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
 void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops)
 {
     struct log_segment *g = &p->segment[0];
-    if (!g->hole) { /* its segment may have gone while the record was waiting */
+    if (!g->hole) { /* the segment may have been removed while the record waited */
         p->hole_serial = 0;
         p->hole_packed = false;
     }

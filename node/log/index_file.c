@@ -1,12 +1,12 @@
-/* The whole index of a segment, wherever it is: in memory, in the file beside the segment, or to be
- * made from the headers of its batches. */
+/* Obtains a segment's complete index: from memory, from its index file, or by rebuilding it from
+ * the batch headers. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
 
-/* The index file, if it is whole: what it says about the first `limit` bytes. It may say more when
- * the segment was cut after it was written; bytes that it speaks of never change. */
+/* Loads the entries for the first `limit` bytes from the index file, if that is intact. The file
+ * may cover more if the segment was truncated later. The bytes that it describes never change. */
 static struct log_index *index_load(struct store *s, const struct plog *p,
                                     const struct log_segment *g, uint32_t limit)
 {
@@ -81,8 +81,8 @@ static bool rebuild_visit(void *arg, uint32_t position, const struct log_batch *
     return true;
 }
 
-/* The batches from the last entry to covered decide the running maximum that rebuilding goes on
- * with, so the scan begins at the last entry. */
+/* The scan starts at the last entry, because the batches between it and `covered` contribute to
+ * the running maximum timestamp. */
 static int index_extend(struct store *s, const struct plog *p, const struct log_segment *g,
                         struct log_index *x, uint32_t limit, struct err *err)
 {
@@ -101,7 +101,7 @@ static int index_extend(struct store *s, const struct plog *p, const struct log_
     return log_headers_scan(s, p, g, from, offset, limit, rebuild_visit, &r, err);
 }
 
-/* Puts what was loaded before what the appends since start have noted. */
+/* Prepends the loaded index to the entries that appends have added since startup. */
 static void index_merge(struct log_segment *g, struct log_index *head)
 {
     struct log_index *tail = g->index;
@@ -148,7 +148,7 @@ int log_index_get(struct store *s, struct plog *p, struct log_segment *g, struct
         struct log_index *x = index_load(s, p, g, limit);
         if (!x) {
             if (g->belied) {
-                log_segment_untimed(s, g); /* headers alone do not make it right again */
+                log_segment_untimed(s, g); /* headers alone cannot restore its times */
             }
             x = log_index_new(s, 0);
         }

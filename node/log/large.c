@@ -1,17 +1,17 @@
-/* Large groups are written once: what waits of a partition goes to its segment and is synced there,
- * then the journal refers to it. The write and its sync are a *run*, one at a time for a partition;
- * what comes behind it of the same partition waits for its end, so that the journal has everything
- * in order. Two things must be so before, or the batches go through the journal like small ones:
+/* Large groups are written only once: a partition's pending batches are written and synced in
+ * its segment, and the journal then refers to them. The write and its sync are called a *run*. A
+ * partition has one run at a time, and its later entries wait for it so that the journal stays
+ * in order. The batches go through the journal like small ones unless two conditions hold:
  *
- * - A checkpoint covers the segment's name. So the name is on disk, and no replay will write what
- *   an earlier replica of that name had over bytes that the journal does not have.
- * - The journal's file says that it may hold such records, so that no older program opens it. */
+ * - A checkpoint covers the segment's name. The name is then durable, and replay cannot
+ * overwrite unjournalled bytes with data from an earlier replica of the same name.
+ * - The journal file is marked as holding such records, so that older releases do not open it. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
 
-/* A quick sync shows at once what the disk can do; a slow one may have met something. */
+/* A fast sync lowers the estimate at once. A slow one may be an outlier, so it is averaged in. */
 void store_set_sync_ns(struct store *s, uint64_t sync_ns)
 {
     enum { MEMORY = 8 };
@@ -22,7 +22,7 @@ void store_set_sync_ns(struct store *s, uint64_t sync_ns)
     s->sync_ns = sync_ns < s->sync_ns ? sync_ns : s->sync_ns + (sync_ns - s->sync_ns) / MEMORY;
 }
 
-/* A run spares writing its bytes again, and costs one more sync. */
+/* A run saves writing its bytes twice, but costs an extra sync. */
 uint64_t log_run_least_bytes(const struct store *s)
 {
     uint64_t sync_us = s->sync_ns / 1000;
@@ -43,7 +43,7 @@ void log_run_waits(struct store *s, struct plog *p, uint64_t bytes)
     p->holds++;
 }
 
-/* Its header must say the time that the books have: a reference says no other. */
+/* The header's max timestamp must match the entry's, because a reference stores no other time. */
 static bool may_join(const struct log_entry *e, const struct log_entry *first)
 {
     struct log_batch b;
@@ -51,9 +51,9 @@ static bool may_join(const struct log_entry *e, const struct log_entry *first)
            log_batch_parse(e->bytes.p, &b) && b.max_timestamp == e->max_timestamp;
 }
 
-/* The first batches that wait of a partition, as far as one run can take them. */
+/* A partition's first pending batches, as many as fit in one run. */
 struct run {
-    size_t from; /* place in the queue */
+    size_t from; /* index in the queue */
     const struct log_entry *first, *last;
     size_t n;
     uint64_t bytes, weight;
@@ -82,7 +82,7 @@ static struct run find_run(struct store *s, const struct plog *p)
     return r;
 }
 
-/* Counts a run. Do they come faster than the page cache should take them? A bucket that leaks. */
+/* Counts a run in a leaky bucket. Returns true if runs arrive too fast for the page cache. */
 static bool floods(struct store *s, uint64_t bytes, int64_t now_ms)
 {
     uint64_t burst = s->config.bypass_from_bytes * LOG_FLOOD_MS / 1000;
@@ -94,8 +94,8 @@ static bool floods(struct store *s, uint64_t bytes, int64_t now_ms)
     return s->flood_bytes > burst;
 }
 
-/* The time counts from the first run after a read: who waits at the end of a quiet partition has
- * no reason to read again before. */
+/* The timer starts at the first run after a read, because a consumer that waits at the end of an
+ * idle partition has no reason to read again before then. */
 static bool has_reader(struct plog *p, int64_t now_ms)
 {
     if (p->was_read) {
@@ -107,7 +107,7 @@ static bool has_reader(struct plog *p, int64_t now_ms)
 
 static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops)
 {
-    if (log_active(p)->began > s->snapshot_kept) { /* else those before it are covered too */
+    if (log_active(p)->began > s->snapshot_kept) { /* if it is covered, so are earlier segments */
         s->names_wanted = true;
         return;
     }
@@ -135,8 +135,8 @@ static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_o
     ASSERT(p->row_pack == p->row_last && p->row_last->bytes == run.bytes);
     p->row_last->run = true;
     bool flood = floods(s, run.bytes, now_ms), read = has_reader(p, now_ms);
-    /* Alone: a kernel may hold the pages of two writes as one, and cannot drop it while it is
-     * written to. What comes later waits for the run anyway. */
+    /* Only if this is the sole write: the kernel may combine the pages of two writes, and cannot
+     * drop them while they are written to. Later writes wait for the run anyway. */
     p->row_last->unread = flood && !read && p->row_first == p->row_last;
     log_pack_issue(s, before, ops);
 }
@@ -179,7 +179,8 @@ void log_run_written(struct store *s, const struct log_row *r, struct disk_ops *
     disk_ops_add(ops, log_run_queue(p), DISK_SYNC, path)->id = sync->id;
 }
 
-/* What waited for it is free; its own batches need no body in the journal if they are stored. */
+/* Releases the entries that waited for the run. If `stored`, its batches are journalled without
+ * their bodies. */
 static void end(struct store *s, struct plog *p, bool stored)
 {
     uint64_t from = p->run_from, to = p->run_to;
@@ -210,7 +211,7 @@ void log_run_synced(struct store *s, const struct log_row *r, int status)
         return;
     }
     struct plog *p = log_plog_by_no(s, r->position);
-    ASSERT(p); /* its deletion waits for this */
+    ASSERT(p); /* its deletion waits for this sync */
     end(s, p, true);
 }
 

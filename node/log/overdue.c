@@ -1,6 +1,6 @@
-/* Retention within a segment. Whole segments keep a topic within its tolerance only if they were
- * sized for its limits. After a limit was lowered the oldest segment may hold far more than the
- * topic keeps, so the place to cut is looked up in it. */
+/* Retention within a segment. Deleting whole segments keeps a topic within its tolerance only if
+ * they were sized for its limits. After a limit is lowered, the oldest segment may hold far more
+ * than the topic retains, so the cut point is searched for inside it. */
 #include "log/internal.h"
 
 static bool may_look(struct store *s)
@@ -77,11 +77,11 @@ void log_ages_note(struct plog *p, bool step)
         p->aged[0] = p->end.offset;
     }
     for (int i = 0; i < LOG_AGES_N && p->aged[i] > p->end.offset; i++) {
-        p->aged[i] = p->end.offset; /* a truncation */
+        p->aged[i] = p->end.offset; /* after a truncation */
     }
 }
 
-/* The records below this offset were appended long enough ago to go, whatever their timestamps. */
+/* Records below this offset were appended long enough ago to delete, whatever their timestamps. */
 static int64_t aged_offset(const struct plog *p, const struct log_segment *g, int64_t time_ms)
 {
     int64_t keep_ms = p->settings.retention_ms;
@@ -108,15 +108,15 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
         o->timed = !plog_time_at(s, p, from, &o->first_ms, NULL);
         o->again_ms = o->timed ? 0 : now_ms + LOG_OVERDUE_AGAIN_MS;
     }
-    /* In a segment that was sized for this limit no record gets so old. */
+    /* No record gets this old in a segment that was sized for the current limit. */
     if (!o->timed || o->first_ms < 0 ||
         time_ms - o->first_ms - log_segment_retention_ms(p) <= keep_ms || !may_look(s)) {
         return;
     }
     int64_t aged = aged_offset(p, g, time_ms);
     o->again_ms = now_ms + LOG_OVERDUE_AGAIN_MS;
-    /* The exact search verifies the batches that the search by headers passes over: a damaged
-     * timestamp must not delete records, which all replicas would follow. */
+    /* The exact search verifies the batches that the header search skips. A damaged timestamp
+     * must not cause a deletion, because all replicas would follow it. */
     int64_t found_ms;
     if (!plog_find_time(s, p, time_ms - keep_ms, &offset, &found_ms, NULL) &&
         !plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
@@ -124,7 +124,7 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     }
 }
 
-/* ---- */
+/* ---- entry point ---- */
 
 int64_t plog_retention_look(struct store *s, struct plog *p, int64_t now_ms)
 {

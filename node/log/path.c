@@ -1,4 +1,4 @@
-/* Names of files and folders; what is said when the disk refuses one. */
+/* File and directory names, and error messages for failed disk operations. */
 #include "log/internal.h"
 
 #include <errno.h>

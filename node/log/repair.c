@@ -1,5 +1,5 @@
-/* A repair as the store's owner sees it: which segment, in which way, and what it has made goes
- * into the books. */
+/* The store owner's side of a repair: choosing the segment and the method, and applying the
+ * result to the log's state. */
 #include "log/repair_state.h"
 
 #include "base/mem.h"
@@ -11,13 +11,13 @@ static void *copy_of(const void *p, size_t n)
     return n ? memcpy(copy, p, n) : copy;
 }
 
-/* No truncation is on its way to the journal. */
+/* True if no truncation is waiting to be journalled. */
 static bool is_settled(const struct plog *p)
 {
     return !p->deleted && !p->reset_wanted && p->generation == p->generation_durable;
 }
 
-/* Only closed segments are repaired, so that no append meets a write of the repair. */
+/* Only closed segments are repaired, so that appends cannot race with the repair's writes. */
 struct repair *plog_repair_begin(struct plog *p, int64_t offset, int64_t *end)
 {
     uint32_t i = log_segment_at(p, offset);
@@ -80,7 +80,7 @@ void repair_free(struct repair *r)
     mem_free(r);
 }
 
-/* The replica, if nothing has changed that the repair depends on. */
+/* Returns the replica if nothing that the repair depends on has changed, or else NULL. */
 static struct plog *plog_unchanged(struct store *s, const struct repair *r)
 {
     struct plog *p = log_plog_by_no(s, r->plog_no);
@@ -99,8 +99,8 @@ static int changed(const struct repair *r, struct err *err)
 
 /* ---- the plan ---- */
 
-/* The added batches from *at on that continue each other from the beginning of a damaged range.
- * *d becomes what is left of the range. False: they do not fit it. */
+/* Consumes the added batches from *at that are contiguous from the start of damaged range *d,
+ * and shrinks *d to the remainder. Returns false if they do not fit the range. */
 static bool patch_fits(const struct repair *r, size_t *at, struct plog_damage *d)
 {
     struct log_batch b;
@@ -218,7 +218,7 @@ static void put_in_place(struct plog *p, struct repair *r, struct disk_ops *ops)
     buf_unref(index);
 }
 
-/* What is left of a range now begins at a known position, and may prove to be intact. */
+/* The remainder of a range now starts at a known position, and may turn out to be intact. */
 static void note_overwritten(struct plog *p, const struct repair *r)
 {
     struct log_segment *g = log_segment_find(p, r->old.base, r->old.generation);
