@@ -1,12 +1,12 @@
-/* The steps of a repair: batches are written over the damage, or the segment is written anew with
- * them. Nothing here knows the store. */
+/* The steps of a repair, which either overwrite the damage with the added batches or rewrite the
+ * segment with them. Does not access the store. */
 #include "log/repair_state.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
 #include "wire/batch.h"
 
-/* The file may have been missing, and its directory too. */
+/* Also syncs the directories, because the file and its directory may have been missing. */
 static int sync_with_name(struct repair *r, struct disk *disk, const char *path)
 {
     char dir[DISK_PATH_MAX];
@@ -25,7 +25,7 @@ static int make_dir(struct repair *r, struct disk *disk)
     return e ? log_disk_error(&r->err, "make", dir, e) : 0;
 }
 
-/* ---- over the damage ---- */
+/* ---- overwriting in place ---- */
 
 static int patch_compare(struct repair *r, struct disk *disk, const struct repair_patch *x)
 {
@@ -36,7 +36,7 @@ static int patch_compare(struct repair *r, struct disk *disk, const struct repai
     return same ? 0 : err_set(&r->err, ERR_IO, "%s does not keep what is written to it", r->path);
 }
 
-/* Only damaged bytes are written over, so a crash in between loses nothing. */
+/* Only damaged bytes are overwritten, so a crash midway loses nothing. */
 static int overwrite(struct repair *r, struct disk *disk)
 {
     int e = make_dir(r, disk);
@@ -53,7 +53,7 @@ static int overwrite(struct repair *r, struct disk *disk)
     return e;
 }
 
-/* ---- a new file ---- */
+/* ---- rewriting to a new file ---- */
 
 static uint64_t output_bytes(const struct repair *r)
 {
@@ -83,13 +83,13 @@ static int output_pages(struct repair *r, struct disk *disk)
     return whole ? output_write(r, disk, whole) : 0;
 }
 
-/* What begins at r->offset goes into the index. */
+/* Indexes the data that begins at r->offset, and advances r->offset to `next`. */
 static void output_note(struct repair *r, int64_t next, int64_t newest)
 {
     const struct plog_damage *left = r->left_n ? &r->left[r->left_n - 1] : NULL;
     uint32_t interval = r->index->interval;
     if (left && left->next == r->offset && r->index->n < LOG_INDEX_MAX) {
-        r->index->interval = 0; /* an entry right behind damage spares a survey its search */
+        r->index->interval = 0; /* an entry right after damage saves a survey's search */
     }
     log_index_add(r->index, (struct log_index_entry){.offset = (uint32_t)(r->offset - r->old.base),
                                                      .position = (uint32_t)output_bytes(r),
@@ -129,7 +129,7 @@ static void output_left(struct repair *r, int64_t next, size_t size)
     r->left[r->left_n++] = left;
 }
 
-/* A range of which nobody has provided anything keeps its bytes. */
+/* A range for which no replacement was provided keeps its bytes. */
 static int output_damage(struct repair *r, struct disk *disk, const struct plog_damage *d)
 {
     uint8_t *chunk = mem_zalloc(1, LOG_SCAN_BYTES);
@@ -145,9 +145,10 @@ static int output_damage(struct repair *r, struct disk *disk, const struct plog_
     return e;
 }
 
-/* A part of a range that nobody has provided. Intact batches that adjoin a copy return to the log.
- * The rest gets a header without a magic byte, from which a survey learns where it ends; behind
- * the header are its other intact batches, which a later copy may adjoin. */
+/* Writes a part of a range for which no replacement was provided. Intact batches adjacent to a
+ * replacement return to the log. The rest gets a header without a magic byte, from which a
+ * survey learns its end. Its other intact batches follow that header, in case a later
+ * replacement is adjacent to them. */
 static int output_part(struct repair *r, const struct plog_damage *d, int64_t next)
 {
     uint8_t header[LOG_BATCH_HEADER_BYTES];
@@ -170,8 +171,8 @@ static int output_part(struct repair *r, const struct plog_damage *d, int64_t ne
     return 0;
 }
 
-/* The next intact batch of the old file, as far as it is not replaced. One that compaction has
- * grown may reach beyond its replacement, but has no record there. */
+/* Copies the old file's next intact batch, except for offsets already replaced. A batch that
+ * compaction extended may reach beyond its replacement, but has no records there. */
 static int copy_batch(struct repair *r)
 {
     struct slice bytes;
@@ -193,7 +194,7 @@ static int copy_batch(struct repair *r)
     return 0;
 }
 
-/* An empty batch takes the offsets whose bytes were deallocated. */
+/* Writes an empty batch that covers the offsets whose bytes were deallocated. */
 static void output_hole(struct repair *r)
 {
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
@@ -204,7 +205,7 @@ static void output_hole(struct repair *r)
     r->reader.offset = r->old.hole_offset;
 }
 
-/* One batch or one damaged range further. */
+/* Advances by one batch or one damaged range. */
 static int rewrite_next(struct repair *r, struct disk *disk)
 {
     struct log_batch added = {.base_offset = INT64_MAX};
@@ -265,7 +266,7 @@ void repair_step(struct repair *r, struct disk *disk)
         return;
     }
     if (r->exists) {
-        disk->remove(disk, r->new_path); /* else the next start does */
+        disk->remove(disk, r->new_path); /* on failure, the next startup removes it */
     }
     r->phase = REPAIR_OVER;
 }

@@ -1,4 +1,4 @@
-/* When a segment is closed, and its closing. */
+/* Segment size and age limits, and rolling to a new segment. */
 #include "log/internal.h"
 
 uint64_t log_segment_full_bytes(const struct plog *p)
@@ -6,7 +6,7 @@ uint64_t log_segment_full_bytes(const struct plog *p)
     return p->settings.segment_bytes ? p->settings.segment_bytes : p->store->config.segment_bytes;
 }
 
-/* Only closed segments go, and whole: what a topic keeps says how much one may hold. */
+/* Retention deletes only whole, closed segments, so the topic's retention limits their size. */
 uint64_t log_segment_most_bytes(const struct plog *p)
 {
     uint64_t most = log_segment_full_bytes(p), least = p->settings.batch_bytes;
@@ -40,7 +40,7 @@ void log_roll(struct plog *p)
 {
     struct log_segment *g = log_active(p);
     ASSERT(g->size);
-    g->dirty = p->dirty = true; /* the next checkpoint saves its index for good */
+    g->dirty = p->dirty = true; /* the next checkpoint saves its final index */
     p->store->untimed |= !g->timed;
     log_segment_add(p, p->end.offset);
 }

@@ -78,7 +78,7 @@ struct salvage_part salvage_part(struct salvage *s, const struct log_reader *fil
     if (s->ambiguous || !s->batches.n) {
         return part;
     }
-    /* [begin, head) continues `first`; [run, end) is the last run of dense offsets. */
+    /* [begin, head) continues from `first`; [run, end) is the last run of contiguous offsets. */
     size_t begin = 0, head = 0, run = 0, end = 0;
     int64_t head_next = first, run_first = 0, run_next = 0;
     struct log_batch b;

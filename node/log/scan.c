@@ -1,10 +1,9 @@
-/* Walks over the batches of a segment's file: over their headers, or over whole ones with a check.
- */
+/* Scans a segment file, either over batch headers only or over whole, verified batches. */
 #include "log/internal.h"
 
 #include "base/mem.h"
 
-/* A walk begins behind the segment's hole at the earliest. */
+/* A scan never starts inside the segment's hole. */
 static void skip_hole(const struct log_segment *g, uint32_t *from, int64_t *offset)
 {
     if (g->hole && *from <= g->hole) {
@@ -18,8 +17,8 @@ static void suspect(const struct plog *p, const struct log_segment *g, int64_t f
     log_suspect((struct plog *)p, (struct log_segment *)g, from, to);
 }
 
-/* What stands in for a damaged range from a place within it on. Its records may have any time that
- * the segment has. */
+/* Builds a placeholder batch for the rest of a damaged range. Its records may have any timestamp
+ * up to the segment's maximum. */
 static bool damage_as_batch(const struct log_segment *g, uint32_t position, int64_t offset,
                             struct log_batch *b)
 {
@@ -46,7 +45,7 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
     uint32_t cap = to - from < LOG_SCAN_BYTES ? to - from : LOG_SCAN_BYTES;
     uint8_t *chunk = mem_alloc(cap + 1);
     uint32_t chunk_at = 0, chunk_n = 0, want = LOG_ALIGN; /* most scans end within a page or two */
-    int64_t before = offset; /* of the last batch: its header may have led to a wrong place */
+    int64_t before = offset; /* previous batch, whose header may be the faulty one */
     int e = 0;
     while (from < to) {
         struct log_batch b;
@@ -54,7 +53,7 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
         if (!damaged && (from < chunk_at || from + LOG_BATCH_HEADER_BYTES > chunk_at + chunk_n)) {
             uint32_t n = want < cap ? want : cap;
             n = to - from < n ? to - from : n;
-            want = want < cap ? want * 2 : want; /* not for ever: it would wrap to 0 */
+            want = want < cap ? want * 2 : want; /* capped, or it would wrap to 0 */
             int64_t got = s->disk->read(s->disk, path, from, chunk, n);
             if (got < 0) {
                 e = log_disk_error(err, "read", path, got);
@@ -84,7 +83,7 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
     return e;
 }
 
-/* The beginning of a batch that is there already stays: no byte is read twice. */
+/* Keeps the already buffered start of a batch, so that no byte is read twice. */
 static int reader_fill(struct log_reader *r, size_t want, struct err *err)
 {
     uint64_t left = r->end - r->position, chunk_end = r->chunk_at + r->n;

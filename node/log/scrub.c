@@ -1,5 +1,5 @@
-/* A scrub: one pass over the segments, a piece at a time. What fails its check becomes a suspicion,
- * and the pass continues behind it when a survey has located it. */
+/* A scrub is one pass over the segments, a piece at a time. Data that fails verification becomes
+ * a suspicion, and the pass continues after it once a survey has located the damage. */
 #include "log/survey.h"
 
 #include "base/log.h"
@@ -15,7 +15,7 @@ struct scrub {
     struct scrub_item *item; /* owned */
     size_t n, first, done_n;
     uint64_t item_done_bytes;
-    /* Within the item. The position counts for this file only. */
+    /* Progress within the current item. The position is valid only for this segment file. */
     struct log_place at;
     int64_t base;
     uint32_t generation;
@@ -59,7 +59,7 @@ struct scrub_progress scrub_progress(const struct scrub *c)
     return progress;
 }
 
-/* The segment in which the scrub continues, behind the damage that is known. NULL: none is left. */
+/* Returns the segment in which the scrub continues, skipping known damage, or NULL at the end. */
 static struct log_segment *place_in(struct scrub *c, struct plog *p)
 {
     for (;;) {

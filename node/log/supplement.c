@@ -1,22 +1,23 @@
-/* What a checkpoint says beyond version 2 of its form. It stands behind the replicas, where earlier
- * releases do not look: they open the folder all the same, and what they write lacks it. So a
- * folder without it was last written to by one of them.
+/* The checkpoint supplement holds the fields added after format version 2. It follows the
+ * replicas, where earlier releases do not read. They can still open the directory but write
+ * checkpoints without it, so a missing supplement means that an earlier release wrote last.
  *
- * WRCS (4), bytes of a replica (4), bytes of a segment (4), 0 (4), store_spared.until_ms (8); then
- * for each replica held start (8), cleaned and purged offset (8 each), and for each of its segments
- * time of its last append (8), flags (4), horizon (8), hole (4) and the offset behind it (8). A
- * later release may say more of each: the sizes tell how much to skip. */
+ *   header:       "WRCS" (4), replica size (4), segment size (4), 0 (4), store_spared.until_ms (8)
+ *   each replica: held start (8), cleaned offset (8), purged offset (8), then its segments
+ *   each segment: last append time (8), flags (4), horizon (8), hole (4), offset after hole (8)
+ *
+ * A later release may add fields. The sizes in the header tell a reader how much to skip. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 
 enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 32 };
-enum { SEGMENT_HORIZON_BYTES = 20 };                     /* before there were holes */
-enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* before there was compaction */
+enum { SEGMENT_HORIZON_BYTES = 20 };                     /* size before holes were added */
+enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* sizes before compaction was added */
 enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4, FLAG_DAMAGED = 8 };
 static const uint32_t magic = 0x57524353; /* WRCS */
 
-/* A recovery writes its checkpoint before log_times_own: nothing is known yet. */
+/* Recovery writes its checkpoint before log_times_own, when these fields are not yet known. */
 static bool is_unknown(const struct store *s)
 {
     return s->clean && !s->own;
@@ -69,7 +70,7 @@ static void segment_get(struct store *s, struct plog *p, struct log_segment *g, 
 {
     uint32_t flags = be32_get(at + 8);
     g->horizon_ms = n >= SEGMENT_HORIZON_BYTES ? (int64_t)be64_get(at + 12) : 0;
-    /* Whatever reads a segment from its beginning must start at the hole: before it are zeros. */
+    /* Reads from the start of a segment must begin after the hole, which contains only zeros. */
     if (n >= SEGMENT_BYTES && be32_get(at + 20) <= g->size) {
         g->hole = be32_get(at + 20);
         g->hole_offset = (int64_t)be64_get(at + 24);

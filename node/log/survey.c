@@ -1,5 +1,4 @@
-/* A survey as the store's owner sees it: where it begins, and what it has found goes into the
- * books. */
+/* The store owner's side of a survey: choosing where it starts, and recording its findings. */
 #include "log/survey.h"
 
 #include "base/mem.h"
@@ -42,7 +41,8 @@ void survey_free(struct survey *v)
     mem_free(v);
 }
 
-/* It begins at a known place and covers every known range that it touches as a whole. */
+/* The survey starts at a known batch boundary and fully covers every known range that it
+ * touches. */
 static struct survey *survey_of(struct plog *p, const struct log_segment *g, struct log_place limit)
 {
     struct log_index *x = log_index_known(p->store, p, g);
@@ -72,7 +72,7 @@ struct survey *plog_survey_begin(struct plog *p, uint64_t step_bytes)
             v->step_bytes = step_bytes;
             return v;
         }
-        g->suspect_to = 0; /* a truncation has taken it */
+        g->suspect_to = 0; /* removed by a truncation */
     }
     return NULL;
 }

@@ -1,5 +1,5 @@
-/* The steps of a survey: batches are checked one after the other, and behind a damaged one the next
- * intact one is searched for. Nothing here knows the store. */
+/* The steps of a survey: verify batches in order and, after a damaged one, search for the next
+ * intact one. Does not access the store. */
 #include "log/survey.h"
 
 #include "base/codec.h"
@@ -9,7 +9,7 @@
 
 enum { AT_LENGTH = 8, AT_LAST_DELTA = 23, UNREADABLE_BYTE = 0xa5 };
 
-/* ---- reading what may not be readable ---- */
+/* ---- reading despite errors ---- */
 
 static bool is_about_the_process(int64_t status)
 {
@@ -30,7 +30,7 @@ static int64_t lenient_read(struct disk *disk, const char *path, uint64_t offset
             return got;
         }
         if (got < 0 && got != -ENOENT && most == n) {
-            most = 0; /* again, page by page: most of them may be readable */
+            most = 0; /* retry page by page: most may be readable */
             continue;
         }
         got = got < 0 ? 0 : got;
@@ -58,7 +58,7 @@ static struct log_reader reader_at(const struct survey *v, struct disk *disk, st
                                .epochs_n = v->epochs_n};
 }
 
-/* The first place behind a position at which a batch is known to begin. */
+/* Returns the first known batch boundary after `position`. */
 static struct log_place anchor_behind(const struct survey *v, uint32_t position)
 {
     const struct log_index *x = v->anchors;
@@ -76,7 +76,8 @@ static bool header_read(const struct survey *v, struct disk *disk, uint32_t posi
     return disk->read(disk, v->path, position, h, LOG_BATCH_HEADER_BYTES) == LOG_BATCH_HEADER_BYTES;
 }
 
-/* Where the batch ends by its own length and offset count. False: that is beyond the anchor. */
+/* Advances *at by the header's length and offset count. Returns false if the result is beyond or
+ * inconsistent with the anchor. */
 static bool claimed_end(const uint8_t *h, struct log_place anchor, struct log_place *at)
 {
     uint64_t size = (uint64_t)be32_get(h + AT_LENGTH) + LOG_BATCH_PREFIX_BYTES;
@@ -90,7 +91,8 @@ static bool claimed_end(const uint8_t *h, struct log_place anchor, struct log_pl
     return (at->position == anchor.position) == (at->offset == anchor.offset);
 }
 
-/* Do headers with dense offsets lead from here to the anchor, or for so many links? */
+/* Do headers with contiguous offsets lead from `at` to the anchor, or for at least `links`
+ * links? */
 static bool chain_holds(const struct survey *v, struct disk *disk, struct log_place at,
                         struct log_place anchor, uint32_t links)
 {
@@ -109,8 +111,8 @@ static bool chain_holds(const struct survey *v, struct disk *disk, struct log_pl
     return true;
 }
 
-/* Does the damaged batch end here although only one of its two fields says so? Either its length
- * leads here, or its CRC holds for the bytes up to here. */
+/* Does the damaged batch end at `at`, although only its length or its offset count agrees? True
+ * if its length leads there, or if its CRC matches the bytes up to there. */
 static bool ends_at(const struct survey *v, struct disk *disk, struct log_place bad,
                     struct log_place at)
 {
@@ -133,8 +135,8 @@ static bool ends_at(const struct survey *v, struct disk *disk, struct log_place 
     return intact;
 }
 
-/* A record may contain bytes that look like batches. So a candidate counts only when its chain ends
- * at the anchor; without an index the anchor may be far away, and a few links must do. */
+/* A record may contain bytes that look like batches, so a candidate counts only if its chain
+ * ends at the anchor. Without an index the anchor may be far away, and a few links must suffice. */
 static struct log_place search(const struct survey *v, struct disk *disk, struct log_place bad,
                                struct log_place anchor)
 {
@@ -165,7 +167,7 @@ static struct log_place search(const struct survey *v, struct disk *disk, struct
     return found;
 }
 
-/* The next place behind a damaged batch at which another one begins, intact or not. */
+/* Returns the start of the next batch, intact or not, after a damaged one. */
 static struct log_place place_behind(const struct survey *v, struct disk *disk,
                                      struct log_place bad)
 {

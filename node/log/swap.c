@@ -1,6 +1,6 @@
-/* A file that compaction has made takes the place of closed segments: in the books at once, in the
- * journal with the next group, and when that is synced the old files go. The record is all that a
- * replay needs; the new file was synced before it. */
+/* Replaces closed segments with a file that compaction has produced: in memory immediately, and
+ * in the journal with the next group. The old files are removed once that group is synced.
+ * Replay needs only the journal record, because the new file was synced before it. */
 #include "log/internal.h"
 
 #include "base/codec.h"
@@ -42,7 +42,7 @@ static struct log_swap swap_get(const uint8_t *at)
                                          .spared = be32_get(at + 80) != 0}};
 }
 
-/* A mark in one of the old segments is at the end of the last: all of them are stable. */
+/* All the old segments are stable, so a mark in them can only be at the end of the last one. */
 static void marks_move(struct plog *p, const struct log_swap *w)
 {
     struct log_mark *const marks[4] = {&p->end, &p->synced, &p->written, &p->stable};
@@ -53,7 +53,7 @@ static void marks_move(struct plog *p, const struct log_swap *w)
     }
 }
 
-/* Returns how many segments went. */
+/* Applies the swap to the in-memory state. Returns the number of segments replaced. */
 static uint32_t swap_books(struct plog *p, const struct log_swap *w, bool keep_replaced)
 {
     p->cleaned = w->cleaned;
@@ -124,7 +124,7 @@ bool log_swap_replay(struct plog *p, struct slice record)
     const struct log_segment *g = &w.segment;
     if (g->size && w.end == p->end.offset && log_active(p)->size &&
         p->segments_n < LOG_SEGMENTS_MAX) {
-        log_roll(p); /* the journal hears of a segment with its first batch */
+        log_roll(p); /* the journal records a segment only with its first batch */
     }
     if (g->size && (g->base >= w.end || !begins_segment(p, g->base) || !begins_segment(p, w.end) ||
                     !(g->generation & LOG_GENERATION_CLEANED) || g->size > LOG_SEGMENT_MAX_BYTES ||
@@ -132,7 +132,7 @@ bool log_swap_replay(struct plog *p, struct slice record)
         return false;
     }
     swap_books(p, &w, false);
-    /* A batch that has grown is not given out while the high watermark lies within it. */
+    /* An extended batch would not be served while the high watermark lies inside it. */
     bool repaired = record.n >= SWAP_REPAIR_BYTES && record.p[SWAP_BYTES];
     if (!repaired && p->watermark >= 0 && p->watermark < w.end) {
         p->watermark = w.end;

@@ -1,14 +1,14 @@
-/* The times of what is stored, by the records. A batch's header says its largest time, and clients
- * get it wrong: some send -1. Who goes by it finds no record by its time, and deletes those of a
- * minute ago. What this release stores has been looked at when it came; what earlier ones have
- * stored is looked at here, once, beside other work: a slice at a time, the oldest segments of all
- * replicas first. Until then a segment goes by size alone. */
+/* Computes segment timestamps from the records. Clients get the maximum timestamp in a batch
+ * header wrong, and some send -1. Trusting it would break lookups by time and delete recent
+ * records. This release checks batches on arrival. Data stored by earlier releases is scanned
+ * here once, in the background: a slice at a time, starting with the oldest segments of all
+ * replicas. Until a segment is scanned, only retention by size applies to it. */
 #include "log/internal.h"
 
 #include "base/log.h"
 
-/* All that is there is closed: so it can be looked at, while new batches go to segments of this
- * release. */
+/* Closes all existing segments, so that they can be scanned while new batches go to segments
+ * written by this release. */
 static void inherit(struct store *s)
 {
     int64_t time_ms = log_time_ms(s, s->last_tick_ms);
@@ -19,7 +19,8 @@ static void inherit(struct store *s)
             struct log_segment *g = &p->segment[i];
             bool last = g == log_active(p);
             g->spared = last && g->size;
-            g->appended_ms = last || !g[1].created_ms ? time_ms : g[1].created_ms; /* or before */
+            g->appended_ms =
+                last || !g[1].created_ms ? time_ms : g[1].created_ms; /* an upper bound */
             if (g->size) {
                 log_segment_untimed(s, g);
             }
@@ -74,7 +75,7 @@ static void timing_visit(void *arg, uint32_t position, struct slice batch)
     t->offset = b.base_offset + b.last_delta + 1;
 }
 
-/* True: it has been looked at to its end. */
+/* Returns true when the scan of the segment is finished. */
 static bool timing_step(struct store *s, struct plog *p, struct log_segment *g, uint32_t bytes)
 {
     struct log_timing *t = &s->timing;
@@ -86,7 +87,7 @@ static bool timing_step(struct store *s, struct plog *p, struct log_segment *g, 
     }
     g->timed = true;
     t->active = false;
-    if (e) { /* reading it will say the same to whoever asks for it */
+    if (e) { /* a client that reads it will get the same error */
         log_event(LOG_ERROR, "log", "the times of a segment remain those of its headers",
                   LOG_T("why", err.msg));
         return true;
@@ -108,7 +109,7 @@ void log_times_settle(struct store *s, struct plog *p, struct log_segment *g)
     }
 }
 
-/* ---- all of them, one after the other ---- */
+/* ---- all segments, in turn ---- */
 
 static struct log_segment *oldest_untimed(const struct plog *p)
 {
@@ -121,7 +122,7 @@ static struct log_segment *oldest_untimed(const struct plog *p)
     return NULL;
 }
 
-/* The next replica behind the one that had its turn last. */
+/* Returns the next replica with an unscanned segment, in round-robin order. */
 static struct plog *next_untimed(const struct store *s)
 {
     const struct plog *last = log_plog_by_no(s, s->timed_no);
@@ -139,7 +140,7 @@ static struct plog *next_untimed(const struct store *s)
     return NULL;
 }
 
-/* Some are not on disk yet, to their ends. */
+/* Are unscanned segments left? They are not yet completely on disk. */
 static bool are_left(const struct store *s)
 {
     for (const struct plog *p = s->first; p; p = p->next) {

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 
-/* Without store_config.recheck_ms no time passes for a check. */
+/* If store_config.recheck_ms is 0, a verification never expires. */
 static int64_t clock_ms(const struct store *s)
 {
     return s->config.recheck_ms ? s->steady_ms : 0;
@@ -15,8 +15,8 @@ bool log_check_is_recent(const struct store *s, int64_t checked_ms)
     return clock_ms(s) - checked_ms <= s->config.recheck_ms;
 }
 
-/* Adjacent ranges of about the same age become one that has the older time. A reader at the end of
- * the log therefore finds a few ranges, however many batches were appended. */
+/* Adjacent ranges of about the same age are merged and keep the older time. A reader at the end
+ * of the log therefore finds few ranges, however many batches were appended. */
 static bool may_join(const struct store *s, const struct log_interval *a, struct log_interval b)
 {
     int64_t apart_ms = a->at_ms > b.at_ms ? a->at_ms - b.at_ms : b.at_ms - a->at_ms;

@@ -1,4 +1,4 @@
-/* What waits for the next group, and the table of disk operations under way. */
+/* The queue of entries for the next journal group, and the table of disk operations in progress. */
 #include "log/internal.h"
 
 #include "base/log.h"
@@ -6,7 +6,7 @@
 
 const uint8_t log_zeros[16384] = {0};
 
-/* ---- what waits ---- */
+/* ---- pending entries ---- */
 
 struct log_entry *log_entry_at(struct store *s, size_t i)
 {
@@ -60,7 +60,7 @@ void log_entries_close(struct store *s, size_t n)
     s->entries_n -= to;
 }
 
-/* ---- what is under way ---- */
+/* ---- operations in progress ---- */
 
 enum { SLOT_BITS = 24 };
 
@@ -107,7 +107,7 @@ void log_file_row_link(struct store *s, struct log_row *r)
     }
 }
 
-/* A file row has been taken out of its plog's list already. */
+/* A file row must already have been removed from its plog's list. */
 void log_row_free(struct store *s, struct log_row *r)
 {
     if (r->plog) {

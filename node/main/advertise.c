@@ -1,4 +1,4 @@
-/* Where this node listens for others, and what they are told to connect to. */
+/* The addresses on which this node listens, and those that it advertises. */
 #include "main/advertise.h"
 
 #include "address/address.h"
@@ -8,8 +8,9 @@
 
 #include <stdio.h>
 
-/* By which address the other nodes know this one: as the catalogue had it last, and as the bundle
- * had it first; "": it does not say. With peer-advertise the former may be a forwarder's. */
+/* Returns the address by which other nodes know this one: the latest from the catalogue, or the
+ * original from the bundle, or "" if unknown. With peer-advertise the former may be a
+ * forwarder's, so the bundle's is preferred. */
 static const char *known_address(const struct node *n)
 {
     const struct link_bundle *b = n->bundle;
@@ -31,7 +32,7 @@ bool reach_has_others(const struct node *n)
     return others;
 }
 
-/* Where the control plane of other nodes reaches this one: the key, else as they know it. */
+/* Uses the peer-listen setting, or else the address by which other nodes know this one. */
 void reach_peer_listen(const struct node *n, char out[300])
 {
     *out = 0;
@@ -39,8 +40,8 @@ void reach_peer_listen(const struct node *n, char out[300])
         snprintf(out, 300, "%s", *n->config.peer_listen ? n->config.peer_listen : known_address(n));
 }
 
-/* Nodes that belong to a cluster must be reached by the others, for ever; the address that these
- * know need not be one of this machine. */
+/* A cluster member must always be reachable by the others, but the address that they know may
+ * not belong to this machine. */
 int reach_check(const struct node *n, struct err *err)
 {
     char host[256];
@@ -89,10 +90,10 @@ void reach_set_replica(struct node *n, const char *listen)
     } else {
         snprintf(n->replica_host, sizeof n->replica_host, "%s", listen);
         n->replica_port = 0;
-        if (conf_is_any_host(listen)) /* as peer-listen, which has one that others are told */
+        if (conf_is_any_host(listen)) /* wildcard: use the host of peer-advertise */
             address_split(n->config.peer_advertise, n->replica_host, &(int){0});
     }
-    if (!n->replica_port) /* as it listens, also where a name alone is told */
+    if (!n->replica_port) /* no advertised port: use the listening one */
         n->replica_port = runtime_replica_port(n->runtime);
     address_join(n->replica_host, n->replica_port, n->replica_address, sizeof n->replica_address);
 }
@@ -105,8 +106,8 @@ static void write_url(const struct node *n, const char *host, int port, char out
     address_join(host, port, out + length, 300 - length);
 }
 
-/* For others, and for tools on this machine. A listener for all addresses is told to others by the
- * host at which clients reach the node. */
+/* Sets the admin URLs for remote clients and for local tools. A wildcard listener is advertised
+ * with the host at which Kafka clients reach the node. */
 void reach_set_admin(struct node *n)
 {
     const struct config *c = &n->config;

@@ -1,5 +1,5 @@
-/* writ check: a folder of documents judged without a node. A catalogue of its own and the admin API
- * over it answer as a cluster would, so there is one set of rules, of words and of exit codes. */
+/* writ check validates a directory of documents without a node. It runs the admin API over a
+ * private catalogue, so its rules, messages and exit codes are the same as a cluster's. */
 #include "main/check.h"
 #include "decide/decide.h"
 
@@ -11,15 +11,15 @@
 
 #include <sodium.h>
 
-enum { NODES = 32 }; /* as many as a contract may ask for replicas */
+enum { NODES = 32 }; /* the most replicas that a contract may request */
 
 struct judge {
     struct catalogue *catalogue;
     struct api *api;
     uint64_t index;
-    int64_t now_ms;      /* of all that happens here */
-    const char *against; /* what is before the change; NULL: nothing */
-    struct bytes before; /* its documents, as a request */
+    int64_t now_ms;      /* fixed time for all operations */
+    const char *against; /* path of the baseline state; NULL: none */
+    struct bytes before; /* the baseline's documents, as a request body */
 };
 
 static void decide(struct judge *j, struct request *r, struct result *out)
@@ -76,7 +76,7 @@ static void end(struct judge *j)
     bytes_free(&j->before);
 }
 
-/* What all nodes know is what this program knows. */
+/* Serves locally the subrequests that would be gathered from all nodes. */
 static void ask_itself(struct judge *j, const struct view *v, struct api_outcome *o)
 {
     for (size_t i = 0; i < o->parts_n; i++) {
@@ -129,8 +129,8 @@ static void answer_call(struct judge *j, const char *path, struct slice body,
     view_unref(v);
 }
 
-/* Alone a folder may name teams that are described elsewhere. One whose name is none is told of
- * with its document. */
+/* Without a baseline, documents may name teams that are defined elsewhere, so create those. An
+ * invalid team name is reported later, with its document. */
 static void put_teams(struct judge *j, struct slice request)
 {
     struct json_doc doc = {0};
@@ -167,7 +167,7 @@ static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint
     json_end_array(w);
 }
 
-/* Where there is nothing before, all is new: what that means for others says nothing. */
+/* Without a baseline everything is new, so drop the changes and all impacts but schema warnings. */
 static void leave_news_out(struct bytes *body)
 {
     struct json_doc doc = {0};
@@ -195,7 +195,7 @@ static void leave_news_out(struct bytes *body)
     json_free(&doc);
 }
 
-/* The registry's subjects, if there are any. *r is the first response that is not a success. */
+/* Loads the baseline's registry subjects, if any. *r is the first unsuccessful response. */
 static void put_history(struct judge *j, struct api_response *r)
 {
     struct check_history history;
@@ -217,7 +217,7 @@ static void put_history(struct judge *j, struct api_response *r)
     bytes_free(&body);
 }
 
-/* What is in force before the change: documents that are taken as they are. */
+/* Applies the baseline's documents as they are. */
 static int put_before(struct judge *j)
 {
     struct api_response r = {0};
@@ -231,7 +231,7 @@ static int put_before(struct judge *j)
     return rc;
 }
 
-/* As a node would answer it. */
+/* Responds to the request as a node would. */
 static int answer(void *of, const char *method, const char *path, const struct bytes *body,
                   struct answer *a)
 {

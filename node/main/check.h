@@ -1,4 +1,4 @@
-/* writ check: documents, schemas and examples judged without a node. */
+/* writ check validates documents, schemas and examples without a node. */
 #ifndef MAIN_CHECK_H
 #define MAIN_CHECK_H
 

@@ -10,7 +10,7 @@ struct check_history {
     uint32_t list, next; /* the subjects, and the first that has not been returned */
 };
 
-/* False: the path is not such an export. check_history_close in any case. */
+/* Returns false if the path is not such an export. Always call check_history_close. */
 bool check_history_open(struct check_history *h, const char *path);
 /* Sets *body to the next request for POST /v1/restore/registry. False: there are no more. */
 bool check_history_next(struct check_history *h, struct bytes *body);
