@@ -1,5 +1,5 @@
-/* Messages of a channel: what a record's value, key and headers are. A topic has one type; several
- * messages become a schema that takes each of them. */
+/* Imports a channel's messages, which define a record's value, key and headers. A topic has only
+ * one type, so several messages become one schema that accepts each of them. */
 #include "asyncapi/import.h"
 #include "asyncapi/settings.h"
 #include "schema/bundle.h"
@@ -8,15 +8,15 @@ enum { EXAMPLES_MAX = 16 };
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-/* What the values of a topic are. */
+/* The format and schema of a topic's values. */
 struct values {
-    const char *format;  /* value.format; NULL: of no kind that Writ validates */
-    struct slice schema; /* empty: none, or the one of x-writ */
-    bool own;            /* Writ has exported the channel */
+    const char *format;  /* value.format; NULL: Writ cannot validate it */
+    struct slice schema; /* empty: none, or given in x-writ */
+    bool own;            /* the channel was exported by Writ */
 };
 
-/* Later traits count more than earlier ones; the message itself counts most in AsyncAPI 3, and
- * least in 2. */
+/* Later traits override earlier ones. The message itself has the highest precedence in AsyncAPI
+ * 3 and the lowest in AsyncAPI 2. */
 void taking_message(struct taking *t, uint32_t node, struct taking_message *out)
 {
     uint32_t list = json_get(t->doc, node, "traits"), trait[TAKING_TRAITS_MAX];
@@ -38,8 +38,8 @@ void taking_message(struct taking *t, uint32_t node, struct taking_message *out)
         out->layer[out->n++] = node;
 }
 
-/* What stands at a path of names that ends with NULL, as if the traits were merged into the
- * message: objects member by member, lists as a whole (RFC 7386). */
+/* Looks up a NULL-terminated path of names as if the traits were merged into the message:
+ * objects member by member, lists as a whole (RFC 7386). */
 static uint32_t member_at(struct taking *t, const struct taking_message *m, const char *const *path)
 {
     uint32_t node = JSON_NONE;
@@ -52,7 +52,7 @@ static uint32_t member_at(struct taking *t, const struct taking_message *m, cons
 }
 #define MEMBER(t, m, ...) member_at(t, m, (const char *const[]){__VA_ARGS__, NULL})
 
-/* A text, or a number as it is written. */
+/* Returns a string's value, or a number's text as written. */
 static struct slice word_of(struct taking *t, uint32_t node)
 {
     if (json_type(t->doc, node) == JSON_NUMBER)
@@ -87,7 +87,7 @@ static void find_behind(struct taking *t, uint32_t node, bool own, struct taking
         out->node = taking_unwrap(t, out->node, &out->format);
 }
 
-/* Returns value.format for a message's payload; NULL: of no kind that Writ validates. */
+/* Returns value.format for a message's payload, or NULL if Writ cannot validate that format. */
 static const char *find_schema(struct taking *t, const struct taking_message *message, bool own,
                                struct taking_schema *out)
 {
@@ -176,7 +176,8 @@ static struct values take_value(struct taking *t, struct settings *s, uint32_t c
     return v;
 }
 
-/* NULL: there is nothing to validate examples with, or the plan will say what is wrong with it. */
+/* Returns NULL if there is no schema to validate examples with, or if it does not compile, which
+ * the plan will report. */
 static struct schema *compile(const struct values *v, struct slice type)
 {
     const struct schema_options options = {.type = type};
@@ -248,7 +249,7 @@ static void take_examples(struct taking *t, struct settings *s, const struct val
     bytes_free(&text);
 }
 
-/* value.framing as the message's binding has it; NULL: a way that Writ does not know. */
+/* Returns value.framing according to the message's binding, or NULL if Writ does not support it. */
 static const char *framing_of(struct taking *t, const struct taking_message *message)
 {
     struct slice place = word_of(t, MEMBER(t, message, "bindings", "kafka", "schemaIdLocation"));
@@ -256,15 +257,15 @@ static const char *framing_of(struct taking *t, const struct taking_message *mes
         word_of(t, MEMBER(t, message, "bindings", "kafka", "schemaIdPayloadEncoding"));
     if (!place.n && !how.n)
         return "none";
-    if (how.n && !slice_eq_str(how, "confluent") && !slice_eq_str(how, "4")) /* bytes of the id */
+    if (how.n && !slice_eq_str(how, "confluent") && !slice_eq_str(how, "4")) /* ID length */
         return NULL;
     if (slice_eq_str(place, "header"))
         return "header";
     return !place.n || slice_eq_str(place, "payload") ? "confluent" : NULL;
 }
 
-/* judged: the values have a schema that they could name. Returns the framing that it has set, or
- * NULL. */
+/* judged: the values have a schema that a framing could identify. Returns the framing that was
+ * set, or NULL. */
 static const char *take_framing(struct taking *t, struct settings *s,
                                 const struct taking_message *message, size_t n, bool judged)
 {
@@ -295,7 +296,7 @@ static const char *take_framing(struct taking *t, struct settings *s,
 }
 
 struct key {
-    uint32_t node;      /* JSON_NONE: the message says nothing of it */
+    uint32_t node;      /* JSON_NONE: the message defines no key */
     const char *format; /* key.format; NULL: any bytes */
     struct slice schema;
 };
@@ -346,7 +347,7 @@ static void note_bindings(struct taking *t, const struct taking_message *message
     }
 }
 
-/* framing: of the values. Serializers for Avro and Protobuf keys use the same. */
+/* `framing` is that of the values. Serializers use the same one for Avro and Protobuf keys. */
 static void take_key(struct taking *t, struct settings *s, const struct taking_message *message,
                      size_t n, const struct values *v, const char *framing)
 {

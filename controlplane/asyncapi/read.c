@@ -1,11 +1,11 @@
-/* The document's channels, one after the other. */
+/* Imports the channels of an AsyncAPI document, one by one. */
 #include "asyncapi/import.h"
 
 #include "asyncapi/settings.h"
 #include "base/mem.h"
 #include "policy/limits.h"
 
-enum { ADDRESSES_MAX = 1000, ADDRESS_MAX_BYTES = 1000 }; /* of one channel with parameters */
+enum { ADDRESSES_MAX = 1000, ADDRESS_MAX_BYTES = 1000 }; /* per channel with parameters */
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -67,7 +67,7 @@ static void take_description(struct taking *t, struct settings *s, const uint32_
         }
 }
 
-/* Was the tag before it of the same name? A contract has one text for each. */
+/* Does an earlier tag have the same name? A contract has only one value per name. */
 static bool is_repeated(struct taking *t, uint32_t list, uint32_t tag, struct slice name)
 {
     for (uint32_t i = json_first(t->doc, list); i != tag; i = json_sibling(t->doc, list, i)) {
@@ -124,7 +124,7 @@ static void add_topic(struct taking *t, struct settings *s, uint32_t channel, st
     bytes_free(&text);
 }
 
-/* Of those beyond TAKING_MESSAGES_MAX only the number is known. */
+/* Messages beyond TAKING_MESSAGES_MAX are only counted. */
 struct messages {
     uint32_t node[TAKING_MESSAGES_MAX];
     size_t n;
@@ -168,8 +168,8 @@ static void find_messages(struct taking *t, uint32_t channel, struct messages *m
 struct address {
     struct slice name;
     uint32_t channel;
-    struct address *same; /* another channel */
-    struct address *next; /* another topic */
+    struct address *same; /* next channel of this topic */
+    struct address *next; /* next topic */
 };
 
 struct addresses {
@@ -263,7 +263,8 @@ struct expansion {
     size_t steps;
 };
 
-/* Replaces the first {parameter} by each of its values. False: one has no value. */
+/* Replaces the first {parameter} by each of its values, recursively. Returns false if a
+ * parameter has no value. */
 static bool expand(struct taking *t, struct expansion *e, struct slice address)
 {
     const uint8_t *open = slice_find(address, '{');

@@ -1,15 +1,15 @@
-/* An AsyncAPI document (3.x, and 2.x) -> Topic documents, as JSON that policy/contract.h parses.
- * What cannot be taken over is named. */
+/* Converts an AsyncAPI document (3.x or 2.x) to Topic documents, as JSON that policy/contract.h
+ * parses. Anything that cannot be imported is reported in a note. */
 #ifndef ASYNCAPI_READ_H
 #define ASYNCAPI_READ_H
 
 #include "base/arena.h"
 #include "base/json.h"
 
-/* About what stands at a node of the document. */
+/* A note about one node of the document. */
 struct asyncapi_note {
     uint32_t node;
-    bool refused; /* the document cannot be taken; else only this part is not */
+    bool refused; /* fails the whole import; false: only this part */
     const char *text;
 };
 
@@ -19,17 +19,17 @@ struct asyncapi_topic {
 };
 
 struct asyncapi_reading {
-    struct arena arena; /* owns all below */
+    struct arena arena; /* owns everything below */
     struct asyncapi_topic *topic;
     size_t topics_n;
     struct asyncapi_note *note;
     size_t notes_n, notes_cap;
 };
 
-/* The member of a document in which the caller has put the files that it refers to: a list of
- * objects with one member each, the file's name and its content. */
+/* The member into which the caller has put the files that the document refers to. It is a list
+ * of objects with one member each, which maps the file's name to its content. */
 #define ASYNCAPI_FILES "x-writ-files"
-/* A pointer as a fragment of a URI: blanks, quotes and all that is not ASCII as %XX. */
+/* Appends a JSON Pointer as a URI fragment, with spaces, quotes and non-ASCII bytes as %XX. */
 void asyncapi_add_fragment(struct bytes *out, struct slice pointer);
 
 struct asyncapi_options {
@@ -40,8 +40,8 @@ struct asyncapi_options {
 };
 
 bool asyncapi_is(const struct json_doc *doc, uint32_t node);
-/* doc's root is the document. team: whose the topics are that name none; may be NULL. Free with
- * asyncapi_reading_free in any case. */
+/* The root of doc is the AsyncAPI document. `team` owns the topics that specify none; it may be
+ * NULL. Always free *out with asyncapi_reading_free. */
 void asyncapi_read(const struct json_doc *doc, const char *team, struct asyncapi_reading *out);
 void asyncapi_read_with(const struct json_doc *doc, const struct asyncapi_options *options,
                         struct asyncapi_reading *out);

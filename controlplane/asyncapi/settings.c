@@ -61,7 +61,7 @@ void settings_put_amount(struct settings *s, const char *path, const struct json
     if (node == JSON_NONE)
         return;
     if (json_type(doc, node) != JSON_NUMBER || !json_int64(doc, node, &v))
-        put(s, slice_str(path), whole(doc, node)); /* the plan says what is wrong with it */
+        put(s, slice_str(path), whole(doc, node)); /* invalid; the plan reports it */
     else if (v == -1)
         settings_put_text(s, path, slice_str(without_end));
     else
@@ -78,7 +78,7 @@ void settings_put_words(struct settings *s, const char *path, const struct json_
         put(s, slice_str(path), whole(doc, node));
         return;
     }
-    static const char *const words[] = {"compact", "delete"}; /* in the order of contracts */
+    static const char *const words[] = {"compact", "delete"}; /* in the order contracts use */
     for (size_t k = 0; k < 2; k++)
         for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i))
             if (json_type(doc, i) == JSON_STRING && json_string_is(doc, i, slice_str(words[k])))

@@ -1,4 +1,5 @@
-/* The fields of a document under way, by their paths ("value.format"). What is put first stays. */
+/* The fields of a document under construction, by path ("value.format"). The first value set for
+ * a path wins. */
 #ifndef ASYNCAPI_SETTINGS_H
 #define ASYNCAPI_SETTINGS_H
 
@@ -19,7 +20,7 @@ bool settings_have(const struct settings *s, const char *path);
 void settings_put(struct settings *s, const char *path, struct slice json); /* copied */
 void settings_put_text(struct settings *s, const char *path, struct slice text);
 void settings_put_bool(struct settings *s, const char *path, bool v);
-/* A value of a document as it is; nothing when node is JSON_NONE. */
+/* Copies a value from the document unchanged; does nothing if node is JSON_NONE. */
 void settings_put_node(struct settings *s, const char *path, const struct json_doc *doc,
                        uint32_t node);
 /* 5 -> "5ms"; -1 -> "forever". */
@@ -28,7 +29,7 @@ void settings_put_amount(struct settings *s, const char *path, const struct json
 /* ["compact", "delete"] -> "compact,delete" */
 void settings_put_words(struct settings *s, const char *path, const struct json_doc *doc,
                         uint32_t node);
-/* An object's members and, but for tags, theirs. */
+/* Sets an object's members. Nested objects other than tags are flattened by one level. */
 void settings_put_members(struct settings *s, const struct json_doc *doc, uint32_t object);
 void settings_write(const struct settings *s, struct bytes *out);
 

@@ -1,4 +1,4 @@
-/* The whole document, part after part: only the part at hand is held twice. */
+/* Writes the AsyncAPI document part by part, so that only the current part is in memory twice. */
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
@@ -16,10 +16,11 @@ struct document_writer {
     bool first;
 };
 
-/* Schemas and examples stand in a contract as people wrote them, over many lines. */
+/* Appends JSON without whitespace. A contract keeps schemas and examples as they were written,
+ * over many lines. */
 static void add_compact(struct bytes *out, struct slice json)
 {
-    bool inside = false; /* of a string */
+    bool inside = false; /* inside a string */
     bytes_reserve(out, json.n);
     uint8_t *to = out->p + out->n;
     for (size_t i = 0; i < json.n; i++) {
@@ -34,7 +35,7 @@ static void add_compact(struct bytes *out, struct slice json)
     out->n = (size_t)(to - out->p);
 }
 
-/* Ends the part: a member of the root (depth 0) or of one of its groups. */
+/* Emits the current part as a member of the root (depth 0) or of one of its groups. */
 static void put_part(struct document_writer *d, unsigned depth, struct slice name)
 {
     static const struct json_limits limits = {.max_depth = ASYNCAPI_DEPTH_MAX + 16};
@@ -65,7 +66,7 @@ static void end_group(struct document_writer *d)
 {
     if (d->form == ASYNCAPI_JSON)
         bytes_add_u8(d->out, '}');
-    else if (d->first) { /* an empty one */
+    else if (d->first) { /* an empty group */
         d->out->n--;
         bytes_add_str(d->out, " {}\n");
     }
@@ -219,7 +220,7 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     json_free(&d.doc);
 }
 
-/* ---- What it is made of ---- */
+/* ---- Digest of the document's inputs ---- */
 
 static void hash(EVP_MD_CTX *c, struct slice s)
 {
@@ -235,7 +236,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     struct bytes text = {0};
     EVP_MD_CTX *c = EVP_MD_CTX_new();
     EVP_DigestInit_ex(c, EVP_sha256(), NULL);
-    hash(c, slice_str(writ_version)); /* another program may write it otherwise */
+    hash(c, slice_str(writ_version)); /* another release may write it differently */
     hash(c, slice_str(writ_build));
     hash(c, v->cluster_id);
     hash(c, slice_of(&form, sizeof form));

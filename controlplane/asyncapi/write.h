@@ -1,6 +1,7 @@
-/* The catalogue as an AsyncAPI 3.0 document: a server for each node, and for each topic with a
- * contract a channel, its message and two operations. What AsyncAPI has no word for stands in the
- * channel's "x-writ", as a Topic document has it, so read.h gets the same contract back. */
+/* Exports the catalogue as an AsyncAPI 3.0 document. Each node becomes a server, and each topic
+ * with a contract becomes a channel with one message and two operations. Fields that AsyncAPI
+ * cannot express go into the channel's "x-writ", in the form of a Topic document, so that read.h
+ * recovers the same contract. */
 #ifndef ASYNCAPI_WRITE_H
 #define ASYNCAPI_WRITE_H
 
@@ -9,17 +10,17 @@
 enum asyncapi_form { ASYNCAPI_JSON, ASYNCAPI_YAML };
 
 struct asyncapi_scope {
-    struct slice team;  /* topics of this team; NULL: of all */
-    struct slice topic; /* a name, or the beginning of names and then '*'; NULL: all */
+    struct slice team;  /* only this team's topics; NULL: all */
+    struct slice topic; /* a name, or a prefix followed by '*'; NULL: all */
 };
 
-/* Costs some 20 us for each topic, and the parts of the document are made one after the other: run
- * it on a thread that may take its time. */
+/* Takes about 20 us per topic and generates the parts sequentially, so call it on a thread that
+ * can run slow work. */
 void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
                     enum asyncapi_form form, struct bytes *out);
 
 enum { ASYNCAPI_TAG_SIZE = 33 };
-/* A digest of all that the document is made of: equal ones mean equal documents. */
+/* Computes a digest of all inputs of the document. Equal digests mean equal documents. */
 void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum asyncapi_form form,
                   char tag[ASYNCAPI_TAG_SIZE]);
 

@@ -218,8 +218,8 @@ static void put_settings(const struct adoption *of, const struct policy *rules,
     json_end_object(w);
 }
 
-/* Only where a policy requires it. In a Protobuf contract it selects a message, which the registry
- * does not know. */
+/* Called only if a policy requires a type. Omitted for Protobuf, where the type selects a
+ * message, which the registry does not know. */
 static void put_type(const struct view *v, struct slice name, struct arena *a,
                      struct json_writer *w)
 {

@@ -1,30 +1,32 @@
-/* Contracts that are made from what a topic already has: the latest schemas of its subjects, and
- * its settings. A policy with `adopt` applies them (decide_adoption.h); writ adopt prints them. */
+/* Derives a contract from what a topic already has: the latest schemas of its subjects, and its
+ * settings. A policy with `adopt` applies such contracts (decide_adoption.h); writ adopt prints
+ * them. */
 #ifndef CATALOGUE_ADOPTION_H
 #define CATALOGUE_ADOPTION_H
 
 #include "catalogue/subjects.h"
 
-/* Names the policy that has made a contract. */
+/* The tag that names the policy that created a contract. */
 #define ADOPTION_TAG "writ.policy"
 
-/* Has a policy made the topic's contract? */
+/* Was the topic's contract created by a policy? */
 bool adoption_made(const struct view_topic *t);
 /* The latest version of the topic's subject for values or keys; NULL: there is none. */
 const struct view_version *adoption_version(const struct view *v, struct slice name, bool is_key);
-/* The topic that a subject is named after. False: it is not named like that. */
+/* Finds the topic that a subject is named after. Returns false if the name does not have that
+ * form. */
 bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name,
                        bool *is_key);
-/* A schema was registered for the topic's values or keys. Does a policy have to give the topic a
- * contract now, or add the key schema to the contract that it has made? */
+/* A schema was registered for the topic's values or keys. Must a policy now give the topic a
+ * contract, or add the key schema to the contract that it created? */
 bool adoption_is_due(const struct view *v, struct slice name, bool is_key);
-/* The settings of a new topic of this name: Kafka's defaults, moved within the policies' limits. */
+/* The settings of a new topic of this name: Kafka's defaults, clamped to the policies' limits. */
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out);
 /* The version's schema with its references embedded, in the arena. */
 struct slice adoption_schema(const struct view *v, const struct view_version *of, struct arena *a);
 
 struct adoption {
-    const struct view_topic *settings; /* its name and what Kafka's settings determine */
+    const struct view_topic *settings; /* the topic's name and Kafka settings */
     int32_t partitions, replicas;
     struct slice team, mode; /* empty: the policy's; without one, no team and `enforce` */
     bool by_policy;          /* false: it is for a person to read and edit */
@@ -32,7 +34,7 @@ struct adoption {
 /* The contract as a JSON document. Without a registered value schema its format is bytes. */
 void adoption_write(const struct view *v, const struct adoption *of, struct arena *a,
                     struct json_writer *w);
-/* The same for an existing topic, or for one that has only subjects so far. */
+/* Returns the adoption of an existing topic, or of one that has only subjects so far. */
 struct adoption adoption_of(const struct view *v, struct slice name, struct arena *a);
 
 #endif

@@ -1,5 +1,6 @@
 /* Opens an archive and completes it. The catalogue in a backup by release 0.2.0 has documents,
- * users and tokens, but no rows: they are made here, so that one restore serves both forms. */
+ * users and tokens, but no rows. The rows are created here, so that the same restore code
+ * handles both forms. */
 #include "catalogue/archive_units.h"
 
 #include "base/codec.h"
@@ -121,7 +122,8 @@ static bool has_setting(const struct archive_topic *t, const char *name, const c
     return false;
 }
 
-/* Release 0.2.0 did not save whether a topic is a quarantine or a retry topic: its name tells. */
+/* Release 0.2.0 did not save whether a topic is a quarantine or a retry topic, so infer that
+ * from its name. */
 static int64_t mark_of(const struct archive *a, const struct archive_topic *t)
 {
     struct ladder_name l;
@@ -263,8 +265,8 @@ static void convert_token(struct making *m, uint32_t node)
     bytes_free(&topics);
 }
 
-/* The others are added by the caller, who knows their replicas. A contract in mode quarantine
- * needs its quarantine even if the backup has none of its records. */
+/* Adds only quarantine topics; the caller adds the others, because it knows their replicas. A
+ * contract in quarantine mode needs its quarantine even if the backup has none of its records. */
 static void convert_plain_topics(struct archive *a)
 {
     struct making m = {.a = a, .d = a->doc[0]};
@@ -350,7 +352,7 @@ bool archive_is_converted(const struct archive *a)
     return a->converted;
 }
 
-/* As it was saved: the options of a restore are added when the definition is restored. */
+/* Appends the unit as it was saved. Restore options are added when the definition is restored. */
 static void put_saved(struct archive *a, const struct unit *u, struct bytes *list)
 {
     archive_put_unit(a, &(struct unit){.table = u->table, .doc = u->doc, .node = u->node}, list);

@@ -6,15 +6,15 @@
 
 #include "catalogue/catalogue.h"
 
-/* The export of catalogue_export with the member "state", the list of units. It has password
- * verifiers and the digests of tokens. ERR_UNAVAILABLE: an entry is being applied. */
+/* Writes the output of catalogue_export plus the member "state", the list of units. It contains
+ * password verifiers and token digests. Returns ERR_UNAVAILABLE while an entry is being applied. */
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err);
 
 /* The response to a piece has "items": objects with kind, name, outcome and perhaps a note. */
 #define ARCHIVE_ADDED    "added"
-#define ARCHIVE_RELATED  "related"  /* the cluster has this very topic, or one restored from it */
-#define ARCHIVE_FOREIGN  "foreign"  /* it has another topic of this name */
-#define ARCHIVE_WITHHELD "withheld" /* on purpose, such as a token that has been revoked */
+#define ARCHIVE_RELATED  "related"  /* the cluster has this topic, or one restored from it */
+#define ARCHIVE_FOREIGN  "foreign"  /* a different topic has this name */
+#define ARCHIVE_WITHHELD "withheld" /* deliberately, such as a revoked token */
 #define ARCHIVE_FAILED   "failed"
 /* Kinds besides those of documents: */
 #define ARCHIVE_PLAIN_TOPIC "UngovernedTopic"
@@ -26,16 +26,17 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err);
 
 struct archive;
 
-/* Copies the text: that of catalogue_save, or the catalogue of a backup by release 0.2.0, which is
- * converted. time_ms: when the backup was taken. ERR_CORRUPT. */
+/* Copies the text, which is either the output of catalogue_save or the catalogue of a backup by
+ * release 0.2.0; the latter is converted. time_ms is when the backup was taken. May fail with
+ * ERR_CORRUPT. */
 int archive_open(struct slice text, int64_t time_ms, struct archive **out, struct err *err);
 void archive_free(struct archive *a); /* NULL is allowed */
 bool archive_is_converted(const struct archive *a);
 
-/* Appends what is needed to restore this topic after a later catalogue has lost it. False: the
- * archive does not have the topic. */
+/* Appends what is needed to restore this topic once a later catalogue no longer has it. Returns
+ * false if the archive does not have the topic. */
 bool archive_definition(struct archive *a, struct slice topic, struct bytes *out);
-/* Adds such a definition; it replaces a topic of the same name. ERR_CORRUPT. */
+/* Adds such a definition, replacing any topic of the same name. May fail with ERR_CORRUPT. */
 int archive_add_definition(struct archive *a, struct slice topic, struct slice text,
                            struct err *err);
 
@@ -47,8 +48,8 @@ struct archive_topic {
     const struct view_config *config;
     size_t config_n;
 };
-/* Makes sure that the topic is restored with at least so many partitions. If the archive does not
- * have it, it is added without a contract: true. */
+/* Ensures that the topic is restored with at least this many partitions. If the archive does not
+ * have the topic, adds it without a contract and returns true. */
 bool archive_add_topic(struct archive *a, const struct archive_topic *t);
 /* The topic is restored without a limit on the age of its records. */
 void archive_hold(struct archive *a, struct slice topic);
