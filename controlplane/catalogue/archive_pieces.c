@@ -1,6 +1,6 @@
-/* Selects what is restored, and cuts it into requests that each hold the controller only briefly.
- * The registry comes first, so that contracts find their schemas under the numbers that stored
- * records name. Permissions are switched on last. */
+/* Selects what to restore, and splits it into requests that each occupy the controller only
+ * briefly. The registry comes first, so that contracts find their schemas under the IDs that
+ * stored records carry. Access control is switched on last. */
 #include "catalogue/archive_units.h"
 
 #include "catalogue/meta.h"
@@ -26,8 +26,8 @@ static const enum table_id order[] = {SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHI
 #undef UNIT
 #undef NOTHING
 
-/* A topic that the cluster had gets its name before one that was deleted; a quarantine or retry
- * topic follows the topic that it belongs to. */
+/* A topic that existed at backup time claims its name before a deleted one. A quarantine or
+ * retry topic follows the topic that it belongs to. */
 static size_t rank_of(const struct unit *u)
 {
     size_t at = 0, n = sizeof order / sizeof order[0];
@@ -96,7 +96,7 @@ static bool is_of_selected_topic(const struct archive *a, struct slice subject)
     return false;
 }
 
-/* Selects the subjects that this one refers to. Whether any of them is new. */
+/* Selects the subjects that this one refers to. Returns true if any was not selected yet. */
 static bool select_references(struct archive *a, uint32_t subject)
 {
     const struct json_doc *d = a->doc[0];
@@ -151,7 +151,7 @@ void archive_select(struct archive *a, const struct archive_selection *s)
 
 /* --- pieces --- */
 
-/* The next piece of the registry's present member; false: there is none. */
+/* Writes the next piece of the current registry member. Returns false if there is none. */
 static bool next_of_member(struct archive *a, struct bytes *body)
 {
     const struct json_doc *d = a->doc[0];
@@ -177,7 +177,7 @@ static bool next_of_member(struct archive *a, struct bytes *body)
     return n > 0;
 }
 
-/* The credentials of a user stay together, because a user who exists gets no further ones. */
+/* A user's credentials stay in one piece, because a restore adds none to an existing user. */
 static bool may_follow(const struct unit *last, const struct unit *u, size_t n, size_t bytes)
 {
     if (last->table == TABLE_CREDENTIAL && u->table == last->table && slice_eq(last->name, u->name))

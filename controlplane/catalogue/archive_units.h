@@ -9,14 +9,14 @@ struct unit {
     enum table_id table;
     const struct json_doc *doc;
     uint32_t node;
-    struct slice name;   /* its first cell, NUL-terminated; of a Grant or Quota its kind */
+    struct slice name;   /* first cell, NUL-terminated; the kind for a Grant or Quota */
     size_t position;     /* in the order in which units were added */
     struct slice team;   /* of a topic */
     struct slice parent; /* of a quarantine or retry topic */
     bool has_contract, from_definition, replaced, hold;
-    int32_t at_least; /* partitions */
+    int32_t at_least; /* minimum number of partitions */
     bool selected;
-    size_t piece; /* of a text: the last piece that has it */
+    size_t piece; /* for a text: the last piece that included it */
 };
 
 struct archive {
@@ -30,10 +30,10 @@ struct archive {
     int64_t time_ms;
     struct map plain; /* if converted: name -> its node in "ungoverned_topics" */
     /* The sequence of requests: */
-    bool everything;     /* is selected */
-    struct map subjects; /* else these: name -> anything */
-    size_t member;       /* of the registry */
-    uint32_t next_node;  /* within it; 0: at its start */
+    bool everything;     /* everything is selected */
+    struct map subjects; /* otherwise, the set of selected subjects */
+    size_t member;       /* current member of the registry */
+    uint32_t next_node;  /* position within that member; 0: its start */
     size_t next_unit, pieces;
 };
 

@@ -1,4 +1,4 @@
-/* What must hold in the schema registry after every entry; for tests. */
+/* Invariants of the schema registry that must hold after every entry; for tests. */
 #include "base/check.h"
 #include "catalogue/subject.h"
 

@@ -1,6 +1,6 @@
-/* The long texts of a contract: schema and examples. A node holds every contract of the cluster,
- * and most of them for others; so these texts stay packed as the state has them until somebody
- * asks, and a schema is compiled when the first record has to be judged by it. */
+/* The long texts of a contract: its schema and examples. A node holds every contract of the
+ * cluster but uses few of them. These texts therefore stay compressed, as they are stored, until
+ * they are needed, and a schema is compiled when the first record must be validated against it. */
 #include "catalogue/leaf.h"
 
 #include "base/codec.h"
@@ -15,8 +15,7 @@ static struct slice contract_schema_text(const struct leaf_body *b, struct arena
     return document_join(b->document, text, SLICE_NULL, a)->topic.value.schema_text;
 }
 
-/* --- what has been compiled already --------------------------------------------------------------
- */
+/* --- reuse of compiled schemas --- */
 
 static bool same_use(const struct contract *a, const struct contract *b)
 {
@@ -65,7 +64,7 @@ static struct schema *schema_decided(struct catalogue *c, const struct leaf_body
     const struct contract *k = &b->document->topic;
     uint8_t key[DIGEST_BYTES];
     if (k->value.format == SCHEMA_PROTOBUF)
-        return NULL; /* the contract's type counts too */
+        return NULL; /* it also depends on the contract's type */
     if (c->compiled_n)
         schema_key(k->value.format, contract_schema_text(b, &c->scratch), key);
     for (size_t i = 0; i < c->compiled_n; i++)
@@ -86,8 +85,7 @@ struct schema *schema_at_hand(struct catalogue *c, const struct leaf_body *b, st
     return s ? s : schema_decided(c, b);
 }
 
-/* --- what is asked for ---------------------------------------------------------------------------
- */
+/* --- unpacking and compiling on demand --- */
 
 const struct document *view_topic_document(const struct view_topic *t, struct arena *a)
 {
@@ -114,7 +112,8 @@ static struct schema *compile(const struct leaf_body *b, bool is_key, struct err
     return made;
 }
 
-/* The controller compiled it before it proposed it, so it is this program that cannot. */
+/* The controller compiled the schema before proposing it, so the failure is specific to this
+ * binary. */
 static void tell_broken(struct leaf_body *b, const struct err *err)
 {
     if (!atomic_exchange(&b->broken, true))

@@ -30,7 +30,7 @@ bool document_row_of(const struct row *r, enum document_kind *kind, struct slice
         *kind = DOCUMENT_POLICY;
         break;
     case TABLE_DOCUMENT:
-        /* A later program's kind: it stays in the state, and no view has it. */
+        /* A kind from a later release stays in the state but appears in no view. */
         if (!document_kind_parse(r->cell[DOCUMENT_ROW_KIND].b, kind))
             return false;
         break;

@@ -7,10 +7,10 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-/* Immutable once made; shared by views until a setting changes. */
+/* Immutable once created; shared by views until a setting changes. */
 struct part_groups {
     _Atomic uint32_t refs;
-    struct view_group *group; /* by id */
+    struct view_group *group; /* sorted by ID */
     size_t n;
     struct arena arena;
 };

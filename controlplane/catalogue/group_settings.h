@@ -1,11 +1,12 @@
-/* Settings of single consumer groups, as Kafka's tools make them: their place in a view. Any node
- * is asked for them, also before the group is there, so they are the catalogue's. */
+/* Per-group consumer settings, as set by Kafka's tools, and their part of a view. They are kept
+ * in the catalogue because any node may be asked for them, even before the group exists. */
 #ifndef CATALOGUE_GROUP_SETTINGS_H
 #define CATALOGUE_GROUP_SETTINGS_H
 
 #include "catalogue/view.h"
 
-/* A row of meta for each group: this and its id. The number holds both settings. */
+/* Each group has a meta row named by this prefix and the group ID. Its number holds both
+ * settings. */
 #define META_GROUP "group/"
 
 struct catalogue;

@@ -1,5 +1,5 @@
-/* Every row of the table meta, with what a backup does with it. A row can be made only from one of
- * these keys (meta_row), so none can be added without that decision.
+/* Lists every row of the table meta, and how a backup treats it. A row can be created only from
+ * one of these keys (meta_row), so none can be added without that decision.
  *
  *   X(key, name, treatment, reason)
  *
@@ -53,9 +53,9 @@ enum meta_key { META_KEYS(META_KEY_NUMBER) META_KEY_END };
 #undef META_KEY_NUMBER
 
 const char *meta_name(enum meta_key key);
-/* The key that a row of this name has; META_KEY_END: it has none. */
+/* Returns the key of a row with this name, or META_KEY_END if it has none. */
 enum meta_key meta_key_of(struct slice name);
-enum meta_treatment meta_treatment_of(enum meta_key key); /* of META_KEY_END: left out */
+enum meta_treatment meta_treatment_of(enum meta_key key); /* META_KEY_END is left out */
 
 struct row meta_row(enum meta_key key, int64_t number, struct slice content);
 /* For a name that is computed. Asserts that it has a key. */

@@ -1,4 +1,4 @@
-/* A node, from its row. */
+/* Builds a view_node from its row. */
 #include "catalogue/internal.h"
 
 static uint64_t served_epoch(const struct row *r)

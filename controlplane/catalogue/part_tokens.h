@@ -1,4 +1,4 @@
-/* Named tokens inside of the catalogue: their part of a view, and the decisions. Internal. */
+/* Named tokens in the catalogue: their part of a view, and the decision functions. Internal. */
 #ifndef CATALOGUE_PART_TOKENS_H
 #define CATALOGUE_PART_TOKENS_H
 

@@ -1,4 +1,4 @@
-/* The catalogue as a backup has it (saved.h). */
+/* Writes the catalogue in the backup format (saved.h). */
 #include "catalogue/saved.h"
 
 #include "base/codec.h"
@@ -108,8 +108,8 @@ static bool is_unit(const struct row *r)
     case TABLE_KEY:
         return r->cell[KEY_STATE].i >= 2; /* the others are parts of their producer */
     case TABLE_TOPIC:
-        /* The offsets of groups are saved on their own. A deleted topic that is kept cannot be
-         * read; the backup keeps what it had of it, as of any deleted topic. */
+        /* Group offsets are saved separately. A soft-deleted topic cannot be read, so the backup
+         * keeps what it already had of it, as for any deleted topic. */
         return !view_name_internal(r->cell[TOPIC_NAME].b) &&
                r->cell[TOPIC_NAME].b.p[0] != TOPIC_KEPT_MARK;
     default:
@@ -168,7 +168,7 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     int rc = catalogue_export(c, out, err);
     if (rc != 0)
         return rc;
-    out->n--; /* its closing brace */
+    out->n--; /* remove the closing brace */
     bytes_add_str(out, ",\"state\":");
     json_writer_init(&w, out);
     json_begin_array(&w);

@@ -1,4 +1,4 @@
-/* The cluster's own secrets, as views and nodes have them while they are changed. */
+/* Reads the cluster's own secrets for views and nodes, including during a rotation. */
 #include "catalogue/secrets.h"
 
 #include "base/codec.h"

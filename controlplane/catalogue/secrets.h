@@ -1,30 +1,31 @@
-/* The cluster's own secrets while they are changed (decide_secrets.c). */
+/* Rotation of the cluster's own secrets (decide_secrets.c). */
 #ifndef CATALOGUE_SECRETS_H
 #define CATALOGUE_SECRETS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How far the change of the nodes' authority is. */
+/* The progress of a rotation of the nodes' certificate authority. */
 enum authority_step {
-    AUTHORITY_STANDS,  /* none is under way */
-    AUTHORITY_TRUSTED, /* nodes trust the next one beside the old one */
-    AUTHORITY_SIGNS,   /* it signs the nodes' certificates */
-    AUTHORITY_STEPS    /* the step that ends it: the old one is forgotten */
+    AUTHORITY_STANDS,  /* no rotation is in progress */
+    AUTHORITY_TRUSTED, /* nodes trust both the old and the new one */
+    AUTHORITY_SIGNS,   /* the new one signs the nodes' certificates */
+    AUTHORITY_STEPS    /* the final step, which removes the old one */
 };
 
-/* What views have of them: enough to know who shows one. */
+/* What a view holds of the secrets: enough to recognize one that is presented. */
 struct view_secrets {
-    bool token_set; /* else the admin token is the one that the nodes' folders have */
+    bool token_set; /* false: the admin token is the one in the data directory */
     uint8_t token_sha256[32], token_before_sha256[32];
     int64_t token_before_until_ms;
     int authority_step;
-    char authority_next[25]; /* as tokens to join name it; "" */
+    char authority_next[25]; /* its digest as used in join tokens, or "" */
 };
 
-/* Rows of `meta`. The token's has its secret and SHA-256 of the token before it, and until when
- * that one is good. That of the next authority has its certificate, and how far the change is; then
- * its key, and the digest by which tokens to join name it. */
+/* Rows of `meta`. SECRETS_TOKEN holds the token's secret, the SHA-256 of the previous token, and
+ * the time until which that one is valid. SECRETS_NEXT holds the next authority's certificate
+ * and the rotation step. The other two hold its key, and the digest by which join tokens
+ * identify it. */
 #define SECRETS_TOKEN    "admin_token"
 #define SECRETS_NEXT     "authority_next"
 #define SECRETS_NEXT_KEY "authority_next_key"
@@ -35,7 +36,8 @@ struct catalogue;
 struct plan;
 
 void secrets_view(struct catalogue *c, struct view_secrets *out);
-/* No change of the authority is under way; else the result says so. */
+/* Returns true if no rotation of the authority is in progress; otherwise reports that in the
+ * result. */
 bool authority_stands(struct plan *p);
 void decide_admin_token(struct plan *p);
 void decide_authority(struct plan *p);

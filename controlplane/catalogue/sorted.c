@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* --- sorted lists: making ------------------------------------------------------------------------
- */
+/* --- building --- */
 
 static void drop_chunk(struct sorted_chunk *c, const struct sorted_kind *kind)
 {
@@ -20,7 +19,8 @@ static void drop_chunk(struct sorted_chunk *c, const struct sorted_kind *kind)
     mem_free(c);
 }
 
-/* A list in the making; `loose` are items that are in no chunk yet, each with its reference. */
+/* A list under construction. `loose` holds the items that are not in a chunk yet, each with its
+ * reference. */
 struct making {
     struct sorted list;
     size_t cap;
@@ -72,7 +72,7 @@ static const void *key_of(const struct sorted_change *c)
     return c->old ? c->old : c->now;
 }
 
-/* The chunk with the first changes, as far as they fall into it; how many that were. */
+/* Merges the chunk with the leading changes that fall into it. Returns how many changes it used. */
 static size_t merge_chunk(struct making *m, const struct sorted_chunk *c, const void *next,
                           const struct sorted_change *change, size_t n,
                           const struct sorted_kind *kind)
@@ -100,10 +100,11 @@ static int compare_change(const void *a, const void *b, void *arg)
     const struct sorted_change *x = a, *y = b;
     const struct sorted_kind *kind = arg;
     int cmp = kind->compare(key_of(x), key_of(y));
-    return cmp ? cmp : (x->old == NULL) - (y->old == NULL); /* who takes a place over comes last */
+    return cmp ? cmp : (x->old == NULL) - (y->old == NULL); /* insertions sort last */
 }
 
-/* A small chunk before one that is made anew goes into it, so that small ones do not gather. */
+/* Merges a small preceding chunk into the one being rebuilt, so that small chunks do not
+ * accumulate. */
 static void join_small(struct making *m, const struct sorted_chunk *next,
                        const struct sorted_kind *kind)
 {
@@ -158,8 +159,7 @@ void sorted_free(struct sorted *s, const struct sorted_kind *kind)
     *s = (struct sorted){0};
 }
 
-/* --- sorted lists: reading -----------------------------------------------------------------------
- */
+/* --- reading --- */
 
 const void *sorted_at(const struct sorted *s, size_t i)
 {
@@ -175,8 +175,8 @@ const void *sorted_at(const struct sorted *s, size_t i)
     return s->part[lo].chunk->item[i - s->part[lo].from];
 }
 
-/* Where the first item stands that is not before the key: in the last chunk that begins before it,
- * or as the first of the next one. */
+/* Finds the first item that does not sort before the key. It is in the last chunk that begins
+ * before the key, or is the first item of the next chunk. */
 static const void *locate(const struct sorted *s, int (*compare)(const void *, const void *),
                           const void *key, size_t *index)
 {
@@ -219,8 +219,7 @@ const void *sorted_get(const struct sorted *s, int (*compare)(const void *item, 
     return item && compare(item, key) == 0 ? item : NULL;
 }
 
-/* --- sorted lists: what differs ------------------------------------------------------------------
- */
+/* --- differences --- */
 
 static const void *item_at(const struct sorted *s, size_t part, size_t at)
 {

@@ -1,11 +1,11 @@
-/* Which schemas the values of a topic may have, as the data path asks. */
+/* Determines, for the data path, which schemas a topic's records may use. */
 #include "catalogue/subject.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
-/* The subject `<topic>-value`, found without making the name. */
+/* A key for looking up the subject `<topic>-value` without building its name. */
 struct subject_name {
     struct slice topic, suffix;
 };
@@ -51,8 +51,8 @@ static const struct view_version *version_with(const struct view_subject *s, int
 
 enum { INTERCHANGEABLE = 1, RESOLVES = 2, RELATION_BITS = 2 };
 
-/* How a schema relates to the contract's, whose id is `own_id`. Every batch asks, so the last
- * result is kept with that id. */
+/* How a schema relates to the contract's schema, whose ID is `own_id`. This is needed for every
+ * batch, so the last result is cached with that ID. */
 static uint64_t relation_of(const struct view_schema *s, const struct schema *compiled,
                             int32_t own_id, const struct schema *own)
 {
@@ -91,7 +91,7 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     struct schema *own = NULL;
     if (!now || its->deleted)
         return VIEW_RETIRED;
-    /* since 0: it has never been a version of the contract. */
+    /* since == 0 means that it was never a version of the contract. */
     if (accept != ACCEPT_LATEST && its->since && its->version >= now->since)
         return VIEW_TAKEN;
     /* Nodes of release 0.2.0 would decide otherwise. */
@@ -102,8 +102,7 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     return relation_of(s, *out, now->schema->id, own) & enough ? VIEW_TAKEN : VIEW_RETIRED;
 }
 
-/* --- what the judge asks -------------------------------------------------------------------------
- */
+/* --- callbacks for record validation --- */
 
 enum { OLDER_MAX = 32 };
 
