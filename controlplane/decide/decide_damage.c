@@ -1,7 +1,7 @@
 #include "decide/decide_damage.h"
 #include "decide/placing.h"
 
-/* Only a member of the ISR may take over, so no acknowledged record is lost by it. */
+/* Only a member of the ISR may take over, so that no acknowledged record is lost. */
 static void hand_over(struct plan *p, const struct request_partition *asked)
 {
     const struct view_topic *t = view_topic_by_id(p->v, &asked->topic);
@@ -61,7 +61,7 @@ void decide_damage(struct plan *p)
     put_detail(p, r->partition);
     if (r->count == DAMAGE_EVENT_HAND_OVER) {
         hand_over(p, r->partition);
-    } else { /* an entry without a fact would be no change, and leave no record */
+    } else { /* an entry without a fact would not be audited */
         bool found = meta_get(p->c, "audited", &now);
         struct row row = meta_row(META_KEY_AUDITED, r->now_ms, SLICE_LIT(""));
         facts_put(&p->facts, &row, found ? now.rev : 0);

@@ -1,4 +1,4 @@
-/* A set of documents, looked at in steps. */
+/* Decides a set of documents incrementally. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/decide_level.h"
@@ -29,14 +29,14 @@ static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
     return slice_starts(name, p->r->prune_scope) && !plan_document(p, kind, name);
 }
 
-/* The next topic of the scope, by name; NULL: that was the last. */
+/* The next topic in the prune scope, in name order; NULL at the end. */
 static const struct view_topic *next_in_scope(const struct plan *p, size_t *i)
 {
     const struct view_topic *t = *i < p->v->topics_n ? view_topic_at(p->v, (*i)++) : NULL;
     return t && slice_starts(t->name, p->r->prune_scope) ? t : NULL;
 }
 
-/* What the scope has and the documents do not name. */
+/* Marks for deletion everything in the prune scope that the documents do not name. */
 static void mark_pruned(struct plan *p)
 {
     size_t at = view_topic_find(p->v, p->r->prune_scope);
@@ -50,7 +50,8 @@ static void mark_pruned(struct plan *p)
     }
 }
 
-/* The policies as they will be: contracts of this request are judged by them. */
+/* Collects the policies as they will be after this request. Its contracts are validated against
+ * these. */
 static void lay_policies(struct plan *p)
 {
     size_t cap = p->v->policies_n + p->r->documents_n + 1, n = 0;
@@ -124,7 +125,7 @@ static void plan_one(struct plan *p, size_t i)
 {
     const struct request_document *d = &p->r->documents[i];
     if (plan_document(p, d->document->kind, d->document->name) != d)
-        return; /* the second of two: a violation already */
+        return; /* a duplicate, already reported as a violation */
     switch (d->document->kind) {
     case DOCUMENT_TEAM:
         plan_team(p, (int)i, d->document);
@@ -155,7 +156,7 @@ static void plan_one(struct plan *p, size_t i)
 /* --- steps ---------------------------------------------------------------------------------------
  */
 
-/* Each looks at the next one of its kind; false: there is none. */
+/* Each of these processes the next item of its kind, and returns false if none is left. */
 
 static bool next_document(struct plan *p)
 {
@@ -169,7 +170,7 @@ static bool next_document(struct plan *p)
     return true;
 }
 
-/* What new policies say of the topics that are there. */
+/* Checks existing topics against new or changed policies. */
 static bool next_policy_topic(struct plan *p)
 {
     if (p->at == p->moved_n * p->v->topics_n)

@@ -1,15 +1,15 @@
-/* What a contract's Protobuf schema imports stands in its own text, so that a record needs nothing
- * else. Clients of a registry want files of their own: version N of the subject
- * `orders-value/common/money.proto` is what version N of `orders-value` imports by that name.
- * Topics have no '/' in their names, so no topic has such a subject. */
+/* A contract's Protobuf schema embeds the files that it imports, so that a record needs nothing
+ * else. Registry clients expect separate files, so version N of the subject
+ * `orders-value/common/money.proto` is the file that version N of `orders-value` imports under
+ * that name. Topic names cannot contain '/', so these subjects never collide with a topic's. */
 #include "decide/subject_plan.h"
 #include "schema/files.h"
 
 struct contract_files {
-    struct slice subject; /* the contract's */
+    struct slice subject; /* the contract's subject */
     struct schema_file *file;
-    struct subject_edit *edit; /* of each file's subject */
-    size_t n;                  /* the first is the schema itself */
+    struct subject_edit *edit; /* one for each file's subject */
+    size_t n;                  /* number of files; the first is the schema itself */
 };
 
 static struct slice file_subject(struct plan *p, struct slice subject, struct slice file)
@@ -33,7 +33,7 @@ struct contract_files *contract_files_open(struct plan *p, const struct subject_
     for (size_t i = 1; i < f->n; i++) {
         struct slice name = file_subject(p, f->subject, f->file[i].name);
         if (!subject_name_ok(SLICE_NULL, name))
-            return NULL; /* the registry gives one text then */
+            return NULL; /* the registry then serves a single text */
         f->edit[i] = subject_open(p, SLICE_NULL, name);
     }
     return f;
@@ -48,7 +48,7 @@ int32_t contract_files_last(const struct contract_files *f)
     return (int32_t)last;
 }
 
-/* The files that a file imports, in the same version of their subjects. */
+/* Builds references to the files that a file imports, at the same version of their subjects. */
 static size_t references_of(struct plan *p, const struct contract_files *f, size_t of,
                             int32_t version, struct view_reference *out)
 {
@@ -69,7 +69,7 @@ static size_t references_of(struct plan *p, const struct contract_files *f, size
     return n;
 }
 
-/* The number of a schema with references: that of an equal one, or a new one. */
+/* The ID of a schema with references: that of an identical schema, or a new one. */
 static int32_t number_of(struct plan *p, const uint8_t identity[DIGEST_BYTES])
 {
     struct slice key = arena_copy(&p->arena, slice_of(identity, DIGEST_BYTES));
@@ -113,7 +113,7 @@ void contract_files_add(struct plan *p, struct contract_files *f, int32_t versio
         add_file(p, f, i, version, time_ms);
 }
 
-/* Is the schema a file of the same contract? */
+/* Is the schema used only as a file of the same contract? */
 static bool is_file_of(const struct view *v, const struct view_schema *s, struct slice subject)
 {
     const struct view_version *use;

@@ -1,11 +1,11 @@
-/* Settings of one consumer group are changed. */
+/* Decides changes to the settings of one consumer group. */
 #include "catalogue/group_settings.h"
 #include "catalogue/internal.h"
 #include "decide/decide_level.h"
 
 enum { GROUPS_MAX = 10000, ID_MAX_BYTES = 1024, MS_MAX = 3600000 };
 
-/* -1: it is no number, or too large. */
+/* Returns -1 if the text is not a number or is too large. */
 static int32_t ms_of(struct slice text)
 {
     int32_t ms = text.n > 0 ? 0 : -1;

@@ -1,5 +1,5 @@
-/* Consumer groups are their coordinators'. The catalogue only hears that some were deleted, so that
- * the audit log of every node has who did it. */
+/* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
+ * so that every node's audit log records who deleted them. */
 #include "decide/decide_groups.h"
 
 void decide_groups_deleted(struct plan *p)
@@ -24,7 +24,7 @@ void decide_groups_deleted(struct plan *p)
         json_end_array(&w);
         json_end_object(&w);
     }
-    /* An entry without a fact would be no change, and leave no record. */
+    /* An entry without a fact would not count as a change, and would not be audited. */
     bool found = meta_get(p->c, "groups_deleted", &now);
     struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);

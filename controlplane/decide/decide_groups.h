@@ -1,4 +1,4 @@
-/* Deleted consumer groups, for the audit log. Internal to the room. */
+/* Records deleted consumer groups in the audit log. Internal to the module. */
 #ifndef DECIDE_DECIDE_GROUPS_H
 #define DECIDE_DECIDE_GROUPS_H
 

@@ -1,14 +1,15 @@
-/* What subjects_export wrote comes back, with its numbers: before the contracts do, which then find
- * their schemas there. What the cluster has by now stays as it is, so it can be repeated. */
+/* Imports the output of subjects_export, preserving schema IDs. This runs before contracts are
+ * restored, so that they find their schemas. Existing data is left unchanged, so the import can
+ * be repeated. */
 #include "base/codec.h"
 #include "decide/subject_plan.h"
 
-enum { IMPORT_MAX = 2000 /* versions, numbers and proposals in one request */ };
+enum { IMPORT_MAX = 2000 /* versions, IDs and proposals per request */ };
 
 struct import {
     struct plan *p;
     const struct json_doc *doc;
-    struct map next; /* name -> struct row * of meta: the number that comes next */
+    struct map next; /* name -> meta row (struct row *) with the next ID */
     size_t work, restored, left;
     bool failed;
 };
@@ -27,7 +28,7 @@ static struct slice raw_at(struct import *im, uint32_t of, const char *name)
     return json_type(im->doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
 }
 
-/* Settings and metadata are answered to clients as they are. */
+/* Requires an object, because settings and metadata are returned to clients verbatim. */
 static struct slice object_at(struct import *im, uint32_t of, const char *name)
 {
     uint32_t i = json_get(im->doc, of, name);
@@ -35,7 +36,7 @@ static struct slice object_at(struct import *im, uint32_t of, const char *name)
     return raw_at(im, of, name);
 }
 
-/* The first of a list of objects; JSON_NONE: there is none, or it is out of form. */
+/* The first element of a list of objects; JSON_NONE if the list is missing, empty or malformed. */
 static uint32_t list_at(struct import *im, uint32_t of, const char *name)
 {
     uint32_t list = json_get(im->doc, of, name);
@@ -111,7 +112,7 @@ static void identify(struct import *im, const struct row *r, struct slice text, 
                         r->cell[SCHEMA_METADATA].b, r->cell[SCHEMA_RULES].b, identity);
 }
 
-/* A contract finds its number by its very text. */
+/* Maps the text to its ID, because a contract looks up its schema ID by exact text. */
 static void keep_number(struct import *im, const struct row *r, struct slice text)
 {
     uint8_t *key = arena_alloc(&im->p->arena, DIGEST_BYTES);
@@ -125,7 +126,7 @@ static void keep_number(struct import *im, const struct row *r, struct slice tex
     }
 }
 
-/* Numbers that came are not given again. */
+/* Advances the counter so that an imported ID is not assigned again. */
 static void note_number(struct import *im, const char *name, int64_t id)
 {
     struct row *next = map_get(&im->next, slice_str(name));
@@ -148,7 +149,8 @@ struct schema_read {
     const struct leaf_schema *known;
 };
 
-/* False: out of form, or its number belongs to another one here. */
+/* Returns false if the schema is malformed, or if its ID belongs to another schema in this
+ * cluster. */
 static bool read_schema(struct import *im, uint32_t of, struct slice context, struct schema_read *s)
 {
     struct arena *a = &im->p->arena;
@@ -225,7 +227,7 @@ static bool read_version(struct import *im, uint32_t of, const struct subject_ed
     return read_schema(im, of, context, &v->schema);
 }
 
-/* All of them or none. */
+/* Imports all versions of the subject or none. */
 static bool import_versions(struct import *im, uint32_t of, const struct subject_edit *s,
                             struct slice context, size_t *n)
 {
@@ -257,7 +259,7 @@ static void import_subject(struct import *im, uint32_t of)
     enum schema_level l = LEVEL_NONE;
     size_t versions = 0;
     if (s.is)
-        return; /* it came before, or is another one by now */
+        return; /* already imported, or the name has been reused */
     if (!subject_name_ok(context, name) || last < 0 || last > INT32_MAX ||
         (level.n && !schema_level_parse(level, &l))) {
         im->failed = true;
@@ -294,7 +296,7 @@ static void import_proposal(struct import *im, uint32_t of)
     r.cell[PROPOSAL_FIRST].i = number_at(im, of, "first_ms");
     r.cell[PROPOSAL_LAST].i = number_at(im, of, "last_ms");
     r.cell[PROPOSAL_TIMES].i = number_at(im, of, "times");
-    struct row like = row_new(TABLE_SCHEMA); /* what makes an identity stands there alike */
+    struct row like = row_new(TABLE_SCHEMA); /* identify() takes a schema row */
     like.cell[SCHEMA_FORMAT].i = r.cell[PROPOSAL_FORMAT].i;
     like.cell[SCHEMA_REFERENCES].b = r.cell[PROPOSAL_REFERENCES].b;
     like.cell[SCHEMA_METADATA].b = r.cell[PROPOSAL_METADATA].b;

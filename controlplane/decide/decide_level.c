@@ -1,5 +1,5 @@
-/* The level rises when every node has said that it can, and never goes back: from then on logs hold
- * what an older program cannot follow. */
+/* The cluster level rises once every node has reported that it supports the level. It never
+ * decreases, because logs may then hold data that an older release cannot process. */
 #include "decide/decide_level.h"
 
 #include "schema/files.h"
@@ -32,8 +32,8 @@ bool plan_takes_protobuf(struct plan *p, struct slice text)
                "a Protobuf schema with an edition or with options such as debug_redact");
 }
 
-/* A broker asks for this when it needs VIEW_LEVEL_ONCE, and the controller when more is possible.
- */
+/* Requested by a broker that needs VIEW_LEVEL_ONCE, and by the controller when a higher level is
+ * possible. */
 void decide_level(struct plan *p)
 {
     enum view_level level = highest_common_level(p->c);

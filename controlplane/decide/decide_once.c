@@ -35,7 +35,7 @@ static void tell_partitions(struct plan *p, const struct contract *k, const stru
         k->partitions, old->partitions_n, window);
 }
 
-/* How long compaction must keep records beyond compaction.max_lag; 0: the limit holds. */
+/* How long compaction must keep records if that exceeds compaction.max_lag; otherwise 0. */
 static int64_t lag_override_ms(const struct contract *k)
 {
     bool remembers = k && (k->once.id != ONCE_NONE || k->signing.required);

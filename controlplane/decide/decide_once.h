@@ -6,7 +6,7 @@
 
 struct plan;
 
-/* Refuses `once` while a node could not read it, and tells who plans what changes for producers. */
+/* Rejects `once` until all nodes support it, and reports the impact on producers. */
 void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old);
 
 #endif

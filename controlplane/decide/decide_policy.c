@@ -23,7 +23,7 @@ static bool same_text(const struct document *a, const struct document *b, struct
     return same;
 }
 
-/* One row of the same form each. */
+/* Writes the document's row, which has the same form for all kinds. Returns false if unchanged. */
 static bool put_document(struct plan *p, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
@@ -51,13 +51,14 @@ void plan_team(struct plan *p, int index, const struct document *d)
     sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
         consent_tell_new_team(p, d->name);
-    p->grants_moved = true; /* those for the team are for other people now */
+    p->grants_moved = true; /* the team's grants now apply to other members */
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
         plan_violation(p, index, "limit.teams", "", "more than %d teams", CATALOGUE_TEAMS_MAX);
 }
 
-/* A contract or topic that the new policies would not let in any more: it stays as it is. */
+/* Reports the impact of the new policies on an existing topic. A contract or topic that they
+ * would no longer accept is left unchanged. */
 void plan_policy_topic(struct plan *p, const struct policy *policy, const struct view_topic *t)
 {
     if (!slice_starts(t->name, policy->prefix) || plan_document(p, DOCUMENT_TOPIC, t->name) ||
@@ -130,7 +131,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     note_moved(p, &d->policy);
 }
 
-/* A team may come later, but mostly it is a slip of the pen. */
+/* An unknown team may be created later, but is usually a typo. */
 static void tell_unknown_teams(struct plan *p, const struct grant *g)
 {
     for (size_t i = 0; i < g->principals.n; i++) {
@@ -144,7 +145,7 @@ static void tell_unknown_teams(struct plan *p, const struct grant *g)
     }
 }
 
-/* Only a warning: earlier releases have stored such values, and they must apply again. */
+/* Only a warning: earlier releases stored such values, and they must remain applicable. */
 static void tell_unmatched_host(struct plan *p, const struct document *d, struct slice host)
 {
     const char *why = host_why_unmatched(host);
@@ -161,7 +162,7 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
                     SLICE_FMT(host));
 }
 
-/* Only then is it necessary to look at all Grants for an administrator. */
+/* Could this change remove an administrator? Only then must all Grants be searched for one. */
 static bool may_end_administrator(const struct grant *was, const struct grant *now)
 {
     size_t names = now->topics.n + now->groups.n + now->transactional_ids.n;
@@ -173,7 +174,7 @@ void plan_grant(struct plan *p, int index, const struct document *d)
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
     if (!put_document(p, d))
         return;
-    if (d->kind == DOCUMENT_GRANT) { /* quotas are for who has the right to set them */
+    if (d->kind == DOCUMENT_GRANT) { /* quotas only need the permission to set them */
         const struct grant *was = old ? &old->document->grant : NULL;
         tell_unknown_teams(p, &d->grant);
         p->grants_moved |= may_end_administrator(was, &d->grant);

@@ -1,5 +1,5 @@
-/* Schemas that somebody wants for a contract's subject. Anybody may propose: so they are bounded in
- * number and size, and who asks again and again is counted, not written each time. */
+/* Schemas proposed for a contract's subject. Anyone may propose, so proposals are limited in
+ * number and size, and a repeated proposal is counted instead of being written each time. */
 #include "decide/subject_plan.h"
 
 enum { COUNT_AGAIN_MS = 60 * 1000 };
@@ -28,7 +28,8 @@ static void count_again(struct plan *p, const struct leaf_proposal *l)
     facts_put(&p->facts, &r, l->rev);
 }
 
-/* The same one, if it is there; else whether there is room for another. */
+/* Returns an identical proposal if there is one. Otherwise sets *full if there is no space for
+ * another. */
 static const struct leaf_proposal *find(struct plan *p, const struct view_topic *t, bool is_key,
                                         bool *full)
 {
@@ -143,8 +144,8 @@ int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32
     return t->contract->value.accept == ACCEPT_LATEST ? now->version : now->since;
 }
 
-/* The contract goes from `accept: latest` to `compatible`, for keys and values alike. That must not
- * bring back retired versions of the one whose schema stays. */
+/* The contract changes from `accept: latest` to `compatible` for both keys and values. This must
+ * not reinstate retired versions of the subject whose schema is unchanged. */
 static void keep_retired(struct plan *p, const struct view_topic *t)
 {
     bool key_stays = !contract_key_changes(t->contract, &p->r->documents[0].document->topic);

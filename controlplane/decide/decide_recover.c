@@ -1,5 +1,5 @@
-/* The change that removes the lost nodes at once. Each partition keeps its surviving replicas, and
- * a topic that lost some remembers how many it had (view_topic.replicas_wanted). */
+/* Decides the change that removes all lost nodes at once. Each partition keeps its surviving
+ * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
 #include "decide/decide_recover.h"
 
 #include "decide/placing.h"
@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-/* The lost nodes may have gone on for a while with entries that no survivor has. Clients remember
- * the leader epochs and producer ids of that time, so both continue far ahead. */
+/* The lost nodes may have continued for a while with entries that no survivor has. Clients
+ * remember the leader epochs and producer IDs from that time, so both skip far ahead. */
 enum { EPOCH_GAP = 1000, PRODUCER_ID_GAP = 1000000000 };
 
 int recover_replica_compare(const void *a, const void *b)
@@ -26,7 +26,8 @@ bool recover_survives(const struct recovery *r, int32_t node)
     return false;
 }
 
-/* As in Raft: a log that ends in a later epoch has all that was acknowledged in earlier ones. */
+/* As in Raft, a log that ends in a later epoch contains everything acknowledged in earlier
+ * epochs. */
 static bool is_longer(const struct recover_replica *a, const struct recover_replica *b)
 {
     return !b ||
@@ -94,7 +95,7 @@ static void put_nodes(struct plan *p)
 
 struct tally {
     size_t of[RECOVER_LOST + 1];
-    struct bytes told; /* the first few that are not in sync */
+    struct bytes told; /* the first few partitions that are not in sync */
 };
 
 static void count(struct tally *y, const struct view_topic *t, int32_t number,
@@ -109,7 +110,8 @@ static void count(struct tally *y, const struct view_topic *t, int32_t number,
                  x->log ? (long long)x->log->end : 0);
 }
 
-/* It has no leader until that node has registered. The other survivors follow it from then on. */
+/* The partition has no leader until the chosen node registers. The other survivors then follow
+ * it. */
 static struct partition_state recovered(const struct recovery *r, const struct view_partition *old,
                                         const struct recover_partition *x, size_t turn)
 {

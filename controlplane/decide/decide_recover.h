@@ -1,4 +1,5 @@
-/* Recovery from a lost majority (recover.h), and what is left of it afterwards. Internal. */
+/* Recovery from a lost majority (recover.h), and the state that it leaves. Internal to the
+ * module. */
 #ifndef DECIDE_DECIDE_RECOVER_H
 #define DECIDE_DECIDE_RECOVER_H
 

@@ -1,4 +1,5 @@
-/* A schema becomes a version of a subject, and gets a number, or keeps the one that it has. */
+/* Registers a schema as a version of a subject. The schema gets a new ID or keeps its existing
+ * one. */
 #include "base/codec.h"
 #include "decide/decide_level.h"
 #include "decide/subject_plan.h"
@@ -15,10 +16,9 @@ static void answer(struct plan *p, int32_t id, int32_t version, const uint8_t gu
     bytes_free(&hex);
 }
 
-/* --- numbers -------------------------------------------------------------------------------------
- */
+/* --- schema IDs --- */
 
-/* Of a text that a contract has had before there was a registry. */
+/* The ID of a text that a contract used before the registry existed; 0 if there is none. */
 static int32_t id_of_text(struct plan *p, const struct request_subject *r)
 {
     uint8_t key[DIGEST_BYTES];
@@ -32,7 +32,7 @@ static int32_t id_of_text(struct plan *p, const struct request_subject *r)
     return id && !schema_leaf(p->v, r->context, id) ? id : 0;
 }
 
-/* A number that came from another registry is not given again. */
+/* Ensures that an ID imported from another registry is not assigned again. */
 static void note_given(struct plan *p, int32_t id)
 {
     int64_t next = plan_schema_number(p);
@@ -133,7 +133,7 @@ static bool check_references(struct plan *p, const struct request_subject *r)
 /* --- versions ------------------------------------------------------------------------------------
  */
 
-/* The latest living version of the subject with this schema. */
+/* The latest non-deleted version of the subject that has this schema. */
 static const struct view_version *same_version(struct plan *p, const struct view_subject *s,
                                                const struct request_subject *r)
 {
@@ -154,7 +154,7 @@ static bool may_register(struct plan *p, const struct request_subject *r,
     enum subject_mode mode = view_subject_mode(p->v, r->context, r->subject);
     bool is_key, import = mode == SUBJECT_IMPORT;
     const struct view_topic *t = view_subject_topic(p->v, r->context, r->subject, &is_key);
-    /* Its topic may have a contract since then: who begins again proposes the schema. */
+    /* The topic may have gained a contract meanwhile; a retry then proposes the schema. */
     if (!import && r->judged != (s ? s->rev : 0))
         outcome_set(p->out, ERR_CONFLICT, "subject.moved",
                     "the subject has changed while the schema was compared with its versions");

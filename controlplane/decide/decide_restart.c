@@ -1,15 +1,15 @@
-/* Whose turn it is to restart. One node at a time, and only while the others can spare it: three
- * machines that upgrade themselves in the same minute never take a majority away. */
+/* Coordinates restarts. One node at a time gets the turn, and only while the others can do
+ * without it, so that machines that upgrade themselves simultaneously never break the majority. */
 #include "base/codec.h"
 #include "decide/plan.h"
 
-/* The row of meta that names who has the turn: "<node> <its broker epoch>", and until when. Who has
- * registered since has had its turn. Older programs pass the row on and do not look at it. */
+/* The meta row holds the turn's owner, as "<node> <broker epoch>", and its expiry. A node that
+ * has registered since then has used its turn. Older releases replicate the row but ignore it. */
 static const enum meta_key row_key = META_KEY_RESTART_TURN;
 enum {
-    TURN_MS = 5 * 60 * 1000, /* for who took it and did not restart */
-    /* From one turn to the next: librdkafka waits up to 10 s before it connects to a node again,
-     * and should find one that it is connected to. */
+    TURN_MS = 5 * 60 * 1000, /* expiry if the holder does not restart */
+    /* Minimum interval between turns. librdkafka waits up to 10 s before it reconnects to a
+     * node, and should always have a node that it is connected to. */
     TURN_APART_MS = 15 * 1000,
 };
 
@@ -23,7 +23,7 @@ static bool is_free(struct plan *p, const struct row *turn, int32_t node)
 {
     int64_t left_ms = turn->cell[META_NUMBER].i - p->r->now_ms;
     int64_t apart_ms = left_ms - (TURN_MS - TURN_APART_MS);
-    if (left_ms > 2 * TURN_MS) /* by a clock that was wrong: nobody waits for hours */
+    if (left_ms > 2 * TURN_MS) /* set by a wrong clock; do not wait for hours */
         return true;
     for (size_t i = 0; left_ms > 0 && i < p->v->nodes_n; i++) {
         const struct view_node *n = &p->v->node[i];
@@ -46,7 +46,7 @@ static bool is_free(struct plan *p, const struct row *turn, int32_t node)
     return true;
 }
 
-/* A majority of the voters must be left. Where all others serve, waiting would change nothing. */
+/* A majority of voters must remain. If all other voters are serving, waiting would not help. */
 static bool voters_spare(struct plan *p, const struct view_node *node)
 {
     size_t voters = 0, serving = 0;
@@ -71,7 +71,7 @@ static bool voters_spare(struct plan *p, const struct view_node *node)
     return false;
 }
 
-/* Enough replicas must be in sync without it, unless there are no others to wait for. */
+/* Enough replicas must be in sync without this node, unless there are no others to wait for. */
 static bool replicas_spare(struct plan *p, int32_t node)
 {
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
@@ -110,5 +110,5 @@ void decide_node_turn(struct plan *p)
     struct row row = meta_row(row_key, r->now_ms + TURN_MS, claim_of(p, n));
     facts_put(&p->facts, &row, found ? turn.rev : 0);
     node_target(p, n->id);
-    p->strict = true; /* nobody may have left meanwhile */
+    p->strict = true; /* no node may have left in the meantime */
 }

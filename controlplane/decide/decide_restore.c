@@ -1,5 +1,6 @@
-/* The cluster is filled from a backup: one row says so, for as long as it takes. It outlives the
- * program that restores, so an interrupted restore leaves nobody with half of the records. */
+/* Restores the cluster from a backup. One row marks the restore as in progress. It outlives the
+ * restoring process, so that an interrupted restore does not expose half of the records to
+ * clients. */
 #include "decide/decide_restore.h"
 
 #include "base/codec.h"
@@ -8,9 +9,9 @@
 
 enum {
     BACKUP_ID_MAX_BYTES = 64,
-    UNITS_MAX = 2000, /* in one request, texts not counted */
-    /* Producer ids start again at the time of a restore times this, so they are above those of any
-     * cluster that was restored earlier, and still exact in a JSON number. */
+    UNITS_MAX = 2000, /* per request, not counting texts */
+    /* After a restore, producer IDs restart at the restore time multiplied by this. They are
+     * then above those of any cluster restored earlier, and still exact as JSON numbers. */
     PRODUCER_IDS_PER_MS = 1024,
 };
 
@@ -41,7 +42,7 @@ static bool may_begin(struct plan *p, const struct row *now, enum view_restore s
                     BACKUP_ID_MAX_BYTES);
         return false;
     }
-    struct slice other = now->cell[META_CONTENT].b; /* empty: any is waited for */
+    struct slice other = now->cell[META_CONTENT].b; /* empty: any backup is accepted */
     if (state != RESTORE_NONE && other.n && !slice_eq(other, r->name)) {
         outcome_set(p->out, ERR_CONFLICT, "restore.other",
                     "another backup is being restored (%.*s): finish that restore, or end it with "
@@ -66,7 +67,7 @@ static void begin_or_end(struct plan *p)
         return;
     bool named = state && now.cell[META_CONTENT].b.n;
     if (r->count ? named : state == wanted)
-        return; /* it goes on, with its clients out or in as it began; or there is none */
+        return; /* continues in its original mode, or none is open */
     if (state && r->count)
         wanted = state;
     struct row row = meta_row(row_key, wanted, r->count ? r->name : SLICE_LIT(""));
@@ -124,7 +125,7 @@ static void add_units(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "restore.none", "no restore is open: begin one first");
         return;
     }
-    /* A saved contract may use anything that this release has. */
+    /* A saved contract may use any feature of this release. */
     if (!has_room(p) || !plan_needs_level(p, VIEW_LEVEL_LAST, "a restore"))
         return;
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)

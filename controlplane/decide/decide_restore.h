@@ -1,4 +1,4 @@
-/* The steps of restoring a backup (view.h, enum view_restore), and the note that one was taken. */
+/* Decides the steps of a restore (view.h, enum view_restore), and records a completed backup. */
 #ifndef DECIDE_DECIDE_RESTORE_H
 #define DECIDE_DECIDE_RESTORE_H
 
