@@ -1,5 +1,5 @@
-/* A contract's schema changes: whom that leaves behind, and whether the contract or a policy lets
- * it. */
+/* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
+ * the contract and the policies allow it. */
 #include "decide/decide_level.h"
 #include "decide/plan_producers.h"
 #include "decide/subject_plan.h"
@@ -8,16 +8,16 @@
 
 enum { CONFLICTS_MAX = 10, TEXT_MAX = 50 };
 
-/* A version that the new schema stands beside. */
+/* A version that the new schema is compared with. */
 struct beside {
     const struct schema *schema;
     char name[40]; /* "the contract's version 3" */
 };
 
-/* The schema of a contract's values, or keys, takes the place of another. */
+/* The replacement of a contract's value schema or key schema. */
 struct change {
     struct plan *p;
-    int index; /* of the document */
+    int index; /* index of the document */
     const struct contract *k;
     bool is_key;
     const struct schema *now;
@@ -33,7 +33,7 @@ static const char *pointer_of(const struct change *of)
     return of->is_key ? "/key/schema" : "/value/schema";
 }
 
-/* "now ["a","b"], was ["a"]", or nothing where neither says anything. */
+/* Appends "now ["a","b"], was ["a"]", or nothing if both texts are empty. */
 static void add_texts(const struct schema_conflict *c, struct bytes *out)
 {
     const char *now = c->forward ? c->other_text : c->text;
@@ -50,7 +50,7 @@ static const char *place_of(const struct schema_conflict *c)
     return c->path[0] && strcmp(c->path, "/") != 0 ? c->path : "the root";
 }
 
-/* True: it was accepted by name. */
+/* Reports the conflicts. Returns true if the guard was overridden by name. */
 static bool tell_conflicts(const struct change *of, enum schema_level level, const struct beside *b,
                            const struct schema_conflicts *found)
 {
@@ -81,7 +81,7 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
     return false;
 }
 
-/* False: it does not keep what the level asks, and that was said. */
+/* If the new schema is not compatible at this level, reports the conflicts and returns false. */
 static bool is_kept(const struct change *of, enum schema_level level, const struct beside *b)
 {
     struct schema_conflict item[CONFLICTS_MAX];
@@ -99,7 +99,7 @@ static struct beside version_beside(const struct change *of, const struct view_v
     return b;
 }
 
-/* The schema before, then for the transitive levels those before it. */
+/* Checks against the previous schema and, for transitive levels, against all earlier ones. */
 static void check_level(const struct change *of, enum schema_level level)
 {
     const struct view_subject *s = of->subject;
@@ -133,7 +133,7 @@ static enum framing framing_of(const struct change *of)
     return of->is_key ? of->k->key.framing : of->k->value.framing;
 }
 
-/* A Protobuf value that does not name its message is read as the first of the schema. */
+/* A Protobuf value that does not name its message type is read as the schema's first message. */
 static void check_root(const struct change *of, enum schema_level level)
 {
     struct schema_conflict first = {0};
@@ -145,7 +145,7 @@ static void check_root(const struct change *of, enum schema_level level)
     tell_conflicts(of, level, &of->was, &found);
 }
 
-/* What the contract says and what a policy asks, both. */
+/* Combines the compatibility levels that the contract and the policies require. */
 static enum schema_level level_of(struct plan *p, const struct contract *k)
 {
     struct policy resolved = policy_resolve(p->policy, p->policies_n, k->name);
@@ -158,8 +158,8 @@ static enum schema_level level_of(struct plan *p, const struct contract *k)
 typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
                                   struct schema_conflicts *);
 
-/* The first reason why not, and how many more. A comparison that takes too much work says nothing.
- */
+/* Returns true on a conflict, with the first one in *first and the count of the others in
+ * `more`. A comparison that exceeds the work limit reports no conflict. */
 static bool breaks(schema_comparison fits, const struct schema *a, const struct schema *b,
                    struct schema_conflict *first, char more[32])
 {
@@ -181,14 +181,15 @@ static const char *old_name(const struct change *of)
                         of->was.name);
 }
 
-/* Whatever its version, as view_topic_takes decides. */
+/* Is the older schema accepted regardless of its version? Mirrors view_topic_takes. */
 static bool is_still_accepted(const struct change *of, const struct schema *older)
 {
     return (of->p->v->level >= VIEW_LEVEL_THIRD && schema_interchangeable(older, of->now)) ||
            (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
 }
 
-/* Values that name their schema are judged by that, or refused with it. */
+/* A value that names its schema is validated against that schema, or rejected if it is not
+ * accepted. */
 static void tell_senders(const struct change *of)
 {
     struct schema_conflict c = {0};
@@ -212,7 +213,7 @@ static void tell_senders(const struct change *of)
                     old_name(of));
 }
 
-/* `v` and the versions before it, back to `oldest`, are not accepted any more. */
+/* Reports that the versions from `oldest` through `v` are no longer accepted. */
 static void tell_retired(const struct change *of, int32_t oldest, const struct view_version *v)
 {
     struct schema_conflict c = {0};
@@ -232,7 +233,8 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
                 SLICE_FMT(v->subject->name), why);
 }
 
-/* Of the versions that were accepted beside the contract's own, `before`. */
+/* Reports the impact on older versions that were accepted along with the contract's version,
+ * `before`. */
 static void tell_older(const struct change *of, const struct view_version *before)
 {
     const struct view_version *v = NULL;
@@ -244,8 +246,8 @@ static void tell_older(const struct change *of, const struct view_version *befor
         tell_retired(of, before->since, v);
 }
 
-/* Of the versions that applications registered before the topic's first contract, other than the
- * latest. */
+/* Reports the impact on versions that applications registered before the topic's first contract,
+ * except the latest. */
 static void tell_registered(const struct change *of)
 {
     const struct view_subject *s = of->subject;
@@ -307,7 +309,7 @@ static void tell_users(const struct change *of)
                     "%s written with %s will be rejected or misread: at %s: %s%s; change the "
                     "producers at the same time, or create a new topic",
                     of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
-    /* of JSON the two are one question */
+    /* For JSON, both comparisons are the same check. */
     if (breaks(schema_reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
         plan_impact(p, "schema.backward", DOCUMENT_TOPIC, k->name, -1,
@@ -330,8 +332,8 @@ static void tell_other_format(const struct change *of, enum schema_level level)
                 "producers that still send %s will be rejected: it is %s", old_name(of), was);
 }
 
-/* old: the topic if its contract had such a schema. Else what counts is the latest that
- * applications have registered. */
+/* old: the topic, if its contract had such a schema. Otherwise the comparison is with the latest
+ * version that applications have registered. */
 static void plan_change_of(struct change *of, const struct view_topic *old)
 {
     const struct view_version *v =
@@ -339,7 +341,7 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     struct schema *known = NULL;
     if (old && (of->is_key ? view_topic_key_schema(old, &known) : view_topic_schema(old, &known))) {
         of->was.schema = known;
-        /* As the registry and rejections number it. */
+        /* Use the version number that the registry and rejections show. */
         snprintf(of->was.name, sizeof of->was.name, "version %llu",
                  (unsigned long long)(v ? (uint64_t)v->version : old->version));
     } else if (!old && v) {

@@ -1,12 +1,12 @@
-/* The cluster's own secrets, changed in service: the admin token and the authority of its nodes.
- * Both stand in `meta`, which programs of every release carry along. The old one goes on beside the
- * new one for a time, so that nobody is shut out. */
+/* Online rotation of the cluster's own secrets: the admin token and the nodes' certificate
+ * authority. Both are stored in `meta`, which every release replicates. The old secret stays
+ * valid alongside the new one for a while, so that no one is locked out. */
 #include "catalogue/secrets.h"
 #include "decide/plan.h"
 
 enum {
     TOKEN_KEEP_MAX_DAYS = 30,
-    PEM_MAX = 3000, /* two certificates go into one file of a node (LINK_PEM_MAX) */
+    PEM_MAX = 3000, /* two certificates share one file (LINK_PEM_MAX) */
 };
 static const char token_row[] = SECRETS_TOKEN, next_row[] = SECRETS_NEXT,
                   key_row[] = SECRETS_NEXT_KEY, id_row[] = SECRETS_NEXT_ID;
@@ -37,7 +37,7 @@ void decide_admin_token(struct plan *p)
         return;
     }
     if (!r->token.n && !found)
-        return; /* there is no old one */
+        return; /* there is no old token */
     struct row row =
         meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->lifetime_ms,
                  r->token.n ? r->token : arena_copy(&p->arena, now.cell[META_CONTENT].b));
@@ -52,7 +52,7 @@ static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t r
     facts_put(&p->facts, &row, rev);
 }
 
-/* Beside the old one: who shows a certificate of either is one of us. */
+/* Adds the new authority alongside the old one. Certificates from either are trusted. */
 static void begin_authority(struct plan *p)
 {
     const struct request *r = p->r;
@@ -69,7 +69,7 @@ static void begin_authority(struct plan *p)
     facts_put(&p->facts, &id, rows_rev(&p->c->rows, &id));
 }
 
-/* The old one is forgotten. */
+/* Replaces the old authority with the new one. */
 static void end_authority(struct plan *p, const struct row *next)
 {
     static const char *const gone[] = {next_row, key_row, id_row};

@@ -1,4 +1,5 @@
-/* Changes of the schema registry: versions come (decide_register.c), and go; settings. */
+/* Decides changes to the schema registry: adding versions (decide_register.c), deleting them,
+ * and settings. */
 #include "decide/decide.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
@@ -46,7 +47,7 @@ static void refuse_version(struct plan *p, enum err_code code, const char *reaso
                 SLICE_FMT(p->r->subject->subject), why);
 }
 
-/* Softly first, then for good. */
+/* A version must be soft-deleted before it can be deleted permanently. */
 static bool may_go(struct plan *p, const struct view_subject *s)
 {
     const struct request_subject *r = p->r->subject;
@@ -130,7 +131,7 @@ static void set_level(struct plan *p)
     subject_close(p, &s, s.is ? s.is->versions_n : 0);
 }
 
-/* Does the subject, or any of the context, have living versions? */
+/* Does the subject, or any subject in the context, have non-deleted versions? */
 static bool has_versions(const struct view *v, const struct request_subject *r)
 {
     for (size_t i = view_subject_find(v, r->context, r->subject); i < view_subjects_n(v); i++) {
@@ -180,8 +181,8 @@ static bool is_ready(struct plan *p)
     return false;
 }
 
-/* Of a deleted topic that can be brought back: its subjects, and those of its schemas' files, stay
- * as they are until then, for it comes back with them. */
+/* The subjects of a soft-deleted topic, including those of its schemas' files, cannot be
+ * changed, because undeleting the topic restores them. */
 static bool is_kept(struct plan *p)
 {
     static const char *const ends[] = {"-value", "-key"};
@@ -201,7 +202,7 @@ static bool is_kept(struct plan *p)
     return false;
 }
 
-/* What is about a subject by its name. */
+/* Validates a change that addresses a subject by name. */
 static bool may_change(struct plan *p)
 {
     const struct request_subject *r = p->r->subject;
@@ -247,7 +248,7 @@ void decide_subject(struct plan *p)
         [SUBJECT_CONTRACT] = {"topic.adopt", adoption_at_registration},
     };
     const struct request_subject *r = p->r->subject;
-    if (!r) { /* as a node sent it on: these come as HTTP calls only */
+    if (!r) { /* forwarded by a node; only HTTP carries a subject */
         outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown", "the request has no subject");
         return;
     }

@@ -1,4 +1,4 @@
-/* Named tokens of the admin API come and go. */
+/* Adds and revokes named tokens of the admin API. */
 #include "base/codec.h"
 #include "catalogue/part_tokens.h"
 #include "decide/sponsors.h"
@@ -69,14 +69,15 @@ static void about_token(struct plan *p, const char *action)
     p->target = slice_str(arena_printf(&p->arena, "Token/%.*s", SLICE_FMT(p->r->name)));
 }
 
-/* False: answered. One that is over gives its place to another. */
+/* Returns false if the request was rejected. At the limit, an expired or revoked token is
+ * evicted. */
 static bool is_free(struct plan *p)
 {
     const struct request *r = p->r;
     const struct view_token *old = view_token_by_name(p->v, r->name), *over = NULL;
     const struct view_token *same = view_token_by_digest(p->v, r->token.p);
     char when[TIME_TEXT_SIZE];
-    if (same && view_token_is_revoked(same)) { /* out of a backup */
+    if (same && view_token_is_revoked(same)) { /* resubmitted from a backup */
         time_text(same->expires_ms, when);
         outcome_set(p->out, ERR_CONFLICT, "token.revoked", "the token %.*s was revoked on %s",
                     SLICE_FMT(same->name), when);
@@ -129,8 +130,8 @@ void decide_token_add(struct plan *p)
     sponsors_note_token(p, r->name);
 }
 
-/* The row stays without a role, so that whoever still shows the token is told, and no backup brings
- * it back. */
+/* The row remains without a role, so that a client presenting the token learns that it was
+ * revoked, and no backup can restore it. */
 void decide_token_revoke(struct plan *p)
 {
     const struct request *r = p->r;

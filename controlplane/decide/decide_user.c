@@ -1,4 +1,5 @@
-/* Passwords are set and removed. Neither the answer nor the audit log says anything of them. */
+/* Sets and removes passwords. Neither the response nor the audit log reveals anything about
+ * them. */
 #include "decide/plan_waiting.h"
 
 #include "access/rules.h"
@@ -74,7 +75,7 @@ static void drop(struct plan *p, const struct request_credential *k)
     }
 }
 
-/* When the user's password was last changed; 0: there is no such user. */
+/* The revision of the user's last password change; 0 if there is no such user. */
 static uint64_t version_of(const struct view *v, struct slice user)
 {
     const struct view_credential *a = view_credential(v, user, SCRAM_SHA_256);
@@ -91,13 +92,13 @@ static bool is_removed(const struct request *r, const struct view_credential *k)
         if (!slice_eq(c->user, k->user))
             continue;
         if (!c->remove)
-            return false; /* the user gets another one */
+            return false; /* the user gets a new password */
         removed |= !c->keys.hash || c->keys.hash == k->keys.hash;
     }
     return removed;
 }
 
-/* A user's sponsors end with its last password. */
+/* Forgets a user's sponsors when the user's last password is removed. */
 static void end_user(struct plan *p, struct slice user)
 {
     const struct view_credential *a = view_credential(p->v, user, SCRAM_SHA_256);
@@ -124,7 +125,8 @@ static bool removes_administrator(const struct plan *p)
     return false;
 }
 
-/* Whether an administrator comes in by a certificate or an issuer's token is not known here. */
+/* It is not known here whether an administrator can log in with a certificate or an issuer's
+ * token. */
 static void guard_last_administrator(struct plan *p)
 {
     struct slice last = SLICE_NULL;

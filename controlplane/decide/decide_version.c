@@ -1,16 +1,15 @@
-/* What a contract's schema is in the registry: the entry that changes it writes a version of the
- * subject `<topic>-value`. Contracts that were there before the registry get theirs from their
- * history, some with each entry of the controller's. */
+/* Mirrors contract schemas in the registry. The entry that changes a contract's schema also
+ * writes a version of the subject `<topic>-value`. Contracts that predate the registry get their
+ * versions from their history, a batch at a time, in entries that the controller proposes. */
 #include "base/check.h"
 #include "base/log.h"
 #include "decide/decide.h"
 #include "decide/subject_plan.h"
 #include "schema/bundle.h"
 
-/* --- the registry begins -------------------------------------------------------------------------
- */
+/* --- initializing the registry --- */
 
-/* The row of meta: how far the contracts are that were there before. */
+/* The meta row that tracks the migration of contracts that predate the registry. */
 static const enum meta_key row_key = META_KEY_REGISTRY;
 enum { REGISTRY_BEGINS = 1, REGISTRY_COMPLETE = 2 };
 
@@ -28,7 +27,7 @@ bool catalogue_subjects_due(struct catalogue *c)
            meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
 }
 
-/* Where no contract is there yet, the first entry that needs the registry begins it. */
+/* If no contract exists yet, the first entry that needs the registry initializes it. */
 bool registry_is_on(struct plan *p)
 {
     struct row now;
@@ -46,8 +45,8 @@ bool registry_is_on(struct plan *p)
 /* --- one schema of a contract --------------------------------------------------------------------
  */
 
-/* What this plan does with schemas, by identity and by number: those that a version needs (the
- * plan), and those whose text goes. */
+/* p->schemas tracks this plan's schemas by identity and by ID. The value is the plan if a
+ * version needs the schema, or this marker if its text is being dropped. */
 static void *let_go(struct plan *p)
 {
     return &p->schemas;
@@ -123,9 +122,9 @@ static bool is_same_whole(enum schema_format format, struct slice a, struct slic
     return same;
 }
 
-/* Applications may have registered the contract's schema in another form: with references where it
- * has one text, or as their library prints it. Its number is the contract's then.
- * now: compiled, may be NULL. 0: they have not. */
+/* Applications may have registered the contract's schema in another form: with references
+ * instead of a single text, or as printed by their library. Returns that schema's ID, which the
+ * contract then uses, or 0 if there is none. `now` is the compiled schema and may be NULL. */
 static int32_t registered_id(struct plan *p, const struct view_subject *s, const struct contract *k,
                              enum schema_format format, struct slice text, const struct schema *now)
 {
@@ -189,7 +188,7 @@ int32_t contract_schema_id(struct plan *p, enum schema_format format, struct sli
 /* --- versions ------------------------------------------------------------------------------------
  */
 
-/* Its schema may be what this very plan gives a contract again. */
+/* Keeps the version's schema if this same plan assigns it to a contract again. */
 static void drop_version(struct plan *p, const struct subject_edit *s, const struct view_version *v)
 {
     struct slice key = number_key(p, v->schema->id);
@@ -199,7 +198,8 @@ static void drop_version(struct plan *p, const struct subject_edit *s, const str
         map_put(&p->schemas, key, let_go(p));
 }
 
-/* The oldest one that nobody refers to makes room: contracts change for ever. */
+/* At the version limit, drops the oldest unreferenced version, so that a contract can always
+ * change. */
 static void make_room(struct plan *p, const struct subject_edit *s)
 {
     const struct view_subject *is = s->is, *file;
@@ -213,7 +213,7 @@ static void make_room(struct plan *p, const struct subject_edit *s)
     drop_version(p, s, &is->version[i]);
     for (size_t k = 0; (file = view_subject_file(p->v, is->name, k)) != NULL; k++) {
         if (view_subject_is_writers(p->v, SLICE_NULL, file->name))
-            continue; /* its versions have numbers of their own */
+            continue; /* its versions are numbered independently */
         struct subject_edit e = subject_open(p, SLICE_NULL, file->name);
         for (size_t n = 0; n < file->versions_n; n++)
             if (file->version[n].version == is->version[i].version)
@@ -236,13 +236,13 @@ int32_t contract_version_put(struct plan *p, struct subject_edit *s,
     return version;
 }
 
-/* since 0: it reads its own values only. */
+/* since == 0: the schema reads only values of its own version. */
 static void add_version(struct plan *p, struct subject_edit *s, const struct contract_schema *of,
                         int32_t since, int64_t time_ms)
 {
     struct contract_files *files = contract_files_open(p, s, of);
     int64_t *last = &s->row.cell[SUBJECT_LAST].i, given = contract_files_last(files);
-    if (given > *last) /* somebody has registered under such a name before */
+    if (given > *last) /* a file's subject already has later versions */
         *last = given;
     int32_t version = (int32_t)*last + 1;
     since = proposal_keeps_since(p, s->is, since);
@@ -250,7 +250,7 @@ static void add_version(struct plan *p, struct subject_edit *s, const struct con
     contract_files_add(p, files, version, time_ms);
 }
 
-/* What a topic's contract has had, from before the registry; the number of its last schema. */
+/* Adds the schemas that a topic's contract had before the registry existed. Returns the last ID. */
 static int32_t add_history(struct plan *p, struct subject_edit *s, const struct view_topic *t,
                            size_t *written)
 {
@@ -309,7 +309,8 @@ const struct view_version *version_unreadable(struct plan *p, const struct view_
     return NULL;
 }
 
-/* For a schema that reads `before`. Reading is not transitive, so it is compared with each. */
+/* The oldest version readable by a schema that reads `before`. Readability is not transitive, so
+ * each version is compared. */
 static int32_t oldest_read(struct plan *p, const struct view_version *before,
                            const struct schema *now, const struct contract *k)
 {
@@ -317,7 +318,7 @@ static int32_t oldest_read(struct plan *p, const struct view_version *before,
     return unreadable ? unreadable->version + 1 : before->since;
 }
 
-/* Since which version values can be read with the new schema. 0: none but its own. */
+/* The oldest version whose values the new schema can read; 0 if it reads only its own. */
 static int32_t reads_since(struct plan *p, const struct view_version *before,
                            const struct view_topic *old, const struct request_document *d)
 {
@@ -328,9 +329,9 @@ static int32_t reads_since(struct plan *p, const struct view_version *before,
     return oldest_read(p, before, d->schema, &d->document->topic);
 }
 
-/* A topic's first contract comes to schemas that its applications have registered. The latest ones
- * that it can read are its own from now on, or `accept: compatible` would refuse their producers.
- * Is the contract's schema (id) among them, as the latest? *since: from which version on. */
+/* A topic's first contract adopts the latest readable schemas that applications have already
+ * registered, because `accept: compatible` would otherwise reject their producers. Returns true
+ * if the contract's schema (id) is the latest of them. *since is the first adopted version. */
 static bool take_over(struct plan *p, struct subject_edit *s, const struct contract *k,
                       const struct schema *now, int32_t id, int32_t *since)
 {
@@ -411,8 +412,8 @@ static bool add_key_version(struct plan *p, struct subject_edit *s, const struct
     return true;
 }
 
-/* The schema of the contract's keys, unless it is the one that the subject has. was: the contract
- * before, or NULL. */
+/* Adds the contract's key schema, unless the subject already has it. `was` is the previous
+ * contract, or NULL. */
 static bool add_key(struct plan *p, struct subject_edit *s, const struct contract *k,
                     const struct contract *was)
 {
@@ -474,7 +475,8 @@ void contract_versions_end(struct plan *p, const struct view_topic *t)
     }
 }
 
-/* Those that were deleted by this entry (0: any); others were deleted by hand, before or since. */
+/* Undeletes the versions that entry deleted_by deleted (0: any entry). The others were deleted
+ * manually, earlier or later. */
 static void return_versions(struct plan *p, struct subject_edit *s, uint64_t deleted_by)
 {
     bool any = false;
@@ -503,7 +505,7 @@ void contract_versions_return(struct plan *p, const struct view_topic *kept)
     }
 }
 
-/* If the last version has this schema, and was deleted with its topic. */
+/* Undeletes the subject if its last version has this schema and was deleted with its topic. */
 static bool revive(struct plan *p, struct subject_edit *s, int32_t id)
 {
     const struct view_subject *is = s->is, *file;
@@ -537,8 +539,7 @@ void contract_version_restore(struct plan *p, const struct request_document *d,
         subject_close(p, &key, 1);
 }
 
-/* --- contracts from before -----------------------------------------------------------------------
- */
+/* --- contracts that predate the registry --- */
 
 enum { ADOPT_VERSIONS = 100, ADOPT_TOPICS = 2000 };
 

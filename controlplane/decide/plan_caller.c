@@ -35,7 +35,8 @@ bool plan_shows_topic(struct plan *p, struct slice name)
 {
     if (slice_eq(name, p->r->name) || viewer_sees_topic(plan_viewer(p), name))
         return true;
-    uint8_t key[1 + TOPIC_NAME_MAX_BYTES] = {DOCUMENT_TOPIC}; /* as in plan.documents */
+    uint8_t key[1 + TOPIC_NAME_MAX_BYTES] = {
+        DOCUMENT_TOPIC}; /* same key format as plan.documents */
     if (name.n == 0 || name.n > TOPIC_NAME_MAX_BYTES)
         return true; /* no topic has such a name */
     memcpy(key + 1, name.p, name.n);

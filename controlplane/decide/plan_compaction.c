@@ -25,7 +25,8 @@ struct view_config compaction_mark(struct plan *p, const struct view_topic *old,
     if (now.cleanup == CLEANUP_DELETE || (old && old->cleanup != CLEANUP_DELETE) ||
         given(p, config, CONFIG_COMPACTION))
         return (struct view_config){0};
-    /* Where a policy asks for a second person the setting is taken as it always was, and waits. */
+    /* If a policy requires a second person, the setting is still accepted, but compaction is
+     * held. */
     bool held = old && consent_for_loss(p, old->name);
     return (struct view_config){SLICE_LIT(CONFIG_COMPACTION),
                                 held ? SLICE_LIT("held") : SLICE_LIT("on")};
