@@ -1,6 +1,6 @@
-/* What one person or team cannot do alone: losing records where a policy asks for a second person
- * (deletion.approval), and opening or taking what belongs to others. Such a change waits for
- * approval (plan_waiting.h). */
+/* Finds changes that one person or team cannot make alone: losing records where a policy
+ * requires a second person (deletion.approval), and granting access to or taking over resources
+ * of others. Such a change waits for approval (plan_waiting.h). */
 #include "decide/plan_consent.h"
 
 #include "catalogue/config.h"
@@ -11,7 +11,7 @@
 #include "decide/plan_waiting.h"
 #include "policy/approval.h"
 
-/* By the policies as they are, too: a request does not free itself by bringing others. */
+/* Uses the stricter of the current and new policies, so that a request cannot exempt itself. */
 static int32_t approval_for(struct plan *p, struct slice topic)
 {
     int32_t was = policy_resolve(p->v->policy, p->v->policies_n, topic).deletion_approval;
@@ -46,7 +46,7 @@ void consent_ask_second(struct plan *p, const struct view_topic *t, const char *
                                   .strict = approval == APPROVAL_INDEPENDENT});
 }
 
-/* Does a topic's name begin so, or that of a deleted one that is kept? */
+/* Does any topic, including a soft-deleted one, have this prefix? */
 static bool has_topics(const struct view *v, struct slice prefix)
 {
     size_t first = view_topic_find(v, prefix);
@@ -56,7 +56,8 @@ static bool has_topics(const struct view *v, struct slice prefix)
     return found;
 }
 
-/* Where a second person is asked for, are names with this policy's prefix to be less safe? */
+/* Where a second person is required, weakening the protection of this policy's prefix needs
+ * approval. */
 static void ask_weakened(struct plan *p, const struct policy *at)
 {
     struct policy was = policy_resolve(p->v->policy, p->v->policies_n, at->prefix);
@@ -78,8 +79,8 @@ static void ask_weakened(struct plan *p, const struct policy *at)
                                  .strict = was.deletion_approval == APPROVAL_INDEPENDENT});
 }
 
-/* What holds for a name holds for the longest prefix that it has among the policies, old and new:
- * so looking at these is looking at all names. */
+/* The rules for a name are those of its longest prefix among the old and new policies, so
+ * checking these prefixes covers all names. */
 void consent_ask_policies(struct plan *p)
 {
     if (!p->policies_moved || p->out->violations.n)
@@ -99,7 +100,7 @@ struct opening {
     enum document_kind kind;
     struct slice name, team; /* of the document */
     const struct name_list *was;
-    const char *verb; /* "opens"; of a Grant that denies, "closes": also the code of its impact */
+    const char *verb; /* "opens", or "closes" for a deny; also the impact code */
 };
 
 static bool covered(const struct name_list *patterns, struct slice topic)
@@ -110,7 +111,7 @@ static bool covered(const struct name_list *patterns, struct slice topic)
     return false;
 }
 
-/* Does the team bring a topic of this name, or beginning of names, in the same set? */
+/* Does the same request include a topic of the team that matches this name or prefix? */
 static bool brings_own(const struct opening *o, struct slice pattern)
 {
     const struct request *r = o->p->r;
@@ -124,7 +125,8 @@ static bool brings_own(const struct opening *o, struct slice pattern)
     return false;
 }
 
-/* "Grant g opens" and the rest. hidden: the rest for a requester who may not see the topic. */
+/* Requires approval, described as "Grant g opens" followed by `rest`. `hidden` replaces `rest`
+ * for a requester who may not see the topic. */
 static void wait_for(const struct opening *o, struct slice team, const struct view_topic *t,
                      const char *rest, const char *hidden)
 {
@@ -140,7 +142,7 @@ static void wait_for(const struct opening *o, struct slice team, const struct vi
                           .shown = hidden ? arena_printf(&p->arena, "%s %s", head, hidden) : NULL});
 }
 
-/* A prefix must not reveal the names that it matches. NULL: the topic can be named. */
+/* A prefix must not reveal the names that it matches. Returns NULL if the topic can be named. */
 static const char *hidden_name(struct plan *p, struct slice pattern, const struct view_topic *t)
 {
     return t && pattern_is_prefix(pattern) && !plan_shows_topic(p, t->name)
@@ -148,7 +150,7 @@ static const char *hidden_name(struct plan *p, struct slice pattern, const struc
                : NULL;
 }
 
-/* A topic without a contract, or that is still to come (t NULL), has no team that could agree. */
+/* A topic without a contract, or a future topic (t is NULL), has no team that could approve. */
 static void opens_nobodys(const struct opening *o, struct slice pattern, const struct view_topic *t)
 {
     struct plan *p = o->p;
@@ -174,7 +176,7 @@ static void opens_subjects(const struct opening *o, const struct view_topic *t)
             NULL);
 }
 
-/* Of another team? Its owners agree, unless they ask for it themselves. */
+/* A topic of another team needs that team's approval, unless the requester is a member. */
 static void opens(const struct opening *o, struct slice pattern, const struct view_topic *t)
 {
     struct plan *p = o->p;
@@ -214,8 +216,7 @@ static bool reaches_other_team(const struct opening *o, struct slice prefix)
     return false;
 }
 
-/* A beginning of names also opens topics that are still to come. Of who has none there it is news.
- */
+/* A prefix also opens future topics. This is reported if the requester has no topic under it. */
 static void opens_later(const struct opening *o, struct slice pattern, bool own)
 {
     struct plan *p = o->p;
@@ -265,8 +266,9 @@ void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice na
     ask_owners(&(struct opening){p, kind, name, team, was, "opens"}, topics);
 }
 
-/* The teams that own what a pattern of groups or transactional ids matches: i 0 is the owner of its
- * stem, and further ones have longer names. NULL: there are no more; for 0, no team owns it. */
+/* Iterates over the teams that own what a pattern of groups or transactional IDs matches. Index
+ * 0 is the owner of the stem, and later teams have longer names. Returns NULL at the end, or at
+ * index 0 if no team owns the stem. */
 static const struct team *owner_at(const struct plan *p, struct slice pattern, size_t i)
 {
     if (i == 0)
@@ -310,7 +312,7 @@ static void ask_name_owners(const struct opening *o, const char *noun,
     }
 }
 
-/* Others are about the whole cluster, or about all topics. */
+/* A Grant that is not narrow covers the whole cluster or all topics. */
 static bool is_narrow(const struct grant *g)
 {
     return g->topics.n + g->groups.n + g->transactional_ids.n && !g->cluster &&
@@ -318,8 +320,8 @@ static bool is_narrow(const struct grant *g)
             g->role == ACCESS_ROLE_PRODUCER || g->role == ACCESS_ROLE_CONSUMER);
 }
 
-/* Is it about topics that are not there, or about others' groups? A topic's owners may take back
- * what was allowed with their topic, groups included, but not what was denied. */
+/* Does the Grant cover nonexistent topics, or other teams' groups? A topic's owners may revoke
+ * what was allowed together with their topic, including groups, but not what was denied. */
 static bool is_beyond_teams(struct plan *p, const struct grant *g)
 {
     for (size_t i = 0; i < g->topics.n; i++) {
@@ -362,7 +364,8 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
                        SLICE_FMT(g->name));
 }
 
-/* A Grant that is others' is replaced: whose it was agrees, also where it says nothing any more. */
+/* Replacing a Grant that covers resources of others needs their approval, even for resources
+ * that the new Grant no longer mentions. */
 static void ask_former_owners(struct plan *p, const struct grant *now, const struct grant *was)
 {
     struct opening o = {.p = p, .kind = DOCUMENT_GRANT, .name = was->name, .verb = "covered"};

@@ -94,7 +94,7 @@ static void check_headers(const struct tightening *t)
                 &was->signing.headers, &now->signing.headers);
 }
 
-/* -1: the time of a record is not checked. */
+/* Returns -1 if record timestamps are not checked. */
 static int64_t past_ms(const struct contract *k)
 {
     return k->timestamp.source == TIMESTAMP_APPEND ? -1 : k->timestamp.past_ms;

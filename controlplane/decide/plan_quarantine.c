@@ -1,4 +1,4 @@
-/* `<topic>.quarantine`: a topic without a contract, that only the cluster writes. */
+/* `<topic>.quarantine`: a topic without a contract that only the cluster writes to. */
 #include "decide/plan_quarantine.h"
 
 #include "decide/placing.h"
@@ -67,7 +67,8 @@ static void make(struct plan *p, const struct contract *k, struct slice name)
     consent_ask_subjects(p, name);
 }
 
-/* As many partitions and replicas as its topic has: what is stored there is as safe. */
+/* Matches the partitions and replicas of the parent topic, so that quarantined records are as
+ * durable. */
 static void fit(struct plan *p, const struct contract *k, const struct view_topic *q)
 {
     struct slice id = slice_of(q->id.bytes, sizeof q->id.bytes);
@@ -104,8 +105,8 @@ void plan_quarantine(struct plan *p, int index, const struct contract *k)
         make(p, k, name);
 }
 
-/* The topic whose quarantine could not be made beside a topic of this name, where '.' and '_' count
- * as the same. */
+/* The topic whose quarantine could not be created if a topic had this name. '.' and '_' are
+ * treated as equal. */
 static const struct view_topic *hindered_by(struct plan *p, struct slice name)
 {
     size_t n = sizeof QUARANTINE_SUFFIX - 1;
@@ -116,7 +117,7 @@ static const struct view_topic *hindered_by(struct plan *p, struct slice name)
     return view_topic_live(p->v, other.p ? other : of);
 }
 
-/* The name is kept for that topic's team. */
+/* Such a name is reserved for that topic's team. */
 static void check_hindered(struct plan *p, int index, struct slice name)
 {
     const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
@@ -169,7 +170,7 @@ struct slice quarantine_team(struct plan *p, const struct view_topic *t)
     return view_is_quarantine(t) || view_is_ladder(t) ? view_topic_team(p->v, t) : SLICE_NULL;
 }
 
-/* Who put refused records back, and when: the records themselves are the brokers'. */
+/* Records who redrove rejected records, and when. The brokers move the records themselves. */
 void decide_redrive(struct plan *p)
 {
     struct ladder_name l;
@@ -187,7 +188,7 @@ void decide_redrive(struct plan *p)
     struct row row = meta_row(META_KEY_REDRIVEN, p->r->now_ms, t->name);
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));
-    if (of) /* a group's dead letters; the name of a topic needs no escapes */
+    if (of) /* dead letters; topic names need no escaping */
         bytes_printf(&p->detail, ",\"from\":\"%.*s\"", SLICE_FMT(p->r->name));
 }
 

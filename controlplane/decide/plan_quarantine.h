@@ -1,25 +1,28 @@
-/* The quarantine of a topic: made with the contract's mode, and deleted with the topic. Internal.
- */
+/* A topic's quarantine is created according to the contract's mode and deleted with the topic.
+ * Internal to the module. */
 #ifndef DECIDE_PLAN_QUARANTINE_H
 #define DECIDE_PLAN_QUARANTINE_H
 
 #include "decide/plan.h"
 
-/* The contract comes into force, or stays: its quarantine is made, or made to fit, if its mode
+/* Called for a new, changed or unchanged contract. Creates or adjusts the quarantine if the mode
  * needs one. */
 void plan_quarantine(struct plan *p, int index, const struct contract *k);
-/* A contract for a quarantine: a violation, since it has none. So is, with false, a new topic that
- * takes the name which another team's quarantine would need. */
+/* Reports a violation and returns true if the name is a quarantine, which cannot have a
+ * contract. A new topic that takes the name of another team's future quarantine is also a
+ * violation, but returns false. */
 bool quarantine_is_named(struct plan *p, int index, struct slice name);
-/* The quarantine of a topic that goes; NULL: it has none. */
+/* The quarantine of a topic that is being deleted; NULL if it has none. */
 const struct view_topic *quarantine_of_topic(struct plan *p, const struct view_topic *t);
-/* May it be deleted alone? False: its topic needs it, and the result says so. */
+/* May the quarantine be deleted on its own? If its topic needs it, sets the error and returns
+ * false. */
 bool quarantine_is_free(struct plan *p, const struct view_topic *t);
 void decide_redrive(struct plan *p);
-/* A backup brings the quarantine of a topic that is there, and may have another mode by now. */
+/* Is a backup restoring the quarantine of an existing topic? That topic may have another mode by
+ * now. */
 bool quarantine_returns(const struct view *v, struct slice name);
-/* The team that answers for it is its topic's. Empty: it is no quarantine and of no ladder, or its
- * topic has no contract. */
+/* The team that owns a quarantine or retry topic, which is that of its parent topic. Empty for
+ * other topics, or if the parent has no contract. */
 struct slice quarantine_team(struct plan *p, const struct view_topic *t);
 
 #endif

@@ -9,16 +9,16 @@
 #include <inttypes.h>
 
 enum {
-    LADDER_GROUPS_MAX = 100, /* of one topic */
-    BATCH_BYTES = 1 << 20,   /* that clients send unless they are told otherwise */
+    LADDER_GROUPS_MAX = 100, /* per topic */
+    BATCH_BYTES = 1 << 20,   /* clients' default batch size limit */
     HEADERS_BYTES = 64 << 10,
     SETTINGS_N = 5,
 };
 
-/* ---- those that are there ---- */
+/* ---- existing retry topics ---- */
 
-/* The next topic whose name has the form of one of this topic's ladders. Kept ones stand behind
- * all others, and are few. */
+/* The next topic whose name has the form of a retry topic of this topic. Soft-deleted topics
+ * sort after all others, and are few. */
 static const struct view_topic *next_named(struct plan *p, struct slice topic, bool kept,
                                            size_t *at)
 {
@@ -46,9 +46,9 @@ const struct view_topic *ladder_next(struct plan *p, const struct view_topic *t,
     return next;
 }
 
-/* ---- what follows from the contract ---- */
+/* ---- settings derived from the contract ---- */
 
-/* A record is kept for as long after it can be read as it would be in its topic. */
+/* Once a record becomes readable, it is retained for as long as it would be in the parent topic. */
 static int64_t retention_of(const struct contract *k, int64_t delay_ms)
 {
     int64_t ms = k->retention.time_ms;
@@ -79,7 +79,8 @@ static void add_field(struct bytes *fields, const char *pointer, struct slice ol
                  pointer, SLICE_FMT(old), SLICE_FMT(now));
 }
 
-/* Writes those that `old` (NULL: a new topic) does not have, and tells them in `fields`. */
+/* Writes the settings that `old` (NULL for a new topic) lacks, and lists the changes in
+ * `fields`. */
 static void put_settings(struct plan *p, const struct contract *k, int64_t delay_ms,
                          struct slice id, const struct view_topic *old, struct bytes *fields)
 {
@@ -101,7 +102,8 @@ static void put_settings(struct plan *p, const struct contract *k, int64_t delay
         facts_put_any(&p->facts, &r);
         if (!old)
             continue;
-        const char *name = (const char *)setting[i].name.p; /* numbers: the time's never changes */
+        const char *name =
+            (const char *)setting[i].name.p; /* all numeric: the timestamp type never changes */
         add_field(fields, arena_printf(&p->arena, "/configs/%s", name),
                   number(p, name, config_own_number(old, name)).value, setting[i].value);
     }
@@ -119,8 +121,9 @@ static void guard_retention(struct plan *p, int index, const struct view_topic *
     consent_ask_second(p, t, "shorten the retention of the topic");
 }
 
-/* As many partitions and replicas as its topic has: what is handed back is as safe. A rung that the
- * contract does not have any more keeps its delay, for the records that are on their way. */
+/* Matches the partitions and replicas of the parent topic, so that retried records are as
+ * durable. A retry topic that the contract no longer has keeps its delay, for records that are
+ * still pending. */
 static void fit(struct plan *p, int index, const struct contract *k, const struct view_topic *t,
                 int rung)
 {
@@ -151,7 +154,7 @@ static void fit(struct plan *p, int index, const struct contract *k, const struc
     bytes_free(&fields);
 }
 
-/* What the group has to know when the contract had another number of delays. */
+/* Reports the impact on the group when the number of delays in the contract changes. */
 static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
                        const struct view_topic *t, const struct ladder_name *l)
 {
@@ -213,7 +216,7 @@ bool ladder_is_not(struct plan *p, const struct view_topic *t)
     return false;
 }
 
-/* ---- a group asks for them ---- */
+/* ---- creation at a group's request ---- */
 
 static bool name_is_free(struct plan *p, struct slice name)
 {
@@ -244,7 +247,7 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     struct topic_id id = topic_new_id(p, name);
     struct row r = row_new(TABLE_TOPIC);
     struct bytes fields = {0};
-    /* A backup may bring a rung that the contract has lost: the last delay is the nearest. */
+    /* A backup may contain a retry topic that the contract no longer has; use the last delay. */
     int nearest = (size_t)rung < k->retry.n ? rung : (int)k->retry.n;
     r.cell[TOPIC_NAME].b = name;
     r.cell[TOPIC_ID].b = arena_copy(&p->arena, slice_of(id.bytes, sizeof id.bytes));
@@ -264,7 +267,7 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     return true;
 }
 
-/* Is it new, this group? *groups: how many others have a ladder. */
+/* Is this group new? If so, *groups is the number of other groups that have retry topics. */
 static bool is_first(struct plan *p, const struct view_topic *of, const struct ladder_name *l,
                      size_t *groups)
 {
@@ -303,8 +306,8 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
     return false;
 }
 
-/* A group that is new gets all of the ladder. Later it gets only what it names: a rung that the
- * contract has gained must not take records before the group reads it. */
+/* A new group gets all of its retry topics. Later it gets only those that it names, because a
+ * retry topic added to the contract must not receive records before the group reads it. */
 static void make_wanted(struct plan *p, const struct view_topic *of, const struct ladder_name *l)
 {
     const struct contract *k = of->contract;
@@ -316,7 +319,7 @@ static void make_wanted(struct plan *p, const struct view_topic *of, const struc
         good = make(p, k, l, rung, k->partitions);
 }
 
-/* A backup has each topic with the settings that it had. */
+/* A restore creates each topic with its saved settings. */
 static bool is_restored(const struct plan *p)
 {
     const struct request *r = p->r;
@@ -342,6 +345,6 @@ bool decide_ladder(struct plan *p)
                     SLICE_FMT(l.topic), of->contract->retry.n);
     else
         make_wanted(p, of, &l);
-    p->strict = true; /* what it is made of is the contract's */
+    p->strict = true; /* the topics are derived from the contract */
     return true;
 }

@@ -1,21 +1,22 @@
-/* The topics of retry ladders: made when their group asks for them, kept in step with their
- * contract, and deleted with it. Internal. */
+/* Retry and dead-letter topics are created when their group requests them, kept consistent with
+ * their contract, and deleted with it. Internal to the module. */
 #ifndef DECIDE_PLAN_RETRY_H
 #define DECIDE_PLAN_RETRY_H
 
 #include "decide/plan.h"
 
-/* The contract comes into force, or stays: the ladders that it has are made to fit. */
+/* Called for a new, changed or unchanged contract. Adjusts its existing retry topics to match. */
 void plan_ladders(struct plan *p, int index, const struct contract *k);
-/* A contract for a name that belongs to a ladder: a violation. */
+/* Reports a violation if a contract uses the name of a retry or dead-letter topic. */
 bool ladder_is_named(struct plan *p, int index, struct slice name);
-/* REQUEST_TOPIC_CREATE. False: the name is of no ladder, or the topic is there; nothing was
- * decided. */
+/* For REQUEST_TOPIC_CREATE. Returns false, without deciding anything, if the name is not that of
+ * a retry or dead-letter topic or if the topic exists. */
 bool decide_ladder(struct plan *p);
-/* Kafka's requests do not change it: false, and the result says so. */
+/* Kafka requests cannot change a retry or dead-letter topic: sets the error and returns false
+ * for one. */
 bool ladder_is_not(struct plan *p, const struct view_topic *t);
-/* The next topic of the ladders of `t`, from *at on, which is 0 to begin with; NULL: no more. Of a
- * deleted topic that is kept: those that are kept. */
+/* Iterates over the retry and dead-letter topics of `t`. Start with *at = 0; returns NULL at the
+ * end. For a soft-deleted topic, returns the soft-deleted ones. */
 const struct view_topic *ladder_next(struct plan *p, const struct view_topic *t, size_t *at);
 
 #endif

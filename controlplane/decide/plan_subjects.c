@@ -6,7 +6,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_waiting.h"
 
-/* What a deleted topic left behind does not keep its team from creating it again. */
+/* Versions left by a deleted topic do not prevent its team from creating it again. */
 static bool is_in_use(const struct view_subject *s, bool topic_existed)
 {
     return s->living_n || (s->versions_n && !topic_existed);
@@ -90,7 +90,7 @@ static void each_in_context(struct plan *p, struct slice topic, struct slice con
 
 static void each_subject(struct plan *p, struct slice topic, subject_fn *visit, void *arg)
 {
-    const struct slice last = SLICE_LIT("\xff"); /* sorts after every name of a context */
+    const struct slice last = SLICE_LIT("\xff"); /* sorts after every name in a context */
     for (size_t i = 0; i < view_subjects_n(p->v);) {
         struct slice context = view_subject_at(p->v, i)->context;
         each_in_context(p, topic, context, visit, arg);

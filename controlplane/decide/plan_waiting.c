@@ -1,6 +1,6 @@
-/* A waiting change is a row with the call as it came. On approval the call is made again in the
- * name of its requester, and the new plan is compared with the one that was shown: by a digest of
- * each changed resource, and of each thing that needs approval. */
+/* A pending change is a row that holds the original request. On approval the request is run
+ * again in the name of its requester, and the new plan is compared with the one that was shown,
+ * using a digest of each changed resource and of each item that needs approval. */
 #include "decide/plan_waiting.h"
 
 #include "base/check.h"
@@ -22,7 +22,7 @@ static struct slice mark_key(struct plan *p, enum mark mark, struct slice text)
     return slice_str(arena_printf(&p->arena, "%c%.*s", mark, SLICE_FMT(text)));
 }
 
-/* False: it was there already. */
+/* Returns false if the mark was already set. */
 static bool set_mark(struct plan *p, enum mark mark, struct slice text)
 {
     return !map_put(&p->marks, mark_key(p, mark, text), p);
@@ -60,7 +60,8 @@ static bool was_shown(struct plan *p, const struct view_change *v, struct slice 
     return has_mark(p, MARK_SHOWN, digest);
 }
 
-/* Tells a topic from a later one of the same name. Unlike its id, a restore keeps this. */
+/* Distinguishes a topic from a later one with the same name. Unlike the ID, this survives a
+ * restore. */
 static int64_t created_ms(struct plan *p, const struct view_topic *t)
 {
     struct row row = row_new(TABLE_TOPIC);
@@ -199,7 +200,7 @@ static bool is_newer(struct plan *p, const struct effect_item *e, int64_t since_
     return t && (slice_eq_str(e->action, "delete") ? created_ms(p, t) : t->updated_ms) > since_ms;
 }
 
-/* How the plan differs from what was shown; NULL: it does not. */
+/* Describes how the plan differs from what was shown; NULL if it does not. */
 static const char *difference(struct plan *p, const struct view_change *v)
 {
     struct effect_list now = effect_of(p);
@@ -270,7 +271,7 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect)
     return terms;
 }
 
-/* Nothing of the plan is done but this. */
+/* Discards the plan's facts and stores only the pending change. */
 static void put_change(struct plan *p)
 {
     struct effect_list effect = effect_of(p);
@@ -321,7 +322,8 @@ static void take_away(struct plan *p, const struct view_change *v)
     facts_delete(&p->facts, &row, v->rev);
 }
 
-/* It is done, and waits no more; the audit record has both names. */
+/* Completes an approved change and removes it from the pending list. The audit record has both
+ * names. */
 static void end_change(struct plan *p)
 {
     const struct consent *c = &p->r->consent;
@@ -332,7 +334,7 @@ static void end_change(struct plan *p)
                     c->change);
         return;
     }
-    if (!is_approver(p, v->team)) { /* also when it would need nobody by now */
+    if (!is_approver(p, v->team)) { /* even if it no longer needs approval */
         outcome_set(p->out, ERR_DENIED, "change.other-person",
                     "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
         return;
@@ -362,7 +364,7 @@ bool waiting_settle(struct plan *p)
     return p->out->code == ERR_OK;
 }
 
-/* --- other ends --- */
+/* --- withdrawal, rejection and expiry --- */
 
 void waiting_withdraw(struct plan *p, struct slice user)
 {
@@ -374,7 +376,7 @@ void waiting_withdraw(struct plan *p, struct slice user)
     }
 }
 
-/* By who asked for it, who is asked, or an administrator. */
+/* Allowed for the requester, the approving team and administrators. */
 void decide_change_refuse(struct plan *p)
 {
     const struct view_change *v = view_change_by_id(p->v, p->r->count);

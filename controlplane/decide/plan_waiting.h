@@ -5,23 +5,23 @@
 
 #include "decide/plan.h"
 
-/* One thing that a request does and that somebody else must approve. */
+/* One action of a request that another person must approve. */
 struct need {
-    enum document_kind kind; /* the document that does it */
+    enum document_kind kind; /* the document that causes it */
     struct slice name;
     struct slice team;              /* whose members can approve; empty: only administrators */
-    const struct view_topic *topic; /* that it concerns; may be NULL */
+    const struct view_topic *topic; /* the affected topic; may be NULL */
     const char *what;
-    const char *shown; /* instead of `what`, if that names something hidden; may be NULL */
+    const char *shown; /* replaces `what` if that has hidden names; may be NULL */
     bool strict;       /* deletion.approval: independent */
 };
 void waiting_need(struct plan *p, const struct need *n);
 
-/* May the plan be carried out? If it must wait, its facts become those of the waiting change.
- * False: the result says why not. */
+/* May the plan be carried out? If it must wait for approval, its facts are replaced with those
+ * of the pending change. Returns false with the reason in the result. */
 bool waiting_settle(struct plan *p);
-/* The user's password is replaced or removed, which ends the changes that were requested with it.
- */
+/* Withdraws the changes that were requested with the user's password, when it is replaced or
+ * removed. */
 void waiting_withdraw(struct plan *p, struct slice user);
 
 void decide_change_refuse(struct plan *p);

@@ -1,4 +1,4 @@
-/* A recovery is decided and applied in one go: there is no Raft to agree with. */
+/* A recovery is decided and applied in one step, because Raft is not running. */
 #include "decide/recover.h"
 #include "decide/decide.h"
 
@@ -16,7 +16,7 @@ int catalogue_recover(struct catalogue *c, const struct recovery *r, struct requ
 {
     struct result decided, applied = {0};
     struct bytes entry = {0};
-    if (catalogue_staged(c)) { /* a change whose last part never came */
+    if (catalogue_staged(c)) { /* a staged change whose last part never arrived */
         catalogue_drop(catalogue_staged(c), &entry);
         apply(c, &entry, &applied, audit_line);
     }

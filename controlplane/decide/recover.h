@@ -1,5 +1,5 @@
-/* A cluster that has lost the majority of its voters goes on with the surviving nodes. The decision
- * is made on a stopped node, over its own copy of the catalogue, and never travels through Raft. */
+/* Lets a cluster that has lost the majority of its voters continue with the surviving nodes. The
+ * decision is made on a stopped node, against its own copy of the catalogue, and bypasses Raft. */
 #ifndef DECIDE_RECOVER_H
 #define DECIDE_RECOVER_H
 
@@ -10,7 +10,7 @@ struct recover_replica {
     struct topic_id topic;
     int32_t partition;
     int32_t epoch;      /* leader epoch of its last record; -1: none */
-    int32_t last_epoch; /* the highest that it knows, with or without records */
+    int32_t last_epoch; /* highest known epoch, with or without records */
     int64_t start, end;
 };
 
@@ -38,7 +38,7 @@ enum recover_state {
 struct recover_partition {
     enum recover_state state;
     int32_t leader;                    /* the survivor with the longest log; -1: none */
-    const struct recover_replica *log; /* of that node; NULL: none */
+    const struct recover_replica *log; /* that node's log; NULL: none */
     int32_t last_epoch;                /* the highest in the catalogue and in all surviving logs */
 };
 
@@ -47,9 +47,9 @@ bool recover_survives(const struct recovery *r, int32_t node);
 struct recover_partition recover_partition(const struct recovery *r, const struct view_topic *t,
                                            int32_t number);
 
-/* Decides and applies the recovery, as entries that follow the last one applied. `request` supplies
- * principal, reason and time. The audit record is appended to *audit_line. The catalogue is then
- * good for a snapshot only. */
+/* Decides and applies the recovery, as entries that follow the last one applied. `request`
+ * supplies the principal, reason and time. The audit record is appended to *audit_line.
+ * Afterwards the catalogue may be used only to write a snapshot. */
 int catalogue_recover(struct catalogue *c, const struct recovery *r, struct request *request,
                       struct bytes *audit_line, struct err *err);
 
