@@ -1,4 +1,4 @@
-/* The units of a backup, except topics. */
+/* Restores the units of a backup, except topics. */
 #include "decide/restoring.h"
 
 #include "base/codec.h"
@@ -11,7 +11,7 @@
 #include <string.h>
 
 enum { KEY_STATE_REVOKED = 1, KEY_STATE_RETIRED = 2, KEY_STATES = 4, TOPIC_ID_BYTES = 16 };
-/* More ids than a cluster can have given out since its last backup. */
+/* More IDs than a cluster can have assigned since its last backup. */
 #define PRODUCER_IDS_MARGIN (1LL << 32)
 #define PRODUCER_IDS_SANE   (1LL << 60)
 
@@ -103,7 +103,7 @@ static bool restore_counter(struct restoring *x, enum meta_key key, const struct
     if (n < 0 || n > (key == META_KEY_NEXT_PRODUCER_ID ? PRODUCER_IDS_SANE : INT32_MAX))
         return false;
     if (key == META_KEY_NEXT_PRODUCER_ID) {
-        /* The random part keeps two clusters apart that were restored from one backup. */
+        /* The random part keeps the IDs of two clusters restored from the same backup apart. */
         restoring_raise_producer_ids(x->p,
                                      n + PRODUCER_IDS_MARGIN + be32_get(x->p->r->random + 24));
         map_put(&x->written, key_of(x, r), x);
@@ -118,7 +118,7 @@ bool restore_meta(struct restoring *x, struct row *r)
     struct slice name = r->cell[META_NAME].b;
     enum meta_key key = meta_key_of(name);
     struct row now = *r;
-    /* A plan gives out schema numbers from the counter as it is, so it cannot change it too. */
+    /* A plan assigns schema IDs from the current counter, so it cannot also change that counter. */
     if (slice_find(name, '\0') || map_get(&x->written, key_of(x, r)) || x->added[TABLE_TOPIC])
         return false;
     bool found = rows_get(&x->p->c->rows, &now, &x->p->arena);
@@ -133,7 +133,7 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
-        if (key == META_KEY_SPONSORS) /* a part of its user, token or team */
+        if (key == META_KEY_SPONSORS) /* not reported: part of its user, token or team */
             return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,
@@ -142,7 +142,7 @@ bool restore_meta(struct restoring *x, struct row *r)
     case META_FRESH:
         break;
     }
-    /* A cluster that enforces permissions already is never opened by a backup. */
+    /* A backup never turns off access control in a cluster that already enforces it. */
     if (!x->fresh || (found ? now.cell[META_NUMBER].i : 0) == r->cell[META_NUMBER].i ||
         (key == META_KEY_ACCESS && r->cell[META_NUMBER].i == 0))
         return true;
@@ -163,7 +163,8 @@ static bool key_is_sound(struct restoring *x, const struct row *k)
            k->cell[KEY_STATE].i >= 0 && k->cell[KEY_STATE].i < KEY_STATES;
 }
 
-/* A public key that was revoked, or that another producer has, must not return under any id. */
+/* A public key that was revoked, or that another producer has, must not be restored under any
+ * ID. */
 static bool public_key_is_taken(struct restoring *x, const struct row *k)
 {
     sqlite3_stmt *st =
@@ -213,7 +214,7 @@ static bool is_full(struct restoring *x, enum document_kind kind)
     return plan_count(x->p, kind) >= most;
 }
 
-/* In today's canonical form; the keys of a producer are rows of their own. */
+/* Writes the document in the current canonical form. A producer's keys are separate rows. */
 static void put_document(struct restoring *x, struct row *r, struct document *d)
 {
     struct bytes text = {0};
@@ -268,7 +269,7 @@ bool restore_credential(struct restoring *x, struct row *r)
         c[CREDENTIAL_STORED_KEY].b.n != scram_key_bytes((enum scram_hash)hash) ||
         c[CREDENTIAL_SERVER_KEY].b.n != c[CREDENTIAL_STORED_KEY].b.n)
         return false;
-    /* A user who exists keeps the present password, also for a mechanism that it lacks. */
+    /* An existing user keeps the current password, and gains no saved one for another mechanism. */
     if (view_credential(v, user, SCRAM_SHA_256) || view_credential(v, user, SCRAM_SHA_512) ||
         restoring_has(x, r))
         return true;
@@ -285,7 +286,7 @@ bool restore_credential(struct restoring *x, struct row *r)
     return true;
 }
 
-/* A revoked token returns as revoked, so that no older backup can bring it back to life. */
+/* A revoked token is restored as revoked, so that no older backup can make it valid again. */
 bool restore_token(struct restoring *x, struct row *r)
 {
     const struct cell *c = r->cell;
@@ -312,7 +313,7 @@ bool restore_token(struct restoring *x, struct row *r)
     return true;
 }
 
-/* --- what only an empty cluster takes: one in use has gone on from it --- */
+/* --- restored only into an empty cluster, since one in use has newer state --- */
 
 bool restore_change(struct restoring *x, struct row *r)
 {

@@ -10,25 +10,26 @@
 struct restoring {
     struct plan *p;
     const struct json_doc *doc;
-    uint32_t unit;      /* the one at hand */
+    uint32_t unit;      /* the unit being processed */
     bool fresh;         /* the cluster was empty when the restore began */
     struct map written; /* table and key -> anything: written by this request */
     struct map texts;   /* digest -> struct slice *: sent with this request */
     struct map parents; /* name -> anything: topics with a contract that this request adds */
     size_t added[TABLE_ID_END];
-    struct bytes items; /* of the response: JSON objects, separated by commas */
+    struct bytes items; /* for the response: comma-separated JSON objects */
 };
 
-/* Tells what has become of a unit. `outcome` is one of the ARCHIVE_ words of archive.h; `note` is a
- * sentence or NULL. */
+/* Reports the outcome of a unit. `outcome` is one of the ARCHIVE_ words of archive.h; `note` is
+ * a sentence or NULL. */
 void restoring_tell(struct restoring *x, const char *kind, struct slice name, const char *outcome,
                     const char *note);
 /* Whether the catalogue, or this request, has a row with the key of `r`. */
 bool restoring_has(struct restoring *x, const struct row *r);
 void restoring_put(struct restoring *x, const struct row *r);
-/* Whether the team exists. In a dry run earlier requests have written nothing, so it does. */
+/* Whether the team exists. Always true in a dry run, in which earlier requests have written
+ * nothing. */
 bool restoring_has_team(struct restoring *x, struct slice team);
-/* Parses the text of a document; NULL, and *why is set, if it is not a valid one of this name. */
+/* Parses a document. Returns NULL and sets *why unless it is valid and has this kind and name. */
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why);
 

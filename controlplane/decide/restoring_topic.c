@@ -1,5 +1,5 @@
-/* A topic of a backup returns with its contract, history and settings, under a new id and on the
- * nodes of this cluster. It keeps its time of creation, by which a later request recognises it. */
+/* Restores a topic with its contract, history and settings, under a new ID and on the nodes of
+ * this cluster. It keeps its creation time, by which a later request recognizes it. */
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/config.h"
@@ -19,8 +19,8 @@ struct returning {
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
     int64_t partitions, replicas;
-    bool hold;       /* its records are kept whatever their age */
-    bool deleted;    /* before the registry of the backup was saved */
+    bool hold;       /* keep its records regardless of their age */
+    bool deleted;    /* deleted before the backup saved the registry */
     bool registered; /* its subjects have been restored exactly as they were */
     const char *note;
 };
@@ -48,8 +48,8 @@ bool restore_text(struct restoring *x, struct row *r)
     return slice_eq(r->cell[TEXT_DIGEST].b, slice_of(digest, sizeof digest));
 }
 
-/* The contract of a row whose schema and examples were cut out. NULL, and *why, if it is invalid.
- */
+/* Rebuilds a contract from a row that stores its schema and examples separately. Returns NULL
+ * and sets *why if it is invalid. */
 static struct document *read_contract(struct returning *t, struct slice skeleton,
                                       struct slice schema_digest, struct slice examples_digest,
                                       const char **why)
@@ -70,7 +70,7 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
-/* Writes a row of the history in today's canonical form, with its texts. */
+/* Writes a history row in the current canonical form, with its texts. */
 static void put_version(struct returning *t, struct row *r, struct request_prepared *pre)
 {
     prepared_compress(pre);
@@ -98,7 +98,8 @@ static void put_earlier(struct returning *t, struct row *r)
     document_free(d);
 }
 
-/* Writes the earlier contracts. *now becomes the saved row of the present one, if there is one. */
+/* Writes the earlier contracts. *now is set to the saved row of the current contract, if there
+ * is one. */
 static bool put_history(struct returning *t, struct row *now)
 {
     const struct json_doc *d = t->x->doc;
@@ -119,7 +120,7 @@ static bool put_history(struct returning *t, struct row *now)
     return true;
 }
 
-/* The number that the registry has for the schema: in an empty cluster, the one that it had. */
+/* The schema's ID in the registry. In an empty cluster, this is the saved ID. */
 static int32_t schema_number(struct returning *t, const struct request_document *d)
 {
     struct plan *p = t->x->p;
@@ -133,7 +134,7 @@ static int32_t schema_number(struct returning *t, const struct request_document 
             t->registered = !t->deleted;
             return (int32_t)saved;
         }
-    /* The subject of a contract that is not in force may have been deleted; its number stays. */
+    /* The subject of an unenforced contract may have been deleted, but the schema keeps its ID. */
     int32_t id = contract_value_id(p, d);
     t->registered = t->x->fresh && !t->deleted && id == saved && schema_leaf(p->v, SLICE_NULL, id);
     return id;
@@ -199,7 +200,7 @@ static bool put_settings(struct returning *t)
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r))
             return false;
         if (slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_CUT))
-            continue; /* a node of 0.2.0 exports it like a setting */
+            continue; /* release 0.2.0 exports it as a setting */
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;
@@ -214,7 +215,7 @@ static bool put_settings(struct returning *t)
     return true;
 }
 
-/* In place of a schema's number, a quarantine and a retry topic have a mark (view.h). */
+/* A quarantine or retry topic has a marker in place of a schema ID (view.h). */
 static bool parent_of(struct slice name, int64_t mark, struct slice *parent)
 {
     struct ladder_name l;
@@ -245,7 +246,7 @@ static bool put_plain(struct returning *t)
     return put_settings(t);
 }
 
-/* --- either --- */
+/* --- all topics --- */
 
 static const char *quarantine_obstacle(struct returning *t)
 {
@@ -259,7 +260,7 @@ static const char *quarantine_obstacle(struct returning *t)
                    : NULL;
 }
 
-/* Why this cluster cannot hold the topic; NULL: it can. */
+/* Returns why this cluster cannot hold the topic, or NULL if it can. */
 static const char *obstacle(struct returning *t)
 {
     struct plan *p = t->x->p;
@@ -282,7 +283,7 @@ static const char *obstacle(struct returning *t)
                                                                      : NULL;
 }
 
-/* Applies what the backup's reader has asked for. A contract that changes gets a new version. */
+/* Applies the adjustments that the restore requested. A changed contract gets a new version. */
 static void adjust(struct returning *t, int64_t least_partitions)
 {
     struct cell *c = t->row->cell;

@@ -1,9 +1,9 @@
-/* Line ends, white space and the order of members say nothing in JSON. A schema or an example that
- * means what it meant keeps the text that is stored, and with it its version and schema id: two
- * machines whose files differ in form do not undo each other's work. */
+/* Line endings, white space and member order are insignificant in JSON. A schema or example
+ * whose meaning is unchanged keeps its stored text, and thus its version and schema ID, so that
+ * two machines whose files differ only in formatting do not overwrite each other's changes. */
 #include "decide/plan.h"
 
-/* Takes `old` over where it means the same; returns whether anything was taken. */
+/* Replaces *text with `old` if they differ but are equivalent. Returns whether it did. */
 static bool keep(enum schema_format format, struct slice *text, struct slice old)
 {
     if (slice_eq(*text, old) || !schema_same_text(format, *text, old))

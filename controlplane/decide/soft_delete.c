@@ -1,7 +1,8 @@
-/* A deleted topic's rows: gone at once, or kept for as long as a policy says (deletion.grace), so
- * that it can be brought back. What is kept goes on as a topic, with its id, partitions, contract
- * and history, under a name that nobody can ask for: replicas follow their leader, move and are
- * counted as before. Only its subjects are deleted, softly, and come back with it. */
+/* A deleted topic's rows are either removed at once or kept for a policy's grace period
+ * (deletion.grace), so that the topic can be undeleted. A soft-deleted topic keeps its ID,
+ * partitions, contract and history under a name that clients cannot request. Its replicas
+ * replicate, move and are counted as before. Only its subjects are soft-deleted, and are
+ * restored with it. */
 #include "decide/soft_delete.h"
 
 #include "base/check.h"
@@ -13,10 +14,9 @@
 
 #include <inttypes.h>
 
-enum { EXPIRED_MAX = 200 /* in one entry */ };
+enum { EXPIRED_MAX = 200 /* per entry */ };
 
-/* --- for good ------------------------------------------------------------------------------------
- */
+/* --- permanent deletion --- */
 
 static void delete_versions(struct plan *p, struct slice id)
 {
@@ -30,8 +30,8 @@ static void delete_versions(struct plan *p, struct slice id)
     sqlite3_finalize(st);
 }
 
-/* The name and id are remembered, so that a client is told topic.deleted and not that it never was.
- */
+/* Records the name and ID, so that a client gets topic.deleted instead of an unknown topic
+ * error. */
 static void put_tombstone(struct plan *p, const struct view_topic *t, struct slice id)
 {
     struct row r = row_new(TABLE_DELETED);
@@ -44,7 +44,7 @@ static void put_tombstone(struct plan *p, const struct view_topic *t, struct sli
     r.cell[DELETED_TIME].i = p->r->now_ms;
     facts_put_any(&p->facts, &r);
     if (p->tombstones > 1)
-        return; /* the first one has made room */
+        return; /* the first one has already evicted old tombstones */
     sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_deleted ORDER BY rev DESC, id"
                                                " LIMIT -1 OFFSET ?");
     sqlite3_bind_int(st, 1, CATALOGUE_TOMBSTONES_MAX - 1);
@@ -72,7 +72,7 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     struct row r = row_new(TABLE_TOPIC), claim = claim_row(p, view_topic_name(t));
     r.cell[TOPIC_NAME].b = t->name;
     facts_delete(&p->facts, &r, leaf_of(t)->rev);
-    if (!map_get(&p->claims, claim.cell[CLAIM_CLAIM].b)) /* else a new topic has taken it over */
+    if (!map_get(&p->claims, claim.cell[CLAIM_CLAIM].b)) /* unless a new topic took the claim */
         facts_delete_any(&p->facts, &claim);
     for (int32_t n = 0; n < t->partitions_n; n++) {
         struct row part = row_new(TABLE_PARTITION);
@@ -99,10 +99,9 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     put_tombstone(p, t, id);
 }
 
-/* --- for a while ---------------------------------------------------------------------------------
- */
+/* --- soft deletion --- */
 
-/* The topic's row under another name, and the claim on its name with it. */
+/* Renames the topic's row, and updates the claim on its name to match. */
 static void rename_topic(struct plan *p, const struct view_topic *t, struct slice to)
 {
     struct row r = row_new(TABLE_TOPIC), claim = claim_row(p, view_topic_name(t));
@@ -150,7 +149,7 @@ bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
 /* --- requests ------------------------------------------------------------------------------------
  */
 
-/* The refused records of a kept topic, kept beside it. */
+/* The soft-deleted quarantine of a soft-deleted topic, or NULL. */
 static const struct view_topic *kept_quarantine(struct plan *p, const struct view_topic *t)
 {
     const char *name =
@@ -170,14 +169,14 @@ bool soft_delete_emptied(struct plan *p)
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
     if (!t)
         return false;
-    if (!soft_delete_waived(p)) { /* whatever the policy says by now */
+    if (!soft_delete_waived(p)) { /* regardless of the current policy */
         outcome_set(p->out, ERR_NOT_FOUND, "topic.kept", "%s", soft_delete_says(p, t->name));
         return true;
     }
     if (t->contract)
         plan_owner(p, -1, t->contract->team);
     q = kept_quarantine(p, t);
-    /* Who agrees for a topic agrees for its quarantine, which may also have a policy of its own. */
+    /* Approval for a topic also covers its quarantine, which may have its own policy. */
     consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,
                        "permanently delete the topic");
     end_kept(p, t);
@@ -225,7 +224,7 @@ void decide_undelete(struct plan *p)
     p->topic_id = t->id;
 }
 
-/* The controller asks from time to time: those whose time is over go. */
+/* Requested periodically by the controller. Removes topics whose grace period has ended. */
 void decide_expired(struct plan *p)
 {
     size_t ended = 0;

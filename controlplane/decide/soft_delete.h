@@ -1,23 +1,22 @@
-/* Deleted topics: what becomes of their rows, and which can be brought back. Internal to the room.
- */
+/* Permanent deletion, soft deletion and undeletion of topics. Internal to the module. */
 #ifndef DECIDE_SOFT_DELETE_H
 #define DECIDE_SOFT_DELETE_H
 
 #include "decide/plan.h"
 
-/* The request wants nothing kept (--now). */
+/* Does the request waive the grace period (--now)? */
 bool soft_delete_waived(const struct plan *p);
-/* How long a topic of this name is kept when it is deleted now; 0: not at all. */
+/* How long a topic with this name would be kept if it were deleted now; 0: not at all. */
 int64_t soft_delete_time(struct plan *p, struct slice name);
-/* The topic is deleted, but kept: false where it is not. */
+/* Soft-deletes the topic. Returns false, and does nothing, if no grace period applies. */
 bool soft_delete_keeps(struct plan *p, const struct view_topic *t);
-/* Its rows go for good, whether it lived or was kept. */
+/* Permanently deletes the rows of a live or soft-deleted topic. */
 void soft_delete_end(struct plan *p, const struct view_topic *t);
-/* Is it the name of a deleted topic that is kept (topic_collision gives such)? Then the sentence
- * that says so; else NULL. */
+/* If this is the name of a soft-deleted topic, as topic_collision can return, returns a message
+ * that says so; otherwise NULL. */
 const char *soft_delete_says(struct plan *p, struct slice name);
-/* DELETE of a topic that is kept already: true when there is one, and it goes, or the result says
- * what is missing. */
+/* Handles DELETE of a topic that is already soft-deleted. Returns true if there is one, in which
+ * case it is removed or the result says what the request lacks. */
 bool soft_delete_emptied(struct plan *p);
 
 void decide_undelete(struct plan *p);

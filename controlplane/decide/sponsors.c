@@ -1,6 +1,6 @@
-/* A set of sponsors is a row of meta with one sponsor per line: "m NAME" acted as a member of a
- * team, "a NAME" as an administrator, "r" is root, and "x" stands for more than can be kept. An
- * identity without a row has root as its only sponsor, which includes those of earlier releases. */
+/* A set of sponsors is a meta row with one sponsor per line: "m NAME" acted as a team member, "a
+ * NAME" acted as an administrator, "r" is root, and "x" means that there are too many to store.
+ * An identity without a row, such as one from an earlier release, has root as its only sponsor. */
 #include "decide/sponsors.h"
 
 #include "access/rules.h"
@@ -54,7 +54,7 @@ static const char *member_row(struct plan *p, struct slice team, struct slice pr
     return row_name(p, arena_printf(&p->arena, "member/%.*s", SLICE_FMT(team)), principal);
 }
 
-/* False: there is no such row. */
+/* Returns false if there is no such row. */
 static bool load(struct plan *p, const char *name, struct sponsors *s)
 {
     struct row row;
@@ -108,7 +108,7 @@ static void add_of_password(struct plan *p, struct slice user, struct sponsors *
         add(s, ROOT);
 }
 
-/* token: the name of the named token that the principal uses; empty: it logs in. */
+/* token: the name of the principal's named token; empty if the principal logs in directly. */
 static void add_of_login(struct plan *p, struct slice principal, struct slice token,
                          struct sponsors *s)
 {
@@ -121,7 +121,8 @@ static void add_of_login(struct plan *p, struct slice principal, struct slice to
     }
 }
 
-/* The sponsors of what the request creates. team: of which the caller may act as a member. */
+/* Adds the sponsors of what the request creates. team: the team for which the caller may be
+ * acting. */
 static void add_of_request(struct plan *p, struct slice team, struct sponsors *s)
 {
     const struct caller *c = &p->r->caller;
@@ -154,7 +155,7 @@ void sponsors_note_team(struct plan *p, const struct team *was, const struct tea
     }
 }
 
-/* Unless it is one already, the principal becomes an administrator by this request. */
+/* Records the sponsors of a principal that becomes an administrator through this request. */
 static void note_administrator(struct plan *p, struct slice principal, const struct sponsors *s)
 {
     if (p->v->access && !access_administers(p->v->access, principal))
@@ -181,7 +182,7 @@ void sponsors_note_grant(struct plan *p, const struct grant *g)
     }
 }
 
-/* Earlier sponsors stay: the new password may have been set by means of the old one. */
+/* Earlier sponsors remain, because the old password may have been used to set the new one. */
 void sponsors_note_password(struct plan *p, struct slice user)
 {
     struct sponsors s = {0};
@@ -220,14 +221,14 @@ static void add_of_approver(struct plan *p, struct slice team, bool strict, stru
     add_of_login(p, c->principal, c->token, s);
     if (!c->may_all && !load(p, member_row(p, team, c->principal), s))
         add(s, ROOT);
-    /* Any of its teams may be what makes it an administrator. */
+    /* The approver may be an administrator through any of its teams. */
     struct slice each;
     for (size_t i = 0;
          c->may_all && strict && (each = access_team(p->v->access, c->principal, i)).p; i++)
         (void)load(p, member_row(p, each, c->principal), s);
 }
 
-/* The member who added both to the team; empty: there is none. */
+/* The member who added both to the team; empty if there is none. */
 static struct slice common_member(const struct sponsors *a, const struct sponsors *b)
 {
     for (size_t i = 0; i < a->n; i++)

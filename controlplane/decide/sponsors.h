@@ -1,6 +1,6 @@
-/* Who stands behind an identity, so that nobody is their own second person. The sponsors of a
- * password, a token, a membership or an administrator's role are the principal that created it and
- * that principal's own sponsors at the time. Internal to the module. */
+/* Tracks who authorized each identity, so that no one can act as their own second person. The
+ * sponsors of a password, token, membership or administrator role are the principal that created
+ * it and that principal's own sponsors at the time. Internal to the module. */
 #ifndef DECIDE_SPONSORS_H
 #define DECIDE_SPONSORS_H
 
@@ -14,8 +14,9 @@ void sponsors_forget_user(struct plan *p, struct slice user);
 void sponsors_note_token(struct plan *p, struct slice name);
 void sponsors_forget_token(struct plan *p, struct slice name);
 
-/* Why the approver of the request is not a second person for its requester; NULL if it is one.
- * team: for which it approves, may be empty. strict: administrators and root are no exception. */
+/* Returns why the approver does not count as a second person for the requester, or NULL if it
+ * does. team: the team for which it approves; may be empty. strict: administrators and root are
+ * not exempt. */
 const char *sponsors_conflict(struct plan *p, struct slice team, bool strict);
 
 #endif

@@ -1,4 +1,4 @@
-/* What decisions about subjects share: a subject's rows in the making. */
+/* Helpers for editing a subject's rows, shared by the decisions about subjects. */
 #include "decide/subject_plan.h"
 
 static bool is_printable(struct slice s)
@@ -28,7 +28,7 @@ struct subject_edit subject_open(struct plan *p, struct slice context, struct sl
     return s;
 }
 
-/* One that has neither versions nor settings is no more. */
+/* A subject with neither versions nor settings is removed. */
 void subject_close(struct plan *p, struct subject_edit *s, size_t versions_n)
 {
     const struct cell *c = s->row.cell;

@@ -1,5 +1,5 @@
-/* What the contract's and Kafka's ways to a topic share: names, ids, rows, new partitions, and what
- * is known of its records. */
+/* Helpers for topics created by contracts and by Kafka requests: names, IDs, rows, new
+ * partitions, and what is known about their records. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/assign.h"
@@ -18,7 +18,8 @@ bool topic_not_internal(struct plan *p, struct slice name)
     return false;
 }
 
-/* Also a name that differs from the internal topic's only in '.' and '_' (topic_collision). */
+/* Also matches a name that differs from the internal topic's only in '.' and '_'
+ * (topic_collision). */
 static bool name_reserved(struct slice name)
 {
     static const char reserved[] = VIEW_GROUPS_TOPIC;
@@ -80,7 +81,8 @@ int64_t soft_delete_time(struct plan *p, struct slice name)
     struct slice of;
     if (soft_delete_waived(p))
         return 0;
-    /* A quarantine goes with its topic, and as long; so do its ladders. */
+    /* A quarantine or retry topic is deleted with its parent topic and has the same grace
+     * period. */
     struct ladder_name l;
     if (view_ladder_origin(p->v, name, &l))
         of = l.topic;
@@ -124,7 +126,7 @@ void topic_put_claim(struct plan *p, struct slice name)
 {
     struct row r = row_new(TABLE_CLAIM);
     r.cell[CLAIM_CLAIM].b = claim_of(p, name);
-    uint64_t rev = rows_rev(&p->c->rows, &r); /* not 0 when the claimant goes in this request */
+    uint64_t rev = rows_rev(&p->c->rows, &r); /* nonzero if this request deletes the holder */
     r.cell[CLAIM_NAME].b = name;
     facts_put(&p->facts, &r, rev);
     map_put(&p->claims, r.cell[CLAIM_CLAIM].b, arena_strdup(&p->arena, name));
@@ -149,7 +151,7 @@ struct topic_id topic_new_id(struct plan *p, struct slice name)
     struct topic_id id;
     crypto_generichash(id.bytes, sizeof id.bytes, name.p, name.n, p->r->random,
                        sizeof p->r->random);
-    id.bytes[6] = (uint8_t)((id.bytes[6] & 0x0f) | 0x40); /* RFC 9562: version 4, as Kafka's are */
+    id.bytes[6] = (uint8_t)((id.bytes[6] & 0x0f) | 0x40); /* RFC 9562 version 4, as in Kafka */
     id.bytes[8] = (uint8_t)((id.bytes[8] & 0x3f) | 0x80);
     return id;
 }
@@ -172,7 +174,7 @@ bool topic_replicas_ok(struct plan *p, int32_t replicas, char why[160])
     return false;
 }
 
-/* The nodes of one new partition, as they were asked for. */
+/* Validates the requested nodes of one new partition. */
 static bool placed_ok(struct plan *p, const struct request_partition *asked, char why[160])
 {
     struct assign *a = plan_assign(p);
@@ -228,7 +230,8 @@ bool topic_placed_ok(struct plan *p, int32_t from, int32_t to, int32_t replicas,
     return true;
 }
 
-/* Where the request says (topic_placed_ok has looked at it); the first that serves leads. */
+/* Uses the request's assignment, already validated by topic_placed_ok. The first serving node
+ * leads. */
 static void place_by_hand(struct plan *p, const struct request_partition *asked,
                           struct partition_state *s)
 {
@@ -253,7 +256,7 @@ void topic_put_partitions(struct plan *p, struct slice id, const struct view_top
         else if (assign_more(a, s.replicas.id, 0, replicas))
             s.leader = s.replicas.id[0];
         if (s.leader < 0)
-            return; /* topic_replicas_ok has said why */
+            return; /* topic_replicas_ok has reported the reason */
         s.replicas.n = replicas;
         s.last_leader = s.leader;
         s.isr.n = 0;
@@ -283,7 +286,7 @@ int64_t plan_report_age_ms(struct plan *p)
     return age_ms > 0 ? age_ms : 0;
 }
 
-/* The report by topic: a folder may ask for thousands of them. */
+/* Indexes the report by topic, since one request may look up thousands of them. */
 static void load_records(struct plan *p)
 {
     const struct report *r = &p->report;
@@ -313,7 +316,7 @@ struct record_facts plan_records(struct plan *p, const struct view_topic *t)
     struct row row = row_new(TABLE_TOPIC);
     row.cell[TOPIC_NAME].b = t->name;
     bool found = rows_get(&p->c->rows, &row, &p->arena);
-    /* No broker has said a word of a topic that was there when they reported: it is empty. */
+    /* A topic that existed at the time of the report, but that no broker mentioned, is empty. */
     f.known = found && row.cell[TOPIC_CREATED].i < p->report.made_at_ms;
     return f;
 }

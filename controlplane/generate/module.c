@@ -64,10 +64,10 @@ static bool is_word_byte(char c)
            (uint8_t)c >= 0x80;
 }
 
-/* Does the word stand in the type, and not in one of its texts? */
+/* Does the word occur in the type, outside its string literals? */
 static bool has_word(const char *type, const char *word)
 {
-    bool quoted = false, inside = false; /* of a text, of another word */
+    bool quoted = false, inside = false; /* in a string; in another word */
     size_t n = strlen(word);
     for (const char *p = type; *p; p++) {
         if (!quoted && !inside && strncmp(p, word, n) == 0 && !is_word_byte(p[n]))

@@ -1,4 +1,4 @@
-/* One topic's module under way. */
+/* The Python module of one topic, while it is being generated. */
 #ifndef GENERATE_MODULE_H
 #define GENERATE_MODULE_H
 
@@ -8,35 +8,35 @@
 struct module {
     struct arena *arena;
     struct names classes;
-    struct bytes text; /* of the classes */
-    /* What it imports. */
+    struct bytes text; /* source of the classes */
+    /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime;
 };
 
-/* A type as an annotation has it, of several: "str | None". Zero-initialise. */
+/* Builds a union type annotation such as "str | None". Zero-initialize. */
 enum { CHOICES_MAX = 32 };
 struct choices {
     struct slice item[CHOICES_MAX];
     size_t n;
-    bool any; /* too many, or one that can be anything */
+    bool any; /* too many members, or one of them is Any */
 };
 void choices_add(struct choices *c, const char *type);
 const char *choices_type(struct choices *c, struct module *m);
-/* The same type, or nothing. */
+/* Returns the union of the type and None. */
 const char *type_or_none(const char *type, struct module *m);
 
-/* The module imports what an annotation names. */
+/* Adds the imports that an annotation needs. */
 void module_use(struct module *m, const char *type);
 
-/* A class's text. base: the class that it extends, or NULL. */
+/* Writes the start of a class. base: the class that it extends, or NULL. */
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
                  struct slice about);
-/* standard: what it is when it is not given, in Python; NULL: it must be. */
+/* standard: the default value as Python source; NULL if the field is required. */
 void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
                  const char *type, const char *standard, struct slice about);
 
-/* python_json.c, python_avro.c: the type of a schema's values; its classes are added. hint: what to
- * call it where it has no name of its own. */
+/* python_json.c, python_avro.c: returns the type of a schema's values and adds its classes to
+ * the module. hint: the name to use if the schema has none. */
 const char *type_of_json(struct module *m, const struct json_doc *schema, struct slice hint);
 const char *type_of_avro(struct module *m, const struct json_doc *schema, struct slice hint);
 

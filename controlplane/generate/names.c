@@ -5,7 +5,7 @@
 
 enum { NAME_MAX_BYTES = 80 };
 
-/* Letters of identifiers that normalisation (PEP 3131) leaves as they are. */
+/* Identifier letters that normalization (PEP 3131) leaves unchanged. */
 static bool is_letter(uint32_t c)
 {
     static const uint32_t ranges[][2] = {
@@ -88,7 +88,7 @@ static void spell(enum name_kind kind, struct slice text, struct bytes *out)
     }
     if (kind == NAME_CLASS && (out->n == 0 || !is_upper(out->p[0]))) {
         struct slice rest = bytes_slice(out);
-        struct bytes whole = {0}; /* fields never begin so */
+        struct bytes whole = {0}; /* add a capital, which no field starts with */
         bytes_add_str(&whole, "T");
         bytes_add_slice(&whole, rest);
         bytes_free(out);
@@ -106,7 +106,7 @@ static bool is_reserved(struct slice name)
         "continue", "def", "del", "elif", "else", "except", "finally", "for", "from", "global",
         "if", "import", "in", "is", "lambda", "nonlocal", "not", "or", "pass", "raise", "return",
         "try", "while", "with", "yield",
-        /* what the modules use */
+        /* names that the generated modules use */
         "str", "int", "float", "bool", "bytes", "list", "dict", "tuple", "type", "datetime", "date",
         "field", "dataclass", "annotations", "Any", "ClassVar", "Decimal", "Literal", "Topic", "T"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)

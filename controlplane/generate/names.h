@@ -1,4 +1,4 @@
-/* Names that Python takes, whatever a schema calls things. */
+/* Converts arbitrary schema names to valid Python identifiers. */
 #ifndef GENERATE_NAMES_H
 #define GENERATE_NAMES_H
 
@@ -11,20 +11,21 @@ enum name_kind {
     NAME_MODULE, /* shop_orders; ASCII */
 };
 
-/* Names of one scope, so that none is given twice. Zero-initialise. */
+/* The names used in one scope, to avoid duplicates. Zero-initialize. */
 struct names {
     struct slice *item;
     size_t n, cap;
 };
 
-/* The nearest name that is legal, is no word that the module itself uses, and is free. */
+/* Returns the closest name that is valid, not used by the generated module itself, and free in
+ * the scope. */
 struct slice name_choose(struct names *scope, enum name_kind kind, struct slice text,
                          struct arena *a);
 void names_free(struct names *scope);
 
-/* A text as Python's source has it, with its quotes. */
+/* Appends text as a Python string literal, including the quotes. */
 void python_string(struct slice text, struct bytes *out);
-/* For a docstring: one paragraph, without quotes, at most so many bytes. */
+/* Appends text for a docstring: one paragraph, without enclosing quotes, cut at `most` bytes. */
 void python_sentence(struct slice text, size_t most, struct bytes *out);
 
 #endif
