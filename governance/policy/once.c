@@ -1,4 +1,4 @@
-/* The group `once` of a contract (docs/concepts/once.md). */
+/* The `once` fields of a contract (docs/concepts/once.md). */
 #include "policy/parse.h"
 
 #include "base/codec.h"
@@ -8,7 +8,7 @@ enum { ONCE_WINDOW_DEFAULT_MS = 3600000 };
 
 int64_t contract_remembers_ms(const struct contract *c)
 {
-    int64_t signatures_ms = 2 * c->signing.window_ms; /* either way from the record's time */
+    int64_t signatures_ms = 2 * c->signing.window_ms; /* before and after the record's time */
     int64_t ids_ms = c->once.id != ONCE_NONE ? c->once.window_ms + 2 * CONTRACT_ONCE_SLACK_MS : 0;
     return ids_ms > signatures_ms ? ids_ms : signatures_ms;
 }
@@ -29,7 +29,8 @@ static void read_short_form(struct document_errors *errors, struct contract *c)
     c->once.replay = replay;
 }
 
-/* Ids are read from the log after a start, so it must hold them for the whole window. */
+/* IDs are reloaded from the log after a restart, so the log must retain them for the whole
+ * window. */
 static void check_retention(struct document_errors *errors, const struct contract *c)
 {
     char time[TIME_TEXT_SIZE];

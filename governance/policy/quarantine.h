@@ -1,5 +1,6 @@
-/* Where refused records go in mode quarantine, and what is said of each: headers behind its own.
- * Known to who writes them, who makes the topic, and who takes them back. */
+/* The topic that receives rejected records in quarantine mode, and the headers that are appended
+ * to each record's own. Shared by the code that writes these records, creates the topic and
+ * redrives them. */
 #ifndef POLICY_QUARANTINE_H
 #define POLICY_QUARANTINE_H
 
@@ -7,10 +8,10 @@
 
 #define QUARANTINE_SUFFIX ".quarantine"
 
-/* Who puts records back has such a producer id, or a higher one; the cluster gives none of them. */
+/* Redrive uses producer IDs at or above this value, which the cluster never assigns. */
 #define QUARANTINE_PRODUCER_ID (1LL << 62)
 
-/* X(symbol, "name", "what it says") in the order in which they stand */
+/* X(symbol, "name", "description"), in the order of the headers in a record */
 #define QUARANTINE_HEADERS_LIST(X)                                                                 \
     X(CODE, "writ-code", "the verdict code, as in the ledger: payload.invalid")                    \
     X(PATH, "writ-path", "the location in the record, such as /total; empty for the whole record") \
@@ -30,13 +31,13 @@ enum quarantine_header {
         QUARANTINE_HEADERS
 };
 
-/* On a compacted topic one more follows: the offset that the record would have had. Release 0.2.0
- * cannot redrive a record that has it. */
+/* On a compacted topic, one more header follows: the offset that the record would have had.
+ * Release 0.2.0 cannot redrive a record that has it. */
 #define QUARANTINE_OFFSET_HEADER "writ-offset"
 
 extern const char *const quarantine_header_name[QUARANTINE_HEADERS];
 
-/* Is it the name of some topic's quarantine? *of: that topic's name. */
+/* Is this the name of a quarantine topic? If so, *of receives the name of the original topic. */
 bool quarantine_name(struct slice topic, struct slice *of);
 
 #endif

@@ -23,7 +23,7 @@ static int upper_digit(uint8_t c)
     return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
-/* The byte that is spelled at this place; -1: none is. */
+/* Returns the byte that the escape at position i encodes, or -1 if there is no escape. */
 static int escape_at(struct slice s, size_t i)
 {
     if (s.n - i < ESCAPE_BYTES || s.p[i] != '-' || s.p[i + 1] != '-')
@@ -42,7 +42,7 @@ struct slice ladder_group_spell(struct slice group, char room[LADDER_NAME_SIZE])
 {
     size_t n = 0;
     for (size_t i = 0; i < group.n; i++) {
-        /* A dash that would be read as the beginning of an escape is spelled too. */
+        /* A dash that would be read as the start of an escape is escaped too. */
         bool plain = is_plain(group.p[i]) && escape_at(group, i) < 0;
         if (n + (plain ? 1 : ESCAPE_BYTES) >= LADDER_NAME_SIZE)
             return SLICE_NULL;
@@ -67,7 +67,7 @@ struct slice ladder_group(const struct ladder_name *l, char room[LADDER_NAME_SIZ
     return slice_of(room, n);
 }
 
-/* One group has one spelling, and so one ladder. */
+/* Only the canonical escaping is valid, so that each group has exactly one set of retry topics. */
 static bool is_spelled_right(const struct ladder_name *l)
 {
     char group[LADDER_NAME_SIZE], again[LADDER_NAME_SIZE];
@@ -76,7 +76,8 @@ static bool is_spelled_right(const struct ladder_name *l)
 
 /* ---- names ---- */
 
-/* How many bytes of `rest` are a mark; 0: it begins with none. */
+/* Returns the length of the retry or dead-letter marker at the start of `rest`, or 0 if there is
+ * none. */
 static size_t mark_of(struct slice rest, int *rung)
 {
     size_t n = sizeof LADDER_RUNG_MARK - 1;
@@ -90,7 +91,7 @@ static size_t mark_of(struct slice rest, int *rung)
     return n + 2;
 }
 
-/* The first mark counts: a group's name may have more. */
+/* Splits at the first marker, because a group's name may contain more of them. */
 bool ladder_name_parse(struct slice name, struct ladder_name *out)
 {
     for (size_t i = 1; i + 1 < name.n && name.n < LADDER_NAME_SIZE; i++) {
@@ -130,7 +131,7 @@ int64_t ladder_delay_ms(const struct contract *c, int rung)
     int64_t ms = 0;
     ASSERT(rung >= 1 && (size_t)rung <= c->retry.n);
     bool good = duration_parse(c->retry.item[rung - 1], &ms);
-    ASSERT(good); /* ladder_check */
+    ASSERT(good); /* ensured by ladder_check */
     return ms;
 }
 

@@ -1,6 +1,6 @@
-/* Two schemas beside each other: can one read what was written under the other, and does a value
- * stay valid as it stands? Fields meet by their numbers. Messages may hold themselves, so pairs of
- * them wait in a list, each once. */
+/* Compares two schemas: can one read what was written under the other, and does an unchanged
+ * value remain valid? Fields are matched by number. Messages may be recursive, so each pair of
+ * messages is queued only once. */
 #include "protobuf/internal.h"
 
 #include "base/map.h"
@@ -14,17 +14,17 @@ struct pair {
 };
 
 struct comparison {
-    bool as_it_stands; /* the question is whether the reader's schema takes the values */
-    bool registry;     /* by the rules for subjects without a contract */
+    bool as_it_stands; /* check that values stay valid under the reader */
+    bool registry;     /* use the rules for subjects without a contract */
     struct map seen;   /* pairs of messages, and of enums */
     struct pair *pair;
     uint32_t n, cap, next;
-    int64_t steps; /* that are left */
+    int64_t steps; /* remaining */
     struct schema_conflicts *found;
     bool fits;
 };
 
-/* What a conflict is about; a field may be missing on one side. */
+/* The location of a conflict. The field may be missing on one side. */
 struct place {
     const struct pair *in;
     const struct proto_field *reader, *writer;
@@ -92,7 +92,7 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
     va_end(ap);
 }
 
-/* What the newer schema should do: it is mostly the reader's. */
+/* Selects the fix for the newer schema, which is usually the reader. */
 static const char *remedy(const struct comparison *c, const char *reader, const char *writer)
 {
     return c->found && c->found->forward ? writer : reader;
@@ -108,11 +108,11 @@ static void add_pair(struct comparison *c, const struct proto_message *reader,
     c->pair[c->n++] = (struct pair){reader, writer};
 }
 
-/* --- types ---------------------------------------------------------------------------------------
- */
+/* ---- types ---- */
 
-/* Types of one kind look the same on the wire and are read as each other; a number is then cut to
- * the reader's. Of how many bits it may be, below zero and above, says whether it has to be. */
+/* Types of the same kind have the same wire encoding and can be read as each other, with numbers
+ * truncated to the reader's type. `below` and `above` are the bits available for negative and
+ * positive values, and show whether truncation can occur. */
 static const struct {
     char kind;
     uint8_t below, above;
@@ -145,7 +145,7 @@ static void compare_symbols(struct comparison *c, const struct place *at)
                      (int)writer->symbol[i].number);
 }
 
-/* The style guide begins the symbols of the enum OrderState with "ORDER_STATE_". */
+/* Strips the prefix that the style guide recommends: "ORDER_STATE_" for the enum OrderState. */
 static struct slice without_prefix(struct slice symbol, struct slice type)
 {
     size_t at = 0;
@@ -158,7 +158,8 @@ static struct slice without_prefix(struct slice symbol, struct slice type)
                                                 : symbol;
 }
 
-/* Stored numbers would be read as other symbols. A symbol stays the same with another prefix. */
+/* Reports symbols whose number changed, because stored values would be read as other symbols.
+ * Symbols that differ only in their prefix count as the same. */
 static void compare_numbers(struct comparison *c, const struct place *at)
 {
     const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
@@ -230,8 +231,7 @@ static void compare_types(struct comparison *c, const struct place *at)
                  proto_type_names[r->type], proto_type_names[w->type]);
 }
 
-/* --- fields --------------------------------------------------------------------------------------
- */
+/* ---- fields ---- */
 
 static void compare_field(struct comparison *c, const struct place *at)
 {
@@ -267,7 +267,7 @@ static const struct proto_field *renumbered(const struct place *at)
     bool reader_has_both = proto_field_at(at->in->reader, w->number) != NULL;
     if (same_type(r, w) || reader_has_both == (at->writer != NULL))
         return w;
-    /* If the type changes on the way to the number of another field, it has moved all the same. */
+    /* A field that changes its type and takes another field's number still counts as renumbered. */
     bool moved =
         at->writer && types[r->type].kind == types[w->type].kind && !same_type(r, at->writer);
     return moved ? w : NULL;
@@ -298,7 +298,8 @@ static bool has_oneof(const struct proto_message *m, struct slice name)
     return false;
 }
 
-/* Confluent's registry lets no field leave a oneof that stays, and no required field go. */
+/* Confluent's registry forbids removing a field from a oneof that still exists, and removing a
+ * required field. */
 static void compare_removal(struct comparison *c, const struct place *at)
 {
     const struct proto_field *r = at->reader, *w = at->writer;
@@ -315,7 +316,7 @@ static void compare_removal(struct comparison *c, const struct place *at)
                  SLICE_FMT(w->name));
 }
 
-/* Readers pass over what they do not know; here it is refused, unless the contract has it taken. */
+/* Readers skip unknown fields, but validation rejects them unless the contract allows them. */
 static void only_writer(struct comparison *c, const struct place *at)
 {
     const struct proto_message *m = at->in->reader;
@@ -325,7 +326,7 @@ static void only_writer(struct comparison *c, const struct place *at)
                  "was removed, but may still be written");
 }
 
-/* Of a oneof one member stays, so no two of them may be written together. */
+/* A reader keeps only one member of a oneof, so the writer must not be able to set two of them. */
 static void compare_oneofs(struct comparison *c, const struct pair *in)
 {
     const struct proto_message *r = in->reader;
@@ -377,10 +378,9 @@ static void compare_messages(struct comparison *c, struct pair in)
         compare_oneofs(c, &in);
 }
 
-/* --- messages ------------------------------------------------------------------------------------
- */
+/* ---- messages ---- */
 
-/* The schema's own message with the name that `m` has within its package. */
+/* Finds the message of `s` that has the same name as `m` within its package. */
 static const struct proto_message *namesake(const struct proto_schema *s,
                                             const struct proto_message *m)
 {
@@ -399,7 +399,8 @@ static void tell_missing(struct comparison *c, const struct proto_message *w)
              "the message %.*s does not exist", SLICE_FMT(w->name));
 }
 
-/* Is it a part of another message? Those that are its own parts, in a recursion, do not count. */
+/* Is m used by a field of another message? Recursive uses, by messages that m itself contains,
+ * do not count. */
 static bool is_part(const struct proto_message *m)
 {
     if (!m->held)
@@ -434,8 +435,9 @@ static bool is_renamed(const struct proto_schema *reader, const struct proto_sch
            (writer->top_n == 1 || (!is_part(writer->root) && !is_part(reader->root)));
 }
 
-/* Where no type names the one message that values are, they may be any: messages are paired by
- * name. One that is only a part of others may go with the fields that held it. */
+/* If no contract type selects a message, a value may be any of them, so messages are paired by
+ * name. A message that is only used inside others may be removed together with the fields that
+ * used it. */
 static void add_declared(struct comparison *c, const struct proto_schema *reader,
                          struct proto_message *const *list, uint32_t n, bool top)
 {
@@ -474,7 +476,8 @@ static void add_unnamed(struct comparison *c, const struct proto_message *reader
     add_declared(c, r, w->top, w->top_n, true);
 }
 
-/* The message of an unnamed schema that corresponds to the other's type. */
+/* If m's schema has no contract type, returns its message that corresponds to the other schema's
+ * type. */
 static const struct proto_message *counterpart(const struct proto_message *m,
                                                const struct proto_message *other)
 {

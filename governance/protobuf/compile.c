@@ -1,4 +1,4 @@
-/* From a schema text to its tables, and which of its messages a value is. */
+/* Compiles a schema text into tables, and determines which of its messages a value is. */
 #include "protobuf/internal.h"
 #include "protobuf/text.h"
 #include "protobuf/wire.h"
@@ -48,7 +48,8 @@ const struct proto_message *proto_typed(const struct proto_message *root, struct
     return message_of(root->schema, type);
 }
 
-/* A file with enums alone: others import it, and no value is judged by it. */
+/* A placeholder root for a file that has only enums. Such a file is only imported, and no value
+ * is validated against it. */
 static const struct proto_message *no_message(struct proto_schema *s)
 {
     struct proto_message *m = arena_zalloc(&s->arena, 1, sizeof *m);
@@ -107,7 +108,8 @@ void proto_free(struct proto_message *root)
     mem_free(s);
 }
 
-/* The number of indexes, and these, each as a signed number; a zero alone is the first message. */
+/* The format is a count followed by that many indexes, all as zigzag varints. A single zero
+ * means the first message. */
 const struct proto_message *proto_indexed(const struct proto_message *root, struct slice *index,
                                           struct schema_problem *problem)
 {

@@ -1,5 +1,6 @@
-/* From JSON, in Protobuf's own mapping, to a value: what people write as an example. Fields are
- * written by number, as Protobuf's own writers do. Nesting is bounded by that of the JSON text. */
+/* Encodes JSON in Protobuf's JSON mapping, such as a contract's examples, as a binary value.
+ * Fields are written in number order, as Protobuf's own writers do. Nesting is bounded by that
+ * of the JSON text. */
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
@@ -56,7 +57,7 @@ static void put_tag(struct encoder *e, uint32_t number, enum wire_kind kind)
     put_varint(e->out, (uint64_t)number << 3 | kind);
 }
 
-/* Puts the length of what was written from `start` on before it. */
+/* Inserts a length prefix before the bytes written since `start`. */
 static void put_length(struct bytes *out, size_t start)
 {
     uint8_t text[10];
@@ -67,10 +68,9 @@ static void put_length(struct bytes *out, size_t start)
     out->n += k;
 }
 
-/* --- scalars -------------------------------------------------------------------------------------
- */
+/* ---- scalars ---- */
 
-/* The number that a text or a JSON number says, if it is whole and fits 64 bits with its sign. */
+/* Parses a decimal integer into its sign and magnitude. Fails if the magnitude exceeds 64 bits. */
 static bool read_whole(struct slice s, bool *negative, uint64_t *out)
 {
     *out = 0;
@@ -98,7 +98,7 @@ static bool whole_of(struct encoder *e, uint32_t node, bool *negative, uint64_t 
     if (read_whole(json_raw(e->doc, node), negative, out))
         return true;
     if (!json_double(e->doc, node, &v) || v != floor(v) || fabs(v) > 9007199254740992.0)
-        return false; /* 1e3 and 2.0 are whole */
+        return false; /* 1e3 and 2.0 count as integers */
     *negative = v < 0;
     *out = (uint64_t)fabs(v);
     return true;
@@ -159,7 +159,7 @@ static bool encode_symbol(struct encoder *e, const struct proto_field *f, uint32
                           uint64_t *bits)
 {
     const struct proto_enum *s = f->symbols;
-    if (json_type(e->doc, node) == JSON_NULL) { /* only NullValue comes here with it */
+    if (json_type(e->doc, node) == JSON_NULL) { /* only for NullValue */
         *bits = 0;
         return true;
     }
@@ -235,10 +235,9 @@ static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bi
         bytes_add_u8(e->out, (uint8_t)(bits >> 8 * i));
 }
 
-/* --- fields --------------------------------------------------------------------------------------
- */
+/* ---- fields ---- */
 
-/* One value with its tag. `zero`: also if it is what stands for nothing. */
+/* Writes one value with its tag. A zero or empty scalar is written only if `zero` is set. */
 static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t node, bool zero)
 {
     uint64_t bits = 0;
@@ -273,7 +272,7 @@ static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t 
     return true;
 }
 
-/* Null is no value, but for the types that have one for it. */
+/* Null means that the field is absent, except in the types that can represent null. */
 static bool takes_null(const struct proto_field *f)
 {
     return (f->message && f->message->known == KNOWN_VALUE) ||
@@ -344,7 +343,7 @@ static int by_value(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-/* The members that stand for something, by number. */
+/* Collects the members that have a value, sorted by field number. */
 static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
                          bool in_any, struct member *list, uint32_t *n)
 {
@@ -392,8 +391,7 @@ static bool encode_fields(struct encoder *e, const struct proto_message *m, uint
     return true;
 }
 
-/* --- types with a JSON of their own --------------------------------------------------------------
- */
+/* ---- well-known types with a special JSON form ---- */
 
 static bool encode_time(struct encoder *e, const struct proto_message *m, uint32_t node)
 {
@@ -478,7 +476,7 @@ static bool encode_message(struct encoder *e, const struct proto_message *m, uin
     case KNOWN_DURATION:
         if (type == JSON_STRING)
             return encode_time(e, m, node);
-        break; /* what cannot stand so is an ordinary message */
+        break; /* otherwise treat it as an ordinary message */
     case KNOWN_FIELD_MASK:
         if (type == JSON_STRING)
             return encode_mask(e, node);

@@ -1,11 +1,11 @@
-/* Where in a value something is wrong, in the names of its schema. Nothing is kept for this while
- * judging: what stands before the fault is read once more. */
+/* Describes the location of an error in a value, using the names in its schema. Validation keeps
+ * no state for this; instead, the bytes before the error are read again. */
 #include "protobuf/run.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-/* How many items of a repeated field stand in from..to. */
+/* Counts the items of a repeated field in from..to. */
 static uint64_t count_items(const struct proto_field *f, const uint8_t *from, const uint8_t *to)
 {
     struct wire w = {from, to};
@@ -55,12 +55,12 @@ static void put_key(struct bytes *out, const struct proto_field *f, struct slice
     }
 }
 
-/* What a field adds to the path; `at` is its tag in the frame that it stands in. */
+/* Appends a field's component to the path. `at` points to its tag within the frame `in`. */
 static void put_step(struct bytes *out, const struct frame *in, const struct proto_field *f,
                      const uint8_t *at)
 {
     if (in->message->entry)
-        return; /* its key is there already */
+        return; /* the key is already in the path */
     bytes_printf(out, "/%.*s", SLICE_FMT(f->name));
     if (!f->repeated)
         return;
