@@ -1,4 +1,4 @@
-/* The inside of the room: the tables of a schema, shared by its files and by nobody else. */
+/* The tables of a compiled schema. Internal to the module. */
 #ifndef PROTOBUF_INTERNAL_H
 #define PROTOBUF_INTERNAL_H
 
@@ -6,7 +6,7 @@
 #include "protobuf/limits.h"
 #include "protobuf/protobuf.h"
 
-/* As descriptor.proto numbers them. */
+/* Numbered as in descriptor.proto. */
 enum proto_type {
     PROTO_DOUBLE = 1,
     PROTO_FLOAT,
@@ -29,7 +29,7 @@ enum proto_type {
     PROTO_TYPES,
 };
 
-/* Messages that stand in JSON in their own way. */
+/* Well-known types, which have a special JSON form. */
 enum proto_known {
     KNOWN_NONE,
     KNOWN_ANY,
@@ -42,14 +42,14 @@ enum proto_known {
     KNOWN_WRAPPER,
 };
 
-/* Names in order, for whoever looks for one. */
+/* An entry of a sorted list for lookup by name. */
 struct proto_name {
     struct slice name;
     uint32_t index;
 };
 
 struct proto_range {
-    int64_t from, to; /* both are in it */
+    int64_t from, to; /* inclusive */
 };
 
 struct proto_symbol {
@@ -58,28 +58,28 @@ struct proto_symbol {
 };
 
 struct proto_enum {
-    struct slice name; /* with its package, as all full names here: "shop.v1.Order.State" */
-    struct proto_symbol *symbol; /* by number; of equal ones the first declared comes first */
+    struct slice name;           /* with its package, like all full names: "shop.v1.Order.State" */
+    struct proto_symbol *symbol; /* sorted by number, then by declaration order */
     uint32_t n;
     struct proto_name *by_name;
-    bool closed; /* of proto2: no other numbers */
-    bool dense;  /* the numbers are symbol[0].number and on, without a gap */
+    bool closed; /* as in proto2: other numbers are invalid */
+    bool dense;  /* the numbers are consecutive from symbol[0].number */
 };
 
 struct proto_field {
-    struct slice name; /* of an extension "[shop.v1.gift]" */
+    struct slice name; /* for an extension: "[shop.v1.gift]" */
     struct slice json; /* its name in JSON */
     uint32_t number;
-    uint32_t oneof; /* from 1; 0: in none */
-    uint32_t bit;   /* of a required one: its place among these */
+    uint32_t oneof; /* from 1; 0: not in a oneof */
+    uint32_t bit;   /* its index among the required fields */
     uint8_t type;   /* enum proto_type */
     uint8_t wire;   /* enum wire_kind of one item */
     bool repeated;  /* maps too */
-    bool packs;     /* its items may stand in one piece */
+    bool packs;     /* its items may be packed */
     bool required;
     bool text;     /* must be UTF-8 */
-    bool presence; /* a zero is not the same as none */
-    bool packed;   /* is written in one piece */
+    bool presence; /* a zero value differs from an absent one */
+    bool packed;   /* is written packed */
     const struct proto_message *message;
     const struct proto_enum *symbols;
 };
@@ -87,40 +87,40 @@ struct proto_field {
 struct proto_message {
     struct proto_schema *schema;
     struct slice name;
-    uint32_t local;            /* where its name goes on behind the text's package */
-    bool imported;             /* then it is shown whole */
-    struct proto_field *field; /* by number */
+    uint32_t local;            /* offset in name after the main file's package */
+    bool imported;             /* if so, its full name is shown */
+    struct proto_field *field; /* sorted by number */
     uint32_t n;
-    const struct proto_field **near; /* by number, of those below near_n */
+    const struct proto_field **near; /* indexed by field number, below near_n */
     uint32_t near_n;
     uint32_t required_n;
-    struct proto_name *by_name; /* of fields: as declared, and as in JSON */
+    struct proto_name *by_name; /* the fields' declared names and JSON names */
     uint32_t by_name_n;
     struct slice *oneof;
     uint32_t oneofs_n;
-    struct proto_range *open, *reserved; /* numbers of extensions; of fields that are gone */
+    struct proto_range *open, *reserved; /* extension numbers; numbers of removed fields */
     uint32_t open_n, reserved_n;
     struct slice *reserved_name;
     uint32_t reserved_names_n;
-    struct proto_message **inner; /* as declared: the message index of serializers counts them */
+    struct proto_message **inner; /* in declaration order, which message indexes use */
     uint32_t inner_n;
-    bool entry;    /* of a map */
-    bool held;     /* a field has it as its type */
+    bool entry;    /* is a map entry */
+    bool held;     /* is the type of some field */
     uint8_t known; /* enum proto_known */
 };
 
 struct proto_schema {
-    struct arena arena;         /* owns all */
-    struct proto_message **top; /* of the text itself, as declared */
+    struct arena arena;         /* owns everything */
+    struct proto_message **top; /* of the main file, in declaration order */
     uint32_t top_n;
-    struct proto_message **message; /* all, by name */
+    struct proto_message **message; /* all messages, sorted by name */
     uint32_t messages_n;
     const struct proto_message *root;
     bool named;   /* the contract's type names the root */
-    bool unknown; /* what the schema does not know is taken */
+    bool unknown; /* unknown fields and enum values are accepted */
     struct slice warning;
-    uint64_t digest, custom_options; /* of all declarations; of those options alone */
-    struct slice package;            /* of the text itself */
+    uint64_t digest, custom_options; /* of all declarations; of custom options only */
+    struct slice package;            /* of the main file */
 };
 
 extern const char *const proto_type_names[PROTO_TYPES];
@@ -131,17 +131,17 @@ static inline const struct proto_field *proto_field_at(const struct proto_messag
 {
     return number < m->near_n ? m->near[number] : proto_field_far(m, number);
 }
-/* UINT32_MAX: there is none. */
+/* Returns UINT32_MAX if the name is not found. */
 uint32_t proto_find_name(const struct proto_name *list, uint32_t n, struct slice name);
 const struct proto_symbol *proto_symbol_at(const struct proto_enum *e, int32_t number);
 const struct proto_message *proto_find_message(const struct proto_schema *s, struct slice name);
 bool proto_in_ranges(const struct proto_range *range, uint32_t n, int64_t number);
-/* "/Order/lines": where something stands in the schema; field may be NULL. */
+/* Appends a location in the schema, such as "/Order/lines". The field may be NULL. */
 void proto_place(const struct proto_message *m, const struct proto_field *f, struct bytes *out);
 
-/* tables.c: from a FileDescriptorSet. */
+/* tables.c: builds the tables from a FileDescriptorSet. */
 struct proto_schema *proto_tables(struct slice set);
-/* likeness.c: from the same set. */
+/* likeness.c: computes the digests from the same set. */
 void proto_set_digests(struct proto_schema *s, struct slice set);
 
 #endif

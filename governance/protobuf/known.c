@@ -6,7 +6,7 @@ enum { BILLION = 1000000000 };
 static const int64_t first_second = -62135596800, last_second = 253402300799; /* years 1 to 9999 */
 static const int64_t longest = 315576000000;                                  /* 10,000 years */
 
-/* ".5" as ".500": with 3, 6 or 9 digits, or nothing. */
+/* Writes the fraction with 3, 6 or 9 digits (".500" for .5), or nothing if it is zero. */
 static void add_nanos(char *out, size_t size, int64_t nanos)
 {
     if (nanos == 0)
@@ -19,8 +19,8 @@ static void add_nanos(char *out, size_t size, int64_t nanos)
         snprintf(out, size, ".%09d", (int)nanos);
 }
 
-/* Days since 1970-01-01 of a day of the Gregorian calendar, and back (Howard Hinnant's way: years
- * begin in March). */
+/* Convert a Gregorian date to days since 1970-01-01, and back (Howard Hinnant's algorithm, in
+ * which years begin in March). */
 static int64_t days_of(int64_t y, int m, int d)
 {
     y -= m <= 2;
@@ -67,7 +67,7 @@ bool known_duration_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZ
     return true;
 }
 
-/* Up to n digits; how many there were. */
+/* Reads up to n digits and returns how many it read. */
 static size_t read_digits(struct slice *s, size_t n, int64_t *out)
 {
     size_t i = 0;

@@ -1,4 +1,4 @@
-/* The texts that stand in JSON for times, spans and field masks. */
+/* The JSON string forms of Timestamp, Duration and FieldMask. */
 #ifndef PROTOBUF_KNOWN_H
 #define PROTOBUF_KNOWN_H
 
@@ -6,10 +6,11 @@
 
 #define KNOWN_TEXT_SIZE 48
 
-/* False: out of what the type may say. */
+/* These return false if the value is out of the type's range. */
 bool known_timestamp_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZE]);
 bool known_duration_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZE]);
-/* Appends "user.displayName" for "user.display_name"; false: that would not lead back. */
+/* Appends "user.displayName" for "user.display_name". Returns false if the conversion would not
+ * be reversible. */
 bool known_mask_put(struct slice path, struct bytes *out);
 
 bool known_timestamp_read(struct slice text, int64_t *seconds, int32_t *nanos);

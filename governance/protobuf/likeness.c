@@ -1,5 +1,5 @@
-/* Whether a serializer's schema is one that is already known, whatever the order of its fields;
- * and digests of what the tables leave out, such as options. */
+/* Checks whether a serializer's schema matches a known one, regardless of field order, and
+ * computes digests of what the tables leave out, such as options. */
 #include "protobuf/internal.h"
 #include "protobuf/wire.h"
 
@@ -48,7 +48,7 @@ static uint64_t hash_item(const struct wire_item *item, uint64_t path)
                                     : hash_number(item->value, path);
 }
 
-/* m: the message that has the item, or NULL if it is not known. */
+/* m is the message that contains the item, or NULL if unknown. */
 static uint64_t hash_option(const struct proto_message *m, const struct wire_item *item,
                             uint64_t path, uint32_t depth)
 {
@@ -150,8 +150,8 @@ static bool add_message(struct walk *w, const struct proto_message *a,
     return slice_eq(a->name, b->name);
 }
 
-/* A value names its message by position, so the order must be the same. The entries of maps move
- * with their fields. */
+/* A value identifies its message by position, so the order must be the same. Map entry types are
+ * skipped, because they move with their fields. */
 static bool add_declared(struct walk *w, struct proto_message *const *a, uint32_t a_n,
                          struct proto_message *const *b, uint32_t b_n)
 {

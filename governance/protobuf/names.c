@@ -50,7 +50,7 @@ const struct proto_symbol *proto_symbol_at(const struct proto_enum *e, int32_t n
         uint32_t i = (uint32_t)number - (uint32_t)e->symbol[0].number;
         return i < e->n ? &e->symbol[i] : NULL;
     }
-    while (from < to) { /* the first of equal ones */
+    while (from < to) { /* finds the first of equal numbers */
         uint32_t middle = from + (to - from) / 2;
         if (e->symbol[middle].number < number)
             from = middle + 1;

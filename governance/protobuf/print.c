@@ -1,6 +1,6 @@
-/* A value as JSON, in Protobuf's own mapping. It has been judged, so its nesting is bounded. On the
- * wire the fields of a message may come in any order, more than once and in pieces: they are
- * gathered first, and put in order. */
+/* Prints a value in Protobuf's JSON mapping. The value has been validated, so its nesting is
+ * bounded. On the wire, the fields of a message may come in any order, more than once and in
+ * pieces, so they are first gathered and sorted. */
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
@@ -19,8 +19,8 @@ struct item {
     uint32_t order;
 };
 
-/* Messages that are open have their items in one list, one behind the other. A run of it is named
- * by its indexes, since the list moves when it grows. */
+/* The items of all open messages are stored consecutively in one list. A span of it uses
+ * indexes, because the list moves when it grows. */
 struct span {
     uint32_t from, to;
 };
@@ -30,12 +30,14 @@ struct printer {
     struct proto_scratch *scratch;
     struct item *item;
     uint32_t n, cap, depth;
-    size_t end; /* of what may be written */
+    size_t end; /* limit on the output length */
     bool stopped;
-    bool readable; /* for people, not in the mapping */
+    bool readable; /* human-readable form, not the standard mapping */
 };
 
-enum { PRINT_DEPTH_MAX = 3 * PROTO_VALUE_DEPTH_MAX }; /* what an Any holds begins anew */
+enum {
+    PRINT_DEPTH_MAX = 3 * PROTO_VALUE_DEPTH_MAX
+}; /* the content of an Any has its own depth limit */
 
 static int by_field(const void *a, const void *b)
 {
@@ -53,8 +55,7 @@ static int by_oneof(const void *a, const void *b)
     return (x->order > y->order) - (x->order < y->order);
 }
 
-/* --- gathering -----------------------------------------------------------------------------------
- */
+/* ---- gathering ---- */
 
 static struct item *add_item(struct printer *p)
 {
@@ -62,7 +63,7 @@ static struct item *add_item(struct printer *p)
     return &p->item[p->n++];
 }
 
-/* What stands in the group that has begun. */
+/* Returns the contents of the group whose start tag was just read. */
 static struct slice read_group(struct wire *w)
 {
     const uint8_t *start = w->p, *last = w->p;
@@ -89,7 +90,8 @@ static void gather_bytes(struct printer *p, const struct proto_message *m, struc
     }
 }
 
-/* Of a oneof the member that came last counts, from where it began to be the last. */
+/* In a oneof, the last member wins. Only its items after the last item of any other member are
+ * kept. */
 static void settle_oneofs(struct printer *p, struct span all)
 {
     uint32_t kept = all.from, to = all.to;
@@ -105,7 +107,8 @@ static void settle_oneofs(struct printer *p, struct span all)
     p->n = kept;
 }
 
-/* The fields of a message whose bytes are those of all items of `of` together, in order. */
+/* Gathers and sorts the fields of a message whose encoding is the concatenation of the items in
+ * `of`. */
 static struct span gather(struct printer *p, const struct proto_message *m, struct span of)
 {
     struct span all = {p->n, 0};
@@ -122,7 +125,7 @@ static struct span gather(struct printer *p, const struct proto_message *m, stru
     return all;
 }
 
-/* The items from `from` on that are of the same field. */
+/* Returns the run of items that starts at `from` and belongs to one field. */
 static struct span same_field(const struct printer *p, struct span all, uint32_t from)
 {
     struct span r = {from, from};
@@ -131,8 +134,7 @@ static struct span same_field(const struct printer *p, struct span all, uint32_t
     return r;
 }
 
-/* --- scalars -------------------------------------------------------------------------------------
- */
+/* ---- scalars ---- */
 
 static void print_real(struct printer *p, double v, bool is_float)
 {
@@ -164,7 +166,7 @@ static void print_symbol(struct printer *p, const struct proto_enum *e, int32_t 
         json_put_int(&p->w, number);
 }
 
-/* JSON's numbers are doubles to many readers, so those of 64 bits are texts. */
+/* Many readers parse JSON numbers as doubles, so 64-bit integers are printed as strings. */
 static void print_number(struct printer *p, const struct proto_field *f, uint64_t v)
 {
     char text[24];
@@ -237,12 +239,11 @@ static void print_packed(struct printer *p, const struct proto_field *f, struct 
             print_scalar(p, f, &is);
 }
 
-/* --- messages ------------------------------------------------------------------------------------
- */
+/* ---- messages ---- */
 
 static void print_message(struct printer *p, const struct proto_message *m, struct span of);
 
-/* One value, of the items that it came in; none: what stands for nothing. */
+/* Prints one value from its items, or the zero value if there are none. */
 static void print_one(struct printer *p, const struct proto_field *f, struct span of)
 {
     static const struct wire_item none = {0};
@@ -261,13 +262,13 @@ static void put_key(const struct proto_field *f, const struct wire_item *is, str
     }
     json_writer_init(&p.w, out);
     print_scalar(&p, f, is);
-    if (out->n > 0 && out->p[0] == '"') { /* a number of 64 bits */
+    if (out->n > 0 && out->p[0] == '"') { /* a quoted 64-bit integer */
         memmove(out->p, out->p + 1, out->n - 2);
         out->n -= 2;
     }
 }
 
-/* An entry whose key comes again counts no more. */
+/* If a key occurs more than once, the last entry wins. */
 static void print_map(struct printer *p, const struct proto_field *f, struct span of)
 {
     const struct proto_field *key = proto_field_at(f->message, 1),
@@ -325,7 +326,7 @@ static void print_field(struct printer *p, const struct proto_field *f, struct s
         print_one(p, f, of);
 }
 
-/* Packed runs without a number in them. */
+/* Are all the items empty packed runs? */
 static bool is_nothing(const struct printer *p, struct span of)
 {
     for (uint32_t i = of.from; i < of.to; i++)
@@ -337,7 +338,7 @@ static bool is_nothing(const struct printer *p, struct span of)
 static bool is_empty(const struct printer *p, const struct proto_field *f, struct span of)
 {
     const struct wire_item *last = &p->item[of.to - 1].is;
-    if (f->repeated && f->packs) /* pieces without items */
+    if (f->repeated && f->packs) /* packed runs may be empty */
         return is_nothing(p, of);
     return !f->repeated && !f->presence && last->value == 0 && last->bytes.n == 0;
 }
@@ -385,7 +386,7 @@ static bool print_mask(struct printer *p, struct span all)
     return ok;
 }
 
-/* What an Any holds, if the schema has its type. */
+/* Prints the content of an Any, if the schema has its type. */
 static bool print_any(struct printer *p, const struct proto_message *any, struct span all)
 {
     struct span type = run_of(p, all, 1), value = run_of(p, all, 2);
@@ -415,7 +416,8 @@ static bool print_any(struct printer *p, const struct proto_message *any, struct
     return true;
 }
 
-/* False: it cannot stand in its own way, and stands as any other message. */
+/* Returns false if the value has no special JSON form and must be printed as an ordinary
+ * message. */
 static bool print_known(struct printer *p, const struct proto_message *m, struct span all)
 {
     char text[KNOWN_TEXT_SIZE];
@@ -450,7 +452,8 @@ static bool print_known(struct printer *p, const struct proto_message *m, struct
     }
 }
 
-/* The decimals, dates and times of standard.c. False: it is none of them, or incomplete. */
+/* Prints the decimals, dates and times of standard.c. Returns false for other types and for
+ * incomplete values. */
 static bool print_readable(struct printer *p, const struct proto_message *m, struct span all)
 {
     struct span first = run_of(p, all, 1);
@@ -477,7 +480,7 @@ static void print_message(struct printer *p, const struct proto_message *m, stru
 {
     if (p->w.out->n > p->end || ++p->depth > PRINT_DEPTH_MAX) {
         p->stopped = true;
-        json_put_null(&p->w); /* the text is thrown away */
+        json_put_null(&p->w); /* the output will be discarded */
         return;
     }
     uint32_t base = p->n;

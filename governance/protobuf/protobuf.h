@@ -1,9 +1,10 @@
-/* Protobuf (proto2, proto3 and editions): a .proto text compiled once into immutable tables, by
- * which any number of threads may judge values at the same time, each with its own scratch.
+/* Protobuf (proto2, proto3 and editions). A .proto text is compiled once into immutable tables,
+ * with which any number of threads may validate values concurrently, each with its own scratch
+ * space.
  *
- * A value is judged where it lies: nothing is copied, nothing recurses, and time is bounded by its
- * length. What a compiled schema is to others is one of its messages, the root; the whole schema is
- * reached from there. */
+ * A value is validated in place, without copying or recursion, in time bounded by its length.
+ * Callers refer to a compiled schema by one of its messages, the root, from which the whole
+ * schema is reachable. */
 #ifndef PROTOBUF_PROTOBUF_H
 #define PROTOBUF_PROTOBUF_H
 
@@ -12,12 +13,12 @@
 struct proto_message;
 struct proto_scratch;
 
-/* The row of this format in schema/schema.c. */
+/* This format's entry in the table in schema/schema.c. */
 extern const struct record_format proto_record_format;
 
-/* *out is the root: the message that options->type names, by its full name or its last part, else
- * the first of the text. ERR_INVALID or ERR_LIMIT, with the reason in *problem and *err, each of
- * which may be NULL. */
+/* *out receives the root: the message that options->type names, by its full name or its last
+ * component, or else the first message of the text. Fails with ERR_INVALID or ERR_LIMIT and the
+ * reason in *problem and *err, each of which may be NULL. */
 int proto_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                   const struct schema_options *options, struct proto_message **out,
                   struct schema_problem *problem, struct err *err);
@@ -26,12 +27,13 @@ void proto_free(struct proto_message *root);
 struct proto_scratch *proto_scratch_new(void);
 void proto_scratch_free(struct proto_scratch *scratch);
 
-/* The first problems, up to max (0 is allowed); the verdict is that of the first one, and behind
- * bytes that cannot be read there is none. */
+/* Validates a value and reports its first problems, up to max (0 is allowed). The first problem
+ * determines the verdict. Validation stops at malformed bytes. */
 enum schema_verdict proto_judge(const struct proto_message *m, struct slice value,
                                 struct proto_scratch *scratch, struct schema_problem *problems,
                                 size_t max, size_t *found);
-/* Protobuf's JSON mapping. proto_print appends what proto_judge accepts. */
+/* Protobuf's JSON mapping. proto_print appends to out, and prints only values that proto_judge
+ * accepts. */
 bool proto_print(const struct proto_message *m, struct slice value, struct proto_scratch *scratch,
                  struct bytes *out);
 bool proto_print_readable(const struct proto_message *m, struct slice value,
@@ -39,20 +41,22 @@ bool proto_print_readable(const struct proto_message *m, struct slice value,
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem);
 
-/* The message that a contract's type means, or NULL. */
+/* Returns the message that a contract's type selects, or NULL. */
 const struct proto_message *proto_typed(const struct proto_message *root, struct slice type);
 
-/* Serializers that use a schema registry write which message of the schema a value is: takes that
- * off the front of *index. NULL: it is none, or another than the contract's type; *problem, which
- * may be NULL, says so. */
+/* Serializers that use a schema registry write an index that selects one of the schema's
+ * messages. Consumes it from the front of *index and returns that message. Returns NULL if there
+ * is no such message or it is not the contract's type, with the reason in *problem, which may be
+ * NULL. */
 const struct proto_message *proto_indexed(const struct proto_message *root, struct slice *index,
                                           struct schema_problem *problem);
 
-/* Appends what they write for the root. */
+/* Appends the message index of the root. */
 void proto_put_index(const struct proto_message *root, struct bytes *out);
 
-/* Can `reader` read what was written under `writer`, as Protobuf's documentation has it; and does a
- * value under `older` stay valid under `newer` and mean the same? */
+/* proto_reads: can `reader` read what was written under `writer`, by the rules in Protobuf's
+ * documentation? proto_takes: does a value under `older` stay valid under `newer` and keep its
+ * meaning? */
 bool proto_reads(const struct proto_message *reader, const struct proto_message *writer,
                  struct schema_conflicts *found);
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,

@@ -1,4 +1,4 @@
-/* Protobuf as a format of records. */
+/* The record format for Protobuf. */
 #include "protobuf/internal.h"
 #include "protobuf/text.h"
 
@@ -40,7 +40,7 @@ static const char *needs(const void *compiled)
 static void normal(struct slice text, const struct schema_reference *refs, size_t refs_n,
                    struct bytes *out)
 {
-    (void)refs; /* with them and without, the form is the same */
+    (void)refs; /* the normal form does not depend on references */
     (void)refs_n;
     const struct proto_text t = {.text = text};
     struct proto_text_error error;

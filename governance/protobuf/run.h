@@ -1,24 +1,24 @@
-/* One value being judged: what validate.c and fault.c share. */
+/* The state of one validation, shared by validate.c and fault.c. */
 #ifndef PROTOBUF_RUN_H
 #define PROTOBUF_RUN_H
 
 #include "protobuf/internal.h"
 #include "protobuf/wire.h"
 
-/* A message that is open. */
+/* An open message. */
 struct frame {
     const struct proto_message *message;
-    const struct proto_field *field; /* of the frame below that it stands in; NULL: unknown there */
-    const uint8_t *at;               /* its tag there */
+    const struct proto_field *field; /* its field in the parent frame; NULL: unknown */
+    const uint8_t *at;               /* its tag in the parent frame */
     const uint8_t *start, *end;
-    uint32_t group;   /* the number that ends it; 0: it has a size */
-    uint32_t missing; /* required fields that have not come */
-    uint32_t bits;    /* where its own begin in the scratch: which have come */
+    uint32_t group;   /* field number of its end tag; 0: length-delimited */
+    uint32_t missing; /* required fields not yet seen */
+    uint32_t bits;    /* offset in the scratch of its required-field bitmap */
 };
 
 struct run {
     struct wire w;
-    const uint8_t *start, *end; /* of the value; w ends with the message at hand */
+    const uint8_t *start, *end; /* of the value; w ends with the current message */
     const struct proto_message *root;
     struct proto_scratch *scratch;
     struct frame *frame;
@@ -28,8 +28,8 @@ struct run {
     size_t max, found;
 };
 
-/* Notes what is wrong with a field (NULL: the message) of the topmost frame that begins at `at`.
- * Can judging go on behind it? */
+/* Records a problem with field f (NULL: the message) of the top frame, at position `at`. Returns
+ * whether validation can continue. */
 bool proto_fault(struct run *v, enum schema_verdict verdict, const struct proto_field *f,
                  const uint8_t *at, const char *rule, const char *fmt, ...)
     __attribute__((cold, format(printf, 6, 7)));

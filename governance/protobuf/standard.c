@@ -1,4 +1,4 @@
-/* Names and numbers of the fields are what these types are on the wire. */
+/* These definitions keep the field names and numbers, which determine the types on the wire. */
 #include "protobuf/standard.h"
 
 #define IN(package) "syntax = \"proto3\"; package " package "; "

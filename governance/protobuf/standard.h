@@ -1,11 +1,12 @@
-/* Files that serializers take every schema registry to know, and so never register: Google's common
- * types (google/type/money.proto, ...) and Confluent's. Protobuf's own come with libprotobuf. */
+/* Files that serializers expect every schema registry to know, and therefore never register:
+ * Google's common types (google/type/money.proto, ...) and Confluent's. Protobuf's own files
+ * come with libprotobuf. */
 #ifndef PROTOBUF_STANDARD_H
 #define PROTOBUF_STANDARD_H
 
 #include "base/slice.h"
 
-/* Its text, for ever; SLICE_NULL: it is none of them. */
+/* Returns the file's static text, or SLICE_NULL if it is not a standard file. */
 struct slice proto_standard_file(struct slice name);
 
 #endif

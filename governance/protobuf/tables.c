@@ -1,5 +1,5 @@
-/* From a FileDescriptorSet to the tables of a schema. libprotobuf has made and judged it, so it is
- * read as it stands. */
+/* Builds the tables of a schema from a FileDescriptorSet. libprotobuf has created and validated
+ * the set, so it is read without checks. */
 #include "protobuf/internal.h"
 #include "protobuf/wire.h"
 
@@ -19,9 +19,9 @@ struct features {
 /* The number of `features` in each kind of options. */
 enum { OF_ONEOF = 1, OF_ENUM = 7, OF_MESSAGE = 12, OF_FIELD = 21, OF_FILE = 50 };
 
-/* A message whose fields are made when all types are known; or an extension. */
+/* A message or an extension, whose fields are built once all types are known. */
 struct pending {
-    struct proto_message *m; /* of an extension: NULL */
+    struct proto_message *m; /* NULL for an extension */
     struct slice raw;
     struct slice scope;
     struct features features;
@@ -31,18 +31,18 @@ struct pending {
 struct builder {
     struct proto_schema *schema;
     struct arena *a;
-    struct map messages, enums; /* ".shop.v1.Order" -> what is made of it */
+    struct map messages, enums; /* ".shop.v1.Order" -> its table */
     struct pending *pending;
     size_t pending_n, pending_cap;
     struct bytes name;        /* scratch */
-    struct features features; /* of the file or message at hand */
-    bool edition;             /* the file at hand is of one */
-    bool own;                 /* it is one of Protobuf's own */
-    bool last;                /* it is the text itself */
-    uint32_t local;           /* where names go on behind its package */
+    struct features features; /* of the current file or message */
+    bool edition;             /* the current file uses editions */
+    bool own;                 /* the file is one of Protobuf's own */
+    bool last;                /* the file is the main file, not an import */
+    uint32_t local;           /* offset in names after the file's package */
 };
 
-/* The last item of a number: descriptors hold none twice that stands alone. */
+/* Returns the last item with this field number. Descriptors never repeat a singular field. */
 static struct wire_item get(struct slice raw, uint32_t number)
 {
     struct wire w = wire_of(raw);
@@ -86,7 +86,7 @@ static struct features inherit(struct features from, bool edition, struct slice 
     return from;
 }
 
-/* ".scope.name", good until the next call. */
+/* Returns ".scope.name", valid until the next call. */
 static struct slice join(struct builder *b, struct slice scope, struct slice name)
 {
     bytes_clear(&b->name);
@@ -108,7 +108,7 @@ static int by_number(const void *a, const void *b)
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* Of equal numbers the one that was declared first: names lie in the arena in that order. */
+/* Breaks ties by declaration order, which is the order of the names in the arena. */
 static int by_value(const void *a, const void *b)
 {
     const struct proto_symbol *x = a, *y = b;
@@ -135,7 +135,7 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
     e->n = count(raw, 2);
     e->symbol = arena_zalloc(b->a, e->n + 1, sizeof *e->symbol);
     e->by_name = arena_zalloc(b->a, e->n + 1, sizeof *e->by_name);
-    /* All names in one piece, so that their places tell the order. */
+    /* Store all names in one block, so that their addresses give the declaration order. */
     uint8_t *names = arena_alloc(b->a, raw.n + 1);
     for (uint32_t i = 0; wire_next(&w, &item);) {
         if (item.number != 2)
@@ -191,7 +191,7 @@ static void add_pending(struct builder *b, struct proto_message *m, struct slice
     b->pending[b->pending_n++] = (struct pending){m, raw, scope, b->features, b->edition};
 }
 
-/* The ranges of one kind; a message's end is the first number behind them. */
+/* Reads the ranges of one kind. In a message's descriptor, the end of a range is exclusive. */
 static struct proto_range *ranges(struct builder *b, struct slice raw, uint32_t number, uint32_t *n)
 {
     struct proto_range *list = arena_zalloc(b->a, count(raw, number) + 1, sizeof *list);
@@ -216,7 +216,7 @@ static struct slice *texts(struct builder *b, struct slice raw, uint32_t number,
     return list;
 }
 
-/* With all that stands within; nesting is bounded by text.cc. */
+/* Adds a message and its nested declarations. Nesting is bounded by text.cc. */
 static struct proto_message *add_message(struct builder *b, struct slice raw, struct slice scope)
 {
     struct proto_message *m = arena_zalloc(b->a, 1, sizeof *m);
@@ -250,8 +250,8 @@ static struct proto_message *add_message(struct builder *b, struct slice raw, st
     return m;
 }
 
-/* Files of these names are always libprotobuf's. Anybody may give a type the name of one in them.
- */
+/* Files with these names always come from libprotobuf. A type's name proves nothing, because any
+ * schema can reuse the name of a well-known type. */
 static bool is_own(struct slice file)
 {
     static const char *const list[] = {
@@ -281,7 +281,7 @@ static void add_file(struct builder *b, struct slice raw, bool last)
     b->schema->package = package;
     b->local = last && package.n > 0 ? (uint32_t)package.n + 1 : 0;
     b->schema->top = arena_zalloc(b->a, count(raw, 4) + 1, sizeof(void *));
-    b->schema->top_n = 0; /* that of the last file stays */
+    b->schema->top_n = 0; /* only the last file's list is kept */
     while (wire_next(&w, &item)) {
         if (item.number == 4)
             b->schema->top[b->schema->top_n++] = add_message(b, item.bytes, package);
@@ -369,7 +369,7 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
                                    (from->edition && !from->m));
 }
 
-/* Small numbers are found at once, as long as the list has not many holes. */
+/* Builds a direct lookup table for small field numbers, sized to limit the unused slots. */
 static void index_numbers(struct builder *b, struct proto_message *m)
 {
     uint32_t most = 4 * m->n + 16;
@@ -396,7 +396,7 @@ static void finish_message(struct builder *b, struct proto_message *m)
     index_numbers(b, m);
 }
 
-/* Extensions stand among the fields of what they extend. */
+/* Extensions are added to the fields of the message that they extend. */
 static void add_fields(struct builder *b)
 {
     struct wire_item item;
