@@ -1,4 +1,4 @@
-/* Subjects and versions that a path names. */
+/* Looks up the subject and version named in a request path. */
 #include "registry/internal.h"
 
 const struct view_subject *registry_find_subject(struct registry_ctx *x, struct registry_name *name,

@@ -1,4 +1,4 @@
-/* What the files of the registry room share. */
+/* Declarations private to the registry module. */
 #ifndef REGISTRY_INTERNAL_H
 #define REGISTRY_INTERNAL_H
 
@@ -7,16 +7,16 @@
 #include "base/json.h"
 
 enum {
-    REGISTRY_SCHEMAS_MAX = 1000,           /* in one answer that has their texts */
-    REGISTRY_SCHEMAS_MAX_BYTES = 16 << 20, /* of the same: anybody may ask */
-    REGISTRY_NAMES_MAX = 100000,           /* in one answer that has names or numbers */
+    REGISTRY_SCHEMAS_MAX = 1000,           /* per response that includes schema texts */
+    REGISTRY_SCHEMAS_MAX_BYTES = 16 << 20, /* per such response; any client may request one */
+    REGISTRY_NAMES_MAX = 100000,           /* per response that lists names or IDs */
     REGISTRY_REFERENCES_MAX = 64,
     REGISTRY_RULES_MAX = 500,
-    REGISTRY_SUBJECT_MAX_BYTES = 600, /* the longest topic, with more around it than people write */
-    REGISTRY_CONFLICTS_MAX = 50,      /* told one by one */
+    REGISTRY_SUBJECT_MAX_BYTES = 600, /* the longest topic name plus ample margin */
+    REGISTRY_CONFLICTS_MAX = 50,      /* conflicts reported individually */
 };
 
-/* In the paths of settings, the name of the whole registry. No new subject may have it. */
+/* Stands for the whole registry in /config and /mode paths. New subjects may not use this name. */
 #define REGISTRY_GLOBAL "__GLOBAL"
 
 /* Error codes: the first three digits are the HTTP status. */
@@ -54,7 +54,7 @@ struct registry_ctx {
     const struct registry_call *call;
     struct arena *arena;
     struct registry_answer *out;
-    bool would_resolve; /* an error then names the setting that would accept the schema */
+    bool would_resolve; /* errors then suggest `accept: resolvable` */
 };
 
 /* A subject in its context; name "" is the context itself. */
@@ -73,35 +73,35 @@ struct registry_files {
 struct registry_name registry_name_parse(struct slice path_context, struct slice text);
 struct slice registry_name_text(struct slice context, struct slice name, struct arena *a);
 bool registry_sees(const struct registry_ctx *x, const struct view_subject *s);
-/* The subject of the path; answers and returns false when it cannot be one. */
+/* Parses the subject in the path. If it is invalid, responds with an error and returns false. */
 bool registry_subject(struct registry_ctx *x, struct registry_name *out);
 
 /* ---- query.c ---- */
 /* The i-th value of a parameter, decoded; SLICE_NULL: there are no more. */
 struct slice registry_query(const struct registry_ctx *x, const char *name, size_t i);
-bool registry_flag(const struct registry_ctx *x, const char *name); /* only "true" is */
-/* Which part of a list is wanted. */
+bool registry_flag(const struct registry_ctx *x, const char *name); /* true only for "true" */
+/* The requested range of a list. */
 struct registry_page {
     size_t skip, left;
 };
 struct registry_page registry_page(const struct registry_ctx *x, size_t most);
-bool registry_page_take(struct registry_page *p); /* is the next one in it? */
-/* A whole number from least to INT32_MAX. */
+bool registry_page_take(struct registry_page *p); /* advances; true if the item is in the page */
+/* Parses an integer from `least` to INT32_MAX. */
 bool registry_number(struct slice text, int32_t least, int32_t *out);
 
 /* ---- answer.c ---- */
-void registry_json(struct registry_ctx *x, struct json_writer *w); /* begins the body of a 200 */
+void registry_json(struct registry_ctx *x, struct json_writer *w); /* starts a 200 response */
 void registry_fail(struct registry_ctx *x, enum registry_error code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void registry_need_token(struct registry_ctx *x);
-const char *registry_type_name(enum schema_format f); /* "AVRO"; NULL: a registry has none such */
+const char *registry_type_name(enum schema_format f); /* e.g. "AVRO"; NULL: not a registry type */
 bool registry_type_parse(struct slice name, enum schema_format *out);
-/* In the form that the call asks for, and what it refers to beside its own references (files.c).
- * version: whose it is, or NULL. */
+/* Returns the text in the format that the call requests. *files receives the references to a
+ * contract's imported files (files.c). version: the version that has this schema, or NULL. */
 struct slice registry_schema_text(struct registry_ctx *x, const struct view_schema *schema,
                                   const struct view_version *version, struct registry_files *files);
-/* The members of a schema; those of its place too, where `subject` is not NULL. Without the braces.
- */
+/* Writes a schema's JSON members, without the braces. If `subject` is not NULL, also writes the
+ * subject, version and ID. */
 void registry_put_schema(struct registry_ctx *x, struct json_writer *w,
                          const struct view_subject *subject, const struct view_version *version,
                          const struct view_schema *schema);
@@ -109,10 +109,11 @@ void registry_put_version(struct registry_ctx *x, const struct view_subject *sub
                           const struct view_version *version);
 
 /* ---- find.c ---- */
-/* Living, or with deleted=true any; answers and returns NULL when there is none. */
+/* Finds the subject in the path, including soft-deleted ones if `deleted`. If there is none,
+ * responds with an error and returns NULL. */
 const struct view_subject *registry_find_subject(struct registry_ctx *x, struct registry_name *name,
                                                  bool deleted);
-/* By its number, or "latest". */
+/* `text` is a version number or "latest". */
 const struct view_version *registry_find_version(struct registry_ctx *x,
                                                  const struct view_subject *s, struct slice text,
                                                  bool deleted);
@@ -120,8 +121,8 @@ const struct view_version *registry_version(const struct view_subject *s, int32_
 const struct view_version *registry_latest(const struct view_subject *s, bool deleted);
 
 /* ---- files.c ---- */
-/* The schema's own file and what it refers to, where a contract has all in one text; in the arena.
- * n 0: the text is all that there is. */
+/* Splits a contract's bundled text into the schema's own file and its references, allocated in
+ * the arena. out->n is 0 if there is nothing to split. */
 void registry_files(struct registry_ctx *x, const struct view_schema *s,
                     const struct view_version *version, struct slice text,
                     struct registry_files *out);
@@ -138,31 +139,32 @@ struct registration {
     size_t references_n;
     struct slice metadata, rules; /* canonical JSON, or NULL */
     int32_t version, id;          /* 0: unset */
-    uint8_t guid[16];             /* counts with an id only; zeros: one is made */
-    bool lenient;                 /* by registry_compile: Avro that only other registries accept */
+    uint8_t guid[16];             /* used only with an ID; zeros: generate one */
+    bool lenient;                 /* set by registry_compile: valid only as lenient Avro */
 };
 bool registry_body(struct registry_ctx *x, struct json_doc *doc);
 bool registry_read(struct registry_ctx *x, struct slice context, struct registration *out);
-/* Compiles it with its references, if need be leniently. Answers and returns false when it is no
- * schema. */
+/* Compiles the schema with its references, leniently if necessary. If it is invalid, responds
+ * with an error and returns false. */
 bool registry_compile(struct registry_ctx *x, struct slice context, struct registration *r,
                       struct schema **out);
-/* Answers and returns false if it compiled only leniently, unless the subject (which may be NULL)
- * is being imported or already has such a schema as its latest. */
+/* Responds with an error and returns false if the schema compiled only leniently, unless the
+ * subject (which may be NULL) is being imported or its latest version is also such a schema. */
 bool registry_is_valid(struct registry_ctx *x, struct registry_name name,
                        const struct view_subject *s, const struct registration *r);
 uint64_t registry_options(struct registry_ctx *x, struct slice context,
                           const struct registration *r); /* schema_custom_options */
-/* The version that has this schema already; where the metadata or rules were left out, those of the
- * version count. any_options: custom options are not compared. */
+/* Finds the version that already has this schema. Omitted metadata or rules match those of the
+ * version. any_options: custom options are not compared. */
 const struct view_version *registry_same(struct registry_ctx *x, const struct view_subject *s,
                                          const struct registration *r, bool deleted,
                                          bool any_options);
 
-/* Metadata and rules alone. */
+/* Reads only the metadata and rules. */
 bool registry_read_metadata(struct registry_ctx *x, const struct json_doc *doc,
                             struct registration *out);
-/* The member as canonical JSON, or NULL; answers and returns false when a client would stumble. */
+/* Reads the member as canonical JSON (NULL if absent). If clients could not use the rules,
+ * responds with an error and returns false. */
 bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, const char *member,
                          struct slice *out);
 
@@ -170,44 +172,45 @@ bool registry_read_rules(struct registry_ctx *x, const struct json_doc *doc, con
 struct registry_search {
     const struct registration *schema;
     const struct schema *compiled;
-    bool deleted;   /* such versions count too */
-    bool registers; /* otherwise it is a look-up */
+    bool deleted;   /* include soft-deleted versions */
+    bool registers; /* false: a lookup */
 };
-/* The version whose id a serializer with this schema uses, or NULL. For a contract it may be one of
- * the subject that view_topic_writers returns. */
+/* Returns the version whose ID a serializer with this schema should use, or NULL. For a
+ * contract, it may belong to the subject that view_topic_writers returns. */
 const struct view_version *registry_known(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q);
 /* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 
 /* ---- register.c ---- */
-/* Asks the catalogue: out->change, to be filled in further. r and s may be NULL. */
+/* Sets out->change to a catalogue request that the caller may complete. r and s may be NULL. */
 void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,
                      const struct view_subject *s, const struct registration *r);
 
 /* ---- proposal.c ---- */
 void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id);
-/* Would the contract no longer check something that it describes now? Such a schema is compatible,
- * as `{}` is with every JSON Schema, but only the team may decide on it. */
+/* Would the contract stop checking something that it describes now? Such a schema is compatible,
+ * as `{}` is with every JSON Schema, but only the team may approve it. */
 bool registry_drops_validation(struct registry_ctx *x, const struct view_subject *s,
                                const struct schema *newer);
-/* Answered: the same was proposed a moment ago. */
+/* If the same schema was proposed recently, responds with that proposal and returns true. */
 bool registry_proposed(struct registry_ctx *x, struct registry_name name,
                        const struct registration *r);
 
 /* ---- schemas.c ---- */
-/* "4b0e..." with or without hyphens; false: out of form. */
+/* Parses "4b0e...", with or without hyphens. False: malformed. */
 bool registry_guid_parse(struct slice text, uint8_t out[16]);
 void registry_put_text(struct registry_ctx *x, const struct view_schema *s);
 
 /* ---- level.c ---- */
 enum schema_level registry_level(const struct view *v, struct registry_name name);
-/* Beside the subject's living versions, or `only` one. Messages go into w, if not NULL. */
+/* Checks `newer` against the subject's live versions, or against `only` if that is set. Messages
+ * are also written to w unless it is NULL. */
 bool registry_compatible(struct registry_ctx *x, struct registry_name name,
                          const struct view_subject *s, const struct view_version *only,
                          const struct schema *newer, struct bytes *reasons, struct json_writer *w);
 
-/* ---- the resources, one function for each row of routes.def ---- */
+/* ---- route handlers, one for each row of routes.def ---- */
 #define REGISTRY_ROUTE(operation, ...) void registry_##operation(struct registry_ctx *x);
 #include "registry/routes.def"
 #undef REGISTRY_ROUTE

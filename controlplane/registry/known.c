@@ -1,12 +1,14 @@
-/* The version that a client's schema is, although its text may differ. */
+/* Finds the version that matches a client's schema, even if the texts differ. */
 #include "registry/internal.h"
 
 #include "policy/policy.h"
 
-/* Of the newest versions, each of which is compiled: a look-up may not cost a multiple of all. */
+/* Each candidate must be compiled, so only the latest versions are tried, to bound a lookup's
+ * cost. */
 enum { SIMILAR_MAX = 100, SIMILAR_MAX_BYTES = 1 << 20, SAME_VALUES_MAX = 4 };
 
-/* A contract has the files of a JSON Schema in one text, with other references than theirs. */
+/* A contract bundles a JSON Schema's files into one text, so its references differ from the
+ * client's. Compare the values that the schemas accept instead. */
 static const struct view_version *same_values(struct registry_ctx *x, const struct view_subject *s,
                                               const struct schema *compiled)
 {
@@ -36,7 +38,8 @@ static bool same_references(const struct registration *r, const struct view_sche
     return r->references_n == s->references_n;
 }
 
-/* What a client leaves out is not compared. Generated Avro classes inline all references. */
+/* Attributes that the client omits are not compared. Generated Avro classes inline all
+ * references. */
 static bool is_candidate(const struct registration *r, const struct view_schema *s, bool contract)
 {
     return s->format == r->format && (contract || !r->references_n || same_references(r, s)) &&
@@ -44,7 +47,7 @@ static bool is_candidate(const struct registration *r, const struct view_schema 
            (!r->rules.n || slice_eq(r->rules, s->rules));
 }
 
-/* The newest version that is at least so similar. */
+/* Returns the latest version whose likeness is at least `least`. */
 static const struct view_version *similar(struct registry_ctx *x, const struct view_subject *s,
                                           const struct registry_search *q, bool contract,
                                           enum schema_likeness least)
@@ -68,8 +71,8 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
     return NULL;
 }
 
-/* A serializer needs an id for its bytes. Only where a policy applies new schemas at once does one
- * with new defaults or options become a version. */
+/* A serializer only needs an ID that describes its bytes. A schema with new defaults or options
+ * becomes a new version only if a policy accepts new schemas automatically. */
 static enum schema_likeness least_likeness(const struct registry_ctx *x, const struct view_topic *t,
                                            bool registers)
 {

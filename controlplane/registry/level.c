@@ -1,10 +1,10 @@
-/* Levels of compatibility: which one counts, and what it says of a new schema. */
+/* Compatibility levels: finds the effective level and checks a new schema against it. */
 #include "registry/internal.h"
 
 #include "base/mem.h"
 #include "policy/policy.h"
 
-/* What a contract says, and a policy asks of it. */
+/* Combines the contract's level with the one that policies require. */
 static enum schema_level level_of(const struct view *v, const struct view_topic *t)
 {
     struct policy rules = policy_resolve(v->policy, v->policies_n, t->name);
@@ -14,7 +14,7 @@ static enum schema_level level_of(const struct view *v, const struct view_topic 
     return schema_level_both(own, least);
 }
 
-/* Where a contract says nothing, proposals are judged by the level of other subjects. */
+/* If the contract sets no level, proposals are checked at the level of an ordinary subject. */
 enum schema_level registry_level(const struct view *v, struct registry_name name)
 {
     bool is_key;
@@ -31,7 +31,7 @@ enum schema_level registry_level(const struct view *v, struct registry_name name
 struct comparison {
     struct registry_ctx *x;
     const struct schema *newer;
-    bool contract; /* otherwise the rules are those of Confluent's registry */
+    bool contract; /* false: use the rules of Confluent's registry */
     struct schema_conflicts found;
     struct bytes *reasons;
     struct json_writer *w;
@@ -89,7 +89,7 @@ static bool compare(struct comparison *c, enum schema_level level, const struct 
     }
     struct schema *older = view_schema_compile(c->x->view, v->schema);
     if (!older)
-        return true; /* nobody can use it any more */
+        return true; /* it no longer compiles, so no client can use it */
     bool back =
         !schema_level_is_backward(level) || compare_one_way(c, LEVEL_BACKWARD, older, v->version);
     bool forth =

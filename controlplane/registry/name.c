@@ -1,5 +1,5 @@
-/* Names of subjects. In the default context a name is written as it is, elsewhere as
- * ":.context:name"; a path below /contexts/{context} says it for names that do not. */
+/* Subject names. A name in the default context is written as is, and others as ":.context:name".
+ * A path under /contexts/{context} supplies the context for unqualified names. */
 #include "registry/internal.h"
 
 #include "base/codec.h"
@@ -9,7 +9,7 @@ static struct slice from(struct slice s, size_t at)
     return slice_of(s.p + at, s.n - at);
 }
 
-/* ":.dev:", ".dev" and "dev" are the same; "." and "" the default one. */
+/* ":.dev:", ".dev" and "dev" are equivalent. "." and "" mean the default context. */
 static struct slice context_name(struct slice s)
 {
     if (s.n && s.p[0] == ':')
@@ -90,7 +90,7 @@ void registry_redirect(const struct view *v, struct registry_call *call, struct 
     }
 }
 
-/* No control characters: names stand in logs, and on terminals. */
+/* Control characters are rejected because names appear in logs and on terminals. */
 static bool is_name(struct slice s)
 {
     bool good = s.n <= REGISTRY_SUBJECT_MAX_BYTES && utf8_valid(s);

@@ -1,7 +1,7 @@
-/* What a client is told whose schema is not one of the contract's. */
+/* Responses to a client whose schema is not a version of the contract. */
 #include "registry/internal.h"
 
-/* A client that tries again and again does not write into the catalogue each time. */
+/* Retries within this period are not written to the catalogue again. */
 enum { PROPOSAL_COUNTED_MS = 60 * 1000 };
 
 void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id)

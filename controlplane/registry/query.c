@@ -1,4 +1,4 @@
-/* Parameters of a query. What has no sense is passed over, as other registries do. */
+/* Query parameters. Invalid values are ignored, as in other registries. */
 #include "registry/internal.h"
 
 #include "base/codec.h"

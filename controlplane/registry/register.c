@@ -1,4 +1,4 @@
-/* Registering a schema, looking for one, and whether one would be taken. */
+/* Schema registration, lookup and compatibility checks. */
 #include "registry/internal.h"
 
 #include "base/check.h"
@@ -44,7 +44,7 @@ static void answer_compatible(struct registry_ctx *x, struct registry_name name,
         return;
     }
     struct slice problem = SLICE_NULL;
-    if (!compiles) { /* with verbose it is one of the reasons */
+    if (!compiles) { /* with verbose, report the error as a reason */
         struct json_doc doc = {0};
         int rc = json_parse(&doc, bytes_slice(&x->out->body), NULL, NULL);
         ASSERT(rc == 0);
@@ -87,7 +87,7 @@ void registry_check_version(struct registry_ctx *x)
         return;
     const struct view_subject *s = view_subject_by_name(x->view, name.context, name.name);
     bool latest = slice_eq_str(x->call->param[1], "latest");
-    if (latest && !(s && s->living_n)) { /* there is nothing that could break */
+    if (latest && !(s && s->living_n)) { /* no version to be incompatible with */
         answer_compatible(x, name, NULL, NULL);
         return;
     }
@@ -99,7 +99,7 @@ void registry_check_version(struct registry_ctx *x)
 
 /* ---- Registering ---- */
 
-/* The number of the next version may be given at any time. */
+/* A client may always specify the number of the next version. */
 static bool is_next(const struct view_subject *s, int32_t version)
 {
     return version == (s && s->versions_n ? s->version[s->versions_n - 1].version + 1 : 1);
@@ -127,7 +127,7 @@ static bool may_register(struct registry_ctx *x, struct registry_name name,
     return true;
 }
 
-/* What a client leaves out is taken over from the latest version. */
+/* Fills in what the client omitted from the latest version. */
 static void fill_from(struct registry_ctx *x, const struct view_subject *s, struct registration *r)
 {
     const struct view_version *latest = s ? registry_latest(s, false) : NULL;
@@ -173,8 +173,8 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
     x->out->change = q;
 }
 
-/* With normalize=true the text is kept in the form in which equal ones are the same bytes. That
- * form would lose custom options. */
+/* With normalize=true, stores the text in normal form, where equal schemas have equal bytes.
+ * Skipped for a schema with custom options, which that form would lose. */
 static void normalise(struct registry_ctx *x, struct slice context, struct registration *r)
 {
     struct schema_reference *refs = NULL;
@@ -189,7 +189,8 @@ static void normalise(struct registry_ctx *x, struct slice context, struct regis
     bytes_free(&text);
 }
 
-/* A contract's subject: somebody decides, or the policy for this topic has done so. */
+/* For a contract's subject, the schema becomes a proposal. It awaits a decision unless the
+ * topic's policy accepts it automatically. */
 static void propose(struct registry_ctx *x, struct registry_name name, const struct view_subject *s,
                     const struct registration *r, const struct schema *newer)
 {
@@ -207,7 +208,7 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
     bytes_free(&reasons);
 }
 
-/* A schema that resolves to the contract's gets an id, and the contract stays as it is. */
+/* Assigns an ID to a schema that resolves to the contract's, without changing the contract. */
 static void add_writer(struct registry_ctx *x, struct registry_name name,
                        const struct registration *r)
 {
@@ -231,7 +232,7 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
         x->would_resolve = resolves;
         propose(x, name, s, r, newer);
     } else if (may_register(x, name, r)) {
-        if (!r->id) /* an imported version has what it had */
+        if (!r->id) /* an imported version inherits nothing */
             fill_from(x, s, r);
         if (!r->id && is_next(s, r->version))
             r->version = 0;
@@ -249,8 +250,8 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     bytes_free(&reasons);
 }
 
-/* An adopted contract follows its application, also back to a schema that it has retired, as when
- * a column is changed and changed back. With the old id alone, every record would be rejected. */
+/* An adopted contract follows its application even back to a retired schema, as when a column is
+ * changed and then changed back. Merely returning the old ID would get every record rejected. */
 static bool returns_to(struct registry_ctx *x, struct registry_name name,
                        const struct view_version *v)
 {

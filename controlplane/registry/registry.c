@@ -1,4 +1,4 @@
-/* The way in and out: which function a call gets, and what the catalogue's answer means to it. */
+/* Dispatches calls to their handlers, and converts the catalogue's results into responses. */
 #include "registry/internal.h"
 
 #include "base/check.h"
@@ -46,7 +46,7 @@ void registry_delete_version(struct registry_ctx *x)
 
 /* ---- Results ---- */
 
-/* What the catalogue's reasons are called here. Anything else is told with its own HTTP status. */
+/* Maps the catalogue's reasons to registry error codes. Other errors are mapped by their class. */
 static enum registry_error code_of(const struct result *r)
 {
     static const struct {
@@ -85,7 +85,7 @@ static void answer_registered(struct registry_ctx *x, const struct request_subje
             registry_put_version(x, s, &s->version[i]);
             return;
         }
-    /* It has gone again meanwhile, or is not in this node's view yet. */
+    /* The version has been deleted since, or is not in this node's view yet. */
     struct json_writer w;
     registry_json(x, &w);
     json_begin_object(&w);

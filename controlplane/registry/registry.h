@@ -1,6 +1,7 @@
-/* The schema registry as Confluent's clients and tools know it (docs/reference/registry.md), pure:
- * a call and the view in; out comes an answer, or a change that the catalogue decides on, whose
- * result makes the answer. controlplane/api mounts it. */
+/* A schema registry that is compatible with Confluent's clients and tools
+ * (docs/reference/registry.md). The module is pure: given a call and the view, it returns either
+ * a response or a change for the catalogue to decide, whose result then yields the response.
+ * controlplane/api serves it. */
 #ifndef REGISTRY_REGISTRY_H
 #define REGISTRY_REGISTRY_H
 
@@ -22,13 +23,13 @@ enum { REGISTRY_PARAMS_MAX = 2 };
 
 struct registry_call {
     enum registry_operation operation;
-    struct slice context;                    /* of a path below /contexts/{context}; NULL: none */
-    struct slice param[REGISTRY_PARAMS_MAX]; /* of the path, decoded */
+    struct slice context;                    /* from /contexts/{context}; NULL: none */
+    struct slice param[REGISTRY_PARAMS_MAX]; /* path parameters, decoded */
     struct slice query, body;
-    struct slice client; /* the program that asks, as it calls itself; may be NULL */
-    bool trusted;        /* it has shown the operators' token */
+    struct slice client; /* the client program's own name; may be NULL */
+    bool trusted;        /* the caller presented the admin token */
     int64_t now_ms;
-    /* For lists: may who asks see this subject? NULL: all. */
+    /* Filters lists: may the caller see this subject? NULL: all are visible. */
     bool (*sees)(void *sees_arg, struct slice subject);
     void *sees_arg;
 };
@@ -36,33 +37,35 @@ struct registry_call {
 struct registry_answer {
     int status;
     struct bytes body; /* JSON; owned by the caller */
-    /* Not NULL: there is no answer yet. The catalogue decides, and registry_result answers. In the
-     * arena, like all that it points to. */
+    /* If not NULL, there is no response yet: the catalogue decides this change, and
+     * registry_result creates the response. It and everything that it points to are in the
+     * arena. */
     struct request_subject *change;
-    /* Where the change is done: what the answer is, or NULL: it comes from the result. */
+    /* The response body if the change succeeds; NULL: derive it from the result. */
     struct slice done;
-    /* With a proposal: a policy wants it to be accepted at once, for it is compatible. */
+    /* Set for a compatible proposal that this topic's policy accepts immediately. */
     const struct view_topic *accept;
     bool is_key;
 };
 
 void registry_call(const struct view *v, const struct registry_call *call, struct arena *a,
                    struct registry_answer *out);
-/* `change` and `done` are those of the answer before, or copies. The view has the change. */
+/* `change` and `done` come from registry_call's output, or are copies. The view must include the
+ * change. */
 void registry_result(const struct view *v, const struct request_subject *change, struct slice done,
                      const struct result *r, struct arena *a, struct registry_answer *out);
 
-/* Does the path belong to the registry, so that what goes wrong is told in its form? */
+/* Does the path belong to the registry, so that errors must use its format? */
 bool registry_has_path(struct slice path);
 /* {"error_code":..,"message":..}, and no other member. */
 void registry_put_error(struct bytes *out, int error_code, struct slice message);
-/* The registry's number for a problem that another part of the program has. */
+/* Maps an error from another module to a registry error code. */
 int registry_error_code(int status, struct slice problem_code);
 
-/* Where the path's subject stands for another, puts that into the call: an alias for its subject,
+/* Rewrites the call if the path's subject stands for something else: an alias for its target, or
  * __GLOBAL for the whole registry. Permissions are checked after this. */
 void registry_redirect(const struct view *v, struct registry_call *call, struct arena *a);
-/* "orders-value", or ":.dev:orders-value" in another context than the default one. */
+/* Returns "orders-value", or ":.dev:orders-value" outside the default context. */
 struct slice registry_subject_name(const struct registry_call *call, struct arena *a);
 
 #endif

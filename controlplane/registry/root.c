@@ -1,4 +1,4 @@
-/* What clients and tools ask of the registry itself. */
+/* Endpoints that describe the registry itself. */
 #include "base/version.h"
 #include "registry/internal.h"
 
@@ -65,7 +65,7 @@ void registry_list_contexts(struct registry_ctx *x)
         json_put_cstr(&w, ".");
     for (size_t i = 0, n = view_subjects_n(x->view); i < n && page.left; i++) {
         const struct view_subject *s = view_subject_at(x->view, i);
-        if (slice_eq(s->context, last)) { /* on to the next context: no name is above this one */
+        if (slice_eq(s->context, last)) { /* skip the context: "\xff" sorts after all names */
             size_t next = view_subject_find(x->view, s->context, SLICE_LIT("\xff"));
             i = next > i ? next - 1 : i;
             continue;

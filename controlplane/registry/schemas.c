@@ -1,9 +1,10 @@
-/* Schemas by their numbers: what deserializers ask. */
+/* Schema lookup by ID or GUID, as deserializers use it. */
 #include "registry/internal.h"
 
 #include "base/codec.h"
 
-/* The context of the path, or that of the parameter `subject`, which clients send for this. */
+/* The context comes from the path or from the `subject` parameter, which clients send for this
+ * purpose. */
 static struct slice context_of(struct registry_ctx *x)
 {
     struct slice subject = registry_query(x, "subject", 0);
@@ -25,7 +26,7 @@ static int32_t last_id(struct registry_ctx *x, struct slice context)
 {
     for (size_t i = view_schemas_n(x->view); i--;) {
         const struct view_schema *s = view_schema_at(x->view, i);
-        if (s && slice_eq(s->context, context)) /* none: no version has it any more */
+        if (s && slice_eq(s->context, context)) /* NULL: no version uses it any more */
             return s->id;
     }
     return 0;
@@ -49,7 +50,8 @@ void registry_get_schema(struct registry_ctx *x)
         put(x, s);
 }
 
-/* Stored records may name ids of another registry, whether or not their schemas are imported. */
+/* Stored records may contain IDs from another registry, whether or not their schemas are
+ * imported. */
 void registry_reserve_ids(struct registry_ctx *x)
 {
     struct registry_name name;
@@ -66,7 +68,7 @@ void registry_reserve_ids(struct registry_ctx *x)
     json_free(&doc);
 }
 
-/* The text as it is: of Avro and JSON Schema it is JSON. */
+/* Responds with the raw schema text, which is JSON for Avro and JSON Schema. */
 void registry_put_text(struct registry_ctx *x, const struct view_schema *s)
 {
     struct registry_files files;

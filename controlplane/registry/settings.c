@@ -1,10 +1,10 @@
-/* Levels of compatibility and modes: of a subject, of a context, of all. Those of a topic's
- * contract stand in the contract. */
+/* Compatibility levels and modes of a subject, a context or the whole registry. For a topic with
+ * a contract, the contract defines them. */
 #include "registry/internal.h"
 
 static const struct slice whole = SLICE_LIT("");
 
-/* Whom the call is about; without a subject in the path the whole context. */
+/* Finds what the call applies to: the subject in the path, or else the whole context. */
 static bool scope(struct registry_ctx *x, struct registry_name *name)
 {
     if (x->call->param[0].p)
@@ -23,7 +23,7 @@ static bool is_global(struct registry_name name)
     return !name.context.n && !name.name.n;
 }
 
-/* False: answered, because the contract of a topic says it. */
+/* Responds with an error and returns false if a topic's contract controls the setting. */
 static bool may_change(struct registry_ctx *x, struct registry_name name)
 {
     bool is_key;
@@ -39,7 +39,7 @@ static bool may_change(struct registry_ctx *x, struct registry_name name)
 
 /* ---- Configuration ---- */
 
-/* What is kept for clients, besides the level. */
+/* The settings, other than the level, that are stored for clients. */
 static bool is_setting(struct slice name)
 {
     static const char *const known[] = {
@@ -70,7 +70,7 @@ static void put_settings(struct json_writer *w, const struct json_doc *doc,
     }
 }
 
-/* As GET answers it ("compatibilityLevel") or as PUT takes it ("compatibility"). */
+/* `member` names the level: "compatibilityLevel" for GET, "compatibility" for PUT. */
 static void put_config(struct json_writer *w, const char *member, int32_t level,
                        struct slice config)
 {
@@ -115,8 +115,8 @@ void registry_get_subject_config(struct registry_ctx *x)
     get_config(x);
 }
 
-/* Some clients set a level whenever they register. Where that is in force already nothing has to be
- * done, and no token is needed. */
+/* Some clients set the level whenever they register. If that level is already in effect, the
+ * call changes nothing and needs no token. */
 static bool asks_for_nothing(struct registry_ctx *x, struct registry_name name,
                              const struct json_doc *doc, int32_t level)
 {
@@ -124,7 +124,7 @@ static bool asks_for_nothing(struct registry_ctx *x, struct registry_name name,
            (enum schema_level)level == registry_level(x->view, name);
 }
 
-/* What was set before and is not named stays; null unsets. */
+/* Merges new settings into the old. Omitted settings are kept, and null unsets one. */
 static struct slice merged(struct registry_ctx *x, const struct json_doc *sent, struct slice before)
 {
     struct bytes text = {0};

@@ -1,7 +1,7 @@
-/* Subjects and their versions, as they are. */
+/* Read-only endpoints for subjects and their versions. */
 #include "registry/internal.h"
 
-/* Which of the deleted are wanted too. */
+/* Whether to list live entries, soft-deleted entries or both. */
 struct wanted {
     bool living, deleted;
 };
@@ -12,7 +12,7 @@ static struct wanted wanted(const struct registry_ctx *x)
     return (struct wanted){.living = !only, .deleted = only || registry_flag(x, "deleted")};
 }
 
-/* The subjects that a prefix means, one after the other: those of one context, or of all. */
+/* Iterates over the subjects that match a prefix, in one context or in all. */
 struct range {
     struct registry_name prefix;
     size_t at;
@@ -23,14 +23,14 @@ static struct range range_begin(struct registry_ctx *x)
     struct slice text = registry_query(x, "subjectPrefix", 0);
     struct range r = {.prefix =
                           registry_name_parse(x->call->context, text.p ? text : SLICE_LIT(""))};
-    /* Without a context in the path or in the prefix: all of them. */
+    /* With no context in the path and no prefix, list all contexts. */
     r.prefix.anywhere |= !x->call->context.p && !text.n;
     if (!r.prefix.anywhere)
         r.at = view_subject_find(x->view, r.prefix.context, r.prefix.name);
     return r;
 }
 
-/* What only some callers may see is not counted beforehand. */
+/* Skips to the page offset using the view's counts, which is possible only without a filter. */
 static void range_skip(const struct registry_ctx *x, struct range *r, unsigned counted,
                        struct registry_page *page)
 {
@@ -45,7 +45,7 @@ static const struct view_subject *range_next(struct registry_ctx *x, struct rang
         const struct view_subject *s = view_subject_at(x->view, r->at++);
         bool fits = slice_starts(s->name, r->prefix.name);
         if (!r->prefix.anywhere && (!fits || !slice_eq(s->context, r->prefix.context)))
-            return NULL; /* they stand in order */
+            return NULL; /* subjects are sorted, so no more match */
         if (fits && s->name.n && registry_sees(x, s))
             return s;
     }
@@ -199,9 +199,9 @@ void registry_get_by_metadata(struct registry_ctx *x)
     registry_fail(x, SCHEMA_UNKNOWN, "Schema not found");
 }
 
-/* ---- Who refers to a version ---- */
+/* ---- References to a version ---- */
 
-/* Has any version this schema that is not deleted? */
+/* Does any live version use this schema? */
 static bool lives(const struct view *view, const struct view_schema *s)
 {
     const struct view_version *v;

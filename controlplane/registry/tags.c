@@ -1,5 +1,5 @@
-/* POST .../tags: a new version of the same schema with other tags, metadata or rules. Tags stand in
- * the metadata, where clients look for them too ("tags": {"Order.email": ["PII"]}). */
+/* POST .../tags: creates a version of the same schema with different tags, metadata or rules.
+ * Tags are stored in the metadata, where clients expect them ("tags": {"Order.email": ["PII"]}). */
 #include "registry/internal.h"
 
 /* Tags of one path, before they are written. */
@@ -91,7 +91,7 @@ static void put_tags(struct json_writer *w, const struct tagging *t)
     json_end_object(w);
 }
 
-/* The metadata with its tags changed. */
+/* Returns the metadata with the requested tag changes applied. */
 static struct slice tagged(struct registry_ctx *x, const struct json_doc *sent,
                            struct slice metadata, bool *good)
 {
