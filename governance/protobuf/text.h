@@ -1,10 +1,11 @@
-/* Schema texts of Protobuf, read and written by libprotobuf. Only text.cc and edition.cc know that
- * library and are C++; each function depends on its arguments alone.
+/* Reads and writes Protobuf schema texts with libprotobuf. Only text.cc and edition.cc use that
+ * library, and they are C++. Each function depends only on its arguments.
  *
- * A text is a .proto file (proto2, proto3 or an edition), or the base64 of a FileDescriptorProto,
- * as some serializers register it. References are files that it may import by their names; the text
- * may also bring them itself, each behind a line "//// file common/money.proto". Protobuf's own
- * (google/protobuf/timestamp.proto, ...) are there, and those of standard.h. */
+ * A text is a .proto file (proto2, proto3 or an edition), or the base64 of a
+ * FileDescriptorProto, as some serializers register it. References are files that it may import
+ * by name. The text may also embed them, each after a line such as "//// file
+ * common/money.proto". Protobuf's own files (google/protobuf/timestamp.proto, ...) and those of
+ * standard.h are always available. */
 #ifndef PROTOBUF_TEXT_H
 #define PROTOBUF_TEXT_H
 
@@ -26,16 +27,15 @@ struct proto_text_error {
 };
 
 enum proto_text_form {
-    PROTO_TEXT_SET,    /* all files that it takes, resolved, as a FileDescriptorSet; its own last */
-    PROTO_TEXT_PROTO,  /* its own as .proto text */
-    PROTO_TEXT_BASE64, /* its own as base64 of a FileDescriptorProto */
-    /* As .proto text that is the same for schemas that mean the same. References are not looked at:
-     * the types that come from them stand by their names, and options that they define are left
-     * out. */
+    PROTO_TEXT_SET,    /* a resolved FileDescriptorSet of all files; main file last */
+    PROTO_TEXT_PROTO,  /* the main file as .proto text */
+    PROTO_TEXT_BASE64, /* the main file as base64 of a FileDescriptorProto */
+    /* The normal form: .proto text that is identical for equivalent schemas. References are not
+     * read. Their types appear by name, and the options that they define are left out. */
     PROTO_TEXT_NORMAL,
 };
 
-/* Appends to out; false: *error says why. */
+/* Appends to out. On failure, returns false with the reason in *error. */
 bool proto_text_read(const struct proto_text *t, enum proto_text_form form, struct bytes *out,
                      struct proto_text_error *error);
 

@@ -1,4 +1,4 @@
-/* One value against its message, with a frame for each message that is open. */
+/* Validates one value against its message type, with a frame for each open message. */
 #include "protobuf/run.h"
 
 #include "base/ascii.h"
@@ -7,11 +7,11 @@
 
 struct proto_scratch {
     struct frame frame[PROTO_VALUE_DEPTH_MAX + 1];
-    uint64_t *bits; /* which required fields have come, of all open messages */
+    uint64_t *bits; /* bitmaps of required fields seen, for all open messages */
     uint32_t bits_cap;
 };
 
-/* What stands in a group that the schema does not know. */
+/* The message type used for the contents of an unknown group. */
 static const struct proto_range any_number = {1, INT32_MAX};
 static const struct proto_message anything = {.name = {(const uint8_t *)"(unknown)", 9},
                                               .open = (struct proto_range *)&any_number,
@@ -77,7 +77,7 @@ static bool close_frame(struct run *v)
     return true;
 }
 
-/* Readers cut a number to its field's bits without a word. */
+/* Readers silently truncate a number to the width of its field. */
 static bool fits(const struct proto_field *f, uint64_t value)
 {
     switch ((enum proto_type)f->type) {
@@ -150,7 +150,7 @@ static const char *const kind_names[] = {"a number of variable length",  "8 byte
                                          "a string, bytes or a message", "a group",
                                          "the end of a group",           "4 bytes"};
 
-/* A field that the schema does not know, or knows as something else. */
+/* Handles a field that is not in the schema, or has the wrong wire type. */
 static bool judge_other(struct run *v, const struct frame *in, const struct proto_field *f,
                         const uint8_t *at, const struct wire_item *item)
 {
@@ -173,7 +173,7 @@ static bool judge_other(struct run *v, const struct frame *in, const struct prot
            (item->kind != WIRE_BEGIN || open_frame(v, &anything, NULL, at, in->end, item->number));
 }
 
-/* The next field of the topmost frame, whatever it is. */
+/* Validates the next field of the top frame, in the general case. */
 static bool judge_item(struct run *v)
 {
     struct frame *in = &v->frame[v->frames_n - 1];
@@ -201,8 +201,8 @@ static bool judge_item(struct run *v)
     return item.kind != WIRE_VARINT || judge_number(v, f, at, item.value);
 }
 
-/* How many bytes the value of a field takes that is short and plain; 0: look closer. There are 11
- * bytes at p. */
+/* Returns the size of a short, valid scalar value, or 0 if it needs the slow path. At least 11
+ * bytes must be readable at p. */
 static inline size_t short_size(const struct proto_field *f, const uint8_t *p, size_t left)
 {
     size_t n = 1;
@@ -216,7 +216,7 @@ static inline size_t short_size(const struct proto_field *f, const uint8_t *p, s
     case PROTO_SINT32:
         while (n < 5 && p[n - 1] >= 0x80)
             n++;
-        return n < 5 ? n : 0; /* the fifth byte may say too much */
+        return n < 5 ? n : 0; /* a fifth byte may exceed 32 bits */
     case PROTO_INT64:
     case PROTO_UINT64:
     case PROTO_SINT64:
@@ -240,7 +240,7 @@ static inline size_t short_size(const struct proto_field *f, const uint8_t *p, s
     }
 }
 
-/* Opens a message whose size has one byte or two. False: look closer. */
+/* Opens a message whose length takes one or two bytes. Returns false if it needs the slow path. */
 static inline bool open_short(struct run *v, const struct proto_field *f, const uint8_t *at,
                               const uint8_t *p, const uint8_t *end)
 {
@@ -256,7 +256,8 @@ static inline bool open_short(struct run *v, const struct proto_field *f, const 
     return open_frame(v, f->message, f, at, p + n, 0);
 }
 
-/* Goes over what most values are made of, in few instructions, and stops before the rest. */
+/* The fast path: validates the common kinds of field in few instructions, and stops at any
+ * other. */
 static void judge_short(struct run *v)
 {
     enum { MOST = 2 + 10 }; /* a tag of two bytes, and a number */
@@ -319,7 +320,7 @@ static void judge_all(struct run *v)
     }
 }
 
-/* What a value is that is none of this message, where that is a common mistake; or NULL. */
+/* Describes an invalid value if it results from a common mistake; otherwise returns NULL. */
 static const char *mistaken(const struct run *v, struct slice value)
 {
     struct slice rest = value.n > 5 ? slice_of(value.p + 5, value.n - 5) : SLICE_NULL;

@@ -1,4 +1,4 @@
-/* Reading Protobuf's wire format where it lies, one item at a time. */
+/* Reads Protobuf's wire format in place, one item at a time. */
 #ifndef PROTOBUF_WIRE_H
 #define PROTOBUF_WIRE_H
 
@@ -13,8 +13,8 @@ struct wire {
 struct wire_item {
     uint32_t number;
     enum wire_kind kind;
-    uint64_t value;     /* of a varint, 64 and 32 */
-    struct slice bytes; /* of what has a size */
+    uint64_t value;     /* for WIRE_VARINT, WIRE_64 and WIRE_32 */
+    struct slice bytes; /* for WIRE_SIZED */
 };
 
 static inline struct wire wire_of(struct slice s)
@@ -55,7 +55,7 @@ static inline bool wire_sized(struct wire *w, struct slice *out)
     return true;
 }
 
-/* What follows the tag. */
+/* Reads what follows the tag. */
 static inline bool wire_payload(struct wire *w, struct wire_item *item)
 {
     switch (item->kind) {
@@ -72,7 +72,8 @@ static inline bool wire_payload(struct wire *w, struct wire_item *item)
     }
 }
 
-/* False: the end, or no wire format (then w->p is not w->end). Groups are a BEGIN and an END. */
+/* Returns false at the end of the input, or for malformed input (then w->p is not w->end). A
+ * group is returned as separate WIRE_BEGIN and WIRE_END items. */
 static inline bool wire_next(struct wire *w, struct wire_item *item)
 {
     const uint8_t *before = w->p;

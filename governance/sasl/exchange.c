@@ -6,7 +6,7 @@
 
 #include <openssl/crypto.h>
 
-/* Takes what stands before the next comma; the comma goes too. */
+/* Returns the text before the next comma, and consumes both. */
 static struct slice take_part(struct slice *rest)
 {
     const uint8_t *comma = rest->n ? memchr(rest->p, ',', rest->n) : NULL;
@@ -43,7 +43,7 @@ bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest)
     return true;
 }
 
-/* "=2C" and "=3D" stand for a comma and an equals sign, and nothing else does (RFC 5802, 5.1). */
+/* "=2C" and "=3D" encode a comma and an equals sign. No other escape is valid (RFC 5802, 5.1). */
 static bool set_user(struct sasl *s, struct slice escaped)
 {
     uint8_t name[SASL_USER_MAX];
@@ -84,7 +84,7 @@ enum sasl_next scram_first(struct sasl *s, struct slice message)
                              : "this is not a valid SCRAM client-first message");
     struct slice rest = bare, part = take_part(&rest);
     if (!attribute(part, 'n', &user) || !attribute(take_part(&rest), 'r', &nonce) ||
-        !nonce_ok(nonce)) /* "m=", an extension that must be understood, ends here too */
+        !nonce_ok(nonce)) /* also rejects "m=", a mandatory extension */
         return sasl_fail(s, "this is not a valid SCRAM client-first message");
     if (!set_user(s, user))
         return sasl_fail(
@@ -130,8 +130,8 @@ static bool binding_ok(const struct sasl *s, struct slice encoded)
     return ok;
 }
 
-/* Of the nonce the server's own part is looked at, as Kafka does: librdkafka before 2.7 sends the
- * client's part twice, and the proof is over all that was sent. */
+/* Like Kafka, check only the server's part of the nonce. librdkafka before 2.7 sends the
+ * client's part twice, and the proof covers everything that was sent. */
 static bool nonce_fits(const struct sasl *s, struct slice nonce)
 {
     struct slice own = slice_of(s->auth.p + s->nonce_at, s->nonce_n);

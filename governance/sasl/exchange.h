@@ -1,15 +1,15 @@
-/* Between the files of this room. */
+/* Declarations internal to the module. */
 #ifndef SASL_EXCHANGE_H
 #define SASL_EXCHANGE_H
 
 #include "sasl/sasl.h"
 
 enum sasl_step {
-    STEP_FIRST,   /* nothing has come */
-    STEP_LOOK_UP, /* SCRAM: waits for keys */
-    STEP_FINAL,   /* SCRAM: the client's proof is to come */
-    STEP_CHECK,   /* password or token are being checked */
-    STEP_REFUSED, /* OAUTHBEARER: the client knows that its token is refused, and must say so */
+    STEP_FIRST,   /* no message received yet */
+    STEP_LOOK_UP, /* SCRAM: waiting for the user's keys */
+    STEP_FINAL,   /* SCRAM: waiting for the client's proof */
+    STEP_CHECK,   /* the password or token is being checked */
+    STEP_REFUSED, /* OAUTHBEARER: the client must acknowledge the rejection */
     STEP_OVER,
 };
 
@@ -18,7 +18,8 @@ enum sasl_step {
 
 enum sasl_next sasl_fail(struct sasl *s, const char *why);
 bool sasl_set_user(struct sasl *s, struct slice name);
-/* "n,[a=NAME]," or "y,..." (RFC 5801): without channel binding. The name is still escaped. */
+/* Parses the GS2 header, "n,[a=NAME]," or "y,..." (RFC 5801), without channel binding. The name
+ * is still escaped. */
 bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest);
 
 enum sasl_next scram_first(struct sasl *s, struct slice message);

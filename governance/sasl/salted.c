@@ -1,4 +1,4 @@
-#define OPENSSL_SUPPRESS_DEPRECATED /* states of hashes that can be copied as they are */
+#define OPENSSL_SUPPRESS_DEPRECATED /* for hash states that can be copied as structs */
 #include "sasl/salted.h"
 
 #include "base/check.h"
@@ -6,7 +6,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
-/* Of a hash that is under way. */
+/* The state of a hash in progress. */
 struct state {
     enum scram_hash hash;
     union {
@@ -39,7 +39,7 @@ static void end(struct state *s, uint8_t out[SCRAM_KEY_MAX])
         SHA256_Final(out, &s->small);
 }
 
-/* Both hashes of HMAC, each behind its half of the key. */
+/* The inner and outer hash of HMAC, each after absorbing its padded key. */
 struct hmac {
     struct state inner, outer;
 };
@@ -67,7 +67,7 @@ static void begin_hmac(struct hmac *h, enum scram_hash hash, struct slice key)
     OPENSSL_cleanse(block, sizeof block);
 }
 
-/* of: what the inner hash has taken. */
+/* `of` is a copy of the inner hash that has absorbed the message. */
 static void end_hmac(const struct hmac *h, struct state *of, uint8_t out[SCRAM_KEY_MAX])
 {
     struct state outer = h->outer;

@@ -1,12 +1,13 @@
-/* A password salted and hashed over and over: PBKDF2 with HMAC (RFC 8018), which SCRAM calls Hi().
- * OpenSSL's own takes two to three times as long, because each round looks for its hash anew: what
- * a login by password costs, and a new password until it counts. Internal to the room. */
+/* PBKDF2 with HMAC (RFC 8018), which SCRAM calls Hi(). OpenSSL's implementation takes two to
+ * three times as long, because it looks up the hash again in each round. This function
+ * determines the cost of a password login, and the time until a new password takes effect.
+ * Internal to the module. */
 #ifndef SASL_SALTED_H
 #define SASL_SALTED_H
 
 #include "sasl/scram.h"
 
-/* By hash, salt and iterations of the keys. */
+/* Uses the hash, salt and iterations in `keys`. */
 void salted_password(const struct scram_keys *keys, struct slice password,
                      uint8_t out[SCRAM_KEY_MAX]);
 

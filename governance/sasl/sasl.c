@@ -1,4 +1,5 @@
-/* One login, step by step; PLAIN's and OAUTHBEARER's messages. SCRAM's are in exchange.c. */
+/* The steps of a login, and the messages of PLAIN and OAUTHBEARER. SCRAM's messages are in
+ * exchange.c. */
 #include "sasl/exchange.h"
 
 #include "base/check.h"
@@ -94,7 +95,7 @@ static enum sasl_next plain_take(struct sasl *s, struct slice message)
 
 /* ---- OAUTHBEARER ---- */
 
-/* The next `key=value` up to ^A. False: there is none. */
+/* Consumes the next `key=value`, which ends with ^A. Returns false if there is none. */
 static bool next_pair(struct slice *rest, struct slice *key, struct slice *value)
 {
     const uint8_t *end = rest->n ? memchr(rest->p, 1, rest->n) : NULL;
@@ -108,7 +109,7 @@ static bool next_pair(struct slice *rest, struct slice *key, struct slice *value
     return true;
 }
 
-/* b64token of RFC 6750, behind "Bearer" and blanks. */
+/* Extracts the b64token of RFC 6750 that follows "Bearer" and spaces. */
 static bool bearer_token(struct slice value, struct slice *token)
 {
     static const char others[] = "-._~+/=";
@@ -137,7 +138,7 @@ static enum sasl_next oauth_take(struct sasl *s, struct slice message)
     s->secret = SLICE_NULL;
     while (next_pair(&rest, &key, &value)) {
         if (!slice_eq_str(key, "auth"))
-            continue; /* host, port and extensions say nothing that is needed */
+            continue; /* host, port and extensions are not needed */
         if (s->secret.p || !bearer_token(value, &s->secret))
             return sasl_fail(s, "the client's message has no Bearer token");
     }
@@ -147,7 +148,7 @@ static enum sasl_next oauth_take(struct sasl *s, struct slice message)
     return SASL_TOKEN;
 }
 
-/* RFC 7628 section 3.2.2: the client hears why, and must answer before the login fails. */
+/* RFC 7628 section 3.2.2: the client receives the error and must respond before the login fails. */
 static enum sasl_next oauth_refused(struct sasl *s, struct bytes *out)
 {
     bytes_add_str(out, "{\"status\":\"invalid_token\"}");

@@ -79,7 +79,7 @@ void scram_keys_of_nobody(struct scram_keys *keys, enum scram_hash hash, struct 
     keys->salt_n = SCRAM_NEW_SALT_BYTES;
     scram_hmac(hash, secret, user, made);
     memcpy(keys->salt, made, SCRAM_NEW_SALT_BYTES);
-    /* Keys that no password gives: the hash of nothing that anybody has. */
+    /* Derive keys that match no known password. */
     scram_hmac(hash, secret, slice_of(made, SCRAM_NEW_SALT_BYTES), keys->stored_key);
     scram_hmac(hash, secret, slice_of(keys->stored_key, scram_key_bytes(hash)), keys->server_key);
 }

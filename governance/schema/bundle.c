@@ -31,7 +31,8 @@ void splice_apply(struct slice text, struct splice *list, size_t n, struct bytes
 
 static const struct json_limits limits = {.max_depth = 256};
 
-/* A text that refers to itself by its $id, or by nothing, is called by the reference's name now. */
+/* Appends a reference as a definition. Its $id is replaced with the reference's name, or added
+ * if it has none. */
 static bool add_definition(const struct schema_reference *ref, bool first, struct bytes *out)
 {
     struct json_doc doc = {0};
@@ -96,7 +97,7 @@ static bool find_given(void *arg, struct slice name, struct slice *text)
 static void avro_given(struct slice text, const struct schema_reference *refs, size_t n,
                        struct bytes *out)
 {
-    struct map given = {0}; /* by the names of the types */
+    struct map given = {0}; /* keyed by type name */
     struct bytes name = {0};
     for (size_t i = n; i-- > 0;) {
         bytes_clear(&name);
@@ -129,7 +130,7 @@ bool schema_bundle(enum schema_format format, struct slice text,
 {
     if (format == SCHEMA_JSON || format == SCHEMA_MSGPACK)
         return json_bundle(text, refs, refs_n, out);
-    if (format == SCHEMA_PROTOBUF) { /* as governance/protobuf reads it */
+    if (format == SCHEMA_PROTOBUF) { /* the form that governance/protobuf reads */
         bytes_add_slice(out, text);
         for (size_t i = 0; i < refs_n; i++)
             bytes_printf(out, "\n//// file %.*s\n%.*s", SLICE_FMT(refs[i].name),

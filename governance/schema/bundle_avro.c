@@ -1,18 +1,18 @@
-/* An Avro schema must define a type before it names it. So a type from elsewhere goes where it is
- * named first, and is only named after that. */
+/* An Avro schema must define a type before it refers to it. An external type is therefore
+ * inlined at its first use, and referred to by name after that. */
 #include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "schema/bundle.h"
 
-/* Types within one another, of all texts together: compilers take fewer, and threads have small
- * stacks. */
+/* The limit on type nesting across all texts. The compilers' limits are lower, and threads have
+ * small stacks. */
 enum { DEPTH_MAX = 256 };
 
 struct walk {
     struct arena arena;
     uint32_t depth;
-    const struct avro_source *from; /* NULL: names are spelled out, and nothing is taken */
+    const struct avro_source *from; /* NULL: expand names, but inline nothing */
     struct map defined;             /* names of types -> struct definition */
 };
 
@@ -20,10 +20,10 @@ struct definition {
     struct slice text, space; /* the namespace that applies in it */
 };
 
-/* A text on its way into the whole. */
+/* A text that is being added to the bundle. */
 struct text {
     const struct json_doc *doc;
-    struct slice pointer; /* where in the whole it begins */
+    struct slice pointer; /* its location in the bundle */
     struct splice *edit;
     size_t n, cap;
 };
@@ -69,8 +69,8 @@ static void add_edit(struct text *t, size_t from, size_t n, struct slice with)
 
 static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space);
 
-/* A type by its name: what nobody has is refused when the schema is compiled. whole: what the
- * definition replaces, which is the name or {"type": name}. */
+/* Handles a reference to a type by name. An unknown type is rejected later, when the schema is
+ * compiled. `whole` is the node that the definition replaces: the name or {"type": name}. */
 static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whole,
                       struct slice space)
 {
@@ -172,7 +172,7 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
             walk(b, t, json_get(doc, i, "type"), space_of(full));
 }
 
-/* In the order of the text, as a compiler goes. Each type is taken once. */
+/* Visits types in text order, as a compiler does. Each type is inlined once. */
 static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space)
 {
     if (at == JSON_NONE || b->depth == DEPTH_MAX)

@@ -1,4 +1,5 @@
-/* What a new version of a schema must keep, by the levels that schema registries know. */
+/* The compatibility that a new version of a schema must maintain, in the levels of schema
+ * registries. */
 #ifndef SCHEMA_COMPATIBLE_H
 #define SCHEMA_COMPATIBLE_H
 
@@ -6,9 +7,9 @@
 
 enum schema_level {
     LEVEL_NONE,
-    LEVEL_BACKWARD, /* who has the new version reads what was written under the one before */
-    LEVEL_BACKWARD_TRANSITIVE, /* ... under any before */
-    LEVEL_FORWARD,             /* who has the one before reads what is written under the new one */
+    LEVEL_BACKWARD,            /* the new version reads data of the previous one */
+    LEVEL_BACKWARD_TRANSITIVE, /* the new version reads data of all earlier ones */
+    LEVEL_FORWARD,             /* the previous version reads data of the new one */
     LEVEL_FORWARD_TRANSITIVE,
     LEVEL_FULL, /* both */
     LEVEL_FULL_TRANSITIVE,
@@ -20,13 +21,14 @@ const char *schema_level_name(enum schema_level level); /* "BACKWARD_TRANSITIVE"
 bool schema_level_is_transitive(enum schema_level level);
 bool schema_level_is_backward(enum schema_level level);
 bool schema_level_is_forward(enum schema_level level);
-/* What asks as much as either. */
+/* Returns the weakest level that is at least as strict as both. */
 enum schema_level schema_level_both(enum schema_level a, enum schema_level b);
 
-/* Does `newer` keep what the level asks, beside the versions before it (the latest first)? If not,
- * *found, which may be NULL, has the reasons, and *against, which may be NULL, the version that the
- * first of them is about. `newer` is the reader in conflicts of BACKWARD, the writer in those of
- * FORWARD. A comparison that takes too much work is a no (found->unknown). */
+/* Is `newer` compatible at this level with the earlier versions in `older` (latest first)? If
+ * not, *found receives the conflicts and *against the index of the version that the first
+ * conflict concerns; both may be NULL. `newer` is the reader in BACKWARD conflicts, and the
+ * writer in FORWARD conflicts. A comparison that takes too much work counts as incompatible
+ * (found->unknown). */
 bool schema_compatible(enum schema_level level, const struct schema *newer,
                        const struct schema *const *older, size_t n, struct schema_conflicts *found,
                        size_t *against);
