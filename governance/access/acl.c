@@ -28,7 +28,7 @@ static void visit_hosts(struct unfold *u)
     }
 }
 
-/* "team:shop" is told as what it is: Kafka's tools print any type. */
+/* "team:shop" is reported as "Team:shop", since Kafka's tools print any principal type. */
 static void visit_principals(struct unfold *u)
 {
     for (size_t i = 0; i < u->principals->n; i++) {
@@ -127,7 +127,7 @@ static bool name_matches(const struct acl *f, const struct acl *a)
                                               : slice_eq_str(a->name, "*");
 }
 
-/* Who has not logged in is "anonymous" here, and ANONYMOUS in Kafka's tools. */
+/* An unauthenticated client is "anonymous" in Writ and ANONYMOUS in Kafka's tools. */
 static bool is_nobody(struct slice principal)
 {
     return slice_eq_str(principal, "User:ANONYMOUS") || slice_eq_str(principal, "User:anonymous");
@@ -208,7 +208,7 @@ static void put_list(struct json_writer *w, const char *name, struct slice item)
     json_end_array(w);
 }
 
-/* 128 bits of what it says, so that the same ACL is the same document. */
+/* The name is a 128-bit hash of the ACL, so that the same ACL maps to the same document. */
 static void name_of(const struct acl *a, char name[ACL_GRANT_NAME_BYTES])
 {
     struct bytes key = {0};

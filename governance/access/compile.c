@@ -1,4 +1,4 @@
-/* Documents -> rules. */
+/* Compiles documents into access rules. */
 #include "access/internal.h"
 
 #include "base/check.h"
@@ -28,8 +28,8 @@ struct access_builder *access_begin(access_team_of *team_of)
     r->team_of = team_of;
     atomic_init(&r->refs, 1);
     arena_init(&r->arena, 0);
-    /* Names come from administrators and, as principals, from who has logged in: nobody who could
-     * aim at a bucket sees how long an answer takes. */
+    /* A fixed seed is safe: keys come from administrators and from authenticated principals, and
+     * no one who could target a bucket can observe the response time. */
     map_init(&r->subjects, 0x9e3779b97f4a7c15);
     return b;
 }
@@ -44,7 +44,7 @@ void access_set_base(struct access_builder *b, const struct access_rules *rules)
     b->rules->base = access_ref(rules->base ? rules->base : rules);
 }
 
-/* Kafka's: who may do this may look at it too. */
+/* Adds the describe operations that other operations imply, as in Kafka. */
 static uint32_t with_implied(uint32_t operations)
 {
     if (operations &
@@ -81,7 +81,7 @@ static void put_names(struct access_builder *b, const struct name_list *principa
         put(b, principals, resource, SLICE_LIT("*"), item);
 }
 
-/* Resources that are not named one by one. */
+/* Resource types whose permissions do not apply to individual names. */
 static const enum access_resource whole[] = {ACCESS_CLUSTER, ACCESS_TEAM,  ACCESS_PRODUCER,
                                              ACCESS_POLICY,  ACCESS_GRANT, ACCESS_QUOTA,
                                              ACCESS_AUDIT,   ACCESS_SECRET};
@@ -106,7 +106,7 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
         item.operations = access_role_operations(g->role, named[i].resource);
         put_names(b, &g->principals, named[i].resource, named[i].names, all, item);
     }
-    /* Who owns a topic may deny it to anybody: that must take nothing else from them. */
+    /* A topic's owner may deny it to anyone, so such a deny must not affect other resources. */
     if (g->deny && g->topics.n + g->groups.n + g->transactional_ids.n)
         return;
     for (size_t i = 0; i < WHOLE_N; i++) {
@@ -138,8 +138,8 @@ static void add_grant(struct access_builder *b, const struct grant *g)
     put_names(b, &g->principals, ACCESS_TOPIC, &g->topics, false, item);
     put_names(b, &g->principals, ACCESS_GROUP, &g->groups, false, item);
     put_names(b, &g->principals, ACCESS_TRANSACTIONAL_ID, &g->transactional_ids, false, item);
-    /* In Kafka it is the cluster's rights that let somebody change ACLs, users and quotas. Programs
-     * that watch a cluster may describe it: that shows no secret, and no audit log. */
+    /* In Kafka, cluster permissions control changes to ACLs, users and quotas. Monitoring tools
+     * may describe the cluster, but that must not expose secrets or the audit log. */
     bool changes = g->deny || g->operations & BIT(ACCESS_ALTER);
     for (size_t i = 0; g->cluster && i < WHOLE_N; i++)
         if (changes || (whole[i] != ACCESS_SECRET && whole[i] != ACCESS_AUDIT))
@@ -211,7 +211,8 @@ static int compare_raw(const void *a, const void *b)
     return cmp ? cmp : slice_cmp(x->item.rule, y->item.rule);
 }
 
-/* Every pattern that fits a name stands on the way up from the last item that is not behind it. */
+/* Sets the `up` links, so that every pattern that matches a name is on the chain that starts at
+ * the last item that sorts at or before the name. */
 static void link_items(struct part *p)
 {
     for (size_t i = 1; i < p->n; i++) {

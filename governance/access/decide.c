@@ -1,12 +1,12 @@
-/* One question, one answer. */
+/* Decides whether a principal may perform an operation. */
 #include "access/internal.h"
 
 #include "policy/host.h"
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* What a subject of the schema registry is about: ":context:shop.orders-value" is of shop.orders,
- * and so is "shop.orders-value/money.proto", a file of its contract. */
+/* Returns the topic of a registry subject. ":context:shop.orders-value" belongs to shop.orders,
+ * and so does "shop.orders-value/money.proto", a file of its contract. */
 static struct slice topic_of_subject(struct slice name)
 {
     if (name.n > 1 && name.p[0] == ':') {
@@ -25,8 +25,9 @@ static struct slice topic_of_subject(struct slice name)
     return name;
 }
 
-/* Who has rights over a topic has them over its subjects. Level and mode of a whole context, or of
- * all, bind every team as a policy does. */
+/* Normalizes the request. Permissions on a topic extend to its subjects. The level and mode of a
+ * context or of the whole registry bind every team, so changing them counts as changing a
+ * policy. */
 static struct access_question settled(const struct access_question *q)
 {
     struct access_question out = *q;
@@ -50,7 +51,7 @@ static bool is_from(const struct item *it, struct slice host)
     return it->hosts_n == 0;
 }
 
-/* The last item whose text is not behind the name, plus one. */
+/* Returns one more than the index of the last item that sorts at or before the name. */
 static size_t find(const struct part *p, struct slice name)
 {
     size_t from = 0, to = p->n;
@@ -64,8 +65,8 @@ static size_t find(const struct part *p, struct slice name)
     return from;
 }
 
-/* The first item that fits and denies or, if there is none, one that allows. A deny that leaves
- * reading alone counts only if its text has at least `least` bytes. */
+/* Returns the first matching deny or, failing that, a matching allow. A deny that does not
+ * include reading counts only if its text has at least `least` bytes. */
 static const struct item *search(const struct part *p, const struct access_question *q,
                                  size_t least)
 {
@@ -88,7 +89,7 @@ static const struct item *search(const struct part *p, const struct access_quest
     return found;
 }
 
-/* The parts that count for the principal: its own, everybody's, its teams'. */
+/* The parts that apply to a principal are its own, those of "*" and those of its teams. */
 enum { TEAMS_MAX = 65, SOURCES_MAX = 2 * (2 + TEAMS_MAX) };
 
 static size_t sources(const struct access_question *q, const struct part *out[SOURCES_MAX])
@@ -108,7 +109,7 @@ static size_t sources(const struct access_question *q, const struct part *out[SO
     if (added && added->everybody)
         out[n++] = &added->everybody->part[part];
     for (size_t i = 0; own && i < own->teams_n && i < TEAMS_MAX; i++) {
-        struct slice name = own->team_name[i]; /* the end of "team:name" */
+        struct slice name = own->team_name[i]; /* points into "team:name" */
         out[n++] = &own->team[i]->part[part];
         if (added && (more = map_get(&added->subjects, slice_of(name.p - team.n, name.n + team.n))))
             out[n++] = &more->part[part];
@@ -131,9 +132,10 @@ static const struct item *search_all(const struct access_question *q,
     return found;
 }
 
-/* A derived topic holds the records of its origin, so a deny to see those covers it. Handing a
- * record back is part of reading: only a deny that singles out the retry topics stops it, and not
- * one whose prefix covers them by accident ("*", "shop.*", "shop.orders.*"). */
+/* A derived topic holds its origin's records, so a deny to read or describe the origin covers it
+ * too. Handing a record back for retry is part of reading: it is blocked only by a deny that
+ * specifically targets the retry topics, not by a prefix that happens to cover them ("*",
+ * "shop.*", "shop.orders.*"). */
 static const struct item *search_named(const struct access_question *q,
                                        const struct part *const *source, size_t n)
 {
@@ -154,7 +156,8 @@ static const struct item *search_named(const struct access_question *q,
     return search_all(q, source, n, hands_back ? origin.name.n + 2 : 0);
 }
 
-/* May it do this with any one of that type? Yes, when something is allowed that is not denied. */
+/* Is the operation permitted on any resource of this type? It is if some allow is not overridden
+ * by a deny. */
 static const struct item *search_any(const struct access_question *q,
                                      const struct part *const *source, size_t n)
 {
@@ -177,7 +180,8 @@ static const struct item *search_any(const struct access_question *q,
     return denied;
 }
 
-/* What the members of teams may do without a Grant. asked: the resource before it was settled. */
+/* The permissions that team members have without a Grant. asked: the resource before settled()
+ * normalized it. */
 static bool by_team(const struct access_question *q, enum access_resource asked,
                     struct access_answer *out)
 {
@@ -190,8 +194,8 @@ static bool by_team(const struct access_question *q, enum access_resource asked,
     struct slice team = is_topic && q->name.p && q->rules->team_of
                             ? q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known)
                             : SLICE_NULL;
-    /* A contract for a new topic names its team, and the catalogue looks at that. A subject names
-     * none: without a topic it is no team's. */
+    /* A contract for a new topic names its team, which the catalogue checks. A subject names no
+     * team, so without a topic no team owns it. */
     bool is_new = !known && asked == ACCESS_TOPIC && q->need.operation == ACCESS_ALTER;
     bool any = !is_topic || !q->name.p || is_new;
     for (size_t i = 0; i < own->teams_n; i++) {
@@ -209,7 +213,7 @@ static void by_rules(const struct access_question *q, enum access_resource asked
     const struct part *source[SOURCES_MAX];
     size_t n = sources(q, source);
     bool named = q->name.p || q->need.resource == ACCESS_CLUSTER ||
-                 q->need.resource >= ACCESS_TEAM; /* all of these have rules for all or none */
+                 q->need.resource >= ACCESS_TEAM; /* these have no per-name rules */
     const struct item *it = named ? search_named(q, source, n) : search_any(q, source, n);
     if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
@@ -233,7 +237,7 @@ bool access_bounds_cover(const struct access_bounds *b, const struct name_list *
     return true;
 }
 
-/* What is left of its role to a token that is for some names only. */
+/* Restricts the role of a token that is limited to certain names. */
 static bool is_within_names(const struct access_bounds *b, const struct access_question *q)
 {
     switch (q->need.resource) {
@@ -241,9 +245,9 @@ static bool is_within_names(const struct access_bounds *b, const struct access_q
     case ACCESS_GROUP:
     case ACCESS_TRANSACTIONAL_ID:
         return !q->name.p || fits_bounds(b, q->name);
-    case ACCESS_PRODUCER: /* by its topics, which who has the document asks: access_bounds_cover */
+    case ACCESS_PRODUCER: /* the caller checks its topics: access_bounds_cover */
         return true;
-    case ACCESS_AUDIT: /* these tell of all topics and people */
+    case ACCESS_AUDIT: /* these cover all topics and principals */
     case ACCESS_SECRET:
         return false;
     default:
@@ -257,7 +261,7 @@ static bool is_within(const struct access_bounds *b, const struct access_questio
 {
     enum access_role role = b->role;
     if (role == ACCESS_ROLE_ADMINISTRATOR && b->topics_n)
-        role = ACCESS_ROLE_OWNER; /* of some topics: else it could make itself a token for all */
+        role = ACCESS_ROLE_OWNER; /* or it could create itself an unrestricted token */
     if (!(access_role_operations(role, q->need.resource) & BIT(q->need.operation)))
         return false;
     return b->topics_n == 0 || is_within_names(b, q);
@@ -317,7 +321,7 @@ bool access_has_cluster_acl(const struct access_question *q)
 
 /* ---- administrators ---- */
 
-/* What it takes to apply a Grant, whoever's it is. */
+/* Checks the permissions that are needed to apply any Grant. */
 static bool may_change_rights(struct access_question q)
 {
     static const struct access_need needs[] = {{ACCESS_ALTER, ACCESS_POLICY},
@@ -331,7 +335,7 @@ static bool may_change_rights(struct access_question q)
     return true;
 }
 
-/* From one of the hosts that the item names; without any, from one that no rule names. */
+/* Tests each host that the item names or, if it names none, a host that no rule names. */
 static bool administers_by(struct access_question q, const struct item *it)
 {
     if (it->deny || !(it->operations & BIT(ACCESS_ALTER)))

@@ -1,4 +1,4 @@
-/* What the files of the room share. */
+/* Declarations private to the access module. */
 #ifndef ACCESS_INTERNAL_H
 #define ACCESS_INTERNAL_H
 
@@ -8,40 +8,40 @@
 
 #include <stdatomic.h>
 
-/* Resources by a small number: what a subject's parts are found by. */
+/* Maps resource types to indexes into a subject's parts. */
 enum { PARTS = 4 + 8 };
 static inline unsigned part_of(enum access_resource resource)
 {
     return resource >= ACCESS_TEAM ? 4 + resource - ACCESS_TEAM : resource - ACCESS_TOPIC;
 }
 
-/* One name or beginning of names in one rule, for one principal. */
+/* One name or prefix of one rule, for one principal. */
 struct item {
     struct slice text; /* without the '*' */
     bool prefix;
     bool deny;
     bool is_acl; /* from a Grant's operations, not from a role */
     enum access_why why;
-    uint32_t operations; /* bits */
-    /* One more than the place of the next item, before this one in its part, that may fit a name
-     * which this one's text begins; 0: none. */
+    uint32_t operations; /* bit mask */
+    /* One more than the index of the nearest earlier item in this part that may match a name
+     * starting with this item's text; 0: none. */
     uint32_t up;
     struct slice rule;
-    const struct slice *host; /* hosts_n 0: any */
+    const struct slice *host; /* any host if hosts_n is 0 */
     size_t hosts_n;
 };
 
 struct part {
     struct item *item; /* sorted by text */
     size_t n;
-    uint32_t operations; /* that some item allows */
+    uint32_t operations; /* union of the allowed operations */
     bool denies;
 };
 
-/* Of a principal, of "*", or of "team:name". */
+/* The rules of a principal, of "*" or of "team:name". */
 struct subject {
     struct part part[PARTS];
-    struct subject **team; /* of these teams, which may have no rules of their own */
+    struct subject **team; /* its teams, which may have no rules of their own */
     struct slice *team_name;
     size_t teams_n, teams_cap;
 };
@@ -54,7 +54,7 @@ struct access_rules {
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */
     size_t items_n;
-    struct access_rules *base; /* a reference; it has the teams, and no base. NULL: none */
+    struct access_rules *base; /* counted reference; holds the teams and has no base; or NULL */
 };
 
 static inline const struct access_rules *with_teams(const struct access_rules *r)

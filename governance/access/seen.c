@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 struct kept {
-    struct access_seen_row row; /* its texts stand in `text` */
+    struct access_seen_row row; /* its strings point into `text` */
     uint32_t key_n;
     uint8_t text[]; /* the key: need, lengths, principal, host, name */
 };
@@ -49,7 +49,7 @@ static int compare_last(const void *a, const void *b)
     return (x->row.last_ms < y->row.last_ms) - (x->row.last_ms > y->row.last_ms);
 }
 
-/* Keeps so many at most, and nothing that is old. */
+/* Keeps at most `most` of the latest rows, and drops expired ones. */
 static void drop(struct access_seen *s, int64_t now_ms, size_t most)
 {
     if (s->n)
@@ -64,8 +64,8 @@ static void drop(struct access_seen *s, int64_t now_ms, size_t most)
     }
 }
 
-/* When it is full the older half goes: names that a client makes up push out others for a minute at
- * most, and cost a sort then. */
+/* Drops the older half of a full table, at most once a minute. Names that a client invents can
+ * thus displace others, and cost a sort, only that often. */
 static void sweep(struct access_seen *s, int64_t now_ms)
 {
     enum { EACH_MS = 60000 };
@@ -143,12 +143,12 @@ bool access_seen_next(const struct access_seen *s, size_t *at, struct access_see
     return true;
 }
 
-/* ---- as bytes: a head, then rows; numbers big-endian ---- */
+/* ---- serialization: a header, then rows; integers are big-endian ---- */
 
 static const char magic[8] = {'W', 'R', 'I', 'T', 's', 'e', 'e', '1'};
 enum {
-    HEAD_BYTES = sizeof magic + 8, /* how long the rows are, and their CRC */
-    ROW_BYTES = 3 + 3 + 2 * 8,     /* without its texts */
+    HEAD_BYTES = sizeof magic + 8, /* magic, length of the rows, their CRC */
+    ROW_BYTES = 3 + 3 + 2 * 8,     /* excluding the strings */
 };
 
 void access_seen_write(const struct access_seen *s, struct bytes *out)
@@ -158,7 +158,7 @@ void access_seen_write(const struct access_seen *s, struct bytes *out)
     bytes_add_be64(out, 0);
     for (size_t i = 0; i < s->n; i++) {
         const struct access_seen_row *r = &s->row[i]->row;
-        /* Bit 0: there is a name. The other bits continue the length of the principal. */
+        /* Bit 0: there is a name. The other bits are the high bits of the principal's length. */
         uint8_t flags = (uint8_t)((r->name.p != NULL) | r->principal.n >> 8 << 1);
         const uint8_t word[] = {
             (uint8_t)r->need.operation, (uint8_t)r->need.resource, flags,
@@ -176,7 +176,7 @@ void access_seen_write(const struct access_seen *s, struct bytes *out)
     be32_put(head + sizeof magic + 4, crc32c(0, head + HEAD_BYTES, n));
 }
 
-/* One row at p, of n bytes at most; 0: it is none. */
+/* Parses one row from at most n bytes at p. Returns its size, or 0 if it is invalid. */
 static size_t read_row(const uint8_t *p, size_t n, struct access_seen_row *r)
 {
     size_t principal_n = n < ROW_BYTES ? 0 : (size_t)p[2] >> 1 << 8 | p[3];

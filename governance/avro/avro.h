@@ -1,8 +1,9 @@
-/* Avro (specification 1.12): a schema text compiled once into an immutable tree of types, by which
- * any number of threads may judge binary values at the same time, each with its own scratch.
+/* Avro (specification 1.12). A schema is compiled once into an immutable tree of types. Any
+ * number of threads may validate binary values against it concurrently, each with its own
+ * scratch.
  *
- * A value is judged where it lies: nothing is copied or allocated, nothing recurses, and time is
- * bounded by its length, whatever counts and schemas say. */
+ * Values are validated in place, without copying, allocation or recursion. The time is bounded
+ * by the value's length, regardless of the schema or of the counts in the value. */
 #ifndef AVRO_AVRO_H
 #define AVRO_AVRO_H
 
@@ -11,12 +12,12 @@
 struct avro_schema;
 struct avro_scratch;
 
-/* The row of this format in schema/schema.c. */
+/* This format's entry in the table in schema/schema.c. */
 extern const struct record_format avro_record_format;
 
-/* Named types of the references may be used in the text, and in references behind their own. All
- * slices are borrowed during the call only. ERR_INVALID or ERR_LIMIT, with the reason in *problem
- * and *err, each of which may be NULL. */
+/* A reference's named types may be used in the text and in later references. Slices are borrowed
+ * only during the call. Fails with ERR_INVALID or ERR_LIMIT, with the reason in *problem and
+ * *err, each of which may be NULL. */
 int avro_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                  struct avro_schema **out, struct schema_problem *problem, struct err *err);
 /* The same, but accepts the invalid names and defaults that other registries hold. */
@@ -38,8 +39,8 @@ bool avro_inline(const struct avro_schema *s, struct bytes *out);
 enum schema_likeness avro_likeness(const struct avro_schema *writer,
                                    const struct avro_schema *known);
 
-/* Can everything that was written under `writer` be read with `reader`? If not, *found (NULL is
- * allowed) gets the reasons, in the reader's order. */
+/* Can `reader` read everything that was written with `writer`? If not, the reasons are stored in
+ * *found (which may be NULL), in the reader's order. */
 bool avro_reads(const struct avro_schema *reader, const struct avro_schema *writer,
                 struct schema_conflicts *found);
 /* The same, and every value keeps its meaning: logical types agree, and the branch that readers
@@ -48,20 +49,21 @@ bool avro_preserves(const struct avro_schema *reader, const struct avro_schema *
                     struct schema_conflicts *found);
 /* In addition no field, symbol or digit is lost, but the names of types may differ. */
 bool avro_resolves(const struct avro_schema *reader, const struct avro_schema *writer);
-/* The same for who does not know the writer's schema, as brokers and readers of single values: is a
- * value under `older` one under `newer`, byte for byte, and does it mean the same? */
+/* Compatibility for readers that do not know the writer's schema, such as brokers and readers of
+ * single values: is every value of `older` valid under `newer`, byte for byte, with the same
+ * meaning? */
 bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older,
                 struct schema_conflicts *found);
 
 struct avro_scratch *avro_scratch_new(void);
 void avro_scratch_free(struct avro_scratch *scratch);
 
-/* At most one problem: behind it no byte can be told from another. */
+/* Reports at most one problem, because the bytes after it cannot be interpreted. */
 enum schema_verdict avro_judge(const struct avro_schema *s, struct slice value,
                                struct avro_scratch *scratch, struct schema_problem *problem);
-/* Avro's JSON encoding. avro_print appends what avro_judge accepts. avro_encode also takes the
- * value of a union plainly when null is the only other branch, and fills in defaults for fields
- * that are missing. */
+/* Avro's JSON encoding. avro_print appends the JSON of any value that avro_judge accepts.
+ * avro_encode also accepts an unwrapped union value if the only other branch is null, and fills
+ * in defaults for missing fields. */
 bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scratch *scratch,
                 struct bytes *out);
 bool avro_print_readable(const struct avro_schema *s, struct slice value,

@@ -1,11 +1,11 @@
-/* Parsing Canonical Form and its fingerprint, as the specification has them. */
+/* Parsing Canonical Form and its fingerprint, as defined in the specification. */
 #include "avro/internal.h"
 
 #include "base/map.h"
 
 struct canonical {
     struct json_writer w;
-    struct map seen; /* named types that are written: from then on the name is enough */
+    struct map seen; /* named types already written in full */
 };
 
 static void write_type(struct canonical *c, const struct avro_type *t);

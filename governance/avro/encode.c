@@ -1,5 +1,5 @@
-/* From JSON to a binary value: examples that people write, and the defaults of a schema. Nesting is
- * bounded, and so is the work, since a default may try each branch of a union. */
+/* Encodes JSON as a binary value, for examples and for a schema's defaults. Nesting is bounded,
+ * and so is the work, since a default may try each branch of a union. */
 #include "avro/internal.h"
 
 #include "base/codec.h"
@@ -56,7 +56,7 @@ static bool encode_number(struct encoder *e, const struct avro_type *t, uint32_t
     return true;
 }
 
-/* JSON has no word for what is no number; Avro's own libraries write these. */
+/* JSON cannot represent NaN or infinity; Avro's own libraries write these strings. */
 static bool special(struct encoder *e, uint32_t node, double *v)
 {
     if (json_string_is(e->doc, node, SLICE_LIT("NaN")))
@@ -87,7 +87,7 @@ static bool encode_real(struct encoder *e, const struct avro_type *t, uint32_t n
     return true;
 }
 
-/* Bytes stand in JSON as a text whose characters are U+0000 to U+00FF. */
+/* In JSON, bytes are a string of the characters U+0000 to U+00FF. */
 static bool bytes_of(struct encoder *e, uint32_t node, struct slice *text)
 {
     uint8_t *out = arena_alloc(e->arena, text->n + 1);
@@ -134,7 +134,7 @@ static bool encode_text(struct encoder *e, const struct avro_type *t, uint32_t n
     return true;
 }
 
-/* A field that the value does not have: its default, from the schema's text. */
+/* Encodes the schema's default for a field that the value lacks. */
 static bool encode_default(struct encoder *e, const struct avro_type *t, uint32_t i, uint32_t node)
 {
     const struct avro_field *f = &t->field[i];
@@ -154,7 +154,7 @@ static bool encode_record(struct encoder *e, const struct avro_type *t, uint32_t
     uint32_t found = 0;
     if (json_type(e->doc, node) != JSON_OBJECT)
         return fail(e, node, "record", "must be an object");
-    e->steps -= (int64_t)t->n * e->doc->node[node].count / 16; /* what looking for members takes */
+    e->steps -= (int64_t)t->n * e->doc->node[node].count / 16; /* cost of member lookups */
     for (uint32_t i = 0; i < t->n; i++) {
         charge_bytes(e, t->field[i].name.n);
         uint32_t value = json_get_slice(e->doc, node, t->field[i].name);
@@ -206,7 +206,7 @@ static bool encode_branch(struct encoder *e, const struct avro_type *t, uint32_t
     return encode_value(e, t->part[i], node);
 }
 
-/* A default stands for the first branch that it fits. */
+/* A default is encoded as the first branch that it matches. */
 static bool encode_any(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
     struct schema_problem *problem = e->problem;

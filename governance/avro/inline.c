@@ -1,5 +1,5 @@
-/* A schema with references as one text: each named type is defined where it is first used, with
- * all its attributes. */
+/* Writes a schema and its references as one text. Each named type is defined, with all its
+ * attributes, where it is first used. */
 #include "avro/internal.h"
 
 #include "base/map.h"
@@ -15,7 +15,7 @@ struct inliner {
 
 static void put_type(struct inliner *n, const struct avro_type *t, uint32_t depth);
 
-/* The member whose name is at node i, as it stands. */
+/* Copies the member whose name is at node i. */
 static void put_member(struct inliner *n, const struct json_doc *doc, uint32_t i)
 {
     struct arena arena;

@@ -1,5 +1,5 @@
-/* Whether a serializer's schema is one that is already known. Avro libraries parse a schema and
- * print it again before they send it, so the texts are not compared, but the types. */
+/* Decides whether a serializer's schema matches a known one. Avro libraries parse and reprint a
+ * schema before sending it, so the types are compared instead of the texts. */
 #include "avro/internal.h"
 
 #include "base/map.h"
@@ -10,11 +10,11 @@ struct comparison {
     const struct avro_schema *writer, *known;
     struct arena arena;
     struct map seen; /* pairs of named types */
-    bool generated;  /* the writer's type names were made up by a framework */
-    bool renamed;    /* and they are not those of the known schema */
-    bool differs;    /* in something that does not affect the bytes */
+    bool generated;  /* a framework generated the writer's type names */
+    bool renamed;    /* generated names differ from the known schema's */
+    bool differs;    /* differs in a way that does not affect the bytes */
     bool adds;       /* the writer has an annotation that the known schema lacks */
-    int64_t steps;   /* that are left */
+    int64_t steps;   /* remaining work budget */
 };
 
 /* A JSON object in one of the schemas: a type or a field. JSON_NONE: a type given by its name. */
@@ -130,7 +130,8 @@ static void compare_annotations(struct comparison *c, struct object a, struct ob
 
 /* --- types --- */
 
-/* The record is validated with the known schema, so that one may be the stricter for a UUID. */
+/* Records are validated against the known schema, so it may require a UUID where the writer does
+ * not. */
 static bool same_meaning(const struct comparison *c, const struct avro_type *w,
                          const struct avro_type *k)
 {
