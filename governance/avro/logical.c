@@ -1,15 +1,15 @@
-/* Logical types. One that does not fit its type is ignored, as the specification has it, and warned
- * of. */
+/* Logical types. As the specification requires, one that does not apply to its underlying type
+ * is ignored. It causes a warning. */
 #include "avro/internal.h"
 
 #include "base/codec.h"
 
-enum { DECIMAL_DIGITS_EXACT = 38 }; /* that 128 bits hold; above, the number of bits decides */
+enum { DECIMAL_DIGITS_EXACT = 38 }; /* fits in 128 bits; beyond it, bit counts are compared */
 
 static const struct {
     const char *name;
     uint8_t kind;
-    uint8_t other; /* a second kind that may carry it */
+    uint8_t other; /* an alternative underlying type */
     uint8_t logical;
     uint32_t size; /* of a fixed; 0: any */
 } logicals[] = {
@@ -28,7 +28,7 @@ static const struct {
     {"duration", AVRO_FIXED, AVRO_FIXED, LOGICAL_NONE, 12},
 };
 
-/* Bits that a number of so many digits may need, one more for its sign. */
+/* The bits needed for a number with this many digits, including the sign. */
 static uint64_t digits_bits(uint64_t digits)
 {
     return digits * 3321928 / 1000000 + 2; /* log2(10) is 3.321928 */
@@ -86,7 +86,7 @@ struct slice logical_connect_name(const struct avro_schema *s, const struct avro
     return json_type(doc, name) == JSON_STRING ? json_raw(doc, name) : SLICE_LIT("");
 }
 
-/* An attribute of a type without a valid logical type, as it is written. */
+/* Returns the raw text of an attribute of a type that has no valid logical type. */
 static struct slice ignored(const struct avro_schema *s, const struct avro_type *t,
                             const char *name, const char *otherwise)
 {
@@ -119,7 +119,7 @@ static bool is_uuid(struct slice s)
     return true;
 }
 
-/* Two's complement, the highest byte first. */
+/* s is a big-endian two's complement integer. */
 static bool fits_precision(struct slice s, uint32_t precision)
 {
     uint8_t sign = s.n > 0 && s.p[0] & 0x80 ? 0xff : 0;

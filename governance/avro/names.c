@@ -1,4 +1,4 @@
-/* Names, namespaces and places of types. */
+/* Names, namespaces and schema locations of types. */
 #include "avro/internal.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* From a schema's text to its tree of types. Nesting is bounded by the text's
- * (AVRO_SCHEMA_DEPTH_MAX), so functions may call each other for what stands within. */
+/* Parses a schema text into its tree of types. Recursion is safe because the text's nesting is
+ * limited to AVRO_SCHEMA_DEPTH_MAX. */
 #include "avro/internal.h"
 
 #include "base/map.h"
@@ -72,7 +72,8 @@ static void warn(struct parser *p, uint32_t node, const char *message)
     bytes_free(&path);
 }
 
-/* Other registries do not validate names. valid: by the specification. */
+/* Lenient mode accepts any printable name, because other registries do not validate names.
+ * valid: the name conforms to the specification. */
 static bool accepts_name(const struct parser *p, struct slice name, bool valid)
 {
     bool printable = p->lenient && name.n > 0 && name.p[name.n - 1] != '.';
@@ -96,7 +97,7 @@ static const struct avro_type *find_type(struct parser *p, struct slice name, st
 {
     if (space.n == 0 || slice_find(name, '.') != NULL)
         return map_get(&p->types, name);
-    bytes_clear(&p->text); /* used too often to be kept */
+    bytes_clear(&p->text); /* scratch: too frequent to allocate in the arena */
     bytes_add_slice(&p->text, space);
     bytes_add_u8(&p->text, '.');
     bytes_add_slice(&p->text, name);
@@ -104,7 +105,7 @@ static const struct avro_type *find_type(struct parser *p, struct slice name, st
     return t != NULL ? t : map_get(&p->types, name);
 }
 
-/* A name that is used. Where its own namespace has none of it, one without a namespace is meant. */
+/* Resolves a type name. If the current namespace lacks it, tries the name without a namespace. */
 static const struct avro_type *parse_use(struct parser *p, uint32_t node, struct slice name,
                                          struct slice space)
 {
@@ -124,7 +125,7 @@ static const struct avro_type *parse_use(struct parser *p, uint32_t node, struct
     return t;
 }
 
-/* Registers the name of the type at node; *space becomes that of what stands within. */
+/* Registers the name of the type at node, and sets *space to the namespace of its nested types. */
 static bool parse_name(struct parser *p, uint32_t node, struct avro_type *t, struct slice *space)
 {
     uint32_t name = json_get(p->doc, node, "name"), own = json_get(p->doc, node, "namespace");
@@ -169,7 +170,7 @@ static bool parse_aliases(struct parser *p, uint32_t node, uint32_t *out)
     return true;
 }
 
-/* Names that must differ from each other; `seen` is the list's own map. */
+/* Rejects a duplicate name. `seen` holds the list's earlier names. */
 static bool unique(struct parser *p, struct map *seen, struct slice name, uint32_t node,
                    const char *what)
 {
@@ -312,7 +313,7 @@ static const struct avro_type *parse_object(struct parser *p, uint32_t node, str
     return t;
 }
 
-/* Branches are told apart by their names, and by their kinds where they have none. */
+/* Branches must differ in name or, if unnamed, in kind. */
 static const struct avro_type *parse_union(struct parser *p, uint32_t node, struct slice space)
 {
     struct avro_type *t = new_type(p, AVRO_UNION, node);
@@ -351,7 +352,7 @@ static const struct avro_type *parse_type(struct parser *p, uint32_t node, struc
     }
 }
 
-/* Defaults are judged last, when all types are whole. */
+/* Defaults are validated last, when all types are complete. */
 static bool check_defaults(struct parser *p, bool bounded)
 {
     struct map_iter it = {0};
@@ -394,7 +395,7 @@ static bool parse_document(struct parser *p, uint32_t i, struct slice text)
     int rc = json_parse(doc, arena_copy(p->arena, text), &limits, NULL);
     if (rc != 0) {
         uint32_t at = doc->error_offset;
-        doc->n = 0; /* no pointers into a broken tape */
+        doc->n = 0; /* keeps fail() from building a path from invalid nodes */
         return fail(p, (enum err_code)rc, 0, "malformed", "at byte %u: %s", at, doc->error);
     }
     p->schema->root = parse_type(p, 0, SLICE_LIT(""));

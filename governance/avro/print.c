@@ -1,5 +1,5 @@
-/* A binary value as JSON. It has been judged, so its nesting is bounded; what it says may still be
- * long, since names come from the schema. */
+/* Prints a binary value as JSON. The value has been validated, so its nesting is bounded, but
+ * the output may still be long because names come from the schema. */
 #include "avro/internal.h"
 #include "avro/reader.h"
 
@@ -11,7 +11,7 @@ struct printer {
     struct reader r;
     struct json_writer w;
     struct bytes text;
-    size_t end; /* of what may be written */
+    size_t end; /* limit on the output's length */
     bool stopped;
     const struct avro_schema *readable; /* NULL: Avro's own JSON encoding */
 };
@@ -56,7 +56,7 @@ static void print_real(struct printer *p, int size)
     }
 }
 
-/* Each byte as the character of that number. */
+/* Prints each byte as the code point with the same value. */
 static void print_bytes(struct printer *p, struct slice s)
 {
     bytes_clear(&p->text);
@@ -171,7 +171,7 @@ static void print_value(struct printer *p, const struct avro_type *t)
     if (p->w.out->n > p->end)
         stop(p);
     if (p->stopped)
-        json_put_null(&p->w); /* the text is thrown away */
+        json_put_null(&p->w); /* the output will be discarded */
     else if (print_readable(p, t))
         return;
     else if (t->kind == AVRO_RECORD)

@@ -1,5 +1,5 @@
-/* Logical values as people write them: 12.34, "2026-01-31", "09:30:00.000". Besides the logical
- * types of the specification, this knows the types that Kafka Connect and Debezium name. */
+/* Prints logical values in human-readable form: 12.34, "2026-01-31", "09:30:00.000". Supports
+ * the specification's logical types and the named types of Kafka Connect and Debezium. */
 #include "avro/internal.h"
 #include "avro/reader.h"
 
@@ -43,7 +43,7 @@ static const struct clock *clock_of(struct slice name)
     return NULL;
 }
 
-/* False: the year is not from 0 to 9999, or it is no time of day. */
+/* False: the year is outside 0 to 9999, or the value is not a valid time of day. */
 static bool put_clock(const struct clock *c, int64_t v, struct bytes *out)
 {
     enum { DAY_S = 24 * 60 * 60, DAYS_MAX = 3000000 };
@@ -79,7 +79,7 @@ static void put_uuid(struct slice s, struct bytes *out)
     bytes_add_u8(out, '"');
 }
 
-/* As ISO 8601 has it. */
+/* Prints an ISO 8601 duration. */
 static void put_duration(struct slice s, struct bytes *out)
 {
     uint32_t part[3] = {0}; /* months, days, milliseconds */

@@ -1,4 +1,4 @@
-/* Reading Avro's binary encoding where it lies. */
+/* Reads Avro's binary encoding in place. */
 #ifndef AVRO_READER_H
 #define AVRO_READER_H
 
@@ -9,7 +9,7 @@ struct reader {
     const uint8_t *p, *end;
 };
 
-/* False, here and below: the bytes end early, or are none of that kind. */
+/* All of these return false if the input is truncated or malformed. */
 static inline bool read_int(struct reader *r, int64_t *out)
 {
     uint64_t v;
@@ -45,15 +45,15 @@ static inline bool read_bytes(struct reader *r, uint64_t n, struct slice *out)
     return true;
 }
 
-/* With the length before them, as strings and bytes have it. */
+/* Reads length-prefixed bytes, the encoding of string and bytes. */
 static inline bool read_sized(struct reader *r, struct slice *out)
 {
     int64_t n;
     return read_long(r, &n) && n >= 0 && read_bytes(r, (uint64_t)n, out);
 }
 
-/* The beginning of an array's or a map's next block: how many items (0: the end), and how many
- * bytes they have if that is said, else -1. */
+/* Reads the header of the next array or map block: its item count (0: the end) and its size in
+ * bytes, or -1 if that is not given. */
 static inline bool read_block(struct reader *r, uint64_t *items, int64_t *size)
 {
     int64_t n;

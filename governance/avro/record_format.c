@@ -1,4 +1,4 @@
-/* Avro as a format of records. */
+/* The record_format implementation for Avro. */
 #include "avro/internal.h"
 
 #include "base/codec.h"
@@ -43,8 +43,8 @@ static const char *needs(const void *compiled)
     return "format.avro";
 }
 
-/* Copies the text from *from on up to each {"type":"int"} below a place where a type stands, and
- * then "int" for it. */
+/* Copies the text from *from on, replacing each type of the form {"type":"int"} under node `at`
+ * with "int". The caller copies the text after the last replacement. */
 static void shorten(const struct json_doc *doc, uint32_t at, size_t *from, struct bytes *out)
 {
     bool object = json_type(doc, at) == JSON_OBJECT;

@@ -1,6 +1,6 @@
-/* Can a reader's schema read what was written under another: with that one at hand (the
- * specification's schema resolution), or taking the bytes as they stand? Types that hold themselves
- * are met again and again, so each pair is looked at once. */
+/* Checks whether a reader's schema can read data written with another, either with the writer's
+ * schema available (the specification's schema resolution) or from the bytes alone. Types may be
+ * recursive, so each pair of types is examined only once. */
 #include "avro/internal.h"
 
 #include "base/map.h"
@@ -19,17 +19,17 @@ enum rules {
 struct resolver {
     const struct avro_schema *reader, *writer;
     enum rules rules;
-    struct map seen; /* pairs of types; what is not settled yet counts as readable */
+    struct map seen; /* pairs of types; one in progress counts as readable */
     uint32_t depth;
-    int64_t steps;                  /* that are left */
-    struct schema_conflicts *found; /* NULL: only whether it can */
+    int64_t steps;                  /* remaining work budget */
+    struct schema_conflicts *found; /* NULL: do not collect reasons */
 };
 
 static const char *const readable = "", *const unreadable = "x", *const told = "t";
 
 static bool reads(struct resolver *v, const struct avro_type *r, const struct avro_type *w);
 
-/* What to do about a rule, where the reader is the newer schema, and where the writer is. */
+/* For each rule, the remedy if the reader is the newer schema, and if the writer is. */
 static const char *const remedies[][3] = {
     {"default", "give the field a default", "keep the field"},
     {"fields", "keep the fields in their order, or let each value name its schema",
@@ -93,7 +93,7 @@ static struct slice last_part(struct slice name)
     return n > 0 ? slice_of(name.p + n + 1, name.n - n - 1) : name;
 }
 
-/* An alias without a namespace is one in the type's own. */
+/* An alias without a namespace is relative to the type's namespace. */
 static bool is_alias(const struct avro_schema *s, const struct avro_type *t, uint32_t list,
                      struct slice name)
 {
@@ -106,7 +106,7 @@ static bool is_alias(const struct avro_schema *s, const struct avro_type *t, uin
     return false;
 }
 
-/* Readers convert neither scales nor units, so they would get another value. */
+/* Readers do not convert scales or units, so a mismatch would change the value. */
 static bool same_meaning(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     const char *now = logical_name(r), *then = logical_name(w);
@@ -138,12 +138,12 @@ static bool same_name(struct resolver *v, const struct avro_type *r, const struc
                 SLICE_FMT(w->name));
 }
 
-/* The writer's field that the reader's i-th takes: by its name, or by one of its aliases. */
+/* Finds the writer's field for the reader's i-th field, by name or by alias. */
 static uint32_t find_field(struct resolver *v, const struct avro_type *r, uint32_t i,
                            const struct avro_type *w)
 {
     if (i < w->n && slice_eq(w->field[i].name, r->field[i].name))
-        return i; /* mostly it stands where it stood */
+        return i; /* usually at the same position */
     v->steps -= w->n / 8;
     for (uint32_t k = 0; k < w->n; k++)
         if (slice_eq(w->field[k].name, r->field[i].name))
@@ -154,10 +154,10 @@ static uint32_t find_field(struct resolver *v, const struct avro_type *r, uint32
     return w->n;
 }
 
-enum { NAME_TOLD_MAX = 50 }; /* twice in a remedy */
+enum { NAME_TOLD_MAX = 50 }; /* the name appears twice in a remedy */
 
-/* Was the reader's i-th field renamed? Then what stands in its place there has a name that is gone,
- * and a type that would do. */
+/* Was the reader's i-th field renamed? It was if the writer's field at that position has a
+ * compatible type and a name that the reader lacks. */
 static bool is_renamed(struct resolver *v, const struct avro_type *r, uint32_t i,
                        const struct avro_type *w)
 {
@@ -225,7 +225,7 @@ static bool reads_enum(struct resolver *v, const struct avro_type *r, const stru
     return ok && v->steps >= 0;
 }
 
-/* Fields, symbols and branches are told apart by their places alone. */
+/* Without the writer's schema, fields, symbols and branches are identified only by position. */
 static bool stands_record(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     bool ok = true;
@@ -291,7 +291,7 @@ static bool stands_kind(struct resolver *v, const struct avro_type *r, const str
     }
 }
 
-/* Numbers may grow, and texts and bytes are the same on the wire. */
+/* Numbers may be widened, and string and bytes have the same encoding. */
 static bool promotes(enum avro_kind from, enum avro_kind to)
 {
     if (from >= AVRO_INT && from <= AVRO_FLOAT)
@@ -330,7 +330,7 @@ static bool reads_kind(struct resolver *v, const struct avro_type *r, const stru
     }
 }
 
-/* The branches of a union that a named type could be taken for, if none has its full name. */
+/* Counts the union's branches that could match a named type when none has its full name. */
 static uint32_t similar_branches(const struct resolver *v, const struct avro_type *of,
                                  const struct avro_type *w, const struct avro_type **last)
 {
@@ -403,7 +403,7 @@ static bool reads_union(struct resolver *v, const struct avro_type *r, const str
     }
     v->found = found;
     if (!ok && found && meant)
-        return reads(v, meant, w); /* says why */
+        return reads(v, meant, w); /* to record the reason */
     return ok ||
            fail(v, r, w, "union", "has no branch that reads %.*s", SLICE_FMT(avro_branch_name(w)));
 }
@@ -414,7 +414,7 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
     const struct avro_type *pair[2] = {r, w};
     struct slice key = slice_of(pair, sizeof(pair));
     if (--v->steps < 0 || v->depth == DEPTH_MAX) {
-        v->steps = -1; /* the answer is none */
+        v->steps = -1; /* the result is unknown */
         return false;
     }
     const char *known = map_get(&v->seen, key);

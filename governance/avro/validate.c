@@ -1,4 +1,4 @@
-/* One binary value against its schema, with a frame for each record, array and map that is open. */
+/* Validates a binary value against its schema, using one frame per open record, array or map. */
 #include "avro/internal.h"
 #include "avro/reader.h"
 
@@ -9,10 +9,10 @@
 
 struct frame {
     const struct avro_type *type;
-    uint64_t index;       /* of the field or item that comes next */
-    uint64_t left;        /* items of the block at hand */
-    const uint8_t *block; /* where it must end, if it says so */
-    struct slice key;     /* of the map's entry at hand */
+    uint64_t index;       /* of the next field or item */
+    uint64_t left;        /* items left in the current block */
+    const uint8_t *block; /* end of the block, if it declares a size */
+    struct slice key;     /* key of the current map entry */
 };
 
 struct avro_scratch {
@@ -25,7 +25,7 @@ struct run {
     const struct avro_schema *schema;
     struct frame *frame;
     uint32_t frames_n;
-    int64_t steps; /* that are left */
+    int64_t steps; /* remaining work budget */
     enum schema_verdict verdict;
     struct schema_problem *problem;
 };
@@ -35,7 +35,7 @@ static void put_path(const struct run *v, struct bytes *out)
     for (uint32_t i = 0; i < v->frames_n; i++) {
         const struct frame *f = &v->frame[i];
         if (f->index == 0)
-            break; /* the fault is the frame's own */
+            break; /* the error is in the container itself */
         if (f->type->kind == AVRO_RECORD) {
             bytes_printf(out, "/%.*s", SLICE_FMT(f->type->field[f->index - 1].name));
         } else if (f->type->kind == AVRO_ARRAY) {
@@ -53,7 +53,7 @@ static void put_path(const struct run *v, struct bytes *out)
     }
 }
 
-/* Notes what is wrong, where in the value and where in the schema; returns false. */
+/* Records the error with its location in the value and in the schema. Returns false. */
 static bool fail(struct run *v, enum schema_verdict verdict, const struct avro_type *t,
                  const char *rule, const char *fmt, ...)
     __attribute__((cold, format(printf, 5, 6)));
@@ -102,7 +102,7 @@ static bool check_text(struct run *v, const struct avro_type *t, struct slice te
            fail(v, SCHEMA_MALFORMED, t, "string", "is not UTF-8 text");
 }
 
-/* A value without parts. */
+/* Validates a value that is not a container. */
 static bool judge_scalar(struct run *v, const struct avro_type *t)
 {
     int64_t number = 0;
@@ -146,7 +146,7 @@ static bool judge_scalar(struct run *v, const struct avro_type *t)
     return t->logical == LOGICAL_NONE || check_logical(v, t, number, bytes);
 }
 
-/* The short forms that most values have, in few instructions. False: look closer. */
+/* Fast path for the most common short encodings. False: use judge_scalar. */
 static inline bool judge_short(struct run *v, const struct avro_type *t)
 {
     const uint8_t *p = v->r.p;
@@ -176,7 +176,7 @@ static inline bool judge_short(struct run *v, const struct avro_type *t)
     return true;
 }
 
-/* The branch that the value says; NULL after a fault. */
+/* Reads a union's index and returns that branch, or NULL on error. */
 static const struct avro_type *branch(struct run *v, const struct avro_type *t)
 {
     int64_t i;
@@ -195,7 +195,7 @@ static bool next_block(struct run *v, struct frame *f)
 {
     int64_t size;
     uint64_t index = f->index;
-    f->index = 0; /* a fault is the array's own, not that of its last item */
+    f->index = 0; /* attribute errors to the array, not its last item */
     if (f->block != NULL && f->block != v->r.p)
         return fail(v, SCHEMA_MALFORMED, f->type, "block",
                     "a block's size differs from its declared size");
@@ -220,7 +220,7 @@ static bool next_key(struct run *v, struct frame *f)
     return true;
 }
 
-/* Goes through a record's fields up to the next that needs a frame. */
+/* Validates a record's fields up to the next one that needs a frame, and returns its type. */
 static const struct avro_type *next_field(struct run *v, struct frame *f)
 {
     const struct avro_type *t = f->type;
@@ -236,7 +236,7 @@ static const struct avro_type *next_field(struct run *v, struct frame *f)
     return NULL;
 }
 
-/* What stands next in the frame: NULL when it has ended, or after a fault. */
+/* Returns the type of the frame's next value, or NULL at its end or on error. */
 static const struct avro_type *next_part(struct run *v, struct frame *f)
 {
     const struct avro_type *t = f->type;
@@ -297,11 +297,12 @@ static enum schema_verdict judge_value(const struct avro_schema *s, struct slice
     return v.verdict;
 }
 
-/* What a value is that is no Avro of this schema, where that is a common mistake; or NULL. */
+/* If an invalid value results from a common mistake, returns a description of it; otherwise
+ * NULL. */
 static const char *mistaken(const struct avro_schema *s, struct slice value,
                             struct avro_scratch *scratch)
 {
-    /* What serializers put in front of a value: it begins so, and has so many bytes. */
+    /* Prefixes that serializers put before a value: their first bytes and total length. */
     static const struct {
         struct slice start;
         size_t n;
@@ -329,7 +330,8 @@ static const char *mistaken(const struct avro_schema *s, struct slice value,
     return is_json ? "is JSON text, not Avro's binary encoding" : NULL;
 }
 
-/* A prefix may be read as a field that breaks its logical type, so those are looked at too. */
+/* A prefix may be misread as a field that violates its logical type, so SCHEMA_INVALID is also
+ * checked for common mistakes. */
 enum schema_verdict avro_judge(const struct avro_schema *s, struct slice value,
                                struct avro_scratch *scratch, struct schema_problem *problem)
 {

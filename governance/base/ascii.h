@@ -1,4 +1,4 @@
-/* Most texts are ASCII, and short: told in a few instructions, where utf8_valid looks closer. */
+/* A fast ASCII check. Most strings are short and ASCII, so it usually avoids calling utf8_valid. */
 #ifndef BASE_ASCII_H
 #define BASE_ASCII_H
 
@@ -8,7 +8,7 @@
 #include <emmintrin.h>
 #endif
 
-/* More than 16 bytes; the last part overlaps the one before. */
+/* Requires n > 16. The last load may overlap the previous one. */
 static inline bool is_ascii_long(const uint8_t *p, size_t n)
 {
 #if defined(__SSE2__)
@@ -46,7 +46,7 @@ static inline bool is_ascii(struct slice s)
     return ((a | b) & UINT64_C(0x8080808080808080)) == 0;
 }
 
-/* The same of n bytes at p, where more may be read: all before end. */
+/* Like is_ascii for the n bytes at p, but may read beyond them up to `end`. */
 static inline bool is_ascii_before(const uint8_t *p, size_t n, const uint8_t *end)
 {
 #if defined(__SSE2__)

@@ -1,5 +1,4 @@
-/* The bytes of a JSON text that readers pass over: white space, digits, and what is plain in a
- * string. */
+/* Scanners that skip runs of JSON text: white space, digits and ordinary string characters. */
 #ifndef BASE_JSON_SCAN_H
 #define BASE_JSON_SCAN_H
 
@@ -14,7 +13,7 @@ static inline bool json_is_digit(uint8_t c)
     return (uint8_t)(c - '0') < 10;
 }
 
-/* From p on, the first byte that is no white space, or end. */
+/* Returns the first byte at or after p that is not white space, or end. */
 const uint8_t *json_skip_spaces(const uint8_t *p, const uint8_t *end);
 
 static inline const uint8_t *json_skip_space(const uint8_t *p, const uint8_t *end)
@@ -23,20 +22,20 @@ static inline const uint8_t *json_skip_space(const uint8_t *p, const uint8_t *en
 }
 
 #if defined(__SSE2__)
-/* Bit i: byte i needs a look. */
+/* Sets bit i if byte i is a quote, a backslash, a control character or not ASCII. */
 static inline unsigned json_scan_chunk(const uint8_t *p)
 {
     __m128i v = _mm_loadu_si128((const __m128i *)(const void *)p);
     __m128i quote = _mm_cmpeq_epi8(v, _mm_set1_epi8('"'));
     __m128i slash = _mm_cmpeq_epi8(v, _mm_set1_epi8('\\'));
-    /* Signed: bytes from 0x80 on are negative, so both ends in one comparison. */
+    /* The comparison is signed, so it catches both control characters and bytes from 0x80 up. */
     __m128i low = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
     return (unsigned)_mm_movemask_epi8(_mm_or_si128(_mm_or_si128(quote, slash), low));
 }
 #endif
 
-/* The first byte from p on that needs a look: quote, backslash, control or not ASCII; or end. The
- * text begins at begin. */
+/* Returns the first quote, backslash, control character or non-ASCII byte at or after p, or end.
+ * `begin` is the start of the text. */
 static inline const uint8_t *json_scan_plain(const uint8_t *begin, const uint8_t *p,
                                              const uint8_t *end)
 {
@@ -46,7 +45,7 @@ static inline const uint8_t *json_scan_plain(const uint8_t *begin, const uint8_t
         if (mask != 0)
             return p + __builtin_ctz(mask);
     }
-    if (end - begin >= 16) { /* the last few, together with some that were passed */
+    if (end - begin >= 16) { /* load the tail, overlapping earlier bytes */
         unsigned mask = json_scan_chunk(end - 16) >> (16 - (end - p));
         return mask != 0 ? p + __builtin_ctz(mask) : end;
     }

@@ -1,11 +1,11 @@
-/* splitmix64: numbers that spread, not secret ones. A seed gives the same row on every machine; the
- * state is one word that the caller keeps. */
+/* splitmix64, a pseudorandom generator that is not cryptographically secure. A seed gives the
+ * same sequence on every machine. The state is one word that the caller keeps. */
 #ifndef BASE_RANDOM_H
 #define BASE_RANDOM_H
 
 #include <stdint.h>
 
-/* What a state of x gives next: also a hash of x. */
+/* Returns the next output for state x. Also usable as a hash of x. */
 static inline uint64_t random_mix(uint64_t x)
 {
     x += 0x9e3779b97f4a7c15u;
@@ -21,7 +21,7 @@ static inline uint64_t random_next(uint64_t *state)
     return x;
 }
 
-/* From 0 to n - 1; n is not 0. */
+/* Returns a number from 0 to n - 1. n must not be 0. */
 static inline uint64_t random_below(uint64_t *state, uint64_t n)
 {
     return random_next(state) % n;
