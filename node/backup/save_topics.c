@@ -1,5 +1,5 @@
-/* Which topics a run saves, and what it keeps of those that were deleted since the last run: their
- * records, their definition and the offsets of their groups. */
+/* Selects the topics that a run saves. For topics deleted since the last run, the backup keeps
+ * their records, their definition and the offsets of their groups. */
 #include "backup/save.h"
 
 #include "backup/saved.h"
@@ -47,7 +47,7 @@ int save_list_topics(struct save *s, struct err *err)
     return 0;
 }
 
-/* ---- topics that the cluster has ---- */
+/* ---- existing topics ---- */
 
 static bool has_records(const struct manifest_topic *t)
 {
@@ -57,8 +57,8 @@ static bool has_records(const struct manifest_topic *t)
     return false;
 }
 
-/* The cluster's topic has another id than the one in the backup. It continues that one only if it
- * was restored from it; otherwise the backup has the only copy of the old records. */
+/* Handles a topic whose ID differs from the one in the backup. It continues the saved topic only
+ * if it was restored from it; otherwise the backup has the only copy of the old records. */
 static int adopt(struct save *s, struct manifest_topic *t, const struct save_topic *now, bool *yes,
                  struct err *err)
 {
@@ -75,7 +75,7 @@ static int adopt(struct save *s, struct manifest_topic *t, const struct save_top
         }
     int rc = records_go_on(&s->k, s->place, t, now->bound, now->partitions_n, yes, err);
     for (size_t k = 0; rc == 0 && *yes && k < t->partitions_n; k++)
-        if (t->partition[k].withheld_n > 0) /* the files have records that the cluster has not */
+        if (t->partition[k].withheld_n > 0) /* the files have records that the cluster lacks */
             save_drop_before(s, &t->partition[k], INT64_MAX);
     if (rc != 0 || *yes)
         return rc;
@@ -136,7 +136,7 @@ static void take_settings(struct save *s)
     }
 }
 
-/* ---- topics that it has no longer ---- */
+/* ---- deleted topics ---- */
 
 static void mark_deleted(struct save *s)
 {
@@ -157,7 +157,7 @@ static void mark_deleted(struct save *s)
     manifest_sweep(&s->m);
 }
 
-/* The catalogue that is about to be replaced is the last one that has their definitions. */
+/* Saves the definitions of deleted topics from the old catalogue, the last one that has them. */
 static int keep_definitions(struct save *s, struct err *err)
 {
     struct archive *last = NULL;
@@ -180,7 +180,7 @@ static int keep_definitions(struct save *s, struct err *err)
                                   bytes_slice(&text), err);
     }
     if (damaged)
-        s->m.catalogue.sha256[0] = '\0'; /* it is written even if nothing has changed */
+        s->m.catalogue.sha256[0] = '\0'; /* forces a rewrite even if unchanged */
     archive_free(last);
     bytes_free(&text);
     return rc;
@@ -197,7 +197,7 @@ static void list_names(struct save *s, const char *member, struct map *out)
     }
 }
 
-/* The catalogue was read after the list of topics. One that it lacks has been deleted since. */
+/* The catalogue was read after the topic list, so a topic that it lacks has since been deleted. */
 static void drop_vanished(struct save *s)
 {
     struct map defined;
@@ -215,7 +215,7 @@ static void drop_vanished(struct save *s)
     map_free(&defined);
 }
 
-/* With --topic, a topic that is not saved now may have been replaced under its name as well. */
+/* A topic that --topic excludes from this run may also have been deleted and recreated. */
 static void mark_replaced(struct save *s)
 {
     for (size_t i = 0; i < s->m.topics_n; i++) {
@@ -227,15 +227,15 @@ static void mark_replaced(struct save *s)
 
 /* ---- groups ---- */
 
-/* Whether the backup keeps the records that an earlier run saved, and none of this run. */
+/* Whether the backup has this topic from an earlier run, and this run does not save it. */
 static bool is_frozen(struct save *s, struct slice topic)
 {
     const struct manifest_topic *t = manifest_topic(&s->m, (const char *)topic.p);
     return t != NULL && !t->seen;
 }
 
-/* Offsets belong to records: those of a topic that this run does not save stay as they were. So do
- * those that a coordinator which cannot be reached may have. */
+/* Offsets must match the saved records, so the previous offsets are kept for topics that this
+ * run does not save. They are also kept if they may belong to an unreachable coordinator. */
 static int write_groups(struct save *s, struct err *err)
 {
     struct offsets *now = &s->cut.log.offsets, before;
@@ -251,7 +251,7 @@ static int write_groups(struct save *s, struct err *err)
     int rc = s->m.groups.name[0] != '\0' ? parts_offsets(s->place, &s->m, &before, err) : 0;
     rc = save_tolerate(s, rc, &damaged, err);
     if (damaged)
-        s->m.groups.sha256[0] = '\0'; /* it is written even if nothing has changed */
+        s->m.groups.sha256[0] = '\0'; /* forces a rewrite even if unchanged */
     for (size_t i = 0; i < now->n; i++)
         if (is_frozen(s, now->item[i]->topic))
             now->item[i]->offset = -1;

@@ -45,7 +45,7 @@ static int complete(struct archive *a, struct place *p, const struct manifest *m
         rc = manifest_get(p, &t->definition, &text, err);
         if (rc == 0) {
             rc = archive_add_definition(a, slice_str(t->name), bytes_slice(&text), err);
-        } else if (rc == ERR_CORRUPT) { /* it must not keep the other topics from returning */
+        } else if (rc == ERR_CORRUPT) { /* still restore the other topics */
             (void)fprintf(stderr, "Warning: the definition of the deleted topic %s is lost: %s.\n",
                           t->name, err->msg);
             rc = 0;

@@ -1,6 +1,6 @@
-/* The operators' token of a cluster, for those who want the same one in the next. It is in no other
- * file of a backup, and here only under a passphrase: Argon2id makes the key, XSalsa20-Poly1305
- * seals. */
+/* Saves and restores the cluster's admin token, so that a new cluster can use the same one. No
+ * other file of a backup contains it. It is encrypted with XSalsa20-Poly1305, under a key that
+ * Argon2id derives from a passphrase. */
 #include "backup/parts.h"
 
 #include "base/codec.h"
@@ -53,7 +53,8 @@ static void first_line(struct bytes *text, char out[PASSPHRASE_BYTES])
     (void)snprintf(out, PASSPHRASE_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);
 }
 
-/* undecoded: the line of a file as releases before 0.3.0 took it, with its byte order mark. */
+/* undecoded receives the file's first line as releases before 0.3.0 read it, with any byte order
+ * mark. */
 static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES],
                       char undecoded[PASSPHRASE_BYTES])
 {
@@ -135,7 +136,7 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     uint8_t key[crypto_secretbox_KEYBYTES];
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
-    /* Not a password, a named token, a JSON Web Token, or a client certificate without a token. */
+    /* Reject passwords, named tokens, JSON Web Tokens, and client certificates without a token. */
     if (strpbrk(token, ":.") != NULL || strncmp(token, "writ_", 5) == 0 || token[0] == '\0' ||
         strlen(token) > TOKEN_BYTES)
         return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "

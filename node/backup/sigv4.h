@@ -1,4 +1,4 @@
-/* AWS Signature Version 4 for one request to S3: a function of its arguments. */
+/* AWS Signature Version 4 for one S3 request. The result depends only on the arguments. */
 #ifndef BACKUP_SIGV4_H
 #define BACKUP_SIGV4_H
 
@@ -14,10 +14,10 @@ struct sigv4 {
     int64_t time_s;            /* since the epoch */
 };
 
-/* Appends the request's fields for it, each with its line end: x-amz-date, x-amz-content-sha256,
- * x-amz-security-token where there is one, Authorization. */
+/* Appends the signature headers, each ending in CRLF: x-amz-date, x-amz-content-sha256,
+ * x-amz-security-token if there is a session token, and Authorization. */
 void sigv4_sign(const struct sigv4 *s, struct bytes *out);
-/* Appends the path encoded as S3 wants it: all but unreserved characters and '/'. */
+/* Appends the path as S3 requires: percent-encoded except for unreserved characters and '/'. */
 void sigv4_path(struct bytes *out, const char *path);
 
 #endif

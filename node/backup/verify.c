@@ -10,10 +10,10 @@ struct verify {
     struct bytes data;
     struct progress progress;
     uint64_t bytes, total, files, records, damaged;
-    struct err failure; /* of the store, not of a file: nothing more is read */
+    struct err failure; /* an error of the store, not of a file; stops the run */
 };
 
-/* The batches of a file are those that its name says. */
+/* Checks that the batches are intact and cover exactly the chunk's offsets. */
 static int check_batches(struct verify *v, const struct manifest_chunk *c, struct err *err)
 {
     struct slice left = bytes_slice(&v->data);
@@ -67,7 +67,8 @@ static void add_size(void *total, const struct manifest_file *f, const struct ma
     *(uint64_t *)total += f->size_bytes;
 }
 
-/* Whether all but the records can be restored, and each partition has a place for its records. */
+/* Whether everything but the records can be restored, and the catalogue has every saved
+ * partition. */
 static bool restores(struct place *p, const struct manifest *m)
 {
     static const struct archive_selection everything;

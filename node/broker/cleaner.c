@@ -1,5 +1,5 @@
-/* One round at a time. All partitions that are due are put in a line, the dirtiest first, and each
- * has its turn before the line is made anew. */
+/* Runs one compaction round at a time. All partitions that are due are queued, dirtiest first,
+ * and each gets its turn before the queue is rebuilt. */
 #include "broker/cleaner.h"
 #include "broker/rebuild.h"
 #include "broker/stable.h"
@@ -24,7 +24,7 @@ struct cleaner_work {
 struct cleaner {
     struct cleaner_turn *line; /* owned */
     size_t line_n, line_cap, line_at;
-    bool busy; /* with line[line_at - 1] */
+    bool busy; /* compacting line[line_at - 1] */
     int64_t began_ms;
     uint64_t left_bytes;
     struct clean_counts before; /* the counts when the round began */
@@ -51,7 +51,8 @@ static bool is_compacted(const struct broker *b, const struct view_topic *t)
     return t->compaction.on && b->view->level >= VIEW_LEVEL_ONCE;
 }
 
-/* After a start signatures and ids are read from the log, so their records stay that long. */
+/* At startup, signatures and record IDs are reloaded from the log, so records are not compacted
+ * while the contract still remembers them. */
 static struct clean_rules topic_rules(const struct view_topic *t, bool has_signatures)
 {
     const struct contract *k = t->governed ? t->contract : NULL;
@@ -72,8 +73,8 @@ int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t)
     return t->compaction.on && lag < set ? lag : own;
 }
 
-/* A follower that misses a tombstone copies the whole log again, so its leader waits for those that
- * are alive: else one whose copy takes long would never get to its end. */
+/* A follower that misses a tombstone must copy the whole log again, so the leader keeps
+ * tombstones for live followers. Otherwise a slow copy might never finish. */
 static int64_t purge_below(const struct broker *b, const struct partition *p)
 {
     struct replica_follower_facts fact[REPLICA_SET_MAX];
@@ -95,7 +96,7 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
     return rules;
 }
 
-/* A restore compares what is there with its backup. */
+/* No compaction during a restore, which compares the log with the backup. */
 static bool may_clean(const struct broker *b, const struct partition *p)
 {
     return p && is_compacted(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
@@ -145,7 +146,7 @@ static void begin(struct broker *b, struct partition *p)
     struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
     if (!need.supersedes && !need.purges)
         return;
-    /* A start goes on from the note, and would wait for ever for a marker that has gone. */
+    /* Startup resumes from the partition's note, and would wait forever for a removed marker. */
     if (p->noted_offset < need.end)
         rebuild_note(b, p);
     uint64_t memory = b->config.compaction_memory_bytes;
@@ -219,7 +220,7 @@ void cleaner_worked(struct broker *b, struct work *work)
     begin_next(b);
 }
 
-/* ---- the line ---- */
+/* ---- the queue ---- */
 
 static int by_urgency(const void *a, const void *b)
 {
@@ -262,9 +263,10 @@ void cleaner_tick(struct broker *b)
 
 /* ---- between replicas ---- */
 
-/* Whatever a log has below its purged offset is free of the records that the missing tombstones and
- * markers were for. So a copy is right while all of it below there comes from logs with the same
- * purged offset; a log that ends at or above its leader's has missed nothing. */
+/* Below its purged offset, a log has none of the records that the purged tombstones and markers
+ * applied to. A copy is therefore correct if everything in it below that offset comes from logs
+ * with the same purged offset. A log that ends at or above the leader's purged offset has missed
+ * nothing. */
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged)
 {
     int64_t own = plog_purged_offset(p->log), end = plog_end_offset(p->log);
@@ -274,7 +276,7 @@ bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_pu
         plog_set_purged_offset(b->store, p->log, leader_purged);
         return false;
     }
-    if (plog_stable_offset(p->log) == end) { /* else it is asked once more */
+    if (plog_stable_offset(p->log) == end) { /* otherwise this is called again */
         b->cleaner->recopies++;
         log_event(LOG_WARN, "broker",
                   "its leader has dropped tombstones that this replica lacks: it is copied anew",
@@ -284,7 +286,7 @@ bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_pu
     return true;
 }
 
-/* After an unclean election of a replica that was being copied. */
+/* Lowers the purged offset after an unclean election of a replica that was still being copied. */
 void cleaner_lead(struct broker *b, struct partition *p)
 {
     if (plog_purged_offset(p->log) > plog_end_offset(p->log))
@@ -332,7 +334,7 @@ void cleaner_metrics(const struct broker *b, struct bytes *out)
          g.dirty_bytes},
         {"writ_compaction_due_replicas", "gauge",
          "Replicas that are waiting for or undergoing compaction.",
-         g.due ? g.due : c->busy}, /* nothing is due any more before its last step */
+         g.due ? g.due : c->busy}, /* nothing is due during a round's last step */
         {"writ_compaction_left_bytes", "gauge",
          "Bytes that the current compaction round has yet to read.", c->left_bytes},
         {"writ_compaction_late_milliseconds", "gauge",

@@ -1,5 +1,5 @@
-/* Compaction of this node's replicas (log/clean.h): which is next, what the round must know of the
- * partition, and what replicas tell each other. Each replica compacts by itself. */
+/* Compaction of this node's replicas (log/clean.h): scheduling, the partition state that a round
+ * needs, and what replicas exchange about it. Each replica compacts independently. */
 #ifndef BROKER_CLEANER_H
 #define BROKER_CLEANER_H
 
@@ -8,13 +8,14 @@
 struct cleaner *cleaner_new(void);
 void cleaner_free(struct cleaner *c); /* a step that is under way frees itself */
 
-/* The age at which the topic's segments are closed; 0: the store's. */
+/* The age at which the topic's segments are closed; 0 means the store's default. */
 int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t);
 void cleaner_tick(struct broker *b); /* with each tick of the store */
 void cleaner_worked(struct broker *b, struct work *work);
 
-/* A follower hears its leader's purged offset, before it appends what came with it. True: it may
- * hold records whose tombstone or marker it will never get, and must begin anew. */
+/* Called on a follower with the leader's purged offset, before it appends the batches of that
+ * response. Returns true if it may hold records whose tombstone or marker it will never get, and
+ * must copy the log again. */
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
 void cleaner_lead(struct broker *b, struct partition *p);
 

@@ -1,5 +1,5 @@
-/* One coordinator: it loads the groups of a partition, answers for them, has their records written
- * and keeps the log small. */
+/* The coordinator of one partition: loads its groups, handles their requests, writes their
+ * records and trims the log. */
 #include "broker/groups.h"
 #include "broker/txn_shard.h"
 #include "broker/txn_state.h"
@@ -26,7 +26,7 @@ static void groups_deliver(struct broker *b)
                                                                : reply->error);
         else
             row = row_by_id(b, reply->request);
-        if (row) /* else its connection has gone */
+        if (row) /* NULL if its connection is gone */
             row->handler->group_reply(b, row, reply);
     }
     group_out_clear(out);
@@ -70,7 +70,7 @@ static void coordinator_append(struct broker *b, struct coordinator *c)
     group_shard_appended(c->shard, base);
 }
 
-/* False: it waits for room, or never fits. */
+/* Returns false if the batch must wait for journal space, or can never fit. */
 bool coordinator_append_held(struct broker *b, struct coordinator *c)
 {
     if (c->held->n > store_room_max(b->store)) {
@@ -83,8 +83,8 @@ bool coordinator_append_held(struct broker *b, struct coordinator *c)
     return !c->waits_room;
 }
 
-/* Few bytes are taken at a time, so what was taken waits for its place in the journal where there
- * is none, before the batches of producers. */
+/* Batches are small, so one that has been taken but does not fit is held until the journal has
+ * space, and goes ahead of producers' batches. */
 static void coordinator_write(struct broker *b, struct coordinator *c)
 {
     struct bytes batch = {0};
@@ -103,7 +103,7 @@ static void coordinator_write(struct broker *b, struct coordinator *c)
     bytes_free(&batch);
 }
 
-/* ---- the log is kept small ---- */
+/* ---- trimming the log ---- */
 
 static void coordinator_trim(struct broker *b, struct coordinator *c)
 {
@@ -162,7 +162,7 @@ static bool load_batch(void *arg, int64_t base_offset, struct slice bytes)
     return l->code == 0 && l->bytes < l->bytes_max && l->c->at < l->until;
 }
 
-/* Its CRCs have been checked. */
+/* Loads c->range, whose CRCs have been checked. */
 static void load_range(struct broker *b, struct coordinator *c)
 {
     struct load l = {.c = c, .until = c->end, .bytes_max = c->range.size_bytes};
@@ -205,8 +205,9 @@ void coordinator_read_done(struct broker *b, struct coordinator *c, int status)
     coordinator_mark(b, c);
 }
 
-/* Topics that were deleted while nobody coordinated this partition. Only what the view knows as
- * deleted: it may not know yet what another leader has seen come. */
+/* Topics that were deleted while this partition had no coordinator. Only topics that the view
+ * marks as deleted count: an unknown topic may be a new one that a previous leader had already
+ * seen. */
 struct gone_topics {
     const struct broker *b;
     struct arena arena;
@@ -249,7 +250,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
               LOG_I("ms", b->now_ms - c->began_ms));
 }
 
-/* One bounded step. */
+/* Loads a bounded part of the log. */
 void coordinator_load(struct broker *b, struct coordinator *c)
 {
     const struct partition *p = c->partition;
@@ -266,7 +267,7 @@ void coordinator_load(struct broker *b, struct coordinator *c)
         coordinator_mark(b, c);
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 void groups_add_stats(struct group_stats *to, const struct group_stats *from)
 {

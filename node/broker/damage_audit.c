@@ -1,5 +1,5 @@
-/* What happens to damaged records goes into the node's log at once, and into the audit log when the
- * controller takes it. */
+/* Events that concern damaged records are written to the node's log at once, and to the audit
+ * log when the controller accepts them. */
 #include "broker/catalogue_wait.h"
 #include "broker/repair_state.h"
 
@@ -100,7 +100,7 @@ void damage_tell(struct broker *b, const struct partition *p, enum damage_event 
     log_event(event == DAMAGE_EVENT_REPAIRED ? LOG_WARN : LOG_ERROR, "broker", names[event],
               LOG_T("topic", n.topic), LOG_I("partition", p->index), LOG_T("offsets", n.offsets),
               LOG_T("file", n.file), LOG_I("copied_from", other));
-    /* Twice as many for skips: they are the ones that a person must answer for. */
+    /* The limit is doubled for skips, because a person is accountable for them. */
     if (r->notes_n >= (size_t)BROKER_DAMAGE_NOTES * (event == DAMAGE_EVENT_SKIPPED ? 2 : 1))
         return;
     while (*last)
@@ -118,7 +118,7 @@ static void note_drop(struct repairs *r)
     mem_free(n);
 }
 
-/* A controller of an earlier release rejects it: it waits for one that does not. */
+/* A controller of an earlier release rejects the note, so it is resent until one accepts it. */
 static void note_answered(struct broker *b, struct request_row *row, uint32_t part,
                           const struct result *result)
 {
