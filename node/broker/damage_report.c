@@ -7,7 +7,8 @@
 
 #include <stdio.h>
 
-/* The next replica with damage or a suspicion; NULL begins and ends. */
+/* Iterates over replicas with known or suspected damage. Start with NULL; returns NULL at the
+ * end. */
 static struct partition *next_damaged(const struct broker *b, const struct partition *p)
 {
     struct plog *log = b->repairs->any ? store_next(b->store, p ? p->log : NULL) : NULL;

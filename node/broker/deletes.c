@@ -1,5 +1,5 @@
-/* DeleteRecords that wait until the log start of a partition is there: at all in-sync replicas, so
- * that it may be told. */
+/* DeleteRecords requests wait until all in-sync replicas have reached the new log start, because
+ * only then may it be reported. */
 #include "broker/deletes.h"
 #include "broker/start.h"
 
@@ -48,7 +48,7 @@ void deletes_begin(struct broker *b, struct delete_part *part, struct partition 
     part->next = p->deletes;
     p->deletes = part;
     start_wish(b, p, part->wanted);
-    deletes_moved(b, p); /* it may have been there before */
+    deletes_moved(b, p); /* the start may already be there */
 }
 
 void deletes_expire(struct broker *b, struct delete_part *part)

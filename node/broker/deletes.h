@@ -1,4 +1,4 @@
-/* DeleteRecords that wait until the log start of a partition is there (deletes.c). */
+/* DeleteRecords requests that wait for a partition's log start to advance (deletes.c). */
 #ifndef BROKER_DELETES_H
 #define BROKER_DELETES_H
 
@@ -13,12 +13,13 @@ struct delete_part {
     int64_t wanted, low;
 };
 
-/* Wishes that the log begins at `offset`, -1: at the high watermark; settled when it does. */
+/* Requests that the log start at `offset` (-1: the high watermark). Settles the part when it
+ * does. */
 void deletes_begin(struct broker *b, struct delete_part *part, struct partition *p, int64_t offset);
-/* Its outcome. The row goes on when it was the last one that was left. */
+/* Sets the part's result, and resumes the row if this was its last unsettled part. */
 void deletes_settle(struct broker *b, struct delete_part *part, int16_t error, int64_t low);
-void deletes_expire(struct broker *b, struct delete_part *part); /* one that waits */
-void deletes_moved(struct broker *b, struct partition *p);       /* what is told of the start */
+void deletes_expire(struct broker *b, struct delete_part *part); /* times out a waiting part */
+void deletes_moved(struct broker *b, struct partition *p); /* the reported log start has moved */
 void deletes_fail_all(struct broker *b, struct partition *p, int16_t error);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a step brings about: the list that is handed to the shell. */
+/* The list of effects that a step produces for the shell. */
 #include "broker/state.h"
 
 struct effect *broker_effect(struct broker *b, enum effect_kind kind)

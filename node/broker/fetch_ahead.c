@@ -3,8 +3,8 @@
 
 enum {
     SENT_LEAST_BYTES = 64 << 10, /* a smaller response is no sign of catching up */
-    CHECK_MOST_BYTES = 2 << 20,  /* the reader thread does nothing else meanwhile */
-    RESULT_FRESH_MS = 100,       /* a result counts as if it were from now */
+    CHECK_MOST_BYTES = 2 << 20,  /* keeps the reader thread busy only briefly */
+    RESULT_FRESH_MS = 100,       /* a result this recent counts as current */
 };
 
 void fetch_ahead_ask(struct broker *b, struct partition *p, const struct plog_range *sent)

@@ -1,6 +1,6 @@
-/* Checks ahead of a reader that is catching up. The reader thread verifies the next ranges while
- * this one is being sent, so that the next fetch finds them verified. Nothing depends on such a
- * check: whatever it does not confirm is verified when it is fetched. */
+/* Read-ahead verification for a client that is catching up. The reader thread verifies the next
+ * ranges while the current one is being sent, so that the next fetch finds them verified. This
+ * is only an optimization: anything that it does not confirm is verified when it is fetched. */
 #ifndef BROKER_FETCH_AHEAD_H
 #define BROKER_FETCH_AHEAD_H
 
@@ -10,7 +10,7 @@
 struct broker;
 struct partition;
 
-enum { FETCH_AHEAD_CHECKS = 8 }; /* under way, at most one for a partition */
+enum { FETCH_AHEAD_CHECKS = 8 }; /* in progress, at most one per partition */
 
 struct fetch_ahead {
     uint64_t read_id; /* 0: the slot is free */
@@ -21,7 +21,7 @@ struct fetch_ahead {
 };
 
 void fetch_ahead_ask(struct broker *b, struct partition *p, const struct plog_range *sent);
-/* False: the read is another one. */
+/* Returns false if `id` is not a read-ahead check. */
 bool fetch_ahead_done(struct broker *b, uint64_t id, int status);
 
 #endif

@@ -5,15 +5,16 @@
 #include "broker/fetch_wait.h"
 
 void fetch_session_end(struct broker *b, struct conn *c); /* if it has one */
-/* Takes the request into its connection's session, or begins one; row->request is all that is
- * asked then. 0, or the error for all of it. */
+/* Merges the request into its connection's session, or starts a session. Afterwards row->request
+ * lists all requested partitions. Returns 0, or an error for the whole request. */
 int16_t fetch_session_begin(struct broker *b, struct request_row *row, int32_t follower);
-/* A follower that only tells: its words count for its next request too. s may be NULL. */
+/* Applies a follower's one-way report, so that it also holds for its next request. s may be
+ * NULL. */
 void fetch_session_tell(struct fetch_session *s, const struct wire_fetch_request *req);
-int32_t fetch_session_id(const struct fetch_session *s); /* 0: NULL */
+int32_t fetch_session_id(const struct fetch_session *s); /* 0 if s is NULL */
 /* The partitions in the order of row->request. */
 struct session_part *fetch_session_next(const struct fetch_session *s, struct session_part *after);
-/* Does the answer have to name the partition? It is answered then. */
+/* Must the response include this partition? If so, the session records it as sent. */
 bool fetch_session_news(struct fetch_session *s, struct fetch_part *part,
                         const struct wire_fetch_response_partition *out);
 

@@ -1,5 +1,5 @@
-/* Fetches that wait: for records of each of their partitions, or for a range to be brought into
- * memory. Their rows are noted, and looked at again once before the step ends. */
+/* Fetches that wait for records in their partitions, or for a range to be read into memory.
+ * Their rows are marked, and rechecked once before the step ends. */
 #include "broker/fetch_wait.h"
 #include "broker/start.h"
 
@@ -49,9 +49,10 @@ void fetch_mark(struct broker *b, struct request_row *row)
     b->dirty = row;
 }
 
-/* ---- what happens to a partition ---- */
+/* ---- partition events ---- */
 
-/* A follower hears of another high watermark soon; at once when consumers wait for it there. */
+/* Sends a new high watermark to a follower soon, or at once if consumers read from that
+ * follower. */
 static void fetch_shorten(struct broker *b, const struct fetch_part *part)
 {
     struct request_row *row = part->row;
@@ -64,7 +65,7 @@ static void fetch_shorten(struct broker *b, const struct fetch_part *part)
     }
 }
 
-/* New records: only when all waiters' bytes may be enough is the log looked at again. */
+/* Handles new records. A fetch is rechecked only if its parts together may have enough bytes. */
 void fetch_moved(struct broker *b, struct partition *p, bool visible)
 {
     uint64_t size = plog_size_bytes(p->log);
@@ -88,7 +89,7 @@ void fetch_start_moved(struct broker *b, struct partition *p)
     for (struct fetch_part *part = p->waiters; part; part = part->next) {
         struct fetch_work *work = part->row->work;
         if (work->follower < 0 || part->start >= p->start_wish)
-            continue; /* it is there */
+            continue; /* a consumer, or already at that start */
         work->expired = true;
         fetch_mark(b, part->row);
     }
@@ -110,7 +111,7 @@ void fetch_role_moved(struct broker *b, struct partition *p)
     }
 }
 
-/* The partition is removed: whoever reads it hears so. */
+/* The partition is being removed, so all fetches of it get the error. */
 void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
 {
     while (p->waiters) {
@@ -136,8 +137,8 @@ void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
 
 /* ---- damage ---- */
 
-/* While another replica may yet provide the records, a consumer gets neither them nor an error:
- * some clients pass every error on to the application. */
+/* While another replica may still provide the records, a consumer gets an empty response instead
+ * of an error, because some clients pass every error on to the application. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part)
 {
     const struct fetch_work *work = part->row->work;

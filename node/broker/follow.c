@@ -1,5 +1,5 @@
-/* The partitions that this node follows, by the nodes that lead them: which there are, of which
- * something is new to tell, and which have to wait. */
+/* Tracks the partitions that this node follows, grouped by leader node, including which of them
+ * have changes to report and which must wait. */
 #include "broker/fetcher.h"
 
 static void fetcher_link(struct fetcher *f, struct partition *p)
@@ -36,14 +36,14 @@ struct fetcher *fetcher_of(struct broker *b, int32_t node)
     return f;
 }
 
-/* Its log is stable to its end, or not followed any more. */
+/* Called when the log is stable up to its end, or is no longer followed. */
 static void fetcher_settle(struct fetcher *f, struct partition *p)
 {
     f->unsynced_n -= p->unsynced;
     p->unsynced = false;
 }
 
-/* Something about it is new to the leader. */
+/* Marks the partition as having a change to report to the leader. */
 static void fetcher_touch(struct broker *b, struct fetcher *f, struct partition *p)
 {
     if (!p->stale) {
@@ -73,11 +73,11 @@ void fetcher_changed(struct broker *b, struct fetcher *f)
     b->fetchers_dirty = true;
 }
 
-/* The leader's session has it, and it is not followed any more. */
+/* Notes that a partition in the leader's session is no longer followed. */
 static void fetcher_gone(struct fetcher *f, const struct partition *p)
 {
     if (f->session_id == 0)
-        return; /* the next Fetch names all */
+        return; /* the next Fetch is a full one */
     MEM_ROOM(f->gone, f->gone_n, f->gone_cap, 8);
     f->gone[f->gone_n++] = (struct fetch_gone){.topic = p->topic->id, .index = p->index};
 }
@@ -99,7 +99,7 @@ void fetcher_follow(struct broker *b, struct partition *p, int32_t node)
     p->copy_from = p->copy_to = -1;
     fetcher_link(f, p);
     fetcher_changed(b, f);
-    fetcher_bar(b, p); /* a former leader's last records may be on their way to the disk */
+    fetcher_bar(b, p); /* a former leader's last records may not be synced yet */
 }
 
 void fetcher_leave(struct broker *b, struct partition *p)
@@ -116,7 +116,7 @@ void fetcher_leave(struct broker *b, struct partition *p)
     p->asked = false;
     fetcher_unlink(f, p);
     p->fetcher = NULL;
-    f->wake_ms = b->now_ms; /* it may have nothing left to do, or nothing to wait for */
+    f->wake_ms = b->now_ms; /* it may now be idle, or no longer need to wait */
     b->fetchers_dirty = true;
 }
 

@@ -1,4 +1,4 @@
-/* The topics of the view and its settings of groups, as the coordinators of groups ask for them. */
+/* Gives group coordinators access to the view's topics and group settings. */
 #include "broker/groups.h"
 
 static const struct view *view_of(const void *arg)

@@ -10,12 +10,12 @@ enum { BROKER_HEALTH_ALARMS_MAX = 4, BROKER_HEALTH_ALARM_BYTES = 800 };
 /* Zero-initialize it, and pass it again each time. */
 struct broker_health {
     int64_t next_ms;
-    uint64_t replay_full;         /* the counter at the last look */
+    uint64_t replay_full;         /* the counter at the last update */
     int64_t replay_full_until_ms; /* its alarm lasts until then */
     size_t alarms_n;
     char alarm[BROKER_HEALTH_ALARMS_MAX][BROKER_HEALTH_ALARM_BYTES];
 };
-/* Brings it up to date, at most once per second. */
+/* Updates *h, at most once per second. */
 void broker_health(const struct broker *b, struct broker_health *h);
 
 #endif

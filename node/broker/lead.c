@@ -1,4 +1,4 @@
-/* This node leads a partition: what it knows of the followers, from the epoch's first offset on. */
+/* The state of a partition's leader: what it knows about the followers since the epoch began. */
 #include "broker/lead.h"
 #include "broker/cleaner.h"
 #include "broker/sequence.h"
@@ -24,8 +24,8 @@ void lead_begin(struct broker *b, struct partition *p)
 {
     struct replica_assignment a = lead_assignment(b, p);
     int64_t end = plog_end_offset(p->log);
-    /* Where the epoch begins, also without a record: a follower of an epoch in between learns from
-     * it where its own ended (KIP-101). */
+    /* Record the start of the epoch even if it gets no records. A follower from an intermediate
+     * epoch learns from it where its own epoch ended (KIP-101). */
     plog_set_epoch(b->store, p->log, a.leader_epoch);
     txn_lead(p->producers);
     sequence_lead(b, p);

@@ -1,5 +1,5 @@
-/* May this node still speak for the cluster? The controller confirms its view with a lease
- * (EVENT_LEASE); without one others may lead by now, and rules may have changed. */
+/* The controller confirms this node's view with a lease (EVENT_LEASE). Without a valid lease,
+ * other nodes may have become leaders and the rules may have changed. */
 #include "broker/lease.h"
 
 bool lease_confirmed(const struct broker *b)

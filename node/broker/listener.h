@@ -1,4 +1,4 @@
-/* What the broker knows of the listeners by which clients come, and of who comes. */
+/* The broker's description of client listeners and of new connections. */
 #ifndef BROKER_LISTENER_H
 #define BROKER_LISTENER_H
 
@@ -13,26 +13,25 @@ enum login_mechanism {
     LOGIN_OAUTHBEARER = 8,
 };
 
-/* One of the setting `listener`. The first listener of a node (kafka-listen) has none: it is plain
- * and offers no login. */
+/* One entry of the setting `listener`. A node's first listener (kafka-listen) has no entry: it
+ * is plaintext and offers no login. */
 struct broker_listener {
-    struct slice name; /* the same on all nodes: clients are told its address of each of them */
-    struct slice host; /* as clients are told */
+    struct slice name; /* the same on all nodes; selects the addresses that clients get */
+    struct slice host; /* as advertised to clients */
     int32_t port;
-    unsigned logins; /* LOGIN_*: what SaslHandshake offers; 0: nobody logs in */
+    unsigned logins; /* LOGIN_* offered by SaslHandshake; 0: no login */
     bool tls;
 };
 
-/* Who has come (EVENT_CONN_OPEN). All zero: anonymous, by the first listener. */
+/* A new connection (EVENT_CONN_OPEN). All zero means anonymous, on the first listener. */
 struct broker_visitor {
     uint32_t listener;      /* 0: the first; else broker_config.listener[listener - 1] */
-    struct slice principal; /* that its certificate stands for; SLICE_NULL: it has shown none */
+    struct slice principal; /* from its certificate; SLICE_NULL: none presented */
     bool login_needed;      /* nothing is served before it has logged in */
-    /* Of a connection that the admin listener hands over: */
-    const struct caller
-        *caller;       /* who has authenticated there; NULL: it came by another listener */
-    bool backs_up;     /* it reads everything, as long as it may operate the cluster */
-    bool beyond_limit; /* max-connections does not keep it out */
+    /* For a connection that the admin listener hands over: */
+    const struct caller *caller; /* as authenticated there; NULL: another listener */
+    bool backs_up;               /* may read everything while it may operate the cluster */
+    bool beyond_limit;           /* exempt from max-connections */
 };
 
 #endif

@@ -1,5 +1,6 @@
-/* A login: its messages come as requests, go through governance/sasl, and wait where they must: for
- * their turn (login_guard.h), for a thread that hashes a password, and when they have failed. */
+/* SASL logins. The messages arrive as requests and are processed by governance/sasl. A login may
+ * wait for the rate limit (login_guard.h), for a thread to hash its password, or for the delay
+ * after a failure. */
 #include "broker/login.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@
 #include "catalogue/tokens.h"
 
 enum {
-    REMEMBERED = 1024, /* passwords that were right, and as many that were wrong */
+    REMEMBERED = 1024, /* cached correct passwords, and as many wrong ones */
     DIGEST_BYTES = 16,
     NONCE_BYTES = 18,
 };
@@ -21,31 +22,31 @@ struct logins {
     uint8_t secret[32];
     uint64_t nonces;
     struct login_guard guard;
-    /* PLAIN: what has been hashed once is known by a keyed digest of credential, user and password.
-     * A credential has one right password: when that is known, so is that all others are wrong. */
+    /* PLAIN: results are cached by a keyed digest of credential, user and password. A credential
+     * has one correct password, so once that is cached, all others are known to be wrong. */
     struct right {
         uint8_t whose[DIGEST_BYTES], digest[DIGEST_BYTES];
     } right[REMEMBERED];
     uint8_t wrong[REMEMBERED][DIGEST_BYTES];
-    struct login *first, *last; /* wait for a thread */
+    struct login *first, *last; /* queue of logins waiting for a thread */
     int running;
-    struct deadlines late; /* connections that must have logged in by then */
-    struct bytes out;      /* scratch: the mechanism's answer */
+    struct deadlines late; /* login deadlines of connections */
+    struct bytes out;      /* scratch: the mechanism's response */
 };
 
-/* Of a SaslAuthenticate that is not answered at once. */
+/* The state of a SaslAuthenticate whose response is delayed. */
 struct token_row {
-    enum sasl_next next; /* what it waits for its turn to do; SASL_FAILED: to be told */
-    int64_t began_ms;    /* its turn */
-    char why[200];       /* it has failed */
+    enum sasl_next next; /* the delayed step; SASL_FAILED: report the failure */
+    int64_t began_ms;    /* when the current step began */
+    char why[200];       /* the reason for a failure */
     uint8_t whose[DIGEST_BYTES], digest[DIGEST_BYTES]; /* SASL_PASSWORD */
 };
 
-/* On a thread of the pool. */
+/* A password or token check, run on a pool thread. */
 struct check {
-    struct work work; /* id: of the row */
+    struct work work; /* work.id is the row's ID */
     struct scram_keys keys;
-    struct broker_tokens tokens; /* keys.hash 0: a token */
+    struct broker_tokens tokens; /* used if keys.hash is 0 */
     int64_t now_ms;
     bool ok;
     char user[SASL_USER_MAX + 1];
@@ -80,13 +81,14 @@ static struct slice user_of(const struct login *l)
     return slice_of(l->sasl.user, l->sasl.user_n);
 }
 
-/* Whom a token is of is known too late: these are counted by address alone. */
+/* The user for rate limiting. A token's user is known too late, so only its address is counted. */
 static struct slice guarded(const struct login *l)
 {
     return l->sasl.mechanism == SASL_OAUTHBEARER ? SLICE_NULL : user_of(l);
 }
 
-/* Who the client is if its login succeeds. False: no principal can have that name. */
+/* The client's identity if its login succeeds. Returns false if the name is not a valid
+ * principal. */
 static bool caller_of(const struct conn *c, int64_t expires_ms, struct caller *out)
 {
     static const enum caller_via via[] = {[SASL_PLAIN] = CALLER_PLAIN,
@@ -102,7 +104,7 @@ static bool caller_of(const struct conn *c, int64_t expires_ms, struct caller *o
     return true;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void answer(struct broker *b, struct request_row *row, int16_t error, const char *message,
                    int64_t lifetime_ms)
@@ -144,8 +146,9 @@ static void tell_audit(struct broker *b, const struct request_row *row, const ch
                            .detail = arena_copy(a, slice_str(why))};
 }
 
-/* Whoever guesses is not told at once; nor is a client that tries again and again. All wait for the
- * same time, whatever had to be hashed: that would tell who exists, and who has been here. */
+/* Delays the failure response, to slow down guessing and clients that keep retrying. The delay
+ * is the same whether or not a password was hashed, so that timing does not reveal which users
+ * exist or have logged in. */
 static void fail(struct broker *b, struct request_row *row, const char *why)
 {
     struct conn *c = row->conn;
@@ -170,12 +173,12 @@ static void tell_failure(struct broker *b, struct request_row *row)
     const struct token_row *t = row->work;
     const char *why = arena_strdup(&b->fx->arena, slice_str(t->why));
     bytes_clear(&b->logins->out);
-    if (!c->login->bare) /* a bare token cannot say it */
+    if (!c->login->bare) /* a bare token cannot carry an error */
         answer(b, row, WIRE_E_SASL_AUTHENTICATION_FAILED, t->why, 0);
     conn_end(b, c, why);
 }
 
-/* until_ms: of the day, when a token ends; 0: never. */
+/* until_ms is the wall-clock expiry of a token; 0 means never. */
 static void succeed(struct broker *b, struct request_row *row, int64_t until_ms)
 {
     struct conn *c = row->conn;
@@ -212,7 +215,7 @@ static void succeed(struct broker *b, struct request_row *row, int64_t until_ms)
     answer(b, row, 0, NULL, lifetime_ms);
 }
 
-/* ---- what a thread checks ---- */
+/* ---- checks on pool threads ---- */
 
 static void check_run(struct work *w)
 {
@@ -271,9 +274,9 @@ static void check(struct broker *b, struct request_row *row)
     check_next(b);
 }
 
-/* ---- PLAIN: passwords that are known already ---- */
+/* ---- PLAIN: cached passwords ---- */
 
-/* password SLICE_NULL: of whose credential it is. */
+/* With password SLICE_NULL, the digest identifies only the user and credential. */
 static void digest_password(const struct logins *all, const struct login *l, struct slice password,
                             uint8_t out[DIGEST_BYTES])
 {
@@ -304,8 +307,8 @@ static void remember(struct logins *all, const struct token_row *t, bool is_righ
     }
 }
 
-/* A user may have keys for both hashes: the newest password counts, and of equal age the one that
- * costs less. */
+/* A user may have keys for both hashes. Uses the newer one, or the cheaper if they are equally
+ * old. */
 static void password_keys(const struct broker *b, struct login *l)
 {
     const struct view_credential *a = view_credential(b->view, user_of(l), SCRAM_SHA_256);
@@ -320,7 +323,8 @@ static void password_keys(const struct broker *b, struct login *l)
     l->hash = l->sasl.keys.hash;
 }
 
-/* True: it is, and nothing is left to do. Who does not exist has no right one. */
+/* Completes the login and returns true if the result is known without hashing. A nonexistent
+ * user has no correct password. */
 static bool password_known(struct broker *b, struct request_row *row)
 {
     struct logins *all = b->logins;
@@ -342,7 +346,7 @@ static bool password_known(struct broker *b, struct request_row *row)
     return true;
 }
 
-/* ---- step by step ---- */
+/* ---- login steps ---- */
 
 static void challenge(struct broker *b, struct request_row *row)
 {
@@ -494,9 +498,9 @@ bool login_abandon(struct broker *b, struct request_row *row)
     return true;
 }
 
-/* ---- the gate ---- */
+/* ---- admission of connections and requests ---- */
 
-/* Checks the connection's credential against the present view. False: the connection is closed. */
+/* Checks the connection's credential against the current view. Returns false if it was closed. */
 static bool review(struct broker *b, struct conn *c)
 {
     const struct caller *who = &c->caller;

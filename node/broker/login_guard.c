@@ -9,10 +9,10 @@ static uint64_t hash_of(uint64_t seed, struct slice s)
     uint64_t h = random_mix(seed ^ s.n);
     for (size_t i = 0; i < s.n; i++)
         h = random_mix(h ^ s.p[i]);
-    return h | 1; /* 0: a free place */
+    return h | 1; /* 0 marks a free slot */
 }
 
-/* The row of an address or a user. One that has nothing against it gives its place away. */
+/* The row of an address or a user. A colliding key takes over a row that is below GUARD_FREE. */
 static struct guard_row *row_of(struct login_guard *g, uint64_t salt, struct slice s,
                                 int64_t now_ms)
 {

@@ -1,4 +1,4 @@
-/* The nodes of the cluster, as clients are told of them (nodes.c). */
+/* The nodes of the cluster as advertised to clients (nodes.c). */
 #ifndef BROKER_NODES_H
 #define BROKER_NODES_H
 
@@ -6,9 +6,10 @@
 
 struct conn;
 
-/* The nodes that whoever sent the request is told of, with their addresses of the listener by which
- * it came: those that have it and serve, this one, and with left_too those that stopped serving a
- * moment ago (BROKER_LEFT_TOLD_MS); in the row's arena. Returns their number. */
+/* nodes_told lists the nodes to advertise to the request's client, with their addresses on the
+ * listener that it used: the serving nodes that have this listener, this node, and with left_too
+ * the nodes that stopped serving within BROKER_LEFT_TOLD_MS. The list is in the row's arena.
+ * Returns the number of nodes. */
 struct node_address {
     int32_t id, port;
     struct slice host, rack;
@@ -17,21 +18,21 @@ size_t nodes_told(const struct broker *b, struct request_row *row, bool left_too
                   struct node_address **out);
 const struct node_address *nodes_find(const struct node_address *node, size_t n,
                                       int32_t id); /* or NULL */
-/* Has the node the listener by which this client came? */
+/* Does the node have the listener that this client used? */
 bool nodes_reached(const struct broker *b, const struct conn *c, const struct view_node *node);
-/* There is a new view: who served under the old one, and does not now? */
+/* After a view change, notes the nodes that served under the old view and no longer do. */
 void nodes_note_left(struct broker *b, const struct view *old);
 
-size_t nodes_members(const struct broker *b); /* how many there are, up or down; at least 1 */
-/* Of a topic whose creator does not say: the configuration's, or as many as nodes, at most 3. */
+size_t nodes_members(const struct broker *b); /* number of nodes, up or down; at least 1 */
+/* The default replication factor: the configured one, or the number of nodes up to 3. */
 int32_t default_replicas(const struct broker *b);
 /* The replicas on nodes that are fenced or unknown; in the arena. Returns their number. */
 int32_t replicas_offline(const struct broker *b, const struct view_partition *p, struct arena *a,
                          int32_t **out);
 
-/* Where clients send what they take for the controller's work. It stands among the brokers that
- * they are told, or sarama and kafka-go cannot administer; any node will do, so it is this one
- * while the controller does not serve or is not known. */
+/* The controller ID to advertise to clients. It must be among the advertised brokers, or the
+ * admin clients of sarama and kafka-go fail. Any node will do, so it is this one while the
+ * controller is unknown or not serving. */
 int32_t controller_told(const struct broker *b);
 
 #endif

@@ -1,5 +1,5 @@
-/* How far a partition is: the high watermark follows from the log, from what followers say when
- * this node leads, and from what the leader says when it follows. */
+/* Computes a partition's high watermark from its log and from the followers' reports (on a
+ * leader) or the leader's high watermark (on a follower). */
 #include "broker/offsets.h"
 #include "broker/rebuild.h"
 #include "broker/start.h"

@@ -1,13 +1,14 @@
-/* How far a partition is (offsets.c). What moves is noted, and told by waiters.c. */
+/* The progress of a partition's offsets (offsets.c). Changes are noted, and waiters.c reports
+ * them. */
 #ifndef BROKER_OFFSETS_H
 #define BROKER_OFFSETS_H
 
 #include "broker/partition.h"
 
-/* The log's own offsets have moved (CHANGED_LOG): what follows from them. */
+/* Updates what depends on the log's own offsets after they have moved (CHANGED_LOG). */
 void offsets_moved(struct broker *b, struct partition *p);
-/* The high watermark anew: a follower's fetch was counted, the ISR has changed, or the leader has
- * told its own. */
+/* Recomputes the high watermark after a follower's fetch, an ISR change, or a new high watermark
+ * from the leader. */
 void offsets_watermark(struct broker *b, struct partition *p);
 
 #endif
