@@ -1,5 +1,5 @@
-/* The registry's part of a view: sorted lists that views share, changed by what an entry touched.
- */
+/* Builds the registry's part of a view: sorted lists that are shared between views and updated
+ * with what an entry touched. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -7,8 +7,7 @@
 
 #include <stdatomic.h>
 
-/* --- the order of the lists ----------------------------------------------------------------------
- */
+/* --- sort orders --- */
 
 static int compare_number(int32_t a, int32_t b)
 {
@@ -119,7 +118,7 @@ void subjects_unref(struct part_subjects *p)
     mem_free(p);
 }
 
-/* Changes of the lists in the making. */
+/* Pending changes to a list under construction. */
 struct changes {
     struct sorted_change *item;
     size_t n, cap;
@@ -154,7 +153,7 @@ static void change_schema(struct registry_changes *c, const struct leaf_schema *
         change(&c->references, NULL, &now->reference[i]);
 }
 
-/* Its versions know their schemas from here on. */
+/* Links the subject's versions to their schemas. */
 static void complete(struct leaf_subject *leaf, const struct sorted *schemas)
 {
     for (size_t i = 0; i < leaf->v.versions_n; i++) {
@@ -186,7 +185,7 @@ static struct sorted settle(const struct sorted *from, struct changes *c,
     return now;
 }
 
-/* Subjects are completed with the schemas of the same change: these are settled before. */
+/* The schema lists are built first, because subjects may refer to schemas from the same change. */
 static void settle_schemas(struct part_subjects *p, const struct part_subjects *old,
                            struct registry_changes *c)
 {
@@ -269,7 +268,7 @@ void subject_leaf_unref(enum registry_kind kind, const void *leaf)
         leaf_proposal_unref(leaf);
 }
 
-/* What stood there under the touched name. */
+/* Returns the old leaf with the touched name, if any. */
 static const void *before(const struct part_subjects *old, enum registry_kind kind,
                           struct slice name)
 {
@@ -317,8 +316,7 @@ struct part_subjects *subjects_change(struct catalogue *c, const struct part_sub
     return p;
 }
 
-/* --- everything ----------------------------------------------------------------------------------
- */
+/* --- full build --- */
 
 static void all_schemas(struct catalogue *c, struct registry_changes *all)
 {

@@ -1,4 +1,5 @@
-/* The schema registry as JSON, for backups: with the numbers that stored records name. */
+/* Exports the schema registry as JSON for backups, including the IDs that stored records refer
+ * to. */
 #include "base/codec.h"
 #include "catalogue/subject.h"
 
@@ -85,7 +86,7 @@ static void put_subject(struct json_writer *w, const struct view_subject *s, str
     json_end_object(w);
 }
 
-/* Schemas that nobody has any more keep their numbers. */
+/* Schemas that no version uses any more keep their IDs. */
 static void put_numbers(struct json_writer *w, const struct sorted *schemas)
 {
     json_name(w, "schema_numbers");

@@ -1,4 +1,4 @@
-/* From the registry's rows to what stands in views. */
+/* Converts the registry's rows to the leaves that views hold. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -79,7 +79,7 @@ bool references_unpack(struct slice packed, struct view_reference *out, size_t n
 /* --- schemas -------------------------------------------------------------------------------------
  */
 
-/* Bytes of a leaf, one after the other. */
+/* Copies s into the leaf's storage at *at, and advances *at. */
 static struct slice put(uint8_t **at, struct slice s)
 {
     uint8_t *p = *at;
@@ -140,7 +140,8 @@ void leaf_schema_unref(const void *schema)
 /* --- subjects ------------------------------------------------------------------------------------
  */
 
-/* What the statement has of this subject: it stands on the next row, or *more is false. */
+/* Reads this subject's rows from the statement. Afterwards the statement is on the next row, or
+ * *more is false. */
 static size_t read_versions(sqlite3_stmt *st, bool *more, struct slice key, struct bytes *ids,
                             struct bytes *versions)
 {

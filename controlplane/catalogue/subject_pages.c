@@ -83,7 +83,8 @@ static size_t sum(struct subject_counts counts, unsigned counted)
     return n;
 }
 
-/* The last chunk before which there are at most `most` items (counted 0) or counted things. */
+/* Returns the last chunk that is preceded by at most `most` items (if counted is 0) or counted
+ * entries. */
 static size_t last_chunk(struct counted_list l, unsigned counted, size_t most)
 {
     size_t low = 0, high = l.list->parts_n;

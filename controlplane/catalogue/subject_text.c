@@ -1,4 +1,4 @@
-/* What a schema of the registry is: its identity, its text, and what it is once compiled. */
+/* A registry schema's identity, text and compiled form. */
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -173,7 +173,7 @@ bool view_references(const struct view *v, struct slice context, const struct vi
                      size_t *missing)
 {
     const struct view_schema *of[CATALOGUE_REFERENCES_MAX];
-    size_t root_of[CATALOGUE_REFERENCES_MAX]; /* the caller's reference that leads to it */
+    size_t root_of[CATALOGUE_REFERENCES_MAX]; /* the caller's reference that led to each */
     struct schema_reference *list = arena_zalloc(a, CATALOGUE_REFERENCES_MAX, sizeof *list);
     size_t n = 0, next = 0;
     for (bool first = true;; first = false) {
@@ -190,7 +190,7 @@ bool view_references(const struct view *v, struct slice context, const struct vi
         }
         if (next == n)
             break;
-        refs = of[next]->reference; /* what it refers to itself */
+        refs = of[next]->reference; /* continue with its own references */
         refs_n = of[next++]->references_n;
     }
     *out = list;
@@ -219,7 +219,7 @@ uint64_t view_schema_options(const struct view *v, const struct view_schema *s)
     return options;
 }
 
-/* Of a schema whose text is gone, only the GUID tells the options. */
+/* If a schema's text is gone, only its GUID identifies its options. */
 const struct leaf_schema *schema_leaf_find(const struct view *v, struct slice context,
                                            const uint8_t identity[DIGEST_BYTES], uint64_t options)
 {

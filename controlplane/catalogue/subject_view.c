@@ -1,4 +1,4 @@
-/* What can be asked of a view about the schema registry. */
+/* Queries about the schema registry in a view. */
 #include "catalogue/subject.h"
 
 #include <string.h>
@@ -106,7 +106,8 @@ const struct view_version *view_contract_version(const struct view_subject *s)
     return NULL;
 }
 
-/* The subject's own settings, its context's, the default context's. */
+/* Collects the settings that apply, in order: the subject's, its context's and the default
+ * context's. */
 static size_t scopes(const struct view *v, struct slice context, struct slice name,
                      const struct view_subject *out[3])
 {
@@ -164,7 +165,7 @@ const struct leaf_schema *schema_leaf_by_identity(const struct view *v, struct s
     return same ? s : NULL;
 }
 
-/* What nobody has any more keeps its number, and is not found. */
+/* A schema that no version uses any more keeps its ID, but lookups do not return it. */
 static const struct view_schema *found(const struct leaf_schema *s)
 {
     return s && s->text.n ? &s->v : NULL;

@@ -6,16 +6,16 @@
 
 #include <stdatomic.h>
 
-/* What the slices of one token point to; shared by the lists that have it. */
+/* The storage that one token's slices point to; shared by the lists that contain the token. */
 struct token_texts {
     _Atomic uint32_t refs;
     struct slice topic[]; /* followed by the bytes */
 };
 
-/* Immutable once made; shared by views until a token comes or goes. */
+/* Immutable once created; shared by views until a token is added or removed. */
 struct part_tokens {
     _Atomic uint32_t refs;
-    struct view_token *token;   /* by name */
+    struct view_token *token;   /* sorted by name */
     struct token_texts **texts; /* a reference for each */
     size_t n;
 };
@@ -91,7 +91,7 @@ static struct part_tokens *read_all(struct catalogue *c)
     return p;
 }
 
-/* The place of the first token whose name is not before this one. */
+/* Returns the index of the first token whose name does not sort before this one. */
 static size_t place_of(const struct view_token *token, size_t n, struct slice name)
 {
     size_t low = 0;
@@ -165,7 +165,7 @@ const struct view_token *view_token_by_name(const struct view *v, struct slice n
     return at < v->tokens_n && slice_eq(v->token[at].name, name) ? &v->token[at] : NULL;
 }
 
-/* Digests are compared, so the time that it takes tells nothing of a token. */
+/* Only digests are compared, so the timing reveals nothing about a token. */
 const struct view_token *view_token_by_digest(const struct view *v,
                                               const uint8_t sha256[VIEW_TOKEN_DIGEST_BYTES])
 {

@@ -1,5 +1,5 @@
-/* What views share of credentials. A change copies only the part of the list that it falls into.
- * Internal to the room. */
+/* The credentials that views share. A change copies only the affected part of the list. Internal
+ * to this module. */
 #ifndef CATALOGUE_USER_H
 #define CATALOGUE_USER_H
 
@@ -8,7 +8,7 @@
 #include <stdatomic.h>
 
 struct leaf_credential {
-    struct view_credential v; /* first */
+    struct view_credential v; /* must be first */
     _Atomic uint32_t refs;
     uint8_t text[]; /* what its slices point to */
 };

@@ -84,7 +84,7 @@ struct part_users *users_build(struct catalogue *c, const struct part_users *old
         add_user(c, &old->by_user, users->key[i], &all);
     p->by_user = sorted_change(old ? &old->by_user : &none, all.item, all.n, &kind_credential);
     mem_free(all.item);
-    /* Only nodes know the authority's key, and all have the same. */
+    /* The authority's key is known only to nodes, and is the same on all of them. */
     if (meta_get(c, "ca_key", &key) || meta_get(c, "cluster_id", &key)) {
         scram_hmac(SCRAM_SHA_256, SLICE_LIT("salts of nobody"), key.cell[META_CONTENT].b,
                    p->secret);

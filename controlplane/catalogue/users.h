@@ -1,5 +1,5 @@
-/* Who logs in with a password: what views have of them, and how they are changed. Part of view.h
- * and request.h for whoever includes these. */
+/* Users who log in with a password: how views represent them and how requests change them. An
+ * extension of view.h and request.h. */
 #ifndef CATALOGUE_USERS_H
 #define CATALOGUE_USERS_H
 
@@ -7,11 +7,11 @@
 
 struct view;
 
-/* A user has one for each hash. */
+/* A user has one credential for each hash function. */
 struct view_credential {
     struct slice user;
     struct scram_keys keys;
-    uint64_t rev; /* the catalogue version that wrote it: another password has another one */
+    uint64_t rev; /* the catalogue version that wrote this password */
     int64_t updated_ms;
     struct slice unchecked; /* as in struct view_document */
 };
@@ -23,13 +23,13 @@ const struct view_credential *view_credential(const struct view *v, struct slice
                                               enum scram_hash hash); /* NULL: there is none */
 /* For scram_keys_of_nobody: the same on all nodes. */
 struct slice view_credentials_secret(const struct view *v);
-/* Views with the same list have the same pointer here. */
+/* Returns a pointer that is equal for views that share the same credential list. */
 const void *view_credentials_id(const struct view *v);
 
-/* REQUEST_CREDENTIALS: one that is set or removed. */
+/* REQUEST_CREDENTIALS: a credential to set or remove. */
 struct request_credential {
     struct slice user;
-    struct scram_keys keys; /* with remove: only the hash counts, 0 is all of the user's */
+    struct scram_keys keys; /* with remove, only hash is used; 0: all hashes */
     bool remove;
 };
 
