@@ -1,4 +1,4 @@
-/* Who may do what, by the documents of a view. */
+/* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
@@ -16,8 +16,8 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
     return t && t->contract ? t->contract->team : SLICE_NULL;
 }
 
-/* Of a deleted topic that can be brought back, too: its team is told that it is deleted, and not
- * that it has no rights. */
+/* Also covers soft-deleted topics, so that their team is told that the topic is deleted rather
+ * than that permission is denied. */
 static struct slice team_of(const struct view *v, struct slice topic, bool of_subjects, bool *known)
 {
     const struct view_topic *t = v ? view_topic_by_name(v, topic) : NULL;
@@ -29,7 +29,8 @@ static struct slice team_of(const struct view *v, struct slice topic, bool of_su
     return view_topic_team(v, t);
 }
 
-/* By what the topic is, not by its name alone. One that does not exist yet is what it would be. */
+/* Finds the topic that a retry or quarantine topic belongs to, by its actual type and not by its
+ * name alone. A topic that does not exist yet is treated as what it would become. */
 static struct slice origin_of(const struct view *v, struct slice topic, bool *hands_back)
 {
     struct ladder_name l;
@@ -96,7 +97,8 @@ static bool is_about_rights(enum document_kind kind)
     return kind == DOCUMENT_TEAM || kind == DOCUMENT_PRODUCER || kind == DOCUMENT_GRANT;
 }
 
-/* Updates full->recent by one changed document. False: it must go into the base of the rules. */
+/* Updates full->recent for one changed document. Returns false if the base rules must be rebuilt
+ * instead. */
 static bool note_recent(struct view_full *full, const struct view *old,
                         const struct touched_name *name)
 {

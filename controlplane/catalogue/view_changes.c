@@ -1,4 +1,4 @@
-/* The changes that wait, as a part of views. */
+/* The pending changes, as a part of views. */
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
@@ -9,7 +9,7 @@
 struct part_changes {
     _Atomic uint32_t refs;
     size_t n;
-    struct view_change *item; /* in the arena, as its slices are */
+    struct view_change *item; /* in the arena, as are its slices */
     struct arena arena;
 };
 
@@ -134,7 +134,8 @@ bool view_change_admin_token_is_good(const struct view *v, const struct view_cha
     const struct view_secrets *s = &v->secrets;
     if (!c->has_terms || !s->token_set || is_token(c, s->token_sha256))
         return true;
-    /* The catalogue does not know the cluster's first token. */
+    /* The catalogue does not know the cluster's first token, so a change requested with it has
+     * an empty credential. */
     return now_ms < s->token_before_until_ms &&
            (!c->credential.n || is_token(c, s->token_before_sha256));
 }

@@ -1,4 +1,4 @@
-/* What a view says of restores and backups. The last bytes of a topic's id name the restore that
+/* Restore and backup state in a view. The last bytes of a topic's ID identify the restore that
  * added it, so nothing has to be written to release the topics when that restore ends. */
 #include "base/codec.h"
 #include "catalogue/internal.h"

@@ -58,7 +58,7 @@ static struct topic_count count_topics(struct viewer *s, struct slice prefix)
             s->visible_before[i + 1] =
                 s->visible_before[i] + viewer_sees_topic(s, view_topic_at(v, i)->name);
     }
-    /* No name of a topic has the mark of kept ones, or a later byte. */
+    /* No topic name contains TOPIC_KEPT_MARK or a higher byte. */
     const char *end = arena_printf(s->arena, "%.*s%c", SLICE_FMT(prefix), TOPIC_KEPT_MARK);
     size_t from = view_topic_find(v, prefix), to = view_topic_find(v, slice_str(end));
     if (to > v->topics_n)
@@ -107,7 +107,7 @@ static size_t count_visible(struct viewer *s, enum access_resource resource,
     return n;
 }
 
-/* Is there a topic among them, and none that is hidden? */
+/* Do the patterns cover at least one topic, and no hidden one? */
 static bool sees_all_of(struct viewer *s, const struct name_list *topics)
 {
     for (size_t i = 0; i < topics->n; i++) {
@@ -163,7 +163,7 @@ static enum visibility sees_grant(struct viewer *s, const struct grant *g)
     if (!all) /* only a rule for all topics matches the empty name */
         return is_given_to_caller(s, g) || viewer_sees_topic(s, SLICE_LIT("")) ? VISIBLE_WHOLLY
                                                                                : VISIBLE_NOT;
-    /* The owners of its topics approve and edit it with its groups. */
+    /* The owners of its topics approve and edit the whole Grant, including its groups. */
     if (sees_all_of(s, &g->topics))
         return VISIBLE_WHOLLY;
     return visibility_of(count_visible(s, ACCESS_TOPIC, &g->topics) +

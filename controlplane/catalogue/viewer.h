@@ -18,7 +18,7 @@ struct viewer {
 
 enum visibility { VISIBLE_NOT, VISIBLE_PARTLY, VISIBLE_WHOLLY };
 
-/* The question's slices and view, and the arena, are borrowed for the viewer's life. */
+/* The slices and view of `caller`, and the arena, are borrowed for the viewer's lifetime. */
 struct viewer viewer_of(const struct access_question *caller, access_function *allows,
                         struct arena *arena);
 bool viewer_may(const struct viewer *s, struct access_need need, struct slice name);

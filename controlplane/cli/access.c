@@ -1,9 +1,9 @@
-/* Who may do what: the switch, the dry run, and why somebody may or may not. */
+/* Access control commands: switching it on and off, the dry run, and explaining a decision. */
 #include "cli/internal.h"
 
 #include <unistd.h>
 
-/* What strangers may have planted; false: nothing. */
+/* Lists the changes that unauthorized clients may have made. Returns false if there are none. */
 static bool tell_unchecked(const cJSON *access)
 {
     static const struct column columns[] = {
@@ -46,7 +46,7 @@ static int tell(struct cli *c, struct answer *a)
     return CLI_DONE;
 }
 
-/* Somebody at a terminal is shown what strangers changed, and asked. */
+/* On a terminal, shows the unchecked changes and asks whether to keep them. */
 static int ask(struct cli *c, bool *accepts)
 {
     struct answer a;
@@ -146,7 +146,7 @@ int cli_access_preview(struct cli *c)
     return rc;
 }
 
-/* "shop.orders", "group/billing", "cluster". */
+/* Parses a resource such as "shop.orders", "group/billing" or "cluster". */
 static int add_resource(const struct cli *c, struct bytes *path, const char *text)
 {
     static const char *const kinds[] = {"topic", "group",    "cluster", "transactional_id",

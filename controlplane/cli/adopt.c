@@ -55,7 +55,7 @@ static int find(struct cli *c, struct bytes *items)
     return rc;
 }
 
-/* Notes on standard error, so that the output can be applied as it is. */
+/* Notes go to standard error, so that the output can be applied as it is. */
 static int check(struct cli *c, const struct json_doc *doc, uint32_t item)
 {
     struct slice name = json_raw(doc, json_get(doc, item, "name"));

@@ -35,7 +35,7 @@ static const char *key_of(struct asyncapi_files *f, const char *path)
     return key;
 }
 
-/* A .proto file becomes a string. Avro and Protobuf files come with what they need. */
+/* A .proto file becomes a string. Avro and Protobuf files are bundled with their dependencies. */
 static int read_as_json(struct asyncapi_files *f, const char *path, struct bytes *text,
                         uint32_t **line, struct err *err)
 {
@@ -158,7 +158,7 @@ static size_t file_with_id(struct asyncapi_files *f, size_t from, struct slice p
     return found;
 }
 
-/* URLs are never fetched; a copy next to the referring file stands for one. */
+/* URLs are never fetched; a copy next to the referring file is used instead. */
 static size_t file_of(struct asyncapi_files *f, size_t from, struct slice place,
                       struct bytes *pointer)
 {
@@ -184,7 +184,7 @@ static bool names_the_type(struct asyncapi_files *f, size_t file, struct slice f
            slice_eq(text_at(f, doc, 0, "name"), slice_of(fragment.p + 1, fragment.n - 1));
 }
 
-/* The reference as the result has it, as a JSON string; null: it stays. */
+/* Returns the rewritten reference as a JSON string, or a null slice to leave it unchanged. */
 static struct slice redirect(struct asyncapi_files *f, size_t from, uint32_t node)
 {
     struct slice place, fragment, made = SLICE_NULL;
@@ -212,7 +212,7 @@ static struct slice redirect(struct asyncapi_files *f, size_t from, uint32_t nod
 /* Appends a file's text with its references redirected. Each node stays one node. */
 static void put_file(struct asyncapi_files *f, size_t i)
 {
-    const struct json_doc doc = f->file[i].doc; /* the list of files grows meanwhile */
+    const struct json_doc doc = f->file[i].doc; /* a copy: f->file may be reallocated */
     struct splice *edit = NULL;
     size_t n = 0, cap = 0;
     for (uint32_t k = 0; k + 1 < doc.n; k++) {

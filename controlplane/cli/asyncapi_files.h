@@ -1,5 +1,6 @@
-/* An AsyncAPI document with the files that it refers to, as the one document that asyncapi/read.h
- * takes: the files are appended to it, and every $ref points into the result. */
+/* Merges an AsyncAPI document and the files that it refers to into the single document that
+ * asyncapi/read.h expects. The files are appended to it, and every $ref is rewritten to point
+ * into the result. */
 #ifndef CLI_ASYNCAPI_FILES_H
 #define CLI_ASYNCAPI_FILES_H
 
@@ -18,9 +19,9 @@ struct asyncapi_files {
     size_t n, cap;
 };
 
-/* path: where doc is from; name: how messages call it; line: of each of its nodes. A reference that
- * cannot be followed stays as it is, because it may be in a part that is never imported.
- * asyncapi_files_free in any case. */
+/* `path` is the file that doc came from, `name` is what messages call it, and `line` gives the
+ * line of each node. A reference that cannot be followed is left unchanged, because it may be in
+ * a part that is never imported. Always call asyncapi_files_free afterwards. */
 int asyncapi_files_merge(struct asyncapi_files *f, const char *path, const char *name,
                          const struct json_doc *doc, const uint32_t *line, struct err *err);
 /* The file that a node of the result is from, and its line there. */

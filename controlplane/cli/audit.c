@@ -1,5 +1,5 @@
-/* writ audit: what was changed and by whom, with what was refused; and its chain, without a node.
- */
+/* writ audit: lists changes and rejected requests with their principals, and verifies the hash
+ * chain, which is also possible without a node. */
 #include "audit/audit.h"
 #include "base/codec.h"
 #include "cli/internal.h"
@@ -9,18 +9,19 @@
 #include <limits.h>
 #include <stdlib.h>
 
-/* ---- Two lists in one order ---- */
+/* ---- Merging the two lists ---- */
 
-/* The chained records, which are the same on all nodes; and the refusals of each node. */
+/* One of two lists: the chained records, which are the same on all nodes, or each node's
+ * rejected requests. */
 struct source {
     const char *path;
     bool may_fail;       /* a node of an earlier release has no such list */
-    unsigned long limit; /* entries of a page */
+    unsigned long limit; /* entries per page */
     struct answer page;
     struct json_doc doc;
-    uint32_t list, item; /* item JSON_NONE: the page is used up */
+    uint32_t list, item; /* item is JSON_NONE at the end of the page */
     struct bytes cursor; /* of the next page */
-    struct bytes follow; /* where to go on for what comes later, if the list says so */
+    struct bytes follow; /* cursor for later entries, if the list gives one */
     bool ended;
 };
 
@@ -44,13 +45,13 @@ static void copy_text(const cJSON *page, const char *name, struct bytes *out)
     bytes_add_str(out, answer_text(page, name));
 }
 
-/* Who asks for an action or a principal gets the cluster's own ones, too. */
+/* Filtering by action or principal also includes the cluster's own entries. */
 static bool people_only(const struct cli *c)
 {
     return !cli_flag(c, "all") && !cli_value(c, "action") && !cli_value(c, "principal");
 }
 
-/* The next page. */
+/* Fetches the next page. */
 static int load(struct cli *c, struct source *s, bool ascending)
 {
     struct bytes path = {0};
@@ -96,8 +97,8 @@ static struct slice time_of(const struct source *s)
     return json_type(&s->doc, at) == JSON_STRING ? json_raw(&s->doc, at) : SLICE_NULL;
 }
 
-/* The one whose entry comes next; NULL: both have ended. Times have one length, so bytes order
- * them. */
+/* Returns the source whose entry comes next, or NULL if both have ended. Times have a fixed
+ * length, so they compare bytewise. */
 static struct source *next_of(struct source *s, bool ascending)
 {
     if (s[0].item == JSON_NONE || s[1].item == JSON_NONE)
@@ -108,7 +109,7 @@ static struct source *next_of(struct source *s, bool ascending)
 
 /* ---- Printing ---- */
 
-/* Scripts take them by their place: what is new comes last. */
+/* Scripts select columns by position, so add new ones at the end. */
 static const struct column columns[] = {{"SEQ", "seq"},
                                         {"TIME", "time"},
                                         {"WHO", "principal"},
@@ -120,7 +121,7 @@ static const struct column columns[] = {{"SEQ", "seq"},
                                         {"WHY", "why"}};
 enum { COLUMNS = sizeof columns / sizeof columns[0] };
 
-/* What stands in different places of the two kinds of entries. */
+/* Adds "from" and "why", which the two kinds of entries keep in different places. */
 static void decorate(cJSON *item)
 {
     char why[600];
@@ -191,8 +192,8 @@ static struct slice take(struct source *s)
     return raw;
 }
 
-/* Up to `left` entries into *items; those in JSON are printed as they come, so that any number will
- * do. *last: number of the last chained one. */
+/* Collects up to `left` entries into *items. JSON output is printed as it arrives, so there is
+ * no limit on its size. *last receives the sequence number of the last chained entry. */
 static int collect(struct cli *c, struct source s[2], unsigned long left, struct bytes *items,
                    unsigned long *taken, int64_t *last)
 {
@@ -250,7 +251,8 @@ static int list(struct cli *c)
     return rc;
 }
 
-/* Where to go on: what the list says, or after the largest number. */
+/* Sets the cursor for the next poll: the one that the list gave, or else the highest sequence
+ * number. */
 static void go_on(struct source *s, int64_t last)
 {
     bytes_clear(&s->cursor);
@@ -262,7 +264,7 @@ static void go_on(struct source *s, int64_t last)
     s->item = JSON_NONE;
 }
 
-/* Until interrupted, or the node is away. */
+/* Prints new entries until interrupted or until the node is unreachable. */
 static int follow(struct cli *c)
 {
     enum { FIRST = 10 };
@@ -281,7 +283,7 @@ static int follow(struct cli *c)
         print_line(c, bytes_slice(&first[i]));
         bytes_free(&first[i]);
     }
-    while (rc == 0 && !ferror(stdout)) { /* an error: the reader has gone */
+    while (rc == 0 && !ferror(stdout)) { /* an error means the reader has exited */
         (void)fflush(stdout);
         go_on(&s[0], last);
         go_on(&s[1], 0);
@@ -310,7 +312,7 @@ struct chain {
     uint64_t first; /* 0: no record yet */
 };
 
-/* A part of the log begins with what its first record says of the one before. */
+/* A partial log starts from the previous hash stored in its first record. */
 static int begin_chain(struct chain *k, struct slice line, struct err *err)
 {
     struct json_doc doc = {0};
@@ -340,8 +342,8 @@ static int check_line(struct chain *k, struct slice line, struct err *err)
     return rc ? rc : audit_check(&k->head, line, err);
 }
 
-/* What `writ audit -o json` has printed: newest first, with refusals between, which have no chain.
- */
+/* Verifies the output of `writ audit -o json`. It is newest first, and is interleaved with
+ * rejected requests, which are not chained. */
 static int check_list(struct chain *k, const struct json_doc *doc, struct err *err)
 {
     uint32_t list = json_get(doc, 0, "items");

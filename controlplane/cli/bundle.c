@@ -12,7 +12,7 @@
 bool path_ends_with(const char *name, const char *end)
 {
     size_t n = strlen(name), e = strlen(end);
-    return n > e && strcasecmp(name + n - e, end) == 0; /* ORDERS.YML, as some systems write it */
+    return n > e && strcasecmp(name + n - e, end) == 0; /* some systems write ORDERS.YML */
 }
 
 struct slice path_last_name(struct slice path)
@@ -84,7 +84,7 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
     if (syntax == BUNDLE_AVRO && !yaml)
         avro_blank_comments(text->p, text->n);
     if (json_parse(&doc, bytes_slice(text), &limits, NULL) != ERR_INVALID)
-        rc = 0; /* a limit is the node's to name */
+        rc = 0; /* the node reports exceeded limits */
     else if (path_ends_with(file, ".avdl"))
         rc =
             err_set(err, ERR_INVALID,
@@ -103,7 +103,7 @@ void bundles_add(struct bundles *b, const char *pointer, const char *file)
     b->item[b->n++] = (struct bundled){mem_strdup(pointer), mem_strdup(file)};
 }
 
-/* Is the place in the message this pointer, or below it? */
+/* Finds where the message mentions this pointer, or a location below it. */
 static const char *place_in(const char *message, const char *pointer)
 {
     const char *at = strstr(message, pointer);

@@ -1,4 +1,5 @@
-/* Schemas that refer to files beside them -> one text, as the node wants it. */
+/* Bundles a schema and the nearby files that it refers to into the single text that the node
+ * expects. */
 #ifndef CLI_BUNDLE_H
 #define CLI_BUNDLE_H
 
@@ -7,7 +8,8 @@
 #include "cli/nearby.h"
 #include "schema/bundle.h"
 
-/* What came from another file, for messages: `pointer` is where it stands in the bundled schema. */
+/* A part that came from another file, for messages. `pointer` is its location in the bundled
+ * schema. */
 struct bundled {
     char *pointer, *file; /* owned */
 };
@@ -26,24 +28,26 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
 
 /* A search for JSON Schema files by their `$id`. */
 struct nearby bundle_json_ids(const char *file);
-/* JSON Schema: each `$ref` to a local file, by its path or `$id`, gets the file's text under
- * `$defs`. file: where the text comes from. A text without such references stays as it is, byte for
- * byte. */
+/* JSON Schema: for each `$ref` to a local file, by path or `$id`, adds the file's text under
+ * `$defs`. `file` is where the text came from. A text without such references is left unchanged,
+ * byte for byte. */
 int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err);
-/* Avro: a type that the text names and does not have is looked for in the *.avsc files
- * nearby, and put where it is named first. Refused when the file that has it is not JSON. */
+/* Avro: a type that the text uses but does not define is looked up in nearby *.avsc files and
+ * inserted at its first use. Fails if the file that defines it is not valid JSON. */
 int bundle_avro(const char *file, struct bytes *text, struct bundles *made, struct err *err);
-/* Protobuf: the files that it imports follow, found beside it or in the folders above. */
+/* Protobuf: appends the imported files, which are searched for next to the file and in its
+ * parent directories. */
 void bundle_protobuf(const char *file, struct bytes *text);
 void bundles_add(struct bundles *b, const char *pointer, const char *file);
-/* What a node says of a bundled schema, with the places as the files have them. */
+/* Appends a node's message about a bundled schema, with locations mapped back to the original
+ * files. */
 void bundles_put_message(const struct bundles *b, const char *message, struct bytes *out);
 void bundles_free(struct bundles *b);
 
-bool path_ends_with(const char *name, const char *end); /* in any case of letters */
+bool path_ends_with(const char *name, const char *end); /* case-insensitive */
 /* What follows the last slash, or the whole path. */
 struct slice path_last_name(struct slice path);
-/* The path of a file that another one names. */
+/* Resolves `relative` against the directory of `file`. */
 void path_beside(const char *file, struct slice relative, struct bytes *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Avro types in other files than the schema that names them. */
+/* Bundles the Avro types that a schema uses from other files. */
 #include "cli/bundle.h"
 #include "cli/internal.h"
 
@@ -11,7 +11,7 @@ struct search {
     struct err *err;
 };
 
-/* Every named type below the top, which is either another type or a list of types. */
+/* Indexes every named type below the top level, which is either a type or a list of types. */
 static void index_inner(struct nearby *n, const char *path, struct slice text)
 {
     struct bytes spelled = {0}, name = {0};
@@ -30,7 +30,7 @@ static void index_inner(struct nearby *n, const char *path, struct slice text)
     bytes_free(&name);
 }
 
-/* A file that is not JSON is noted without a name. */
+/* A file that is not JSON is indexed without a name. */
 static void index_file(struct nearby *n, const char *path)
 {
     struct bytes text = {0}, name = {0};
@@ -50,7 +50,7 @@ static struct slice last_part(struct slice name)
     return dot == NULL ? name : slice_of(dot + 1, name.n - (size_t)(dot + 1 - name.p));
 }
 
-/* Does a text that is not JSON say "name": "TYPE"? */
+/* Does a text that is not valid JSON contain "name": "TYPE"? */
 static bool seems_to_have(struct slice text, struct slice type)
 {
     static const char word[] = "\"name\"";
@@ -68,7 +68,8 @@ static bool seems_to_have(struct slice text, struct slice type)
     return false;
 }
 
-/* A type that is nowhere: perhaps its file has a mistake. Then that is told, not its absence. */
+/* A type may be missing because its file has a syntax error. If so, report that error rather
+ * than the missing type. */
 static void refuse_unread(struct search *s, struct slice type)
 {
     for (size_t i = 0; i < s->types.n && s->rc == 0; i++) {
