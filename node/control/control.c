@@ -1,12 +1,11 @@
-/* Life of the control thread, the messages that other threads send it, and the turns of its loop:
- * whatever happens becomes a step of the core, and what that says is carried out before the loop
- * waits again. */
+/* The control thread: its lifecycle, its messages from other threads, and its event loop. Every
+ * event becomes a step of the core, whose effects are executed before the loop waits again. */
 #include "control/internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 
-/* ---- Facts for others ---- */
+/* ---- Status for other threads ---- */
 
 void control_facts(struct control *c, struct control_facts *out)
 {
@@ -23,15 +22,15 @@ int32_t control_controller(struct control *c)
     return node;
 }
 
-/* ---- Calls that look into the catalogue ---- */
+/* ---- Calls that read the catalogue ---- */
 
-/* Half of a change is nobody's to see: they wait for its end. */
+/* Calls wait while a change is being applied, so that none sees a partial change. */
 static void make_calls(struct control *c)
 {
     struct call *all = NULL;
     if (member_is_applying(c->member) && !c->stopping)
         return;
-    for (struct call *call; (call = c->calls);) { /* in the order in which they came */
+    for (struct call *call; (call = c->calls);) { /* reverse into arrival order */
         c->calls = call->next;
         call->next = all;
         all = call;
@@ -98,7 +97,7 @@ static void drop_call(enum message kind, struct call *call)
         call->done(call->arg, &err, SLICE_NULL);
 }
 
-/* Keeps the call until it is told. */
+/* Keeps the callback until the core reports the result. */
 static void change_votes(struct control *c, struct call *call)
 {
     struct call *kept = MEM_NEW(struct call);
@@ -191,7 +190,7 @@ static void receive(void *arg, const struct inbox_message *m)
     }
 }
 
-/* ---- Turns of the loop ---- */
+/* ---- Event loop ---- */
 
 static void on_tick(uv_timer_t *t)
 {
@@ -217,7 +216,7 @@ static void on_idle(uv_idle_t *h)
         uv_idle_stop(h);
 }
 
-/* Before the loop waits, and after it has. */
+/* Runs before and after each poll of the loop. */
 static void end_turn(struct control *c)
 {
     control_carry(c);
@@ -241,7 +240,7 @@ static void on_check(uv_check_t *h)
     end_turn(h->data);
 }
 
-/* ---- Life ---- */
+/* ---- Lifecycle ---- */
 
 const char *control_peer_address(const struct control *c)
 {
@@ -280,7 +279,7 @@ void control_free(struct control *c)
     if (c->raft || c->link)
         begin_stop(c);
     c->stopping = true;
-    inbox_drain(&c->inbox); /* refuses what came last */
+    inbox_drain(&c->inbox); /* rejects late messages */
     control_carry(c);
     close_loop(c);
     control_carry(c);

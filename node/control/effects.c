@@ -1,4 +1,4 @@
-/* What the core says is carried out, in its order, at the end of each turn of the loop. */
+/* Executes the core's effects, in order, at the end of each loop iteration. */
 #include "control/internal.h"
 
 #include "base/log.h"
@@ -15,9 +15,10 @@ void control_end(struct control *c, const char *why, const char *what_to_do)
     c->config.hooks.ended(c->config.hooks.arg, why, what_to_do);
 }
 
-/* ---- Answers ---- */
+/* ---- Responses ---- */
 
-/* An answered request, on its way to be freed: thousands of documents take long. */
+/* A completed request waiting to be freed in slices, because freeing thousands of documents is
+ * slow. */
 struct answered {
     struct answered *next;
     struct request *request;
@@ -119,7 +120,7 @@ static void take_view(struct control *c, struct member_effect *e)
     e->view = NULL;
     if (e->yes)
         peers_view(c, v);
-    c->config.hooks.view(c->config.hooks.arg, v); /* takes it */
+    c->config.hooks.view(c->config.hooks.arg, v); /* takes ownership */
 }
 
 static void keep_epoch(struct control *c, uint64_t epoch)
@@ -197,7 +198,7 @@ static void carry_one(struct control *c, struct member_effect *e)
         give_told(e);
         break;
     case MEMBER_DO_RECORD:
-        break; /* written with its step */
+        break; /* already written in control_step */
     default:
         carry_here(c, e);
     }

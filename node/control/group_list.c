@@ -1,6 +1,6 @@
-/* A page of the groups that this node coordinates, for GET /v1/groups. The data thread collects
- * candidates in the order of their ids. The control thread keeps those that the caller may see,
- * adds their lag as of the last look, and asks for more until the page is full. */
+/* Builds a page of the groups that this node coordinates, for GET /v1/groups. The data thread
+ * collects candidates in ID order. The control thread keeps those that the caller may see, adds
+ * their last measured lag, and asks for more until the page is full. */
 #include "broker/broker.h"
 #include "control/internal.h"
 
@@ -24,8 +24,8 @@ struct list {
     struct arena arena;
     struct listed *group; /* owned */
     size_t n, cap, wanted, examined;
-    bool more;          /* the step has stopped before the last group */
-    struct bytes after; /* the id at which it has */
+    bool more;          /* the step stopped before the last group */
+    struct bytes after; /* the ID at which it stopped */
     /* The page: */
     struct bytes text;
     struct json_writer writer;

@@ -1,22 +1,22 @@
-/* The inside of the room: what its files share, all of it on the control thread. The rules are the
- * core's (member/member.h); these bring it what happens and carry out what it says. None calls
- * one that stands above it here.
+/* Private declarations of the control module, all used on the control thread. The core
+ * (member/member.h) makes the decisions. These files feed it events and execute its effects. No
+ * file calls one listed above it.
  *
- *   control.c     life, messages from other threads, the turns of the loop
- *   link.c        the link to the other nodes, and who answers what comes over it
- *   effects.c       what the core says is carried out
- *   begin.c       what the core begins with
- *   status.c       what status, metrics and the API are told
- *   raft.c        the state machine under Raft, Raft's messages over the link
- *   peers.c       who the other nodes are
- *   report.c      facts of the brokers, from all nodes
- *   lag_poll.c     how far consumer groups are behind (lag.c, group_list.c, group_describe.c)
- *   audit.c       audit records that a snapshot skipped
- *   join.c        nodes that join: what the cluster answers
- *   renew.c       the node's certificate
- *   clock.c       what time of the day it is
- *   step.c        a step of the core
- *   post.c        messages to this thread */
+ *   control.c    lifecycle, messages from other threads, the event loop
+ *   link.c       the link to other nodes, and dispatch of what arrives on it
+ *   effects.c    execution of the core's effects
+ *   begin.c      initial input of the core
+ *   status.c     data for status, metrics and the API
+ *   raft.c       the state machine under Raft, and Raft's messages over the link
+ *   peers.c      the list of other nodes
+ *   report.c     reports from the brokers of all nodes
+ *   lag_poll.c   consumer group lag (lag.c, group_list.c, group_describe.c)
+ *   audit.c      audit records that a snapshot skipped
+ *   join.c       responses to joining nodes
+ *   renew.c      the node's certificate
+ *   clock.c      wall-clock time
+ *   step.c       a step of the core
+ *   post.c       messages to this thread */
 #ifndef CONTROL_INTERNAL_H
 #define CONTROL_INTERNAL_H
 
@@ -31,7 +31,7 @@
 #include <pthread.h>
 
 enum {
-    CONTROL_SLICE_NS = 10000000, /* long work goes on for so long in each turn of the loop */
+    CONTROL_SLICE_NS = 10000000, /* time for long work in each loop iteration */
 };
 
 struct answered;
@@ -55,22 +55,22 @@ struct control {
     pthread_t thread;
     bool running, stopping, ended;
     bool data_runs, serving;
-    bool show; /* what others are told has changed */
+    bool show; /* `shown` needs updating */
 
     struct member *member;
-    struct member_voter voter[LINK_VOTERS_MAX]; /* the first ones, for the core */
-    struct member_effects effects;              /* to be carried out at the end of this turn */
+    struct member_voter voter[LINK_VOTERS_MAX]; /* the initial voters, for the core */
+    struct member_effects effects;              /* executed at the end of this iteration */
     bool carrying;
     struct answered *answered; /* requests to be freed */
-    struct call *calls;        /* that wait until no entry is being applied; the last first */
+    struct call *calls;        /* waiting until no entry is being applied; newest first */
 
-    struct link *link;      /* NULL: a node that stays alone */
+    struct link *link;      /* NULL: a standalone node */
     char peer_address[300]; /* as others dial it; "" without a link */
 
     struct raft_node *raft;
     enum raft_node_state raft_state;
     struct member_raft raft_seen; /* at the last step */
-    bool raft_moves;              /* it calls back from inside */
+    bool raft_moves;              /* Raft is calling back from within a state change */
     char raft_address[320];       /* "<node>@<address>", as Raft's configuration has it */
     struct transfers *transfers;
 
@@ -85,7 +85,7 @@ struct control {
     struct renewing *renewing;
     struct telling *telling;
 
-    pthread_mutex_t lock; /* of `shown` */
+    pthread_mutex_t lock; /* protects `shown` */
     struct control_facts shown;
 };
 
@@ -94,7 +94,7 @@ static inline int32_t control_self(const struct control *c)
     return c->config.bundle->identity.node_id;
 }
 
-/* post.c: what other threads send; receive (control.c) takes it. */
+/* post.c: messages from other threads, handled by receive() in control.c. */
 enum message {
     MESSAGE_ASK,
     MESSAGE_ENFORCED,
@@ -112,9 +112,9 @@ enum message {
     MESSAGE_TASK,
     MESSAGE_STOP
 };
-/* What comes with a message. */
+/* The payload of a message. */
 struct call {
-    struct call *next; /* of those that wait */
+    struct call *next; /* in control.calls */
     void (*call)(void *arg, struct catalogue *catalogue);
     void (*cluster)(void *arg, const struct control_cluster *cluster);
     void (*task)(struct control *c, void *arg);
@@ -125,7 +125,7 @@ struct call {
     void *arg;
     int32_t node;
     bool forget;
-    size_t principal_n; /* of body: then comes the correlation id */
+    size_t principal_n; /* length of the principal in body; the correlation ID follows */
     int64_t timeout_ms;
     struct link_answer *to;
     enum err_code code;
@@ -136,17 +136,18 @@ struct report_copy {
     struct arena arena;
 };
 void control_post(struct control *c, enum message kind, uint64_t id, void *p);
-/* From any thread: runs task on the control thread; when that has ended, in control_free. */
+/* Runs task on the control thread, or in control_free if that thread has ended. May be called
+ * from any thread. */
 void control_task(struct control *c, void (*task)(struct control *c, void *arg), void *arg);
 
 /* step.c */
-/* The core hears of it; what it says to that is carried out at the end of this turn of the loop. */
+/* Passes an event to the core. Its effects are executed at the end of this loop iteration. */
 void control_step(struct control *c, const struct member_event *ev);
-/* Long work, for one slice; before the thread runs: to its end. */
+/* Runs long work for one time slice, or to completion if the thread has not started. */
 void control_turns(struct control *c);
 int control_restore(struct control *c, struct slice image, struct err *err);
 void control_measure(struct control *c, uint64_t start_ns);
-/* A request of this thread's own; the answer comes on it. */
+/* Submits a request from the control thread itself. The callback also runs on that thread. */
 void control_own(struct control *c, struct request *r, control_answer answer, void *arg);
 
 /* raft.c */
@@ -163,10 +164,10 @@ void control_give_cluster(struct control *c,
                           void *arg);
 
 /* effects.c */
-/* The node cannot go on as this node: it stops in order and says why. */
+/* Shuts the node down cleanly and reports why, when it cannot continue under its identity. */
 void control_end(struct control *c, const char *why, const char *what_to_do);
 void control_carry(struct control *c);
-bool control_free_some(struct control *c); /* requests that were answered; false: all are free */
+bool control_free_some(struct control *c); /* frees completed requests; false: done */
 
 /* begin.c */
 void begin_core(struct control *c);
@@ -175,7 +176,7 @@ void begin_core(struct control *c);
 int link_begin(struct control *c, struct err *err);
 
 /* peers.c */
-void peers_open(struct control *c); /* those known from before */
+void peers_open(struct control *c); /* loads previously known peers */
 void peers_free(struct control *c);
 void peers_view(struct control *c, const struct view *now);
 void keep_tick(struct control *c, int64_t now_ms); /* catalogue_image.c */
@@ -194,7 +195,7 @@ void lagging_open(struct control *c);
 void lag_asked(struct control *c, struct slice body, struct link_answer *to);
 void lag_tick(struct control *c, int64_t now_ms);
 void lagging_free(struct control *c);
-/* Of one group at the last look. False: it was not measured. */
+/* Gets one group's last measured lag. Returns false if it was not measured. */
 struct lag_sums;
 bool lag_last_sums(struct control *c, struct slice group_id, struct lag_sums *out);
 
@@ -214,7 +215,7 @@ void audit_free(struct control *c);
 void audit_record(struct control *c, uint64_t seq, struct slice line);
 void audit_asked(struct control *c, struct slice body, struct link_answer *to);
 void audit_tick(struct control *c, int64_t now_ms);
-void audit_damaged(struct control *c); /* as somebody found who compared it with the catalogue */
+void audit_damaged(struct control *c); /* a comparison with the catalogue failed */
 void audit_check_end(struct control *c);
 
 /* clock.c */
@@ -223,7 +224,7 @@ void clock_free(struct control *c);
 enum control_clock_guard clock_guard(const struct control *c);
 void clock_tick(struct control *c, int64_t now_ms);
 void clock_asked(struct control *c, struct link_answer *to);
-/* The controller's time, as its answer to a heartbeat has it. */
+/* Takes the controller's time from its heartbeat response. */
 void clock_answered(struct control *c, int32_t controller, int64_t time_ms);
 
 #endif

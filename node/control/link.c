@@ -1,4 +1,4 @@
-/* The link to the other nodes: how it is opened, and who answers what comes over it. */
+/* Opens the link to the other nodes, and dispatches the messages and calls that arrive on it. */
 #include "control/internal.h"
 
 #include "address/address.h"
@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-/* ---- What comes over the link ---- */
+/* ---- Incoming messages and calls ---- */
 
 static void hear(struct control *c, int32_t from, enum member_message message, struct slice body)
 {
@@ -107,7 +107,7 @@ static void on_stranger(void *arg, int32_t node, uint64_t incarnation)
                           "replace) and start it with --join"));
 }
 
-/* This node's number belongs to another data folder or process, as a peer says. */
+/* A peer reports that this node's ID belongs to another data directory or process. */
 static void on_refused(void *arg, int32_t peer, enum link_refusal why)
 {
     struct control *c = arg;
@@ -158,7 +158,7 @@ int link_begin(struct control *c, struct err *err)
     char host[256];
     int port;
     bool ok = address_split(c->config.peer_listen, host, &port);
-    ASSERT(ok); /* link_open took it */
+    ASSERT(ok); /* link_open accepted it */
     port = 0;
     if (*c->config.peer_advertise)
         address_split(c->config.peer_advertise, host, &port);

@@ -1,8 +1,8 @@
-/* What the node's files have of the cluster's secrets, and how that follows the catalogue: the
- * authorities that it trusts, the admin token, and its own certificate, which is made anew in time,
- * and when another authority signs. For that the node asks the controller over the link, which has
- * proven who it is; the key stays the same, so nothing secret travels. Connections that begin when
- * the file has a certificate go by it. */
+/* Keeps the cluster secrets in the node's files in step with the catalogue: the trusted
+ * certificate authorities, the admin token, and the node's own certificate. The certificate is
+ * renewed before it expires and when the signing authority changes. The node requests it from
+ * the controller over the authenticated link. The key stays the same, so no secret is
+ * transmitted. New connections use a certificate once it is in the file. */
 #include "control/internal.h"
 
 #include "base/codec.h"
@@ -16,13 +16,13 @@ enum {
     RENEW_BEFORE_DAYS = 5 * 365, /* of the twenty years that a certificate is valid */
     LOOK_MS = 3600 * 1000,
     FOLLOW_MS = 1000,
-    AGAIN_MS = 10 * 1000, /* after a controller that did not answer */
+    AGAIN_MS = 10 * 1000, /* after the controller failed to respond */
     ANSWER_MS = 10000,
 };
 
 struct renewing {
-    struct link_bundle kept; /* what cluster.json has by now */
-    uint64_t looked;         /* at this version of the catalogue */
+    struct link_bundle kept; /* current contents of cluster.json */
+    uint64_t looked;         /* catalogue version last examined */
     bool asking;
     int64_t look_ms, renewed_ms, expires_ms, authority_expires_ms;
 };
@@ -37,8 +37,8 @@ static const struct link_identity *own(const struct control *c)
 struct store {
     struct link_bundle bundle;
     int dir_fd;
-    bool token; /* the admin token is another one, too */
-    bool shown; /* certificates are others */
+    bool token; /* the admin token has changed too */
+    bool shown; /* the certificates have changed */
     struct control_hooks hooks;
 };
 
@@ -68,7 +68,7 @@ static void task_store(void *arg)
     mem_free(s);
 }
 
-/* False: too much waits to be written. */
+/* Returns false if too many writes are pending. */
 static bool keep(struct control *c, const struct link_bundle *b, bool token)
 {
     struct store *s = mem_alloc(sizeof *s);
@@ -88,7 +88,7 @@ static bool keep(struct control *c, const struct link_bundle *b, bool token)
     return false;
 }
 
-/* The certificate as it came: checked, kept. */
+/* Checks and stores a received certificate. */
 static int take(struct control *c, struct slice pem, struct err *err)
 {
     struct link_bundle *b = mem_alloc(sizeof *b);
@@ -113,7 +113,7 @@ static int take(struct control *c, struct slice pem, struct err *err)
     return 0;
 }
 
-/* What the catalogue has by now goes into the files. */
+/* Updates the files from the current catalogue. */
 static void follow(struct control *c)
 {
     struct catalogue *cat = member_catalogue(c->member);
@@ -139,7 +139,7 @@ static void follow(struct control *c)
     bytes_free(&trusted);
 }
 
-/* Has another authority signed the node's certificate than the one that signs now? */
+/* Was the node's certificate signed by an authority other than the current one? */
 static bool is_of_other(struct control *c)
 {
     struct bytes ca = {0}, key = {0};
@@ -153,7 +153,7 @@ static bool is_of_other(struct control *c)
     return other;
 }
 
-/* ---- Asking ---- */
+/* ---- Requesting ---- */
 
 static void end(struct control *c, const struct err *err)
 {
@@ -177,7 +177,7 @@ static void on_answer(void *arg, enum err_code code, struct slice body)
     end(c, rc ? &err : NULL);
 }
 
-/* On the controller: for that node, whatever the request names. */
+/* On the controller: signs a certificate for `node`, whatever name the request contains. */
 static int sign(struct control *c, int32_t node, struct slice csr, struct bytes *cert,
                 struct err *err)
 {
@@ -256,7 +256,7 @@ void renew_tick(struct control *c, int64_t now_ms)
         ask(c);
 }
 
-/* ---- Answering ---- */
+/* ---- Responding ---- */
 
 void renew_asked(struct control *c, int32_t from, struct slice body, struct link_answer *to)
 {

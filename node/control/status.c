@@ -1,4 +1,4 @@
-/* What status, metrics and the API are told of the control thread. */
+/* The control thread's data for status, metrics and the API. */
 #include "control/internal.h"
 
 #include <stdio.h>
@@ -137,7 +137,8 @@ void control_show(struct control *c)
     c->show = false;
 }
 
-/* A node that is empty and still votes: what the clockwork cannot know. */
+/* Marks removals that are stuck because an empty node is still a voter, which placement cannot
+ * know. */
 static void tell_votes(const struct control *c, struct controller_job *job, size_t n)
 {
     struct member_facts m;

@@ -1,4 +1,4 @@
-/* A step of the core: it gets the event and what is so now, and says what to do. */
+/* A step of the core: it receives the event and the current conditions, and returns effects. */
 #include "control/internal.h"
 
 #include "base/mem.h"
@@ -37,8 +37,8 @@ static void look_at_raft(const struct control *c, struct member_raft *out)
 
 _Static_assert((int)MEMBER_SERVERS_MAX == (int)RAFT_NODE_MEMBERS_MAX, "as many servers as Raft");
 
-/* While Raft steps down it must not be looked into: what it calls back with then is judged by what
- * was so right before. */
+/* Raft must not be inspected while it steps down, so its callbacks at that time use the state
+ * seen just before. */
 static void look(struct control *c, struct member_now *now)
 {
     if (c->raft && !c->raft_moves) {
@@ -64,8 +64,9 @@ void control_measure(struct control *c, uint64_t start_ns)
     pthread_mutex_unlock(&c->lock);
 }
 
-/* Into the file at once: a snapshot may take the place of their entries. With records missing
- * before one, or too many that wait for room, audit_tick fetches them, and this one too. */
+/* Writes audit records immediately, because a snapshot may replace their Raft entries. If
+ * earlier records are missing or too many are waiting for space, audit_tick fetches them later,
+ * including this one. */
 static void write_records(struct control *c, size_t from)
 {
     for (size_t i = from; i < c->effects.n; i++) {

@@ -1,6 +1,6 @@
-/* What the threads at the disk know of each other, without a lock: the syncs that producers wait
- * for (the journal's, and those of segments that are written once), which of them met a read of the
- * reader thread, and what they took. */
+/* Lock-free state shared by the disk threads. It tracks the syncs that producers wait for (of
+ * the journal, and of segments that are written only once), which of them overlapped a read by
+ * the reader thread, and how long they took. */
 #ifndef DISK_ACTIVITY_H
 #define DISK_ACTIVITY_H
 
@@ -11,13 +11,13 @@
 struct watch {
     atomic_bool reading;
     _Atomic uint64_t read_end_ns;           /* of the last read */
-    _Atomic uint64_t sync_since_ns;         /* of one that is under way; 0: none is */
-    _Atomic uint64_t syncs[2], syncs_ns[2]; /* apart from reads, beside one */
-    _Atomic uint64_t synced_ns;             /* when the last one ended */
+    _Atomic uint64_t sync_since_ns;         /* start of the current sync; 0: none */
+    _Atomic uint64_t syncs[2], syncs_ns[2]; /* [0]: without a read; [1]: overlapping one */
+    _Atomic uint64_t synced_ns;             /* when the last sync ended */
     _Atomic uint64_t syncs_begun;
-    /* Of the small ones that had the disk to themselves, since somebody took it; 0: none had. */
+    /* The fastest small sync that had the disk to itself since this was last reset; 0: none. */
     _Atomic uint64_t quickest_ns;
-    atomic_bool pressed; /* background work must not rest: producers would have to wait for it */
+    atomic_bool pressed; /* background work must not pause, or producers would wait for it */
     _Atomic uint64_t background_rested_ns;
 };
 
@@ -28,7 +28,7 @@ static inline struct read_throttle_syncs watch_syncs(const struct watch *w, bool
         .n = n, .ns = atomic_load_explicit(&w->syncs_ns[beside], memory_order_relaxed)};
 }
 
-/* Returns its number, from 1; 0 when another one is under way. */
+/* Records the start of a sync. Returns its number, from 1, or 0 if another is in progress. */
 static inline uint64_t watch_syncs_now(struct watch *w, uint64_t start_ns)
 {
     uint64_t ended = watch_syncs(w, false).n + watch_syncs(w, true).n;
@@ -36,7 +36,8 @@ static inline uint64_t watch_syncs_now(struct watch *w, uint64_t start_ns)
     return atomic_fetch_add(&w->syncs_begun, 1) == ended ? ended + 1 : 0;
 }
 
-/* number: of watch_syncs_now if the sync was a small one, else 0. */
+/* Records the end of a sync. `number` is the result of watch_syncs_now for a small sync,
+ * otherwise 0. */
 static inline void watch_synced(struct watch *w, uint64_t number, uint64_t start_ns,
                                 uint64_t end_ns)
 {

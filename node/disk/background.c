@@ -23,8 +23,8 @@ void background_rest(struct watch *w, uint64_t start_ns)
     atomic_fetch_add_explicit(&w->background_rested_ns, rest_ns, memory_order_relaxed);
 }
 
-/* The file may grow meanwhile. Should it grow faster than this writes, the journal fills, and that
- * presses. */
+/* The file may grow meanwhile. If it grows faster than this writes, the journal fills up and
+ * `pressed` ends the loop. */
 int background_write_out(struct watch *w, int fd, uint64_t from)
 {
     struct stat st;

@@ -11,20 +11,20 @@
 #include <unistd.h>
 
 struct compaction_thread {
-    struct files files; /* first member: its disk is the one that work gets */
+    struct files files; /* first member; its disk is passed to the work */
     struct compaction_thread_config config;
-    uint64_t piece_ns; /* when the piece under way began */
+    uint64_t piece_ns; /* when the current piece began */
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    bool overwrites;   /* of the work that runs */
-    struct work *work; /* those that wait; under the lock, as is: */
+    bool overwrites;   /* of the running work */
+    struct work *work; /* the queue; lock protects it and `stopping` */
     bool stopping;
 };
 
-/* A piece is what lies between two rests, computing too: producers need processors as well. Unlike
- * a checkpoint this work is of no help to producers when the store is pressed. Returns how many of
- * so many bytes the next piece may have. */
+/* Pauses after a piece, which is everything since the last pause. That includes computation,
+ * because producers also need CPU. Unlike a checkpoint, this work does not help producers when
+ * the store is under pressure. Returns how many of `bytes` the next piece may cover. */
 static size_t rest(struct compaction_thread *s, size_t bytes)
 {
     struct watch *w = s->config.watch;
@@ -42,8 +42,8 @@ static size_t rest(struct compaction_thread *s, size_t bytes)
     return bytes < most ? bytes : most;
 }
 
-/* What is not in the page cache stays out of it: there it would take the place of what consumers
- * need, and the kernel would read ahead without manners. */
+/* Keeps uncached data out of the page cache, where it would evict what consumers need and cause
+ * unthrottled readahead. */
 static int64_t compaction_thread_read(struct disk *d, const char *path, uint64_t offset, void *p,
                                       size_t n)
 {
@@ -59,8 +59,8 @@ static int64_t compaction_thread_read(struct disk *d, const char *path, uint64_t
     return (int64_t)n;
 }
 
-/* Goes to the disk at once, so that the sync at the end finds little. An error of that is the
- * sync's: the kernel tells it only once. */
+/* Writes to the disk immediately, so that the final sync has little to do. An error counts as a
+ * failed sync, because the kernel reports it only once. */
 static int write_piece(struct compaction_thread *s, const char *path, uint64_t offset,
                        struct slice bytes)
 {
@@ -96,7 +96,8 @@ static int compaction_thread_write(struct disk *d, const char *path, uint64_t of
     return rc;
 }
 
-/* NULL: it is to stop. Files are not kept open while it waits long: they would keep their space. */
+/* Returns NULL when the thread must stop. Closes its files before a long wait, because open
+ * files would keep their space. */
 static struct work *next_work(struct compaction_thread *s)
 {
     struct timespec until;

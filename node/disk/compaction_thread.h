@@ -1,5 +1,5 @@
-/* The thread for work that reads and writes files at length (work.disk): compaction. It gives the
- * work a disk of its own, which goes in pieces and rests between them while producers sync. */
+/* The thread for work with lengthy file I/O (work.disk), such as compaction. It gives the work
+ * its own disk, which does I/O in pieces and pauses between them while producers are syncing. */
 #ifndef DISK_COMPACTION_THREAD_H
 #define DISK_COMPACTION_THREAD_H
 
@@ -18,8 +18,8 @@ struct compaction_thread;
 int compaction_thread_start(struct compaction_thread **out,
                             const struct compaction_thread_config *config, struct err *err);
 void compaction_thread_push(struct compaction_thread *s,
-                            struct work *work); /* takes it; one at a time */
+                            struct work *work); /* takes ownership; runs one at a time */
 void compaction_thread_stop(
-    struct compaction_thread *s); /* ends the step under way, joins, frees */
+    struct compaction_thread *s); /* finishes the current step, joins, frees */
 
 #endif

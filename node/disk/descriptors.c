@@ -4,8 +4,9 @@
 #include "disk/limits.h"
 #include "log/disk.h"
 
-/* Each writer has a cache, smaller ones those that only sync, the journal's another one for direct
- * writes, the broker and the reader each one for its disk. */
+/* Each writer has a descriptor cache, which is smaller for those that only sync. The journal
+ * writer has a second one for direct writes. The broker and the reader each have one for their
+ * disk. */
 enum {
     FILES_MOST = FDCACHE_READ_MAX + 4 * FDCACHE_WRITE_MAX + (2 + DISK_DATA_N) * FDCACHE_DISK_MAX
 };

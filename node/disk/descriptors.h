@@ -1,5 +1,5 @@
-/* How the descriptors of the process are shared out: files have theirs before connections, because
- * a node that cannot open its journal's next file must end. */
+/* Divides the process's file descriptors. Files take priority over connections, because a node
+ * that cannot open its next journal file must exit. */
 #ifndef DISK_DESCRIPTORS_H
 #define DISK_DESCRIPTORS_H
 
@@ -10,11 +10,12 @@ struct descriptors {
     uint32_t clients; /* Kafka connections */
 };
 
-/* limit: of the process (RLIMIT_NOFILE). clients: as many as are wanted, or what is left. */
+/* `limit` is RLIMIT_NOFILE. `clients` is the number of connections wanted, and is reduced to
+ * what is left. */
 struct descriptors descriptors_share(uint64_t limit, uint32_t clients);
-/* For all caches that are made from now on; before there are threads. */
+/* Applies to all caches created afterwards. Call before starting threads. */
 void descriptors_set_files(uint32_t files);
-/* What a cache may keep open that would like to keep so many. */
+/* Returns how many files a cache may keep open, given the number that it wants. */
 unsigned descriptors_of_cache(unsigned most);
 
 #endif

@@ -2,8 +2,9 @@
 
 #define MS 1000000ull
 
-/* Syncs come by the thousand or one now and then: many count for more than one, none for all. A
- * single one that took for ever says little about the others. */
+/* Updates the mean sync time. A sample may hold one sync or thousands: larger samples weigh
+ * more, but never replace the mean entirely. Outliers are capped, because one very slow sync
+ * says little about the rest. */
 static void learn(struct read_throttle *p, int kind, struct read_throttle_syncs now)
 {
     enum { MEMORY = 256, STRANGE = 4 };
@@ -60,7 +61,8 @@ size_t read_throttle_piece_bytes(const struct read_throttle *p, uint64_t now_ns)
     return read_throttle_is_idle(p, now_ns) ? PACE_IDLE_PIECE_BYTES : PACE_PIECE_BYTES;
 }
 
-/* Half of the time in syncs is a busy journal: the rest goes to what comes between two. */
+/* A journal that syncs half of the time counts as fully busy, since the rest goes to the work
+ * between syncs. */
 uint32_t read_throttle_share(const struct read_throttle *p)
 {
     double busy = p->busy < 0.5 ? 2 * p->busy : 1;
@@ -69,7 +71,7 @@ uint32_t read_throttle_share(const struct read_throttle *p)
     double share = most;
     if (apart <= 0 || beside <= 0)
         share = PACE_SHARE_FIRST;
-    else if (beside > apart) /* who has few syncs loses little time by slow ones */
+    else if (beside > apart) /* with few syncs, slow ones cost little */
         share = PACE_SLOWER * apart / (beside - apart) / (busy > 0.1 ? busy : 0.1);
     share = share < most ? share : most;
     return share < PACE_SHARE_LEAST ? PACE_SHARE_LEAST : (uint32_t)share;
@@ -98,7 +100,7 @@ uint64_t read_throttle_wait_ns(const struct read_throttle *p, enum read_throttle
     return p->free_ns[who] - now_ns;
 }
 
-/* Like a follower it has to keep up with producers, so it gets half of the time. */
+/* Like a follower, background work must keep up with producers, so it gets half of the time. */
 uint64_t read_throttle_background_rest_ns(uint64_t took_ns, uint64_t synced_ns, uint64_t now_ns)
 {
     if (took_ns < PACE_TRIFLE_US * 1000ull || synced_ns + PACE_IDLE_MS * MS + took_ns < now_ns)

@@ -1,7 +1,8 @@
-/* How fast old records are read from the disk beside the journal. A disk serves one thing at a
- * time, so a sync that meets a read takes longer, and producers wait for it. What syncs take with a
- * read and without one tells how much longer that is on this disk, and how often there is one how
- * much it matters: both say which share of the time reading may have. Pure: times in, times out. */
+/* Throttles reads of old records that compete with the journal. A disk serves one request at a
+ * time, so a sync that overlaps a read takes longer and delays producers. Comparing sync times
+ * with and without reads shows the delay on this disk, and the sync rate shows how much it
+ * matters. Together they determine the share of time allowed for reading. Pure: it only computes
+ * times from times. */
 #ifndef DISK_READ_THROTTLE_H
 #define DISK_READ_THROTTLE_H
 
@@ -9,67 +10,66 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Who reads. The first go first. */
+/* Classes of readers, in order of priority. */
 enum read_throttle_reader {
-    PACE_NODE,    /* followers, and the node itself: others wait for them */
+    PACE_NODE,    /* followers and the node itself, which others wait for */
     PACE_NEAR,    /* a consumer that reads a little */
-    PACE_HISTORY, /* one that reads on and on */
+    PACE_HISTORY, /* a consumer that reads continuously */
 };
 enum { PACE_READERS_N = 3 };
 
 enum {
-    PACE_IDLE_MS = 100,   /* without a sync: the disk is the readers' */
-    PACE_IDLE_SYNCS = 16, /* or with fewer than these a second: the node notes things for itself, */
-    PACE_IDLE_BUSY = 100, /* if they take less than these thousandths of the time */
-    PACE_SLOWER = 100,    /* thousandths that syncs may take longer, on average, for reading */
-    PACE_SHARE_FIRST = 50,   /* thousandths of the time for reading, before anything is known */
-    PACE_SHARE_LEAST = 20,   /* however slow syncs are */
-    PACE_SHARE_BUSY = 80,    /* at most, beside a journal that is always at work: producers need
-                              * processors too */
-    PACE_SHARE_MOST = 800,   /* beside a sync now and then; the rest shows what one takes alone */
-    PACE_REST_MOST_MS = 50,  /* between two pieces */
-    PACE_PATIENCE_MS = 5000, /* who has waited that long rests no more */
-    PACE_PIECE_BYTES = 128 * 1024,       /* beside the journal: a sync waits for one at most */
-    PACE_IDLE_PIECE_BYTES = 256 * 1024,  /* else */
-    PACE_WRITE_PIECE_BYTES = 256 * 1024, /* of background writing */
-    PACE_TRIFLE_US = 50,                 /* a piece of it that took less has not been at the disk */
+    PACE_IDLE_MS = 100,                 /* after this long without a sync, reads are unthrottled */
+    PACE_IDLE_SYNCS = 16,               /* fewer syncs per second are idle housekeeping */
+    PACE_IDLE_BUSY = 100,               /* idle also needs syncs below this per mille of the time */
+    PACE_SLOWER = 100,                  /* per mille by which reads may slow the average sync */
+    PACE_SHARE_FIRST = 50,              /* per mille of the time for reading, initially */
+    PACE_SHARE_LEAST = 20,              /* minimum share, however slow syncs are */
+    PACE_SHARE_BUSY = 80,               /* maximum with a busy journal: producers need CPU too */
+    PACE_SHARE_MOST = 800,              /* maximum with rare syncs; the rest measures syncs alone */
+    PACE_REST_MOST_MS = 50,             /* longest pause between two pieces */
+    PACE_PATIENCE_MS = 5000,            /* a reader that has waited this long stops pausing */
+    PACE_PIECE_BYTES = 128 * 1024,      /* with an active journal; a sync waits for at most one */
+    PACE_IDLE_PIECE_BYTES = 256 * 1024, /* with an idle journal */
+    PACE_WRITE_PIECE_BYTES = 256 * 1024, /* for background writes */
+    PACE_TRIFLE_US = 50,                 /* a faster background piece did not reach the disk */
 };
 
-/* Syncs that have ended, in all. */
+/* Totals of completed syncs. */
 struct read_throttle_syncs {
     uint64_t n, ns;
 };
 
-/* Zeros are a good beginning. */
+/* Zero-initialize. */
 struct read_throttle {
-    bool off;                           /* reading does not yield */
+    bool off;                           /* reads are never throttled */
     struct read_throttle_syncs seen[2]; /* without a read, with one */
-    double mean_ns[2];                  /* of late; 0: not known yet */
-    double busy;                    /* part of the time in which the journal has synced, of late */
-    uint64_t busy_ns, busy_from_ns; /* in syncs by then, since when it is counted anew */
-    double rate;                    /* syncs a second, of late */
-    uint64_t rate_n;                /* syncs by busy_from_ns */
-    uint64_t synced_ns;             /* when one was last seen to have ended; 0: never */
-    uint64_t free_ns[PACE_READERS_N]; /* from then on this reader may go on */
+    double mean_ns[2];                  /* recent mean sync time; 0: unknown */
+    double busy;                        /* recent fraction of time spent in journal syncs */
+    uint64_t busy_ns, busy_from_ns;     /* total sync time at the interval's start; that start */
+    double rate;                        /* recent syncs per second */
+    uint64_t rate_n;                    /* total syncs at busy_from_ns */
+    uint64_t synced_ns;                 /* when a sync was last observed; 0: never */
+    uint64_t free_ns[PACE_READERS_N];   /* when each reader may continue */
 };
 
-/* What the journal has synced up to now, apart from and beside reads. under_way_ns: since when the
- * sync of this moment runs, 0: there is none. */
+/* Takes the journal's sync totals, without and with overlapping reads. under_way_ns is the start
+ * of the sync in progress, or 0. */
 void read_throttle_look(struct read_throttle *p, struct read_throttle_syncs apart,
                         struct read_throttle_syncs beside, uint64_t under_way_ns, uint64_t now_ns);
-/* Nobody minds: no producer has needed the disk of late, or the setting says so. */
+/* Are reads unthrottled, because no producer has needed the disk recently or throttling is off? */
 bool read_throttle_is_idle(const struct read_throttle *p, uint64_t now_ns);
 size_t read_throttle_piece_bytes(const struct read_throttle *p, uint64_t now_ns);
-uint32_t read_throttle_share(
-    const struct read_throttle *p); /* thousandths of the time that history may have */
-/* A piece has come from the disk, and took so long: the reader rests. */
+uint32_t
+read_throttle_share(const struct read_throttle *p); /* per mille of the time for PACE_HISTORY */
+/* Records that a piece took this long to read, and starts the reader's pause. */
 void read_throttle_took(struct read_throttle *p, enum read_throttle_reader who, uint64_t took_ns,
                         uint64_t now_ns);
-/* How long it still rests, when somebody has waited for it since then. */
+/* Returns the remaining pause of a reader whose request has been waiting since since_ns. */
 uint64_t read_throttle_wait_ns(const struct read_throttle *p, enum read_throttle_reader who,
                                uint64_t since_ns, uint64_t now_ns);
-/* How long background work rests after a piece that took so long. synced_ns: when the last sync of
- * producers ended. */
+/* Returns how long background work pauses after a piece that took took_ns. synced_ns is when the
+ * last sync for producers ended. */
 uint64_t read_throttle_background_rest_ns(uint64_t took_ns, uint64_t synced_ns, uint64_t now_ns);
 
 #endif
