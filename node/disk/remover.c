@@ -21,23 +21,24 @@ struct remover {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
-    bool more; /* under the lock: the folder is to be looked at */
+    bool more; /* protected by lock: the directory needs a scan */
     atomic_bool stopping;
 };
 
-/* Has nobody else the file open, or another name for it? The kernel gives a lease only then. */
+/* Is this the file's only open descriptor and only link? The kernel grants a lease only if no
+ * one else has it open. */
 static bool is_ours_alone(int fd)
 {
     struct stat st;
-    fcntl(fd, F_SETSIG, SIGURG); /* who opens it during the lease would send SIGIO, which kills */
+    fcntl(fd, F_SETSIG, SIGURG); /* an open during the lease would raise a fatal SIGIO */
     if (fstat(fd, &st) < 0 || st.st_nlink != 1 || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
         return false;
     fcntl(fd, F_SETLEASE, F_UNLCK);
     return true;
 }
 
-/* Caches let go of it within a second. Who is still being sent some of it keeps all of it. The
- * patience is for all files together: most came at once. */
+/* Waits for other users to close the file, which caches do within a second. A file that is still
+ * being sent is left intact. All files share *patience_ms, because most arrive together. */
 static bool await_others(const struct remover *r, int fd, int *patience_ms)
 {
     while (!is_ours_alone(fd)) {
@@ -49,9 +50,9 @@ static bool await_others(const struct remover *r, int fd, int *patience_ms)
     return true;
 }
 
-/* Sockets hold pages of the file that were sent from it and are not read yet, and the kernel fills
- * the rest of a group of pages with zeros when a cut goes through it. No group is larger than this
- * or crosses a multiple of it. */
+/* Returns the truncation step. Sockets hold pages of the file that were sent but not yet read,
+ * and the kernel zeroes the rest of a group of pages when a truncation splits it. No group is
+ * larger than this size or crosses a multiple of it. */
 static off_t piece_bytes(void)
 {
     return (off_t)sysconf(_SC_PAGESIZE) * REMOVER_PIECE_PAGES;

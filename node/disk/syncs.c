@@ -1,5 +1,5 @@
-/* Many files and folders synced together: a disk, and the file system's journal, then settle them
- * in a few rounds, where one after the other takes a round each. */
+/* Syncs many files and directories concurrently. The disk and the file system's journal can then
+ * complete them in a few rounds, instead of one round each. */
 #include "disk/files.h"
 #include "disk/limits.h"
 #include "threads/thread.h"
@@ -22,7 +22,8 @@ struct worker {
     size_t which;
 };
 
-/* By a descriptor of its own: the kernel tells an error of earlier writes to whoever asks first. */
+/* Uses its own descriptor. The kernel reports an earlier write error to the first caller that
+ * syncs. */
 static int sync_one(int dir_fd, const struct disk_sync *s)
 {
     int flags = s->is_dir ? O_RDONLY | O_DIRECTORY : O_RDONLY;
@@ -49,11 +50,11 @@ int files_sync_all(struct disk *d, const struct disk_sync *v, size_t n, size_t *
 {
     struct syncs all = {.dir_fd = ((struct files *)d)->root->dir_fd, .v = v, .n = n};
     struct worker worker[SYNC_THREADS] = {{.all = &all}};
-    size_t started = 1; /* this thread is the first */
+    size_t started = 1; /* this thread is worker 0 */
     while (started < SYNC_THREADS && started < n) {
         worker[started].all = &all;
         if (thread_start(&worker[started].thread, "writ-sync", work, &worker[started], NULL))
-            break; /* those that there are do it */
+            break; /* continue with the threads already started */
         started++;
     }
     work(&worker[0]);

@@ -11,7 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-/* What is still to be written: what the first page had, the operation's parts, then zeros. */
+/* The data left to write: the first page's existing bytes, the operation's parts, then zeros. */
 struct source {
     struct slice now;
     const struct buf_slice *part;
@@ -36,7 +36,7 @@ static void take(struct source *s, uint8_t *to, size_t n)
     memset(to, 0, n);
 }
 
-/* Writes what lies before `end` in the file, a stage at a time. */
+/* Writes up to file offset `end`, one staging buffer at a time. */
 static int write_to(struct bypass *b, int fd, struct source *s, uint64_t end)
 {
     while (s->offset < end) {
@@ -58,8 +58,8 @@ static int write_to(struct bypass *b, int fd, struct source *s, uint64_t end)
     return 0;
 }
 
-/* The descriptor is direct for one time only: a second one for each file would count against the
- * process's limit. Returns the flags to set again, or -1. */
+/* Sets O_DIRECT temporarily, because a second descriptor for each file would count against the
+ * process's limit. Returns the flags to restore, or -1. */
 static int turn_direct(int fd)
 {
     int flags = fcntl(fd, F_GETFL);
@@ -76,7 +76,7 @@ static int write_direct(struct bypass *b, int fd, struct source *s, uint64_t end
     return fcntl(fd, F_SETFL, flags) < 0 ? -EIO : rc;
 }
 
-/* One huge page if the kernel has one: the disk then gets a write as one piece of memory. */
+/* Uses a huge page if available, so that the disk receives each write as contiguous memory. */
 static bool make_stage(struct bypass *b)
 {
     b->stage = aligned_alloc(BYPASS_STAGE_BYTES, BYPASS_STAGE_BYTES);
@@ -86,8 +86,8 @@ static bool make_stage(struct bypass *b)
     return b->stage != NULL;
 }
 
-/* What the page at `offset` holds before it: as the last write left it if that ended there, which
- * spares a read from the disk. */
+/* Loads the bytes of the page that precede `offset`. If the last write ended there, they are
+ * still in memory, which saves a disk read. */
 static bool know_page(struct fdcache_file *file, uint64_t offset)
 {
     size_t n = offset % DIRECT_ALIGN_BYTES;
@@ -107,7 +107,7 @@ int bypass_write(struct bypass *b, struct fdcache_file *file, const struct disk_
     }
     uint64_t from = op->offset / page * page, to = (end + page - 1) / page * page;
     if (lseek(file->fd, 0, SEEK_END) < (off_t)to) {
-        to = end / page * page; /* zeros would make the file longer: the cache takes the rest */
+        to = end / page * page; /* padding would extend the file: use the cache for the tail */
     }
     if (b->unusable || from >= to || (!b->stage && !make_stage(b)) ||
         !know_page(file, op->offset)) {
@@ -118,7 +118,7 @@ int bypass_write(struct bypass *b, struct fdcache_file *file, const struct disk_
                        .parts_n = op->parts_n,
                        .offset = from};
     int rc = write_direct(b, file->fd, &s, to);
-    if (rc == -EINVAL) { /* no O_DIRECT here, or it wants larger blocks */
+    if (rc == -EINVAL) { /* O_DIRECT is unsupported or needs larger blocks */
         b->unusable = true;
         return -ENOTSUP;
     }
@@ -134,7 +134,7 @@ int bypass_write(struct bypass *b, struct fdcache_file *file, const struct disk_
     return 0;
 }
 
-/* Are both ends in the page cache? Looks by mincore, because a read would bring them in. */
+/* Are both ends in the page cache? Uses mincore, because a read would load them. */
 static bool is_cached(int fd, uint64_t offset, size_t n)
 {
     size_t page = (size_t)sysconf(_SC_PAGESIZE), span = offset % page + n;
@@ -164,7 +164,7 @@ int64_t bypass_read(struct bypass *b, int fd, uint64_t offset, void *p, size_t n
     if (flags >= 0 && fcntl(fd, F_SETFL, flags) < 0) {
         return -EIO;
     }
-    if (got < (ssize_t)(before + n)) { /* the other way tells what is the matter */
+    if (got < (ssize_t)(before + n)) { /* the normal read reports the error */
         return -ENOTSUP;
     }
     memcpy(p, b->stage + before, n);

@@ -1,4 +1,4 @@
-/* What members that wait for a JoinGroup or a SyncGroup are told. */
+/* Responses to members that are waiting in a JoinGroup or a SyncGroup. */
 #include "group/internal.h"
 
 static struct wire_join_group_response *new_response(struct group_out *out, struct slice member_id)
@@ -10,7 +10,7 @@ static struct wire_join_group_response *new_response(struct group_out *out, stru
     return r;
 }
 
-/* Copied: the member may be gone before the answer is read. Null stays null. */
+/* Copies s, because the member may be freed before the response is read. Null stays null. */
 static struct slice keep(struct group_out *out, struct slice s)
 {
     return s.p ? arena_copy(&out->arena, s) : s;
@@ -37,9 +37,9 @@ static void fill_members(const struct group *g, struct wire_join_group_response 
     }
 }
 
-/* The generation as it is. A static member whose client came back into a stable group got a new id
- * (replaced_id is set): if it leads, it must not assign anew. From version 9 on it is told so
- * (KIP-814); before, it is made to believe that another one leads. */
+/* Describes the current generation. A static member that rejoined a stable group has a new ID
+ * (replaced_id is set), and must not compute a new assignment if it is the leader. Version 9 and
+ * later have a flag for this (KIP-814). Older versions are given the old ID as the leader's. */
 struct wire_join_group_response *join_response(const struct member *m, int16_t version,
                                                struct group_out *out)
 {
@@ -118,7 +118,7 @@ void members_resign(struct group *g, struct group_out *out)
     }
 }
 
-/* ---- classic members of a group of the new protocol ---- */
+/* ---- classic members of a KIP-848 group ---- */
 
 static struct slice put(uint8_t **at, struct slice s)
 {
@@ -161,7 +161,7 @@ void late_answer_give(struct late_answer *late, const struct group_call *call, i
         r->generation_id = late->generation;
         r->protocol_type = SLICE_LIT("consumer");
         r->protocol_name = keep(out, late->protocol);
-        r->leader = SLICE_LIT(""); /* nobody leads */
+        r->leader = SLICE_LIT(""); /* there is no leader */
         group_answer(out, call, 0, r);
     }
     mem_free(late);

@@ -1,19 +1,20 @@
-/* Who is to have which partition: the targets of a group of the new protocol.
+/* Computes the target assignment of a KIP-848 group.
  *
- * uniform: all members have as nearly the same number as their subscriptions allow, and as few
- * partitions as possible move. range: each topic is cut into as many runs as it has subscribers, so
- * that members with the same topics get the same partitions of each. */
+ * uniform: partition counts are as even as the subscriptions allow, and as few partitions as
+ * possible move.
+ * range: each topic is split into one contiguous range per subscriber, so that members with the
+ * same topics get the same partitions of each. */
 #include "group/modern.h"
 
 #include <stddef.h>
 #include <stdlib.h>
 
 enum {
-    ROUNDS_MAX = 10, /* of balancing; one does when all want the same */
-    LATE_MS = 1000,  /* a member whose heartbeat is so late may be dead */
+    ROUNDS_MAX = 10, /* balancing rounds; one suffices if all subscribe alike */
+    LATE_MS = 1000,  /* a member whose heartbeat is this late may be dead */
 };
 
-/* A subscription that has the topic. */
+/* A subscription that includes the topic. */
 struct wanting {
     struct subscription *subscription;
     struct wanting *next;
@@ -24,14 +25,14 @@ struct piece {
     struct piece *next;
 };
 
-/* A member while the assignor runs. The heaps are those of deadlines, ordered by loads. */
+/* A member's state while the assignor runs. The deadline heaps are reused, keyed by load. */
 struct share {
     struct member *member;
     int64_t load;
-    int64_t wait_ms;       /* until it can be told: of two with one load the sooner gets more */
+    int64_t wait_ms;       /* until its next heartbeat; on equal load, the sooner gets more */
     struct deadline light; /* in its subscription's heap */
-    struct deadline heavy; /* in the heap of those who may have to give */
-    struct piece *pieces;  /* what it may give, the cheapest first */
+    struct deadline heavy; /* in the heap of possible donors */
+    struct piece *pieces;  /* partitions it may give up, cheapest first */
 };
 
 #define SHARE(node, field) ((struct share *)(void *)((char *)(node)-offsetof(struct share, field)))
@@ -58,7 +59,7 @@ const char *assignor_name(enum assignor assignor)
     return assignor == ASSIGNOR_RANGE ? "range" : "uniform";
 }
 
-/* ---- before and after ---- */
+/* ---- setup and results ---- */
 
 static int64_t wait_ms(const struct member *m)
 {
@@ -103,7 +104,7 @@ static void run_begin(struct run *r)
     r->work += r->n;
 }
 
-/* From here on member_wants tells of this topic. Returns how many members want it. */
+/* Prepares member_wants for this topic. Returns how many members subscribe to it. */
 static size_t look_at(const struct modern_topic *t)
 {
     size_t n = 0;
@@ -138,7 +139,8 @@ static void run_end(struct run *r)
 
 /* ---- range ---- */
 
-/* Static members first and by their names: they get the same again after a restart. */
+/* Static members sort first, by instance ID, so that they get the same partitions after a
+ * restart. */
 static int by_member(const void *a, const void *b)
 {
     const struct member *x = ((const struct share *)a)->member;
@@ -202,7 +204,7 @@ static struct share *lightest(struct run *r, const struct modern_topic *t)
     return SHARE(best, light);
 }
 
-/* Who was to have a partition keeps it, if it still wants the topic. */
+/* A member keeps its target partitions if it still subscribes to their topic. */
 static void keep_targets(struct run *r)
 {
     for (size_t i = 0; i < r->topics_n; i++) {
@@ -234,7 +236,7 @@ static void deal_the_rest(struct run *r)
     }
 }
 
-/* What a member does not have yet costs nothing to move, and so stands in front. */
+/* Partitions that a member does not hold yet cost nothing to move, so they are listed first. */
 static void list_pieces(struct run *r, struct piece *piece)
 {
     for (size_t i = 0; i < r->n; i++)
@@ -251,7 +253,8 @@ static void list_pieces(struct run *r, struct piece *piece)
             }
 }
 
-/* One of its partitions goes to who has at least two fewer. False: there is nobody. */
+/* Moves one of the member's partitions to a member with at least two fewer. Returns false if
+ * there is none. */
 static bool give_one(struct run *r, struct share *from)
 {
     const struct modern_topic *in_vain = NULL;
@@ -279,7 +282,8 @@ static void offer(struct run *r, struct share *s)
     deadlines_add(&r->heaviest, &s->heavy, s->wait_ms - (s->load << 32));
 }
 
-/* Always the heaviest gives, so nobody gives what it would have to get back. */
+/* The most loaded member always gives first, so no member gives up a partition that it would
+ * have to get back. */
 static void balance(struct run *r)
 {
     size_t all = 1;
@@ -303,8 +307,8 @@ static void balance(struct run *r)
     deadlines_free(&r->heaviest);
 }
 
-/* Those with the fewest partitions get what the next one leaves who goes. They are asked to come
- * often, so that it is not left lying for a whole interval. */
+/* The members with the fewest partitions will inherit those of the next member that leaves. They
+ * are asked to heartbeat often, so that those partitions do not go unread for a whole interval. */
 static void name_heirs(struct run *r, struct subscription *sub)
 {
     size_t left = sub->members_n / GROUP_HEIR_ONE_IN;

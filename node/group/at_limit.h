@@ -1,4 +1,5 @@
-/* The classic group protocol has no error messages, so the log says which limit a request met. */
+/* The classic group protocol has no error messages, so the limit that a request hit is logged
+ * instead. */
 #ifndef GROUP_AT_LIMIT_H
 #define GROUP_AT_LIMIT_H
 

@@ -1,10 +1,10 @@
-/* The times of the day in the log, which may be of clocks that were wrong. */
+/* Handles wall-clock timestamps in the log, which may come from clocks that were wrong. */
 #include "group/internal.h"
 
-/* 2020: no node has run before. A machine without a battery begins in 1970. */
+/* 2020, before any node ran. A machine without a clock battery starts in 1970. */
 static const int64_t LEAST_TIME_MS = 1577836800000;
 
-/* A record may say any number. What comes out here can be reckoned with. */
+/* A record may contain any value. Replaces an implausible one with the current time. */
 static int64_t believed(const struct group_shard *s, int64_t ms)
 {
     int64_t now_ms = group_time_ms(s);
@@ -16,8 +16,8 @@ int64_t group_load_time(const struct group_shard *s, int64_t ms)
     return believed(s, __builtin_add_overflow(ms, s->store->clock_behind_ms, &ms) ? INT64_MAX : ms);
 }
 
-/* The log is in order, so a batch that says an earlier time than one before it was written by a
- * clock that was behind, and so were the times in it. */
+/* The log is ordered, so a batch with an earlier timestamp than a previous batch was written by
+ * a clock that was behind. The timestamps in its records are behind too. */
 void clock_read_batch(struct group_shard *s, int64_t batch_ms)
 {
     struct store *st = s->store;

@@ -1,10 +1,10 @@
-/* What the consumers of a group want and have, by topic. */
+/* The subscriptions and assignments of a group's consumers, by topic. */
 #include "group/modern.h"
 
 #include <stdlib.h>
 
-/* What the members of a group of consumers said in the opaque parts of JoinGroup and SyncGroup:
- * read once per generation, and kept if there is memory for it. */
+/* They are decoded from the opaque parts of JoinGroup and SyncGroup once per generation, and
+ * kept if memory allows. */
 struct owner {
     int32_t partition;
     const struct member *member;
@@ -16,8 +16,8 @@ struct consumed_topic {
 };
 struct consumed {
     struct map rows; /* topic -> struct consumed_topic */
-    bool subscribed; /* known */
-    bool owned;      /* known */
+    bool subscribed; /* the subscriptions are known */
+    bool owned;      /* the assignments are known */
     uint64_t bytes;
 };
 
@@ -53,7 +53,7 @@ static bool charge(struct group *g, uint64_t bytes)
     return true;
 }
 
-/* NULL: no memory. */
+/* Returns NULL at the memory limit. */
 static struct consumed_topic *row_of(struct group *g, struct slice topic)
 {
     struct consumed_topic *row = map_get(&g->consumed->rows, topic);
@@ -64,8 +64,8 @@ static struct consumed_topic *row_of(struct group *g, struct slice topic)
     return row;
 }
 
-/* The version stands before the message; of a version that is not known yet, the newest that is
- * known can be read (bytes behind are ignored). */
+/* A version precedes the message. An unknown version is decoded as the newest known one,
+ * ignoring trailing bytes. */
 int consumed_read_opaque(enum wire_data kind, struct slice in, struct arena *a, void **out)
 {
     if (in.n < 2)
@@ -83,7 +83,7 @@ static bool is_of_consumers(const struct group *g)
     return g->members_n > 0 && slice_eq_str(g->protocol_type, "consumer");
 }
 
-/* ---- what they want ---- */
+/* ---- subscriptions ---- */
 
 static bool read_subscription(struct group *g, const struct member *m, struct arena *a)
 {
@@ -134,7 +134,7 @@ bool members_subscribe(const struct group *g, struct slice topic)
     return row && row->subscribed;
 }
 
-/* ---- what they have ---- */
+/* ---- assignments ---- */
 
 static int by_partition(const void *a, const void *b)
 {
@@ -263,7 +263,7 @@ bool members_next_assigned(const struct group *g, struct assigned_place *p)
         return next_held(g->modern, p);
     for (;;) {
         const struct consumed_topic *row = p->topic.value;
-        /* What a leader assigns is not checked: it may name a partition twice. */
+        /* A leader's assignment is not validated, and may list a partition twice. */
         while (row && p->at > 0 && p->at < row->n &&
                row->owner[p->at].partition == row->owner[p->at - 1].partition)
             p->at++;

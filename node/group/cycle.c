@@ -1,8 +1,9 @@
-/* The write cycle as the caller drives it: a batch is taken, appended, committed; who waited for
- * its records is answered, and members hear that their group is stored. */
+/* The write cycle, driven by the caller: a batch is taken, appended and committed. Requests that
+ * waited for its records then get their responses, and members are notified that their group is
+ * stored. */
 #include "group/internal.h"
 
-/* The first one that waits has ended: it is answered and taken out. */
+/* Completes the first waiter and removes it from the queue. */
 static void end_wait(struct group_shard *s, int16_t error, struct group_out *out)
 {
     struct write_wait w = write_wait_pop(s->store);
@@ -14,7 +15,7 @@ static void end_wait(struct group_shard *s, int16_t error, struct group_out *out
             group_answer(out, &call, error, NULL);
         return;
     }
-    if (error != WIRE_E_NOT_COORDINATOR) /* then members_resign answers */
+    if (error != WIRE_E_NOT_COORDINATOR) /* otherwise members_resign responds */
         members_stored(w.group, w.generation, error == 0, out);
     w.group->pending_n--;
     group_drop_if_unused(w.group);

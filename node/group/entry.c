@@ -1,16 +1,16 @@
-/* Entries: values by key that share the shard's log, its write cycle and its rewrites, and that
- * groups know nothing of. The last value of each is kept, for a rewrite to repeat. */
+/* Entries are key-value pairs, unrelated to groups, that share the shard's log, write cycle and
+ * rewrites. The latest value of each is kept, so that a rewrite can write it again. */
 #include "group/internal.h"
 
 #include "base/codec.h"
 
 #include "base/log.h"
 
-/* Its owner has a row of it too. */
+/* The memory estimate includes the row that the entry's owner keeps. */
 enum { ENTRY_ROW_BYTES = 512, ENTRY_COPIES = 3 };
 
 struct entry {
-    struct slice key, value; /* owned; the key with its kind */
+    struct slice key, value; /* owned; the key includes its kind */
     uint64_t seq;            /* of its last record; 0: it was read from the log */
     struct entry *prev, *next;
 };

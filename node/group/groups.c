@@ -1,4 +1,4 @@
-/* The groups of a shard: found, made, dropped when nothing is left of them. */
+/* Lookup and creation of a shard's groups, and removal of unused ones. */
 #include "group/internal.h"
 
 struct group *group_find(const struct group_shard *s, struct slice id)

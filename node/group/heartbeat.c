@@ -1,10 +1,10 @@
-/* ConsumerGroupHeartbeat: the one request by which a member of the new protocol joins, says what it
- * wants and has, hears what it is to have, and leaves. */
+/* ConsumerGroupHeartbeat: the single request with which a KIP-848 member joins, reports its
+ * subscription and owned partitions, receives its assignment, and leaves. */
 #include "group/modern.h"
 
 enum { EPOCH_JOIN = 0, EPOCH_LEAVE = -1, EPOCH_AWAY = -2 };
 
-/* One request while it is dealt with. */
+/* The state of one request while it is processed. */
 struct beat {
     struct group_shard *shard;
     const struct group_call *call;
@@ -12,7 +12,7 @@ struct beat {
     struct group_out *out;
     struct member *member;
     bool group_changed, member_changed;
-    const char *why; /* of an error */
+    const char *why; /* error message */
 };
 
 static int16_t refuse(struct beat *b, int16_t error, const char *why)
@@ -21,7 +21,7 @@ static int16_t refuse(struct beat *b, int16_t error, const char *why)
     return error;
 }
 
-/* ASSIGNORS: there is none of that name. */
+/* Returns ASSIGNORS if the name is unknown. */
 static enum assignor assignor_named(struct slice name)
 {
     if (name.p == NULL)
@@ -59,9 +59,9 @@ static int16_t check_request(struct beat *b)
     return 0;
 }
 
-/* ---- what the member says of itself ---- */
+/* ---- what the member reports ---- */
 
-/* What the request leaves out is as before; old NULL: there is no before. */
+/* Fields that the request omits keep their values from `old`, which may be NULL. */
 static struct wish wish_of(struct beat *b, const struct wish *old)
 {
     const struct wire_consumer_group_heartbeat_request *req = b->req;
@@ -109,7 +109,8 @@ static void hear_the_rest(struct beat *b)
     }
 }
 
-/* A client says all of itself when it joins, and after an error: it may have missed answers. */
+/* A client sends its full state when it joins, and after an error, when it may have missed
+ * responses. */
 static bool says_all(const struct wire_consumer_group_heartbeat_request *req)
 {
     return req->member_epoch == EPOCH_JOIN ||
@@ -134,10 +135,10 @@ static enum claims hear_claims(struct beat *b)
     return says_all(req) ? CLAIMS_FINAL : CLAIMS_NEW;
 }
 
-/* ---- who it is ---- */
+/* ---- identifying the member ---- */
 
-/* A member that was fenced, whose answer was lost, or a static one's next client: it has the place
- * and the partitions that there are. */
+/* Rejoins a member that was fenced or lost its response, or a static member's new client. It
+ * takes over the existing member and its partitions. */
 static int16_t join_again(struct beat *b, struct member *m, const struct member_about *about)
 {
     struct wish wish = wish_of(b, NULL);
@@ -176,7 +177,7 @@ static int16_t join_group(struct beat *b, struct group *g)
     return modern_admit(g, &about, &wish, &b->member, &b->why);
 }
 
-/* What would be refused anyway must not take a classic group through a change of protocol. */
+/* A request that would be rejected anyway must not convert a classic group to the new protocol. */
 static int16_t check_upgrade(struct beat *b, const struct group *g)
 {
     struct slice regex = b->req->subscribed_topic_regex;
@@ -211,7 +212,8 @@ static int16_t join(struct beat *b)
     return error;
 }
 
-/* Also of a group that is gone, or classic again: then the client joins anew. */
+/* If the group is gone or is classic again, the member is also reported as unknown, and the
+ * client rejoins. */
 static int16_t find(struct beat *b)
 {
     const struct wire_consumer_group_heartbeat_request *req = b->req;
@@ -229,11 +231,11 @@ static int16_t find(struct beat *b)
     return 0;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
-/* Nobody can be told anything but in an answer, so who is likely to hear something comes soon: who
- * waits for partitions, the heirs, and for a while after a change all, as far as their number
- * allows: members come and go in waves. */
+/* Members learn of changes only through heartbeat responses, so those likely to get a change are
+ * given a short interval: members waiting for partitions, and heirs. Since members come and go
+ * in waves, all get one for a while after a change, as far as the group's size allows. */
 static int32_t interval_ms(const struct member *m, int64_t usual)
 {
     const struct group *g = m->group;
@@ -275,7 +277,7 @@ static void stay(struct beat *b, struct arena *a,
     enum claims claims = hear_claims(b);
     if (b->group_changed)
         modern_changed(m->group);
-    if (m->group->members_n == 1) /* the first one needs an epoch */
+    if (m->group->members_n == 1) /* the first member needs an epoch */
         m->group->modern->assign_from_ms = 0;
     mm->due_ms = b->shard->now_ms;
     modern_refresh(m->group, m, b->call);
@@ -349,7 +351,7 @@ void group_consumer_heartbeat(struct group_shard *s, const struct group_call *ca
         leave(&b, a, resp);
     else
         stay(&b, a, resp);
-    /* Nobody is told what the next coordinator would not know. */
+    /* Do not report state that is uncommitted, which the next coordinator might not know. */
     if (req->member_epoch < 0 || b.member->modern->seq > s->store->committed_seq)
         write_await(s, call);
     else
