@@ -1,9 +1,10 @@
-/* The inside of the group room: its data, then what its files offer each other, in layers. A file
- * calls those whose sections stand above its own; what the topmost ones do is declared in group.h.
+/* Private declarations of the group module: its data, then the functions of each file. A file
+ * calls only those whose sections come before its own. The public functions are declared in
+ * group.h.
  *
- * Two halves stand beside each other on the same rows: members (who is in, which generation, who
- * waits) and the store (what is in the log, what waits to be, what is committed). Members write
- * their group into the log (write_group); cycle.c tells them when it is committed. */
+ * Two parts share the same rows: membership (members, generation, waiting requests) and the
+ * store (what is in the log, pending, or committed). The membership code writes a group to the
+ * log with write_group, and cycle.c notifies it when that is committed. */
 #ifndef GROUP_INTERNAL_H
 #define GROUP_INTERNAL_H
 
@@ -16,19 +17,19 @@
 #include "wire/error.h"
 
 enum {
-    /* A new member that waits for its first rebalance sends no heartbeats, and is taken out after
-     * this: its client may have gone. (Kafka's NewMemberJoinTimeoutMs) */
+    /* A new member sends no heartbeats while it waits for its first rebalance. It is removed
+     * after this time, because its client may be gone. (Kafka's NewMemberJoinTimeoutMs) */
     MEMBER_NEW_TIMEOUT_MS = 300000,
     MEMBER_ID_SUFFIX = 37, /* '-' and a UUID */
-    /* Of a static member's name (Kafka's clients allow as many as for a topic); its member id must
-     * hold it. */
+    /* Limit on a static member's instance ID, which must fit in its member ID. Kafka's clients
+     * use the same limit as for topic names. */
     MEMBER_INSTANCE_MAX_BYTES = 249,
 };
 
 /* How many members of a group offer a protocol. */
 struct support {
     size_t n;
-    size_t votes; /* scratch of protocol_select */
+    size_t votes; /* scratch for protocol_select */
 };
 
 enum group_state {
@@ -42,7 +43,7 @@ struct protocol {
     struct slice name, metadata; /* owned */
 };
 
-/* A request of a member that waits for an answer. */
+/* A member's request that is waiting for a response. */
 struct member_wait {
     bool waits;
     struct group_call call; /* client_id and client_host are not kept */
@@ -57,20 +58,20 @@ struct member {
     struct protocol *protocol; /* owned */
     size_t protocols_n;
     struct slice assignment; /* owned; of the current generation */
-    struct deadline session; /* in shard.sessions; when it is due, heard_ms decides */
+    struct deadline session; /* in shard.sessions; checked against heard_ms when due */
     int64_t heard_ms;
     struct member_wait join, sync;
-    bool is_new;              /* joined, and its first rebalance is not over */
-    bool synced;              /* has asked for its assignment of this generation */
-    uint64_t stored_by;       /* the told write that ends before the join is answered; 0: none */
-    struct slice replaced_id; /* owned; the id that this one took the place of, until then */
+    bool is_new;              /* joined, and its first rebalance has not finished */
+    bool synced;              /* has requested its assignment in this generation */
+    uint64_t stored_by;       /* the `told` write that its join waits for; 0: none */
+    struct slice replaced_id; /* owned; the previous ID, until the join completes */
     uint64_t bytes;
     uint64_t record_bytes;        /* its part of the group's record, without the assignment */
-    struct modern_member *modern; /* owned; in a group of the new protocol: modern.h */
+    struct modern_member *modern; /* owned; only in a KIP-848 group (modern.h) */
     struct member *prev, *next;   /* in the order of joining */
 };
 
-/* A member id that was given out (KIP-394) and not used yet. */
+/* A member ID that was issued (KIP-394) but not used yet. */
 struct pending_member {
     struct group *group;
     struct slice id;          /* owned */
@@ -82,7 +83,7 @@ struct committed {
     int32_t leader_epoch;
     int64_t time_ms;
     struct slice metadata; /* owned */
-    int64_t expires_ms;    /* as the client wished (version 1 of the record); -1: by the setting */
+    int64_t expires_ms;    /* client's request (record version 1); -1: use the setting */
 };
 
 /* The partitions of one topic that a group has committed. */
@@ -92,8 +93,8 @@ struct topic_row {
     struct topic_row *prev, *next;
 };
 
-/* One topic partition of a group: what is committed, and what the last record of this key says,
- * whether it is committed already or waits. */
+/* One topic partition of a group: its committed value, and the state of the latest record with
+ * this key, which may not be committed yet. */
 struct offset_row {
     struct group *group;
     struct topic_row *topic;
@@ -101,9 +102,9 @@ struct offset_row {
     bool has_committed;             /* shown to clients */
     struct committed committed;     /* the value that is committed */
     uint64_t seq;                   /* of the last record written; 0: it was read from the log */
-    bool deleted;                   /* that one is a tombstone */
-    uint32_t pending_n;             /* records of it that are not committed */
-    uint32_t record_bytes;          /* of the last record that is no tombstone */
+    bool deleted;                   /* that record is a tombstone */
+    uint32_t pending_n;             /* its uncommitted records */
+    uint32_t record_bytes;          /* of the last record other than a tombstone */
     struct offset_row *prev, *next; /* in the group */
     struct offset_row *topic_prev, *topic_next; /* in the topic */
 };
@@ -120,35 +121,35 @@ struct group {
     size_t members_n;
     struct map members;   /* by member id */
     struct map instances; /* static members by instance id */
-    struct map pending;   /* member ids given out (KIP-394) -> struct pending_member */
+    struct map pending;   /* issued member IDs (KIP-394) -> struct pending_member */
     size_t waiting_joins;
     struct map supported;      /* protocol name -> struct support: how many members offer it */
-    struct deadline rebalance; /* in shard.rebalances: when the join phase ends; after it, when
-                                * members that have not synced are taken out */
+    struct deadline rebalance; /* in shard.rebalances: end of the join phase, then of the time
+                                  allowed for syncing */
     bool initial_delay;        /* the join phase of an empty group (KIP-134) */
-    bool new_member_added;     /* within it */
-    int64_t initial_left_ms;   /* by how much it may still be extended */
+    bool new_member_added;     /* during the initial delay */
+    int64_t initial_left_ms;   /* how much longer the initial delay may be extended */
     size_t unsynced;           /* members that have not asked for their assignment */
     bool storing;              /* the assignment is being written: syncs wait */
-    uint64_t told_begun, told_ended; /* calls of write_group(told), of members_stored */
+    uint64_t told_begun, told_ended; /* calls of write_group(told) and of members_stored */
     uint64_t members_record_bytes;   /* sum of the members' record_bytes */
-    struct consumed *consumed;       /* owned: describe.c; what consumers want and have */
-    uint64_t assignments_n;          /* times that it was read who has what */
-    uint64_t bytes;                  /* of memory: group_account */
+    struct consumed *consumed;       /* owned; subscriptions and assignments (consumed.c) */
+    uint64_t assignments_n;          /* times the assignment was decoded */
+    uint64_t bytes;                  /* memory used; see group_account */
     struct modern *modern;           /* owned; NULL: a classic group */
     size_t committed_n;              /* offsets that clients see */
-    /* The store's own. */
+    /* Fields of the store. */
     struct map offsets;    /* be32 partition, topic -> struct offset_row */
     struct map topic_rows; /* by name */
     struct topic_row *first_topic, *last_topic;
     struct offset_row *first_row, *last_row;
-    size_t live_n;                /* rows whose last record is no tombstone */
-    bool in_log;                  /* its own last record, written or waiting, is no tombstone */
+    size_t live_n;                /* rows whose last record is not a tombstone */
+    bool in_log;                  /* its latest record, written or pending, is not a tombstone */
     uint64_t record_seq;          /* of that record; 0: it was read from the log */
     struct slice record;          /* owned: the record's value; a rewrite repeats it */
-    uint32_t record_bytes;        /* of it in a batch */
-    size_t pending_n;             /* records and waiters that are not committed: the group stays */
-    struct group *prev, *next;    /* in the order of ids' arrival */
+    uint32_t record_bytes;        /* the record's size in a batch */
+    size_t pending_n;             /* uncommitted records and waiters; they pin the group */
+    struct group *prev, *next;    /* in order of creation */
     struct group *lower, *higher; /* order.c */
     uint64_t priority;
 };
@@ -160,21 +161,21 @@ struct group_shard {
     int64_t now_ms;
     struct map groups; /* by id */
     struct group *first, *last;
-    struct group *ordered; /* the root of order.c */
-    uint64_t bytes;        /* of memory */
+    struct group *ordered; /* root of the tree in order.c */
+    uint64_t bytes;        /* memory used */
     uint64_t rng;
     struct deadlines sessions, pendings, rebalances, overdue;
     struct group_stats stats;
-    struct arena arena;  /* scratch of one call */
-    struct store *store; /* owned: group/store.h */
+    struct arena arena;  /* scratch for one call */
+    struct store *store; /* owned */
 };
 
 /* What a record does when it is committed. */
 enum note_kind {
     NOTE_OFFSET,      /* the row's committed value becomes `value` */
-    NOTE_OFFSET_GONE, /* the row has none any more */
-    NOTE_GROUP,       /* the group's own record, a tombstone too */
-    NOTE_REPEATED,    /* by a rewrite: nothing */
+    NOTE_OFFSET_GONE, /* the row loses its committed value */
+    NOTE_GROUP,       /* the group's own record, or its tombstone */
+    NOTE_REPEATED,    /* repeated by a rewrite; no effect */
 };
 struct note {
     enum note_kind kind;
@@ -185,51 +186,52 @@ struct note {
     struct committed value; /* owns its metadata */
 };
 
-/* Records in the order of their sequence numbers, from the moment they are written until they are
- * committed. The queue of batches is: those under way, then those that wait. */
+/* Records in sequence order, from when they are written until they are committed. In the queue,
+ * batches in flight come before those that are waiting. */
 struct write_batch {
     struct write_batch *next;
     struct wire_batch_builder builder; /* emptied when the batch is taken */
     struct note *note;                 /* owned; one for each record */
     size_t notes_n, notes_cap;
     uint64_t last_seq;
-    int64_t end_offset; /* behind its last record; -1: not appended yet */
+    int64_t end_offset; /* after its last record; -1: not appended yet */
 };
 
-/* What a classic member of a group of the new protocol hears when its record is committed. One
- * block of the heap with its texts. */
+/* The response that a classic member of a KIP-848 group gets when its record is committed. It is
+ * one heap block that includes its strings. */
 struct late_answer {
-    bool is_sync; /* else of a join */
+    bool is_sync; /* SyncGroup; otherwise JoinGroup */
     int32_t generation;
     struct slice member_id, protocol, assignment;
 };
 
-/* Who waits for a record; in the order of sequence numbers. */
+/* A waiter for a record's commit. Waiters are in sequence order. */
 struct write_wait {
     uint64_t seq;
     int64_t deadline_ms;
-    struct group *group; /* members_stored is called; NULL: a reply is given */
+    struct group *group; /* for members_stored; NULL: a reply is sent */
     int32_t generation;  /* of the group */
     uint64_t request;    /* of the reply */
     uint32_t part;
-    struct late_answer *late; /* owned; NULL: the reply is its error alone */
+    struct late_answer *late; /* owned; NULL: the reply is only an error code */
 };
 
-/* A place in members_next_assigned. */
+/* An iterator for members_next_assigned. */
 struct assigned_place {
-    uint64_t assignment; /* assignments_n at its begin */
+    uint64_t assignment; /* assignments_n when the iteration began */
     struct map_iter topic;
     size_t at;
-    int32_t partition; /* where it is */
+    int32_t partition; /* the current partition */
     const struct member *member;
 };
 
-/* A place in the list of groups, and in a group's rows, that survives their going. */
+/* A position in the list of groups, and in a group's rows, that stays valid when they are
+ * removed. */
 struct cursor {
-    struct group *group; /* NULL: through */
+    struct group *group; /* NULL: finished */
     bool in_rows;        /* the group's own record has been passed */
     struct offset_row *row;
-    struct assigned_place assigned; /* of group_walk, behind the rows */
+    struct assigned_place assigned; /* for group_walk, after the rows */
 };
 
 /* A topic that was deleted while the shard was loading. */
@@ -241,38 +243,38 @@ struct topic_gone {
 struct entries {
     struct map by_key;
     struct entry *first, *last; /* owned */
-    struct entry *rewrite;      /* the next that a rewrite looks at */
+    struct entry *rewrite;      /* the next entry for a rewrite to examine */
     uint64_t memory_bytes, live_bytes;
 };
 
 struct waiting_offsets {
     bool changed;
-    uint64_t reserved_bytes; /* of the groups' memory, for the rows that they may become */
+    uint64_t reserved_bytes; /* group memory reserved for their future rows */
     struct map by_producer;  /* -> struct waiting, owned */
     struct map places;       /* an offset's key -> how many transactions have it, owned */
-    struct waiting *shown_first, *shown_last; /* owned: ended, and their records not committed */
+    struct waiting *shown_first, *shown_last; /* owned; ended, but their records are uncommitted */
 };
 
 struct store {
     struct write_batch *first, *last; /* owned */
-    struct write_batch *waiting;      /* the first that is not taken */
-    struct write_batch *spare;        /* owned; a few that keep their memory for the next */
+    struct write_batch *waiting;      /* the first batch not yet taken */
+    struct write_batch *spare;        /* owned; a few batches kept for reuse */
     size_t spares_n, under_way;
     uint64_t next_seq, taken_seq, committed_seq;
-    uint64_t waiting_bytes; /* in records that are not taken */
+    uint64_t waiting_bytes; /* in records not yet taken */
     size_t waiting_n;
-    int64_t end_offset;                /* of the log as far as it is known */
-    int64_t time_off_ms;               /* of the time of the day to now_ms, as last seen */
-    int64_t clock_ms, clock_behind_ms; /* loading: the latest time in the log, and how far behind it
-                                        * the clock was that wrote the batch */
+    int64_t end_offset;                /* of the log, as far as known */
+    int64_t time_off_ms;               /* wall-clock time relative to now_ms, as last seen */
+    int64_t clock_ms, clock_behind_ms; /* loading: latest time in the log; how far this batch's
+                                          clock was behind it */
     struct write_wait *wait;           /* owned; a ring */
     size_t waits_first, waits_n, waits_cap;
 
     bool rewriting;
-    uint64_t rewrite_after_seq; /* records after it are behind the rewrite's base */
-    uint64_t rewrite_last_seq;  /* once through: complete when this one is committed */
+    uint64_t rewrite_after_seq; /* later records come after the rewrite's base */
+    uint64_t rewrite_last_seq;  /* after the scan: the rewrite is done when this commits */
     int64_t rewrite_base;       /* -1: nothing was appended since it began */
-    int64_t rewritten;          /* -1: no news */
+    int64_t rewritten;          /* -1: nothing new to report */
     struct cursor rewrite;
 
     struct cursor expiry;
@@ -307,44 +309,45 @@ void group_answer(struct group_out *out, const struct group_call *call, int16_t 
                   const void *response);
 
 /* ---- memory.c ---- */
-struct slice slice_own(struct slice s); /* a copy on the heap; NULL stays NULL */
+struct slice slice_own(struct slice s); /* a heap copy; NULL stays NULL */
 void slice_disown(struct slice *s);
-/* Memory of the group and of the shard, more or (negative) less. */
+/* Adds to the memory charged to the group and its shard. `bytes` may be negative. */
 void group_account(struct group *g, int64_t bytes);
 bool group_has_room(const struct group_shard *s, uint64_t bytes);
 
 /* ---- clock.c ---- */
-/* A time of the day that was read from the log: it may be of a clock that was wrong, and nobody
- * loses an offset to that. Not later than now, not from before there was a clock, and made good for
- * what the clock was behind. */
+/* Corrects a wall-clock time read from the log, so that a wrong clock never expires an offset.
+ * The time is adjusted by how far that clock was behind, and replaced by now if it is in the
+ * future or implausibly old. */
 int64_t group_load_time(const struct group_shard *s, int64_t ms);
-void clock_read_batch(struct group_shard *s, int64_t batch_ms); /* what it says of the clock */
+void clock_read_batch(struct group_shard *s,
+                      int64_t batch_ms); /* detects a clock that was behind */
 
-/* ---- rows.c: rows of offsets, and places that survive changes ---- */
+/* ---- rows.c: rows of offsets, and cursors that survive changes ---- */
 struct offset_row *row_find(const struct group *g, struct slice topic, int32_t partition);
 struct offset_row *row_create(struct group *g, struct slice topic, int32_t partition);
 uint64_t row_cost_bytes(struct slice topic);
-/* Without a committed value and without records on their way: freed. */
+/* Frees the row if it has no committed value and no pending records. */
 void row_drop_if_unused(struct offset_row *row);
 void row_free(struct offset_row *row);
-/* What the last record of the row is now. */
+/* Sets the state of the row's latest record. */
 void row_set_last(struct offset_row *row, uint64_t seq, bool deleted, size_t record_bytes);
-/* The value is taken over. */
+/* Takes ownership of the value. */
 void row_set_committed(struct offset_row *row, struct committed *value);
 void row_clear_committed(struct offset_row *row);
-/* What the group's own last record says; a copy is kept. NULL: a tombstone, or none. */
+/* Keeps a copy of the value of the group's latest record. NULL: a tombstone, or no record. */
 void group_set_record(struct group *g, struct slice value, size_t record_bytes, uint64_t seq);
 struct topic_row *topic_row_find(const struct group *g, struct slice topic);
 
 void cursor_start(struct cursor *c, const struct group_shard *s);
 void cursor_next(struct cursor *c); /* to the next row, or group */
-/* Before they go. */
+/* Call before removing the row or group. */
 void cursors_leave_row(struct store *st, const struct offset_row *row);
 void cursors_leave_group(struct store *st, const struct group *g);
 
 /* ---- member.c: rows of members ---- */
 
-/* A time-out is never due in the millisecond in which it began. */
+/* A timeout never expires in the millisecond in which it began. */
 static inline int64_t members_timeout_ms(int32_t ms)
 {
     return ms > 0 ? ms : 1;
@@ -354,30 +357,30 @@ struct member_about {
     struct slice id, instance_id, client_id, client_host;
     int32_t session_timeout_ms, rebalance_timeout_ms;
 };
-/* A member without protocols; the first one leads. Ids must be free. */
+/* Adds a member without protocols. The first member is the leader. Its IDs must be unused. */
 struct member *member_add(struct group *g, const struct member_about *about);
-/* What it offers from now on. Of protocols with one name the first counts. */
+/* Replaces the member's protocols. If a name is repeated, the first counts. */
 void member_offer(struct member *m, const struct wire_join_group_request_protocol *p, int32_t n);
 bool member_offers(const struct member *m, const struct wire_join_group_request_protocol *p,
                    int32_t n); /* exactly these, in this order? */
 struct slice member_metadata(const struct member *m, struct slice protocol); /* NULL: not offered */
 void member_assign(struct member *m, struct slice assignment);
 void member_synced(struct member *m, bool synced);
-/* A static member's client came back: same row, new id. */
+/* Gives a static member a new ID when its client rejoins. */
 void member_rename(struct member *m, struct slice id);
-/* Another client, or other time-outs; the ids stay. */
+/* Updates the client and timeouts, but not the IDs. */
 void member_restate(struct member *m, const struct member_about *about);
-/* It must not wait for anything. The group does not hear of it: see rebalance.c. */
+/* The member must have no waiting request. The group is not notified: see rebalance.c. */
 void member_remove(struct member *m);
-/* Bytes of the group's record, and of memory, that a member takes with these. */
+/* The bytes that such a member would take in the group's record, and in memory. */
 uint64_t member_record_bytes(const struct member_about *about,
                              const struct wire_join_group_request_protocol *p, int32_t n);
 uint64_t member_memory_bytes(const struct member_about *about,
                              const struct wire_join_group_request_protocol *p, int32_t n);
 
-struct slice member_cut(struct slice s, size_t max_bytes); /* not through a UTF-8 sequence */
+struct slice member_cut(struct slice s, size_t max_bytes); /* keeps UTF-8 sequences whole */
 
-/* Is this pair of ids a member now? 0, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
+/* Do these IDs identify a current member? Returns 0, UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. */
 int16_t member_check(const struct group *g, struct slice id, struct slice instance_id,
                      struct member **out);
 /* "<base>-<uuid>", not used in the group; returned in buf[GROUP_MEMBER_ID_MAX_BYTES]. */
@@ -387,46 +390,47 @@ struct pending_member *pending_find(const struct group *g, struct slice id);
 void pending_add(struct group *g, struct slice id, int32_t timeout_ms);
 void pending_remove(struct pending_member *p);
 
-/* Does every member offer one of these? (An empty group: is there one?) */
+/* Is one of these protocols offered by every member? For an empty group, any protocol will do. */
 bool protocols_fit(const struct group *g, struct slice type,
                    const struct wire_join_group_request_protocol *p, int32_t n);
-/* The one that most members like best, among those that all offer; a tie goes to the one that was
- * voted for first, in the order of joining. There must be a member. */
+/* Selects the protocol that most members prefer among those that all offer. A tie goes to the
+ * one voted for first, in join order. The group must have a member. */
 struct slice protocol_select(const struct group *g);
 
-/* The member was heard of; its time starts anew. O(1). */
+/* Restarts the member's session timeout after a request from it. O(1). */
 void session_heard(struct member *m);
-/* As session_heard, and the deadline is set anew: after its time-out or its rights have changed. */
+/* Like session_heard, but also resets the deadline. Call after the member's timeout or
+ * permissions have changed. */
 void session_restart(struct member *m);
-/* Of a zeroed group with its shard and id, or of one that members_free has left. The bytes that
- * members take are added to group.bytes and shard.bytes alike. */
+/* Initializes a group that is zeroed except for its shard and ID, or one cleared by
+ * members_free. Members' memory is added to both group.bytes and shard.bytes. */
 void members_init(struct group *g);
 
-/* ---- consumed.c: what consumers want and have ---- */
-void consumed_read_wanted(struct group *g); /* a generation begins: read what its members want */
-void consumed_read_owned(struct group *g);  /* it is stable: read who has what */
-void consumed_disown(struct group *g);      /* it is not any more */
+/* ---- consumed.c: consumers' subscriptions and assignments ---- */
+void consumed_read_wanted(struct group *g); /* new generation: decode subscriptions */
+void consumed_read_owned(struct group *g);  /* stable: decode assignments */
+void consumed_disown(struct group *g);      /* no longer stable: drop assignments */
 void consumed_forget(struct group *g);
-/* A subscription or an assignment, behind its version. */
+/* Decodes a subscription or an assignment that is prefixed by its version. */
 int consumed_read_opaque(enum wire_data kind, struct slice in, struct arena *a, void **out);
 /* Does a member of this group of consumers subscribe to the topic? Unknown subscriptions (another
  * protocol type, bytes that cannot be read) count as yes. */
 bool members_subscribe(const struct group *g, struct slice topic);
-/* Who is assigned the partition now; NULL: nobody, or not known. */
+/* Returns the member that is assigned the partition, or NULL if none is or that is unknown. */
 const struct member *members_assigned(const struct group *g, struct slice topic, int32_t partition);
-/* The partitions that members are assigned, each once. Zero-initialise the place. False: through,
- * or not known, or the assignment is another one than at the place's begin. */
+/* Iterates over the assigned partitions, each once. Zero-initialize *p. Returns false at the
+ * end, if the assignment is unknown, or if it has changed since the iteration began. */
 bool members_next_assigned(const struct group *g, struct assigned_place *p);
 
 /* ---- members.c: all of a group's members at once ---- */
-/* Frees what members own; deadlines are taken out, also those of ids given out. What is left is
- * Empty, of generation 0 and without a protocol. */
+/* Frees what members own and removes their deadlines, including those of issued IDs. Leaves the
+ * group Empty, with generation 0 and no protocol. */
 void members_free(struct group *g);
-/* From a record of the log; replaces what was there. One that is broken changes nothing. */
+/* Replaces the members with those of a log record. An invalid record changes nothing. */
 int members_load(struct group *g, const struct wire_group_metadata_value *v, struct err *err);
-/* The group as a record, when it has an assignment (it is stable, or that is being stored) or no
- * members. A rewrite repeats the last record instead: in the middle of a rebalance there is nothing
- * that a coordinator could take over. Slices point into the group. */
+/* Encodes the group as a record. It must have an assignment (stable, or being stored) or no
+ * members. A rewrite repeats the last record instead, because a rebalance in progress has no
+ * state that a coordinator could take over. Slices point into the group. */
 void members_encode(const struct group *g, struct arena *a, struct wire_group_metadata_value *out);
 void members_check_invariants(const struct group *g);
 
@@ -439,21 +443,22 @@ const struct group *group_order_next(const struct group_shard *s, struct slice f
 /* ---- groups.c ---- */
 struct group *group_find(const struct group_shard *s, struct slice id);
 uint64_t group_cost_bytes(struct slice id);
-/* NULL: the shard is full. */
+/* Returns NULL if the shard is full. */
 struct group *group_create(struct group_shard *s, struct slice id);
-struct group *group_add(struct group_shard *s, struct slice id); /* also when it is */
+struct group *group_add(struct group_shard *s, struct slice id); /* ignores the limit */
 void group_free(struct group *g);
-/* An empty group without offsets, records or waiters is dropped and freed; asked at the end of
- * calls. A group whose deletion is on its way stays until that is committed; who joins it meanwhile
- * brings it back. */
+/* Frees an empty group that has no offsets, records or waiters. Called at the end of requests. A
+ * group whose deletion is pending stays until that is committed, and a join in the meantime
+ * revives it. */
 void group_drop_if_unused(struct group *g);
 
-/* ---- record.c: the bytes of records ---- */
-/* Versions of values (kinds.h has the kinds of keys): as written, and the last that is read. */
+/* ---- record.c: record encoding ---- */
+/* Versions of values: the one written, and the newest that can be read. kinds.h lists the kinds
+ * of keys. */
 enum {
     MEMBER_VERSION = 0,
     OFFSET_VERSION = 3,
-    OFFSET_VERSION_EXPIRES = 1, /* the only one that can say when it expires */
+    OFFSET_VERSION_EXPIRES = 1, /* the only version with an expiry time */
     OFFSET_VERSION_LAST = 4,
     GROUP_VERSION = 3,
     GROUP_VERSION_LAST = 4,
@@ -464,35 +469,36 @@ void record_group_key(struct bytes *out, struct slice group);
 void record_offset_value(struct bytes *out, const struct committed *value);
 /* ERR_LIMIT: a string is too long. */
 int record_group_value(struct bytes *out, const struct wire_group_metadata_value *value);
-/* What a record takes in a batch, at most. */
+/* The maximum size of a record in a batch. */
 size_t record_bytes(size_t key_n, size_t value_n);
 size_t record_offset_bytes(struct slice group, struct slice topic, size_t metadata_n);
 
 /* ---- write.c: records on their way to the log ---- */
 bool write_has_room(const struct store *st, uint64_t bytes, uint64_t max_bytes);
-/* A committed value; its metadata is copied. */
+/* Writes an offset commit. The metadata is copied. */
 void write_offset(struct offset_row *row, const struct committed *value);
-/* Tombstones; nothing happens where the last record is one already. */
+/* Write tombstones, unless the last record already is one. */
 void write_offset_gone(struct offset_row *row);
 void write_group_gone(struct group *g);
-/* Once more what the log holds already. */
+/* Write again what the log already holds. */
 void write_offset_again(struct offset_row *row);
 void write_group_again(struct group *g);
-/* Writes the group as members_encode says it now. false: it does not fit (GROUP_RECORD_MAX_BYTES)
- * or too much waits. told: members_stored is called later, exactly once and in the order of the
- * writes, when it is committed or when that has taken too long; not when the shard has resigned. */
+/* Writes the group's current state (members_encode). Returns false if it exceeds
+ * GROUP_RECORD_MAX_BYTES or too many writes are pending. If `told` is set, members_stored is
+ * called exactly once, in write order, when the record is committed or times out, unless the
+ * shard has resigned. */
 bool write_group(struct group *g, bool told);
-/* A reply when all that was written so far is committed. */
+/* Sends a reply when everything written so far is committed. */
 void write_await(struct group_shard *s, const struct group_call *call);
 void write_await_late(struct group_shard *s, const struct group_call *call,
-                      struct late_answer *late); /* taken */
-/* store.key and the value (NULL: a tombstone) become a record by which nothing is changed when it
- * is committed. Returns its bytes. */
+                      struct late_answer *late); /* takes ownership */
+/* Writes store.key and the value (NULL: a tombstone) as a record whose commit has no effect.
+ * Returns its size. */
 size_t write_plain(struct group_shard *s, struct slice value);
-const struct write_wait *write_wait_first(const struct store *st); /* NULL: nobody waits */
+const struct write_wait *write_wait_first(const struct store *st); /* NULL: no waiters */
 struct write_wait write_wait_pop(struct store *st);
 int64_t write_deadline_ms(const struct store *st);
-/* The next batch goes to the log (false: none waits), was appended there, is committed. */
+/* The stages of a batch: taken for the log (false: none is waiting), appended, committed. */
 bool write_take(struct store *st, struct bytes *batch, int32_t *records_n,
                 int64_t *max_timestamp_ms);
 void write_appended(struct store *st, int64_t base_offset);
@@ -501,8 +507,8 @@ void write_free(struct group_shard *s);
 void write_check_invariants(const struct group_shard *s);
 
 /* ---- modern_record.c ---- */
-/* Once more one member of the new protocol whose last record is not behind after_seq; its bytes are
- * added. False: there is none. */
+/* Rewrites one KIP-848 member whose last record is not later than after_seq, and adds its size
+ * to *bytes. Returns false if there is none. */
 bool modern_write_again(struct group *g, uint64_t after_seq, uint64_t *bytes);
 
 /* ---- entry.c ---- */
@@ -512,10 +518,10 @@ void entry_free_all(struct entries *all);
 
 /* ---- transaction.c: offsets that wait for the end of a transaction ---- */
 int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c);
-/* They are overtaken by a later commit, or deleted. NULL and -1 fit all. */
+/* Drops offsets that a later commit superseded or that were deleted. NULL and -1 match all. */
 void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slice topic,
                           int32_t partition);
-void waiting_offsets_write(struct group_shard *s); /* what drops have changed, once for a request */
+void waiting_offsets_write(struct group_shard *s); /* writes the drops; once per request */
 void waiting_offsets_loaded(struct group_shard *s);
 void waiting_offsets_free(struct store *st);
 
@@ -523,55 +529,55 @@ void waiting_offsets_free(struct store *st);
 void rewrite_step(struct group_shard *s);
 void rewrite_appended(struct store *st, int64_t base_offset);
 void rewrite_committed(struct group_shard *s);
-/* When group_shard_take is to be asked though nothing else happens. */
+/* Returns when group_shard_take must be called even if nothing else happens. */
 int64_t rewrite_deadline_ms(const struct group_shard *s);
 
 /* ---- expire.c ---- */
 void expire_look_at_clock(struct group_shard *s);
 void expire_tick(struct group_shard *s);
 
-/* ---- answer.c: what members are told ---- */
-/* The generation as it is, for a member that asks by a JoinGroup of this version. */
+/* ---- answer.c: responses to members ---- */
+/* Describes the current generation in a JoinGroup response of this version. */
 struct wire_join_group_response *join_response(const struct member *m, int16_t version,
                                                struct group_out *out);
 void join_refuse_call(const struct group_call *call, struct slice member_id, int16_t error,
                       struct group_out *out);
-/* Answer a join that waits: with the generation as it is, or with an error. */
+/* Respond to a waiting join, with the current generation or with an error. */
 void join_answer(struct member *m, struct group_out *out);
 void join_refuse(struct member *m, int16_t error, struct group_out *out);
-/* m: NULL with an error. */
+/* m may be NULL if error is set. */
 void sync_answer_call(const struct group *g, const struct member *m, const struct group_call *call,
                       int16_t error, struct group_out *out);
 void sync_answer(struct member *m, int16_t error, struct group_out *out);
-/* The assignment has failed or is void: all that wait hear the error. */
+/* Discards a failed or obsolete assignment, and sends the error to all waiting syncs. */
 void sync_void(struct group *g, int16_t error, struct group_out *out);
 void members_resign(struct group *g, struct group_out *out);
 struct late_answer *late_answer_new(bool is_sync, int32_t generation, struct slice member_id,
                                     struct slice protocol, struct slice assignment);
-/* The answer, or the error in its place; it is freed. */
+/* Sends the response, or the error instead, and frees it. */
 void late_answer_give(struct late_answer *late, const struct group_call *call, int16_t error,
                       struct group_out *out);
 
-/* ---- rebalance.c: phases and their ends ---- */
-/* Begin a rebalance, unless one is going on; it may end at once. */
+/* ---- rebalance.c: the phases of a rebalance ---- */
+/* Begins a rebalance unless one is in progress. It may end immediately. */
 void rebalance_prepare(struct group *g, struct group_out *out);
-/* End the join phase if all are there. */
+/* Ends the join phase if all members have joined. */
 void rebalance_try(struct group *g, struct group_out *out);
-/* Takes a member out; waiting requests are answered with UNKNOWN_MEMBER_ID. Then, once for all that
- * were taken out, rebalance_after. */
+/* Removes a member, and fails its waiting requests with UNKNOWN_MEMBER_ID. Call rebalance_after
+ * once after all removals. */
 void rebalance_take_out(struct member *m, struct group_out *out);
 void rebalance_after(struct group *g, struct group_out *out);
-/* May this member commit? 0, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID,
- * REBALANCE_IN_PROGRESS; of the new protocol, where the generation is the member's epoch, also
- * STALE_MEMBER_EPOCH. Of a classic member it counts as a heartbeat. */
+/* May this member commit? Returns 0, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, FENCED_INSTANCE_ID
+ * or REBALANCE_IN_PROGRESS. Under KIP-848, where the generation is the member's epoch, it may
+ * also return STALE_MEMBER_EPOCH. For a classic member, the call counts as a heartbeat. */
 int16_t members_may_commit(struct group *g, const struct group_commit *c);
 void members_tick(struct group_shard *s, struct group_out *out);
 int64_t members_deadline_ms(const struct group_shard *s);
 void members_loaded(struct group_shard *s);
 
 /* ---- sync.c ---- */
-/* What write_group(told) began has ended. generation: the one that was written; another one may be
- * current by now, then nothing happens. */
+/* Call when a write_group(told) has finished. `generation` is the one that was written. Does
+ * nothing if it is no longer current. */
 void members_stored(struct group *g, int32_t generation, bool ok, struct group_out *out);
 
 /* ---- describe.c ---- */

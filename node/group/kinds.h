@@ -1,12 +1,12 @@
-/* Every kind of record in __consumer_offsets, with what a backup does with it. The number that
- * begins a record's key exists only here, so no kind can be added without that decision.
+/* Every kind of record in __consumer_offsets, and how a backup treats it. The number that begins
+ * a record's key is defined only here, so no kind can be added without that decision.
  *
  *   SAVED(name, number, reader)     backup/cut_log.c must define the function `reader`
  *   LEFT_OUT(name, number, reason)
  *
- * What a partition remembers besides is derived from its records, and rebuilt as they are restored:
- * signatures that were seen, and ids that were stored once. The sequence numbers of producers are
- * left out: a restore removes producer ids from the batches, and never reuses those ids. */
+ * A partition's other state is derived from its records and rebuilt as they are restored: the
+ * signatures seen, and the IDs stored under `once`. Producers' sequence numbers are left out,
+ * because a restore removes producer IDs from the batches and never reuses them. */
 #ifndef GROUP_KINDS_H
 #define GROUP_KINDS_H
 
@@ -24,8 +24,8 @@
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };
 #undef GROUP_KIND_NUMBER
 
-/* The generation in an OffsetCommit of writ restore: while a restore is open, an operator may add
- * offsets to a group that has members. */
+/* The generation in an OffsetCommit from `writ restore`. While a restore is open, an operator
+ * may add offsets to a group that has members. */
 enum { GROUP_GENERATION_RESTORE = -2 };
 
 #endif

@@ -1,4 +1,4 @@
-/* All members of a group at once: from a record and into one, freed, what holds of them. */
+/* Operations on all members of a group: loading, encoding, freeing and checking invariants. */
 #include "group/modern.h"
 
 static void remove_all(struct group *g)
@@ -16,7 +16,7 @@ static void remove_all(struct group *g)
 void members_free(struct group *g)
 {
     for (struct member *m = g->first; m; m = m->next)
-        m->join.waits = m->sync.waits = false; /* answered: members_resign */
+        m->join.waits = m->sync.waits = false; /* members_resign has responded */
     remove_all(g);
     struct map_iter it;
     while (it = (struct map_iter){0}, map_next(&g->pending, &it))
@@ -34,7 +34,7 @@ void members_free(struct group *g)
 
 /* ---- from a record ---- */
 
-/* What is wrong with its members; NULL: nothing. */
+/* Returns what is wrong with the record's members, or NULL. */
 static const char *members_fault(const struct group *g, const struct wire_group_metadata_value *v)
 {
     const char *fault = NULL;
@@ -65,7 +65,7 @@ static void load_member(struct group *g, const struct wire_group_metadata_value_
                                              .rebalance_timeout_ms = v->rebalance_timeout < 0
                                                                          ? v->session_timeout
                                                                          : v->rebalance_timeout});
-    /* The record knows what the member said for the protocol that was chosen, and no other. */
+    /* The record holds the member's metadata only for the chosen protocol. */
     member_offer(m,
                  &(struct wire_join_group_request_protocol){.name = g->protocol,
                                                             .metadata = v->subscription},
@@ -110,8 +110,7 @@ void members_encode(const struct group *g, struct arena *a, struct wire_group_me
     out->current_state_timestamp = g->state_since_ms;
     out->protocol = SLICE_NULL;
     out->leader = SLICE_NULL;
-    if (g->modern) { /* the members have records of their own; an empty leader says that there are
-                      */
+    if (g->modern) { /* members have their own records; leader "" means some exist */
         out->protocol = SLICE_LIT(MODERN_PROTOCOL);
         out->leader = g->state == GROUP_EMPTY ? SLICE_NULL : SLICE_LIT("");
     }
@@ -149,7 +148,7 @@ static void check_member(const struct group *g, const struct member *m)
     ASSERT(m->session.place != 0 || !g->shard->loaded);
     if (m->sync.waits)
         ASSERT(g->state == GROUP_COMPLETING && m->synced);
-    if (m->join.waits) /* or a static member that came back into a stable group */
+    if (m->join.waits) /* stable: a static member that rejoined */
         ASSERT(g->state == GROUP_PREPARING || (g->state == GROUP_STABLE && m->stored_by));
     if (m->is_new)
         ASSERT(g->state == GROUP_PREPARING && m->join.waits);
@@ -184,7 +183,7 @@ void members_check_invariants(const struct group *g)
     ASSERT((g->leader != NULL) == (n > 0) && led == (n > 0));
     ASSERT((g->state == GROUP_EMPTY) <= (n == 0));
     ASSERT(!g->storing || g->state == GROUP_COMPLETING);
-    /* Invariant 29: each phase of a rebalance has an end. */
+    /* Invariant 29: each phase of a rebalance has a deadline. */
     bool phase = g->state == GROUP_PREPARING || g->unsynced > 0;
     ASSERT((g->rebalance.place != 0) == phase);
     if (g->state == GROUP_COMPLETING || g->state == GROUP_STABLE)

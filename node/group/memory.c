@@ -1,4 +1,4 @@
-/* The memory of groups: texts on the heap, and what is counted against the limit. */
+/* Memory of groups: heap strings, and accounting against the limit. */
 #include "group/internal.h"
 
 #include "base/log.h"
@@ -29,7 +29,7 @@ void group_account(struct group *g, int64_t bytes)
 bool group_has_room(const struct group_shard *s, uint64_t bytes)
 {
     uint64_t max = s->config.memory_max_bytes;
-    if (!s->loaded) /* what was taken once can be loaded, whatever the way there */
+    if (!s->loaded) /* headroom, so that accepted state can always be loaded */
         max += max / 4;
     if (s->bytes + bytes > max)
         log_limit("group", "group-memory", "a coordinator's memory for groups and offsets is full",

@@ -1,13 +1,13 @@
-/* Classic members in a group of the new protocol, and a group's way from one kind to the other
- * while it runs. Nobody leads there: a classic member is called to join when its target asks
- * something of it, says in its join what it still owns, and hears in its sync what it holds then.
- * Its generation is its epoch. */
+/* Classic members in a KIP-848 group, and online conversion of a group between the two
+ * protocols. Such a group has no leader. A classic member is asked to rejoin when its target
+ * requires a change. It reports what it still owns in JoinGroup, and receives its new assignment
+ * in SyncGroup. Its generation is its epoch. */
 #include "group/at_limit.h"
 #include "group/modern.h"
 
-enum { RECORD_SLACK_BYTES = 4096 }; /* of a classic group's record, beside its members */
+enum { RECORD_SLACK_BYTES = 4096 }; /* a classic group's record without members */
 
-/* NULL: the bytes are not a consumer's. */
+/* Returns NULL if the bytes are not in the consumer format. */
 static void *read_as(enum wire_data kind, struct slice in, struct arena *a)
 {
     void *out;
@@ -25,9 +25,8 @@ static struct wish wish_in(const struct wire_consumer_protocol_subscription *sub
     return (struct wish){.name = sub->topics, .names_n = (size_t)sub->topics_n};
 }
 
-/* Can the coordinator do what this assignor did? Not if that tells its members more than
- * partitions, as that of Kafka Streams does. librdkafka's sticky one only says again what they have
- * sent. */
+/* Can the coordinator replace this assignor? Not if it sends members more than partitions, as
+ * the Kafka Streams assignor does. librdkafka's sticky assignor only echoes what they sent. */
 static bool can_replace(struct slice assignor, struct slice user_data)
 {
     if (slice_eq_str(assignor, "stream"))
@@ -38,7 +37,7 @@ static bool can_replace(struct slice assignor, struct slice user_data)
 
 /* ---- from classic ---- */
 
-/* What a leader has assigned is not checked: who is named first has a partition. */
+/* A leader's assignment is not validated. The first member listed for a partition gets it. */
 static bool take_over(struct member *m, struct slice topic, const int32_t *partition, int32_t n,
                       bool revoking)
 {
@@ -83,8 +82,8 @@ static bool upgrade_member(struct member *m, struct arena *a)
     return ok;
 }
 
-/* A cooperative member goes on reading during a rebalance what it owned when it joined. In a stable
- * group it has heard that the rest is not its any more. */
+/* During a rebalance, a cooperative member keeps reading the partitions that it owned when it
+ * joined. In a stable group, it already knows that it has lost those it was not assigned. */
 static bool upgrade_owned(struct member *m, struct arena *a)
 {
     const struct wire_consumer_protocol_subscription *sub =
@@ -110,7 +109,8 @@ static bool upgrade_members(struct group *g)
     return ok;
 }
 
-/* Who was in the middle of a rebalance joins again. Who is new may not know its id yet. */
+/* Members in the middle of a rebalance must rejoin. New members are removed, because they may
+ * not know their ID yet. */
 static void end_rebalance(struct group *g, struct group_out *out)
 {
     struct map_iter it;
@@ -156,7 +156,7 @@ int16_t mixed_upgrade(struct group *g, struct group_out *out, const char **why)
             reconcile_await(m);
         modern_write_member(m);
     }
-    if (!was_empty) /* by this record the members' own begin to count */
+    if (!was_empty) /* this record makes the members' records take effect */
         modern_changed(g);
     return 0;
 }
@@ -173,14 +173,16 @@ static bool has_common_protocol(const struct group *g)
     return false;
 }
 
-/* The members' records are larger than their parts of the classic one would be. */
+/* The members' own records are larger than their parts of a classic record, so their sum is an
+ * upper bound. */
 static bool may_be_classic(const struct group *g)
 {
     return g->members_n > 0 && g->modern->classic_n == g->members_n && has_common_protocol(g) &&
            g->modern->record_bytes + RECORD_SLACK_BYTES <= GROUP_RECORD_MAX_BYTES;
 }
 
-/* Only when all have one generation: another one would cost a member what it has not committed. */
+/* Requires all members to be in the same generation, because changing a member's would lose what
+ * it has not committed. */
 bool mixed_downgrade(struct group *g)
 {
     if (!may_be_classic(g) || !modern_has_room(g->shard))
@@ -195,7 +197,7 @@ bool mixed_downgrade(struct group *g)
     }
     modern_end(g);
     g->protocol = slice_own(protocol_select(g));
-    bool written = write_group(g, false); /* from this record on the members' own do not count */
+    bool written = write_group(g, false); /* this record supersedes the members' own */
     ASSERT(written);
     for (const struct member *m = g->first; m; m = m->next)
         modern_write_member_gone(m);
@@ -218,7 +220,7 @@ static void answer(struct member *m, const struct group_call *call, bool is_sync
         late_answer_give(late, call, 0, out);
 }
 
-/* *out stays NULL for one that is new. */
+/* Leaves *out NULL for a new member. */
 static int16_t find_joiner(const struct group *g, const struct wire_join_group_request *req,
                            const struct wire_consumer_protocol_subscription *sub,
                            struct member **out)
@@ -231,7 +233,8 @@ static int16_t find_joiner(const struct group *g, const struct wire_join_group_r
     int16_t error = member_check(g, req->member_id, req->group_instance_id, out);
     if (error == 0)
         return member_is_classic(*out) ? 0 : WIRE_E_UNKNOWN_MEMBER_ID;
-    /* Ids that are given out are not kept. But who was taken out must hear that it has lost all. */
+    /* Issued IDs are not remembered, so an unknown ID may be a new member's. But a removed
+     * member that still owns partitions must learn that it has lost them. */
     for (int32_t i = 0; i < sub->owned_partitions_n; i++)
         if (sub->owned_partitions[i].partitions_n > 0)
             return error;
@@ -254,7 +257,7 @@ static void joined(struct member *m, const struct group_call *call,
     modern_refresh(g, m, call);
     reconcile(m, CLAIMS_FINAL);
     mm->known_epoch = mm->epoch;
-    mm->due_ms = INT64_MAX; /* it takes a rebalance to tell it more */
+    mm->due_ms = INT64_MAX; /* only a rebalance can notify it */
     mm->syncs = true;
     reconcile_await(m);
     modern_write_member(m);

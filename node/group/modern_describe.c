@@ -1,4 +1,4 @@
-/* Groups of the new protocol as others ask for them: ConsumerGroupDescribe. */
+/* ConsumerGroupDescribe, and other descriptions of KIP-848 groups. */
 #include "group/modern.h"
 
 enum modern_state modern_state_of(const struct group *g)
@@ -10,7 +10,7 @@ enum modern_state modern_state_of(const struct group *g)
         return MODERN_ASSIGNING;
     for (const struct member *m = g->first; m; m = m->next) {
         const struct modern_member *mm = m->modern;
-        bool follows = !member_is_classic(m) && !mm->away; /* the others only when they must */
+        bool follows = !member_is_classic(m) && !mm->away; /* others change epoch only if needed */
         if (!mm->fits || mm->syncs || (follows && mm->epoch != mg->assigned_epoch))
             return MODERN_RECONCILING;
     }

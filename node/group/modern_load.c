@@ -1,13 +1,13 @@
-/* Members of groups of the new protocol are read back from the log. Targets are not in it: the next
- * coordinator computes them from what the members hold, in a new epoch. */
+/* Loads the members of KIP-848 groups from the log. Targets are not stored: the next coordinator
+ * computes them, in a new epoch, from what the members hold. */
 #include "group/modern.h"
 
 #include "base/codec.h"
 
-/* The last record of a member's key. */
+/* The latest record for a member's key. */
 struct aside {
     size_t record_bytes, n;
-    uint8_t value[]; /* behind its version */
+    uint8_t value[]; /* without the version prefix */
 };
 
 enum { ASIDE_BYTES = 64 + sizeof(struct aside) }; /* with its entry in the map */
@@ -102,7 +102,7 @@ void modern_load_free(struct store *st)
     st->aside_bytes = 0;
 }
 
-/* ---- when all is read ---- */
+/* ---- after the whole log is read ---- */
 
 static void load_parts(struct member *m, const struct wire_group_member_value_topic *list,
                        int32_t n, bool revoking)
@@ -169,8 +169,8 @@ static bool load_member(struct group *g, const struct wire_group_member_key *key
     return true;
 }
 
-/* A member of a group that is classic was left by a change of protocol that the log has half of. It
- * is deleted, or it would count after the next one. */
+/* A member record of a classic group is left over from a protocol change that is only partly in
+ * the log. It is deleted, or it would take effect after the next change. */
 static void load_aside(struct group_shard *s, struct slice key_bytes, const struct aside *aside)
 {
     void *key, *value;

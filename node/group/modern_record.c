@@ -1,12 +1,12 @@
-/* Members of groups of the new protocol in the log. One record says all of a member, and is written
- * whenever that changes: who gives a partition back is written before who gets it, so wherever the
- * log ends, no partition has two owners in it. */
+/* Writes the members of KIP-848 groups to the log. One record holds a member's whole state, and
+ * is written whenever that changes. The member that releases a partition is written before the
+ * one that gets it, so no prefix of the log gives a partition two owners. */
 #include "group/modern.h"
 
 static void member_key(const struct member *m)
 {
     struct bytes *out = &m->group->shard->store->key;
-    bool is_static = m->instance_id.p != NULL; /* one record puts a new id in the old one's place */
+    bool is_static = m->instance_id.p != NULL; /* so one record replaces the old member ID */
     struct wire_group_member_key key = {
         .group = m->group->id, .is_static = is_static, .name = is_static ? m->instance_id : m->id};
     bytes_clear(out);
