@@ -14,7 +14,7 @@
 #define EXT_NAMES "typedata"
 
 enum {
-    TLSPROXY_BYTES = 8,
+    PREFIX_BYTES = 8,
     TIMESTAMP = -1,    /* extension type */
     TEXT_PER_BYTE = 5, /* most text generated per input byte */
     TEXT_ROOM = 64,    /* additional bytes reserved for text */
@@ -34,7 +34,7 @@ static __attribute__((cold, noinline)) const uint8_t *fail(struct state *s, cons
                                                            const char *rule)
 {
     s->r->error = rule;
-    s->r->error_offset = (size_t)(at - s->text->p) - TLSPROXY_BYTES;
+    s->r->error_offset = (size_t)(at - s->text->p) - PREFIX_BYTES;
     return NULL;
 }
 
@@ -387,12 +387,12 @@ bool reader_read(struct reader *r, struct slice value, struct json_doc *doc)
     if (r->text.cap > MSGPACK_KEEP_BYTES)
         bytes_free(&r->text);
     bytes_clear(&r->text);
-    bytes_reserve(&r->text, value.n * (1 + TEXT_PER_BYTE) + TLSPROXY_BYTES + TEXT_ROOM);
-    bytes_add(&r->text, EXT_NAMES, TLSPROXY_BYTES);
+    bytes_reserve(&r->text, value.n * (1 + TEXT_PER_BYTE) + PREFIX_BYTES + TEXT_ROOM);
+    bytes_add(&r->text, EXT_NAMES, PREFIX_BYTES);
     bytes_add_slice(&r->text, value);
     s.end = r->text.p + r->text.n;
     doc->text = bytes_slice(&r->text);
-    if (read_all(&s, r->text.p + TLSPROXY_BYTES) == NULL)
+    if (read_all(&s, r->text.p + PREFIX_BYTES) == NULL)
         return false;
     doc->text = bytes_slice(&r->text);
     return true;
