@@ -65,9 +65,13 @@ ROOMS = {
     "admin": ("node", False, ["base", "access", "sasl", "schema", "sign", "policy", "audit", "catalogue", "address",
                               "link", "http", "asyncapi", "api", "wire", "group", "broker", "threads", "disk", "runtime", "identity",
                               "auditstore", "control"]),
+    "gateway": ("node", False, ["base", "json", "avro", "msgpack", "protobuf", "schema", "sign", "sasl", "policy", "access",
+                                "catalogue", "address", "http", "api", "wire", "timer", "quota", "broker", "threads", "net",
+                                "runtime", "auditstore", "events"]),
     "main": ("node", False, ["base", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "api", "cli", "wire", "log", "broker",
-                             "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "read", "recover", "identity", "auditstore", "control", "admin"]),
+                             "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "read", "recover", "identity", "auditstore", "control", "admin",
+                             "gateway"]),
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
