@@ -41,7 +41,7 @@ void sequence_put_off(const struct broker *b, struct partition *p, const struct 
 void sequence_refused(struct partition *p, const struct wire_batch *batch)
 {
     if (batch->producer_id >= 0)
-        txn_refused(p->producers, batch->producer_id);
+        txn_refused(p->producers, batch->producer_id, batch->producer_epoch);
 }
 
 /* The number of the batch's transaction; -1: it is in none that may write here. */
@@ -136,6 +136,10 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
         if (txn_is_ahead(p->producers, &t) && gap_may_close(b, p, &t)) {
             *message = early;
             return p->put_off_error;
+        }
+        if (p->replicated && !lease_confirmed(b)) { /* a new leader may have what is missing */
+            *message = early;
+            return WIRE_E_NOT_LEADER_OR_FOLLOWER;
         }
         *message = "the batch's sequence number is not the next one for its producer";
         return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;

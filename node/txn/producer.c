@@ -263,10 +263,10 @@ bool txn_is_ahead(const struct txn_producers *t, const struct txn_batch *b)
     return b->epoch >= epoch && is_behind(next, b->base_sequence) && !(p && p->refused);
 }
 
-void txn_refused(struct txn_producers *t, int64_t producer_id)
+void txn_refused(struct txn_producers *t, int64_t producer_id, int16_t epoch)
 {
     struct producer *p = find(t, producer_id);
-    if (p) {
+    if (p && epoch >= p->epoch) {
         p->refused = true;
         p->ahead = false;
     }

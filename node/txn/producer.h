@@ -58,8 +58,9 @@ enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, in
 /* Of a batch that is TXN_OUT_OF_ORDER: does it lie ahead of what is expected, so that those before
  * it may still come? False: it lies behind, or one before it was refused. */
 bool txn_is_ahead(const struct txn_producers *t, const struct txn_batch *b);
-/* A batch of this producer was refused for good: until another one is stored a gap is its own. */
-void txn_refused(struct txn_producers *t, int64_t producer_id);
+/* A batch of this producer was refused for good: until another one is stored a gap is its own.
+ * A late batch of an older epoch does not count. */
+void txn_refused(struct txn_producers *t, int64_t producer_id, int16_t epoch);
 /* ... or until one is told to come again. */
 void txn_put_off(struct txn_producers *t, int64_t producer_id);
 /* A batch was rejected in the transaction of this number. Most clients then use its sequence

@@ -116,6 +116,8 @@ static void test_at_a_leader_without_a_lease(void **state)
         assert_int_equal(r->error_code, WIRE_E_NOT_LEADER_OR_FOLLOWER);
         trio_run_ms(t, 500);
     }
+    txn_refused(trio_part(t, 1, 0)->producers, PID, 0); /* it may have gone on at a new leader */
+    expect(t, c, 2, WIRE_E_NOT_LEADER_OR_FOLLOWER, -1);
     expect(t, c, 1, 0, 1);
     trio_free(t);
 }
@@ -142,7 +144,7 @@ static void test_refusal_before_a_change_of_leader(void **state)
     struct trio *t = trio_new(48, 3, 1, 2);
     uint64_t c = trio_connect(t, 1, PEER_CLIENT);
     expect(t, c, 0, 0, 0);
-    txn_refused(trio_part(t, 1, 0)->producers, PID);
+    txn_refused(trio_part(t, 1, 0)->producers, PID, 0);
     expect(t, c, 2, SEQUENCE, -1);
     trio_elect(t, 0, 2);
     TRIO_UNTIL(t, 100, trio_part(t, 1, 0)->role != ROLE_LEADER);

@@ -472,13 +472,15 @@ static void test_ahead_and_behind(void **state)
     b.epoch = 2;
     b.base_sequence = 7;
     assert_false(txn_is_ahead(t, &b)); /* an old epoch */
+    txn_refused(t, 2, 2); /* a late batch of an old epoch says nothing about the current one */
+    assert_true(txn_is_ahead(t, &(struct txn_batch){2, 3, 1, 1}));
     /* What follows a batch that was refused for good. */
-    txn_refused(t, 1);
+    txn_refused(t, 1, 0);
     b = (struct txn_batch){1, 0, 12, 1};
     assert_false(txn_is_ahead(t, &b));
     txn_put_off(t, 1); /* it was sent once more, and is to come again */
     assert_true(txn_is_ahead(t, &b));
-    txn_refused(t, 1);
+    txn_refused(t, 1, 0);
     b = (struct txn_batch){1, 0, 10, 1};
     txn_record(t, &b, 20, -1, 1150);
     b.base_sequence = 12;
@@ -505,7 +507,7 @@ static void test_ahead_since(void **state)
     assert_int_equal(txn_ahead_since(t, &b, 1160, 50), 1160);
     /* It comes behind one that was refused, or put off. */
     assert_int_equal(txn_ahead_since(t, &before, 1170, 50), 1150);
-    txn_refused(t, 9);
+    txn_refused(t, 9, 0);
     assert_int_equal(txn_ahead_since(t, &before, 1180, 50), 1180);
     txn_put_off(t, 9);
     assert_int_equal(txn_ahead_since(t, &before, 1190, 50), 1190);
