@@ -41,7 +41,7 @@ struct api_ctx;
 struct api_registry_wait;
 typedef void (*api_handler)(struct api_ctx *x);
 
-enum api_access { API_OPEN, API_TOKEN };
+enum api_access { API_TOKEN, API_OPEN };     /* a route requires a token unless it says otherwise */
 enum api_where { API_HERE, API_CONTROLLER }; /* who answers */
 
 /* One row of the route table, from which requests are dispatched and /openapi.json is made. */
