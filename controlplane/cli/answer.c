@@ -7,34 +7,6 @@
 
 #include <strings.h>
 
-static cJSON *parse(const struct bytes *body)
-{
-    const char *end = NULL;
-    cJSON *json = cJSON_ParseWithLengthOpts((const char *)body->p, body->n, &end, 0);
-    /* cJSON stops at the value's end: only white space may follow. */
-    for (; json != NULL && end < (const char *)body->p + body->n; end++) {
-        if (*end != ' ' && *end != '\n' && *end != '\r' && *end != '\t') {
-            cJSON_Delete(json);
-            return NULL;
-        }
-    }
-    return json;
-}
-
-void answer_free(struct answer *a)
-{
-    cJSON_Delete(a->json);
-    bytes_free(&a->body);
-    *a = (struct answer){0};
-}
-
-/* One that has just started and waits for the others. */
-static bool is_starting(const struct answer *a)
-{
-    const char *code = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(a->json, "code"));
-    return a->status == 503 && code != NULL && strcmp(code, "starting") == 0;
-}
-
 int answer_any(const struct cli *c, const char *method, const char *path, const struct bytes *body,
                struct answer *out)
 {
@@ -42,21 +14,14 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
     *out = (struct answer){0};
     if (c->instead) {
         int rc = c->instead(c->of, method, path, body, out);
-        if (rc == 0 && out->body.n > 0)
-            out->json = parse(&out->body);
+        if (rc == 0)
+            answer_parse(out);
         return rc;
     }
     int rc = context_target(c);
     if (rc != 0)
         return rc;
-    for (size_t left = client_target_count(c->target);; left--) {
-        rc = client_call(c->target, method, path, body, &out->status, &out->body, &err);
-        if (rc == 0 && out->body.n > 0)
-            out->json = parse(&out->body);
-        if (rc != 0 || !is_starting(out) || left <= 1 || !client_target_next(c->target))
-            break;
-        answer_free(out);
-    }
+    rc = answer_fetch(c->target, method, path, body, out, &err);
     if (rc == ERR_UNAVAILABLE)
         return cli_fail(
             CLI_UNREACHABLE,
@@ -66,12 +31,6 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
     if (rc != 0)
         return cli_fail(CLI_UNREACHABLE, "%s", err.msg);
     return 0;
-}
-
-const char *answer_text(const cJSON *object, const char *name)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
-    return text != NULL ? text : "";
 }
 
 int answer_tell(const struct answer *a)
@@ -111,32 +70,6 @@ int answer_get(const struct cli *c, const char *method, const char *path, const 
             CLI_UNREACHABLE,
             "the response is not JSON; check that this is the admin address of a Writ node");
     return 0;
-}
-
-bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next)
-{
-    bool first = true;
-    struct json_doc doc = {0};
-    struct arena arena;
-    arena_init(&arena, 0);
-    bytes_clear(next);
-    bool ok = json_parse(&doc, bytes_slice(&a->body), NULL, NULL) == 0 &&
-              json_type(&doc, 0) == JSON_OBJECT;
-    uint32_t list = ok ? json_get(&doc, 0, "items") : JSON_NONE;
-    ok = ok && json_type(&doc, list) == JSON_ARRAY;
-    for (uint32_t i = ok ? json_first(&doc, list) : JSON_NONE; i != JSON_NONE;
-         i = json_sibling(&doc, list, i)) {
-        if (!first)
-            bytes_add_u8(items, ',');
-        first = false;
-        bytes_add_slice(items, json_raw(&doc, i));
-    }
-    uint32_t cursor = ok ? json_get(&doc, 0, "next") : JSON_NONE;
-    if (json_type(&doc, cursor) == JSON_STRING)
-        bytes_add_slice(next, json_string(&doc, cursor, &arena));
-    arena_free(&arena);
-    json_free(&doc);
-    return ok;
 }
 
 /* A list that lacks what a node knows must not pass for a whole one, also where only programs look
@@ -243,28 +176,28 @@ int answer_known(const struct cli *c, const char *kinds, const char *name)
     return rc;
 }
 
-static void percent_encode(struct bytes *out, const char *text)
+static int list_nodes(const void *arg, struct bytes *items, int32_t *own)
 {
-    for (; *text != '\0'; text++) {
-        unsigned char ch = (unsigned char)*text;
-        if ((ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9') ||
-            strchr("-._~", ch) != NULL)
-            bytes_add_u8(out, ch);
-        else
-            bytes_printf(out, "%%%02X", ch);
-    }
+    struct answer health = {0};
+    int rc = answer_list(arg, "/v1/nodes", items);
+    if (rc == 0)
+        rc = answer_get(arg, "GET", "/healthz", NULL, &health);
+    const cJSON *id = cJSON_GetObjectItemCaseSensitive(health.json, "node");
+    *own = cJSON_IsNumber(id) ? (int32_t)id->valuedouble : -1;
+    answer_free(&health);
+    return rc;
 }
 
-void path_add(struct bytes *path, const char *text)
+static int reject_nodes(const char *why)
 {
-    bytes_add_u8(path, '/');
-    percent_encode(path, text);
+    return cli_fail(CLI_REFUSED, "%s", why);
 }
 
-void query_add(struct bytes *path, const char *name, const char *value)
+struct client_cluster cli_nodes(const struct cli *c)
 {
-    if (value == NULL)
-        return;
-    bytes_printf(path, "%c%s=", memchr(path->p, '?', path->n) != NULL ? '&' : '?', name);
-    percent_encode(path, value);
+    return (struct client_cluster){.target = c->target,
+                                   .caller = c->command->path,
+                                   .list_nodes = list_nodes,
+                                   .reject = reject_nodes,
+                                   .arg = c};
 }

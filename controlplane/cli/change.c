@@ -1,7 +1,7 @@
 /* plan, apply, diff, export, delete. */
-#include "cli/documents.h"
 #include "cli/export_history.h"
 #include "cli/internal.h"
+#include "cli/load.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
 
@@ -112,7 +112,6 @@ static void print_summary(const struct cli *c, const cJSON *plan, bool applied)
 
 static int make_request(struct cli *c, struct documents *d, struct bytes *body)
 {
-    struct err err = {0};
     const char *path, *name, *version = cli_value(c, "if-version");
     struct json_writer w;
     if (cli_value(c, "file") == NULL)
@@ -122,10 +121,9 @@ static int make_request(struct cli *c, struct documents *d, struct bytes *body)
                             "documents with that prefix that are not in the input");
     if (version != NULL && (version[0] == '\0' || strspn(version, "0123456789") != strlen(version)))
         return cli_usage(c, "--if-version must be a number, not %s", version);
-    documents_take_options(d, c);
     for (size_t i = 0; (path = cli_value_at(c, "file", i)) != NULL; i++) {
-        if (documents_add(d, path, &err) != 0)
-            return cli_fail(CLI_USAGE, "%s", err.msg);
+        if (cli_load(c, d, path) != 0)
+            return CLI_USAGE;
     }
     json_writer_init(&w, body);
     json_begin_object(&w);

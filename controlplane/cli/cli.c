@@ -88,6 +88,7 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
     const struct cli_command *list = cli_commands(&n);
     int words;
     terminal_guard();
+    client_set_wait_hook(progress_waiting);
     if (argc < 2) {
         cli_help(stderr);
         return CLI_USAGE;

@@ -1,5 +1,5 @@
 #include "cli/context.h"
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #ifndef CLI_CONTEXT_H
 #define CLI_CONTEXT_H
 
-#include "cli/client.h"
+#include "apiclient/client.h"
 #include "cli/internal.h"
 
 /* First that says: --data DIR (the address that its status socket tells, and its token), --server

@@ -4,8 +4,8 @@
  * that it defines, or otherwise only for its own documents. */
 #include "base/arena.h"
 #include "base/map.h"
-#include "cli/documents.h"
 #include "cli/internal.h"
+#include "cli/load.h"
 
 #include <sys/stat.h>
 

@@ -1,7 +1,7 @@
 /* Generates code from contracts in the cluster or in files. */
 #include "asyncapi/read.h"
-#include "cli/documents.h"
 #include "cli/internal.h"
+#include "cli/load.h"
 #include "generate/python.h"
 
 #include <dirent.h>
@@ -44,15 +44,12 @@ static int fetch(struct cli *c, struct bytes *out)
 static int read_files(struct cli *c, struct bytes *out)
 {
     struct documents d = {0};
-    struct err err = {0};
     const char *path;
     int rc = 0;
     if (cli_value(c, "topic") != NULL)
         return cli_usage(c, "--topic selects topics of the cluster and cannot be combined with -f");
-    documents_take_options(&d, c);
     for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
-        if (documents_add(&d, path, &err) != 0)
-            rc = cli_fail(CLI_USAGE, "%s", err.msg);
+        rc = cli_load(c, &d, path);
     bytes_add_slice(out, bytes_slice(&d.json));
     documents_free(&d);
     return rc;

@@ -2,12 +2,15 @@
 #ifndef CLI_INTERNAL_H
 #define CLI_INTERNAL_H
 
+#include "apiclient/answer.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/json.h"
 #include "base/slice.h"
 #include "base/yaml.h"
 #include "cli/limits.h"
+#include "os/clock.h"
+#include "os/files.h"
 
 #include <cjson/cJSON.h>
 #include <stdio.h>
@@ -29,7 +32,6 @@ struct cli_option {
 };
 
 struct cli;
-struct client_target;
 
 struct cli_command {
     const char *path;                 /* "key new": one or two words */
@@ -45,8 +47,6 @@ struct cli_command {
 
 const struct cli_command *cli_commands(size_t *n); /* commands.c: the table */
 extern const struct cli_option cli_remote_options[], cli_format_options[]; /* args.c */
-
-struct answer;
 
 /* One parsed command line. */
 struct cli {
@@ -90,16 +90,7 @@ void cli_help_command(const struct cli_command *command, FILE *out);
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out);
 int cli_completion(const struct cli *c, const struct cli_command *list, size_t n);
 
-/* files.c: whole files; "-" is standard input. */
-int file_read(const char *path, size_t most, struct bytes *out, struct err *err);
-bool file_write_all(int fd, struct slice s); /* false: errno says why not */
-
 /* answer.c: one call of the admin API. */
-struct answer {
-    int status;
-    struct bytes body;
-    cJSON *json; /* NULL when the body is not JSON */
-};
 /* 0 for any 2xx; otherwise the problem has been told on standard error and the exit code is
  * returned. answer_free in any case. body NULL: none. */
 int answer_get(const struct cli *c, const char *method, const char *path, const struct bytes *body,
@@ -108,22 +99,15 @@ int answer_get(const struct cli *c, const char *method, const char *path, const 
 int answer_any(const struct cli *c, const char *method, const char *path, const struct bytes *body,
                struct answer *out);
 int answer_tell(const struct answer *a);
-/* A member that is a text; "" when there is none. */
-const char *answer_text(const cJSON *object, const char *name);
-void answer_free(struct answer *a);
 /* All pages of a list; *items is a JSON array text with every item as the node wrote it. Nodes that
  * did not answer are told on standard error. */
 int answer_list(const struct cli *c, const char *path, struct bytes *items);
-/* The items of one page, as the node wrote them, with commas between; *next is the cursor of the
- * page after it, or "". false: it is no list. */
-bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next);
+/* The cluster of this command, whose list_nodes prints a message and returns an exit code. */
+struct client_cluster cli_nodes(const struct cli *c);
 /* For a filter that found nothing: 0 when there is such a thing ("topics", "teams"), or it cannot
  * be told; else the exit code, and the nearest name has been told. name NULL: 0. */
 int answer_known(const struct cli *c, const char *kinds, const char *name);
-/* Path pieces, percent-encoded. */
-void path_add(struct bytes *path, const char *text);
-void kind_path(struct bytes *path, const char *many, const char *name);  /* get.c: /v1/KINDS/NAME */
-void query_add(struct bytes *path, const char *name, const char *value); /* NULL value: nothing */
+void kind_path(struct bytes *path, const char *many, const char *name); /* get.c: /v1/KINDS/NAME */
 
 /* output.c: a cell is the text of a member found by a dotted path ("document.team"). */
 struct column {
@@ -151,9 +135,7 @@ struct progress {
 void progress_start(struct progress *p, const char *what);
 void progress_step(struct progress *p, uint64_t done, uint64_t total); /* total 0: unknown */
 void progress_end(struct progress *p);
-int64_t clock_now_ms(void); /* since the epoch */
-int64_t clock_monotonic_ms(void);
-void clock_pause_ms(int64_t ms); /* less when a signal comes */
+void progress_waiting(int64_t since_ms, bool ended); /* for client_set_wait_hook */
 
 /* change.c: what an apply did or a plan says, or why it was refused. */
 int cli_tell_change(struct cli *c, struct answer *a, bool applied);

@@ -2,7 +2,7 @@
 #include "cli/record.h"
 
 #include "base/codec.h"
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,35 +2,26 @@
 #ifndef CLI_LIMITS_H
 #define CLI_LIMITS_H
 
+#include "apiclient/limits.h"
+#include "documents/limits.h"
+
 enum {
     CLI_COMMANDS_MAX = 256,
     CLI_ARGUMENTS_MAX = 8,
     CLI_OPTIONS_MAX = 256, /* given on one command line */
     CLI_HEADERS_MAX = 64,  /* --header */
-    CLI_FILES_MAX = 100000,
-    CLI_FOLDER_DEPTH_MAX = 16,
-    CLI_DOCUMENTS_MAX = 30000,
-    CLI_FILE_MAX_BYTES = 64 * 1024 * 1024,
+    CLI_FILE_MAX_BYTES = DOCUMENTS_FILE_MAX_BYTES,
     CLI_VALUE_MAX_BYTES = 64 * 1024 * 1024, /* a record's value on standard input */
     CLI_BATCH_MAX_BYTES = 1024 * 1024 * 1024,
     CLI_KEY_FILE_MAX_BYTES = 4096,
-    /* YAML: values after aliases are followed, and nesting. */
-    CLI_YAML_NODES_MAX = 200000,
-    CLI_YAML_DEPTH_MAX = 60,
-    CLI_ANSWER_MAX_BYTES = 256 * 1024 * 1024,
-    CLI_ANSWER_HEAD_MAX_BYTES = 64 * 1024,
     CLI_PAGES_MAX = 100000,
-    CLI_PAGE_ITEMS = 1000,          /* asked for at once: the API's limit */
-    CLI_TABLE_ITEMS = 100,          /* of a ledger, when nobody says how many */
-    CLI_CONNECT_TIMEOUT_MS = 5000,  /* and as long to hear that the node lives */
-    CLI_STEP_MS = 200,              /* between two looks while an answer is waited for */
-    CLI_ANSWER_TIMEOUT_MS = 300000, /* thousands of documents on a busy machine */
+    CLI_PAGE_ITEMS = 1000, /* asked for at once: the API's limit */
+    CLI_TABLE_ITEMS = 100, /* of a ledger, when nobody says how many */
     CLI_FOLLOW_PAUSE_MS = 500,
     CLI_JOB_PAUSE_MS = 300,
     CLI_JOB_TIMEOUT_MS = 600000, /* default of --timeout */
     CLI_MOVED_MAX_MS = 10000,    /* a 503 to a change of membership is asked again */
     CLI_SILENCE_MAX_MS = 30000,  /* while a cluster looks for a controller */
-    CLI_SERVERS_MAX = 16,        /* in --server and WRIT_SERVER */
 };
 
 #endif

@@ -1,5 +1,5 @@
 /* node add, drain, undrain, promote, replace, remove; and waiting for what takes long. */
-#include "cli/client.h"
+#include "apiclient/client.h"
 #include "cli/context.h"
 #include "cli/internal.h"
 #include "cli/waiting.h"
@@ -139,7 +139,7 @@ void node_know_others(struct cli *c, const char *id)
         {
             const char *admin = answer_text(node, "admin");
             if ((int)number_of(node, "id") == atoi(id) || admin[0] == '\0' ||
-                strcmp(answer_text(node, "state"), "gone") == 0 || ++n >= CLI_SERVERS_MAX / 2)
+                strcmp(answer_text(node, "state"), "gone") == 0 || ++n >= CLIENT_SERVERS_MAX / 2)
                 continue;
             /* Never without TLS: a node with admin-tls: optional advertises http://. */
             bool raised = c->target->tls && strncmp(admin, "http://", 7) == 0;

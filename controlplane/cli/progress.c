@@ -3,31 +3,7 @@
 #include "base/codec.h"
 #include "cli/terminal.h"
 
-#include <time.h>
 #include <unistd.h>
-
-static int64_t clock_ms(clockid_t id)
-{
-    struct timespec t;
-    (void)clock_gettime(id, &t);
-    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
-int64_t clock_now_ms(void)
-{
-    return clock_ms(CLOCK_REALTIME);
-}
-
-int64_t clock_monotonic_ms(void)
-{
-    return clock_ms(CLOCK_MONOTONIC);
-}
-
-void clock_pause_ms(int64_t ms)
-{
-    struct timespec t = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-    (void)nanosleep(&t, NULL);
-}
 
 static bool silent;
 
@@ -60,6 +36,17 @@ void progress_step(struct progress *p, uint64_t done, uint64_t total)
     int width = (int)sizeof full - 1, filled = (int)(done * (uint64_t)width / total);
     (void)dprintf(STDERR_FILENO, "\r%s [%.*s%*s] %llu/%llu ", p->what, filled, full, width - filled,
                   "", (unsigned long long)done, (unsigned long long)total);
+}
+
+void progress_waiting(int64_t since_ms, bool ended)
+{
+    static _Thread_local struct progress p;
+    if (p.started_ms != since_ms)
+        p = (struct progress){.what = "waiting for the node", .started_ms = since_ms};
+    if (ended)
+        progress_end(&p);
+    else
+        progress_step(&p, 0, 0);
 }
 
 void progress_end(struct progress *p)

@@ -1,5 +1,5 @@
 /* writ node turn: requests permission to restart a node. */
-#include "cli/client.h"
+#include "apiclient/client.h"
 #include "cli/waiting.h"
 
 #include "base/codec.h"

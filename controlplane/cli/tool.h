@@ -4,7 +4,7 @@
 #ifndef CLI_TOOL_H
 #define CLI_TOOL_H
 
-#include "cli/client.h"
+#include "apiclient/client.h"
 #include "cli/context.h"
 #include "cli/internal.h"
 

@@ -69,7 +69,7 @@ static int wait_child(pid_t pid, int64_t timeout_ms)
         if (!late && clock_monotonic_ms() >= end_ms) {
             late = true;
             (void)kill(pid, SIGTERM);
-            end_ms += CLI_CONNECT_TIMEOUT_MS;
+            end_ms += CLIENT_CONNECT_TIMEOUT_MS;
         } else if (late && clock_monotonic_ms() >= end_ms) {
             (void)kill(pid, SIGKILL);
         }
@@ -116,7 +116,7 @@ static const struct waiting_node *first_bad(const struct upgrade *u)
 /* All nodes must be in sync before one is taken out of service. Waits briefly for one that lags. */
 static int check_all(struct upgrade *u)
 {
-    int64_t end_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
+    int64_t end_ms = clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS;
     int rc = waiting_look(u->c, u->node, &u->n, false);
     while (rc == 0 && first_bad(u) != NULL && clock_monotonic_ms() < end_ms) {
         clock_pause_ms(CLI_JOB_PAUSE_MS);

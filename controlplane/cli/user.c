@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include <sodium.h>
 

@@ -1,8 +1,8 @@
 /* writ node wait, and checking whether nodes are in sync. */
 #include "cli/waiting.h"
 
+#include "apiclient/client.h"
 #include "base/codec.h"
-#include "cli/client.h"
 #include "cli/context.h"
 
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 #include "backup/bounds.h"
 
 #include "base/mem.h"
+#include "os/clock.h"
 
 enum { LIST_OFFSETS_VERSION = 7, REQUEST_PARTITIONS_MAX = 2000, PAUSE_MS = 100 };
 

@@ -1,7 +1,7 @@
 /* A backup in a directory. Each file is written under a temporary name, synced, and renamed. */
 #include "backup/location.h"
 #include "base/mem.h"
-#include "cli/tool.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

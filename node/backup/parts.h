@@ -6,6 +6,7 @@
 #include "backup/manifest.h"
 #include "backup/offsets.h"
 #include "backup/salvage.h"
+#include "cli/tool.h"
 #include "kafkaclient/records.h"
 
 enum {

@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 
 #include "backup/sigv4.h"
 #include "base/codec.h"
-#include "cli/tool.h"
+#include "os/clock.h"
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>

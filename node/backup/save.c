@@ -160,7 +160,7 @@ static int save_run(struct save *s, const char *where)
     /* Read here for the permissions and the cluster's id, and again after the cut. */
     int exit = read_catalogue(s);
     if (exit == 0)
-        exit = kafka_open(&s->k, s->c);
+        exit = kafka_open(&s->k, cli_nodes(s->c));
     if (exit != 0)
         return exit;
     s->k.backs_up = true;

@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,2 +1,2 @@
 writ_room(NAME identity SOURCES cluster_file.c identity.c join.c join_form.c
-  USES runtime link cli base LIBS libsodium)
+  USES runtime link apiclient base LIBS libsodium)

@@ -1,10 +1,10 @@
 /* The joining side. */
 #include "identity/join.h"
 
+#include "apiclient/client.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "cli/client.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,10 +1,13 @@
 #include "kafkaclient/kafka.h"
 
+#include "apiclient/answer.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "os/clock.h"
 #include "wire/header.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -27,56 +30,53 @@ static struct kafka_node *find_node(struct kafka *k, int32_t id)
     return NULL;
 }
 
-static int take_node(struct kafka *k, const cJSON *item, int32_t own)
+static int take_node(struct kafka *k, const cJSON *item, int32_t own, struct err *err)
 {
     const cJSON *id = cJSON_GetObjectItemCaseSensitive(item, "id");
     const char *admin = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "admin"));
     const char *state = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(item, "state"));
-    struct err err;
     if (!cJSON_IsNumber(id) || admin == NULL || (state != NULL && strcmp(state, "gone") == 0) ||
         find_node(k, (int32_t)id->valuedouble) != NULL)
         return 0;
     if (k->nodes_n == KAFKA_NODES_MAX)
-        return cli_fail(CLI_REFUSED, "more than %d nodes", KAFKA_NODES_MAX);
+        return err_set(err, ERR_LIMIT, "more than %d nodes", KAFKA_NODES_MAX);
     struct kafka_node *n = &k->node[k->nodes_n++];
-    *n = (struct kafka_node){.id = (int32_t)id->valuedouble, .target = *k->c->target};
+    *n = (struct kafka_node){.id = (int32_t)id->valuedouble, .target = *k->cluster.target};
     n->target.others[0] = '\0';
     k->first = n->id == own ? k->nodes_n - 1 : k->first;
     /* Keep the address used for the queried node: its advertised one may be on another network. */
-    if (n->id != own && client_target_parse(&n->target, admin, &err) != 0)
-        return cli_fail(CLI_REFUSED, "node %d: %s", n->id, err.msg);
+    if (n->id != own && client_target_parse(&n->target, admin, err) != 0)
+        return err_wrap(err, "node %d", n->id);
     /* A node with admin-tls: optional advertises http://, and accepts TLS on the same port. */
-    n->target.tls |= k->c->target->tls;
+    n->target.tls |= k->cluster.target->tls;
     return 0;
 }
 
 /* Fetches the node list and adds the nodes that are not yet known. */
 static int learn_nodes(struct kafka *k)
 {
-    struct answer health = {0};
     struct bytes items = {0};
-    int rc = answer_list(k->c, "/v1/nodes", &items);
-    if (rc == 0)
-        rc = answer_get(k->c, "GET", "/healthz", NULL, &health);
-    if (rc == 0) {
-        const cJSON *own = cJSON_GetObjectItemCaseSensitive(health.json, "node");
-        cJSON *list = cJSON_ParseWithLength((const char *)items.p, items.n);
-        const cJSON *item;
-        if (k->c->target->tls && cJSON_GetArraySize(list) > 1 && k->nodes_n == 0)
-            (void)client_learn_pins(k->c->target); /* the local node may stop meanwhile */
-        cJSON_ArrayForEach(item, list) if (rc == 0) rc =
-            take_node(k, item, cJSON_IsNumber(own) ? (int32_t)own->valuedouble : -1);
-        cJSON_Delete(list);
+    struct err err;
+    int32_t own = -1;
+    int rc = k->cluster.list_nodes(k->cluster.arg, &items, &own);
+    cJSON *list = rc == 0 ? cJSON_ParseWithLength((const char *)items.p, items.n) : NULL;
+    const cJSON *item;
+    if (k->cluster.target->tls && cJSON_GetArraySize(list) > 1 && k->nodes_n == 0)
+        (void)client_learn_pins(k->cluster.target); /* the local node may stop meanwhile */
+    cJSON_ArrayForEach(item, list)
+    {
+        if (rc == 0 && take_node(k, item, own, &err) != 0)
+            rc = k->cluster.reject(err.msg);
     }
-    answer_free(&health);
+    cJSON_Delete(list);
     bytes_free(&items);
     return rc;
 }
 
-int kafka_open(struct kafka *k, const struct cli *c)
+int kafka_open(struct kafka *k, struct client_cluster cluster)
 {
-    *k = (struct kafka){.c = c, .trouble_max_ms = TROUBLE_MAX_MS};
-    (void)snprintf(k->client_id, sizeof k->client_id, "writ-%s", c->command->path);
+    *k = (struct kafka){.cluster = cluster, .trouble_max_ms = TROUBLE_MAX_MS};
+    (void)snprintf(k->client_id, sizeof k->client_id, "writ-%s", cluster.caller);
     arena_init(&k->arena, 0);
     arena_init(&k->places, 0);
     return learn_nodes(k);
@@ -314,7 +314,7 @@ bool kafka_lacks_controller(struct kafka *k)
     enum { ELECTION_MS = 3000, ASK_EVERY_MS = 500 };
     int64_t now_ms = clock_monotonic_ms();
     if (now_ms - k->controller_asked_ms >= ASK_EVERY_MS) {
-        struct client_target target = *k->c->target;
+        struct client_target target = *k->cluster.target;
         struct bytes body = {0};
         struct err err;
         int status = 0;

@@ -4,8 +4,8 @@
 #ifndef KAFKACLIENT_KAFKA_H
 #define KAFKACLIENT_KAFKA_H
 
+#include "apiclient/client.h"
 #include "base/arena.h"
-#include "cli/tool.h"
 #include "wire/api.h"
 #include "wire/error.h"
 #include "wire/message.h"
@@ -22,7 +22,7 @@ struct kafka_node {
 };
 
 struct kafka {
-    const struct cli *c;
+    struct client_cluster cluster;
     char client_id[32];                /* "writ-" and the command, for the nodes' logs */
     bool backs_up;                     /* read everything; for cluster administrators */
     int64_t trouble_max_ms;            /* retry limit of kafka_again; default 2 minutes */
@@ -38,9 +38,9 @@ struct kafka {
     int64_t purged_offset; /* from the last records_fetch: tombstones below may be missing */
 };
 
-/* Discovers the cluster's nodes. c->target is tried first. Returns 0, or prints a message and
- * returns an exit code. */
-int kafka_open(struct kafka *k, const struct cli *c);
+/* Discovers the cluster's nodes. Its target is tried first. Returns 0, or the result of the
+ * cluster's function that has reported the failure. */
+int kafka_open(struct kafka *k, struct client_cluster cluster);
 void kafka_close(struct kafka *k);
 /* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */
 bool kafka_read_as_backup(struct kafka *k);

@@ -5,7 +5,7 @@
 
 #include "api/api.h"
 #include "base/check.h"
-#include "cli/documents.h"
+#include "cli/load.h"
 #include "main/check_history.h"
 #include "main/check_references.h"
 
@@ -261,9 +261,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
 static int read_before(struct judge *j, const struct cli *c)
 {
     struct documents d = {0};
-    struct err err = {0};
-    documents_take_options(&d, c);
-    int rc = documents_add(&d, j->against, &err) ? cli_fail(CLI_USAGE, "%s", err.msg) : 0;
+    int rc = cli_load(c, &d, j->against);
     if (rc == 0)
         bytes_printf(&j->before, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
     documents_free(&d);

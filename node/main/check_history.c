@@ -1,8 +1,8 @@
 #include "main/check_history.h"
 
 #include "cli/export_history.h"
-#include "cli/text.h"
 #include "cli/tool.h"
+#include "documents/text.h"
 
 #include <sys/stat.h>
 

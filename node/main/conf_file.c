@@ -3,7 +3,7 @@
 #include "main/conf_key.h"
 
 #include "base/mem.h"
-#include "cli/tool.h"
+#include "os/files.h"
 
 #include <stdio.h>
 #include <yaml.h>

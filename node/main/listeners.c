@@ -260,7 +260,7 @@ void doors_opened(struct node *n)
 
 /* ---- status, alarms and metrics ---- */
 
-/* Commands run with --data use these fields to verify the other nodes (cli/client.h). */
+/* Commands run with --data use these fields to verify the other nodes (apiclient/client.h). */
 static void put_certificate(const struct doors *d, struct json_writer *w)
 {
     uint8_t digest[TLSPROXY_DIGEST_BYTES];

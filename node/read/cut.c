@@ -142,7 +142,7 @@ int cut_run(struct cli *c)
     int rc = take_options(&u);
     if (rc != 0)
         return rc;
-    rc = kafka_open(&u.k, c);
+    rc = kafka_open(&u.k, cli_nodes(c));
     u.k.trouble_max_ms = TROUBLE_MS;
     rc = rc != 0 ? rc : find_offsets(&u);
     for (int32_t next = 0; rc == 0 && u.records > 0 && next < u.partitions_n;)

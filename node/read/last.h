@@ -2,6 +2,7 @@
 #ifndef READ_LAST_H
 #define READ_LAST_H
 
+#include "cli/tool.h"
 #include "kafkaclient/reader.h"
 
 /* The partitions must be open over their whole range. Moves their `next` so that reading returns

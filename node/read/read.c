@@ -281,7 +281,7 @@ int read_run(struct cli *c)
     rc = values_open(&l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
     l.p.values.readable = cli_is_readable(c);
     if (rc == 0)
-        rc = kafka_open(&l.k, c);
+        rc = kafka_open(&l.k, cli_nodes(c));
     if (rc == 0) {
         l.k.trouble_max_ms = c->audit_end ? 0 : OPEN_TROUBLE_MS;
         l.k.stop = &stopped;

@@ -469,7 +469,7 @@ int redrive_run(struct cli *c)
     if (rc == 0 && r.group == NULL && !cli_flag(c, "overwrite"))
         rc = superseded_init(&r.superseded, c, c->argument[0]);
     if (rc == 0)
-        rc = kafka_open(&r.k, c);
+        rc = kafka_open(&r.k, cli_nodes(c));
     if (rc == 0) {
         r.k.stop = &stopped;
         (void)sigaction(SIGINT, &act, NULL);

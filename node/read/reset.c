@@ -471,7 +471,7 @@ int group_reset_run(struct cli *c)
     if (rc != 0)
         return rc;
     arena_init(&r.arena, 0);
-    rc = kafka_open(&r.k, c);
+    rc = kafka_open(&r.k, cli_nodes(c));
     r.k.trouble_max_ms = TROUBLE_MS;
     (void)snprintf(r.k.client_id, sizeof r.k.client_id, WIRE_CLIENT_GROUP_RESET);
     if (rc == 0)

@@ -186,7 +186,7 @@ int sample_topic(struct cli *c, struct document *now, uint64_t most, struct byte
                                    .find_schema_arg = &takens,
                                    .seen = &s.seen};
     if (rc == 0) {
-        rc = kafka_open(&k, c);
+        rc = kafka_open(&k, cli_nodes(c));
         if (rc == 0)
             rc = judge_last(&s, &k, most);
         kafka_close(&k);

@@ -3,6 +3,7 @@
 #ifndef READ_SAMPLE_H
 #define READ_SAMPLE_H
 
+#include "cli/tool.h"
 #include "kafkaclient/reader.h"
 #include "policy/contract.h"
 

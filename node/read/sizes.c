@@ -42,7 +42,7 @@ static int collect(const struct cli *c, const struct map *by_name)
 {
     struct wire_describe_log_dirs_request req = wire_describe_log_dirs_request_default;
     struct kafka k;
-    int rc = kafka_open(&k, c);
+    int rc = kafka_open(&k, cli_nodes(c));
     req.topics_n = -1;
     for (size_t i = 0; rc == 0 && i < k.nodes_n; i++) {
         struct err err;

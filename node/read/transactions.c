@@ -23,7 +23,7 @@ int transactions_open(struct transactions *t, const struct cli *c)
 {
     *t = (struct transactions){0};
     arena_init(&t->arena, 0);
-    int rc = kafka_open(&t->k, c);
+    int rc = kafka_open(&t->k, cli_nodes(c));
     t->k.trouble_max_ms = TROUBLE_MS;
     return rc;
 }

@@ -3,6 +3,7 @@
 #ifndef READ_TRANSACTIONS_H
 #define READ_TRANSACTIONS_H
 
+#include "cli/tool.h"
 #include "kafkaclient/kafka.h"
 
 struct transaction {

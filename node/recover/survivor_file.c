@@ -1,13 +1,15 @@
 /* The file of `writ recover --save`: JSON, with one array for each replica. */
 #include "recover/survivor.h"
 
+#include "apiclient/answer.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "cli/tool.h"
+#include "os/files.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { FORMAT = 1, FILE_MAX_BYTES = 64 << 20, REPLICA_NUMBERS = 5 };

@@ -1,7 +1,7 @@
 /* Folders of files -> documents: what is read, in which order, and how errors name their place. */
 #include "base/json.h"
-#include "cli/documents.h"
 #include "cli_help.h"
+#include "documents/documents.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

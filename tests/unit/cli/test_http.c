@@ -1,5 +1,5 @@
 /* The client and the commands against a server that answers what the test tells it. */
-#include "cli/client.h"
+#include "apiclient/client.h"
 #include "cli/internal.h"
 #include "cli/waiting.h"
 #include "cli_help.h"
@@ -584,7 +584,7 @@ static void test_frozen_server(void **state)
     assert_int_equal(setenv("WRIT_SERVER", list, 1), 0);
     int64_t from_ms = clock_monotonic_ms();
     help_expect("get teams", 0, "orders", "");
-    assert_speed(clock_monotonic_ms() - from_ms < 2 * CLI_CONNECT_TIMEOUT_MS);
+    assert_speed(clock_monotonic_ms() - from_ms < 2 * CLIENT_CONNECT_TIMEOUT_MS);
     stop();
     help_expect("get teams", 3, "", "its process may be suspended");
     (void)close(fd);

@@ -1,7 +1,7 @@
 /* What is written as YAML reads back as the same JSON, whatever the texts hold. */
 #include "base/json.h"
 #include "cli/internal.h"
-#include "cli/yaml_read.h"
+#include "documents/yaml_read.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* YAML on standard input -> one JSON line per document; exit code 1 when it is refused. */
 #include "cli/internal.h"
-#include "cli/yaml_read.h"
+#include "documents/yaml_read.h"
 
 static int put(void *arg, struct slice json, const uint32_t *line, struct err *err)
 {
@@ -15,7 +15,7 @@ int main(void)
 {
     struct bytes text = {0};
     struct err err = {0};
-    int rc = file_read("-", CLI_FILE_MAX_BYTES, &text, &err);
+    int rc = file_read("-", DOCUMENTS_FILE_MAX_BYTES, &text, &err);
     if (rc == 0)
         rc = yaml_read("input", bytes_slice(&text), put, NULL, &err);
     if (rc != 0)

@@ -1,9 +1,9 @@
 /* Learns the certificate pins of the other nodes, for commands run with --data. */
-#include "cli/client.h"
-
-#include "cli/internal.h"
+#include "apiclient/client.h"
 
 #include "base/codec.h"
+
+#include <cjson/cJSON.h>
 
 static bool read_pin(const cJSON *node, struct stream_pin *out)
 {

@@ -4,8 +4,8 @@
  * directory with everything below it. It ends at the root of the repository, and never enters the
  * root directory, the home directory or a shared one such as /tmp from below. Hidden directories
  * and those of builds are skipped. */
-#ifndef CLI_NEARBY_H
-#define CLI_NEARBY_H
+#ifndef DOCUMENTS_NEARBY_H
+#define DOCUMENTS_NEARBY_H
 
 #include "base/arena.h"
 #include "base/bytes.h"

@@ -5,9 +5,8 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/uri.h"
-#include "cli/bundle.h"
-#include "cli/internal.h"
-#include "cli/text.h"
+#include "documents/bundle.h"
+#include "documents/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* A small blocking HTTP/1.1 client (docs/decisions/0008): one request per connection, to Writ's own
  * server, plain or over TLS, with time-outs. */
-#ifndef CLI_CLIENT_H
-#define CLI_CLIENT_H
+#ifndef APICLIENT_CLIENT_H
+#define APICLIENT_CLIENT_H
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -30,6 +30,21 @@ struct client_target {
     bool (*stopped)(void *arg);
     void *arg;
 };
+
+/* How a client that connects to every node finds them. The functions report failures in the
+ * caller's way, and their results are passed on to the caller. */
+struct client_cluster {
+    struct client_target *target;
+    const char *caller; /* names the client in the nodes' logs */
+    /* The items of GET /v1/nodes as a JSON array, and the ID of the node that responded, or -1. */
+    int (*list_nodes)(const void *arg, struct bytes *items, int32_t *own);
+    int (*reject)(const char *why); /* the list cannot be used; returns nonzero */
+    const void *arg;
+};
+
+/* Sets a function that is called five times a second while any call of this process waits for a
+ * response, and once at the end. since_ms is monotonic. Call it before starting threads. */
+void client_set_wait_hook(void (*hook)(int64_t since_ms, bool ended));
 
 /* "https://host:port", "host:port", "host", "[::1]:port"; several of them, with commas. After an
  * https:// entry, those without a scheme use TLS too. Sets only where they are, and `name`. */

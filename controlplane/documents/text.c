@@ -1,8 +1,9 @@
-#include "cli/text.h"
+#include "documents/text.h"
 
 #include "base/codec.h"
+#include "base/json.h"
 #include "base/mem.h"
-#include "cli/internal.h"
+#include "os/files.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -1,10 +1,12 @@
-#include "cli/yaml_read.h"
+#include "documents/yaml_read.h"
 
 #include "base/codec.h"
+#include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/internal.h"
-#include "cli/text.h"
+#include "base/yaml.h"
+#include "documents/limits.h"
+#include "documents/text.h"
 
 #include <yaml.h>
 
@@ -218,7 +220,7 @@ static int put_merged(struct reader *r, const yaml_node_t *node, enum place plac
     int rc = 0;
     if (node->type == YAML_SCALAR_NODE)
         return refuse(r, node, "a merge key (<<) needs a map or a list of maps");
-    if (++r->nodes > CLI_YAML_NODES_MAX || r->depth == CLI_YAML_DEPTH_MAX)
+    if (++r->nodes > DOCUMENTS_YAML_NODES_MAX || r->depth == DOCUMENTS_YAML_DEPTH_MAX)
         return refuse(r, node, "too many maps are merged");
     r->depth++;
     if (node->type == YAML_MAPPING_NODE)
@@ -266,13 +268,14 @@ static int put_mapping(struct reader *r, const yaml_node_t *node, enum place pla
     return rc;
 }
 
-/* Recursion is bounded by CLI_YAML_DEPTH_MAX, what aliases multiply by CLI_YAML_NODES_MAX. */
+/* Recursion is bounded by DOCUMENTS_YAML_DEPTH_MAX, what aliases multiply by
+ * DOCUMENTS_YAML_NODES_MAX. */
 static int put_node(struct reader *r, int index, enum place place)
 {
     const yaml_node_t *node = yaml_document_get_node(&r->doc, index);
-    if (++r->nodes > CLI_YAML_NODES_MAX)
+    if (++r->nodes > DOCUMENTS_YAML_NODES_MAX)
         return refuse(r, node, "too many values (aliases multiply them)");
-    if (r->depth == CLI_YAML_DEPTH_MAX)
+    if (r->depth == DOCUMENTS_YAML_DEPTH_MAX)
         return refuse(r, node, "nested too deeply");
     r->depth++;
     put_line(r, node);

@@ -1,6 +1,6 @@
 /* A YAML stream -> documents as JSON text. */
-#ifndef CLI_YAML_READ_H
-#define CLI_YAML_READ_H
+#ifndef DOCUMENTS_YAML_READ_H
+#define DOCUMENTS_YAML_READ_H
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -10,9 +10,10 @@
  * reading and is returned. */
 typedef int (*yaml_document)(void *arg, struct slice json, const uint32_t *line, struct err *err);
 
-/* Anchors and aliases are followed within CLI_YAML_NODES_MAX values and CLI_YAML_DEPTH_MAX levels;
- * merge keys, tags of one's own and keys that are not texts are refused. So are yes, no, on and off
- * where a schema or an example may mean the words. Messages begin with name:line. */
+/* Anchors and aliases are followed within DOCUMENTS_YAML_NODES_MAX values and
+ * DOCUMENTS_YAML_DEPTH_MAX levels; merge keys, tags of one's own and keys that are not texts are
+ * refused. So are yes, no, on and off where a schema or an example may mean the words. Messages
+ * begin with name:line. */
 int yaml_read(const char *name, struct slice text, yaml_document each, void *arg, struct err *err);
 
 /* The same for a schema in a file of its own. Like a document that has the key `asyncapi`, it is

@@ -1,12 +1,12 @@
-#include "cli/asyncapi_files.h"
+#include "documents/asyncapi_files.h"
 
 #include "asyncapi/read.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "base/uri.h"
-#include "cli/bundle.h"
-#include "cli/internal.h"
-#include "cli/nearby.h"
-#include "cli/text.h"
+#include "documents/bundle.h"
+#include "documents/nearby.h"
+#include "documents/text.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -171,8 +171,8 @@ static size_t file_of(struct asyncapi_files *f, size_t from, struct slice place,
     if (found == NO_FILE && f->trouble.n == troubles)
         found = file_with_id(f, from, place, pointer);
     if (found == NO_FILE && url && (found = file_beside(f, from, path_last_name(place))) != NO_FILE)
-        (void)fprintf(stderr, "%s: %s is used in place of %.*s\n", f->file[from].name,
-                      f->file[found].name, SLICE_FMT(place));
+        bytes_printf(&f->notes, "%s: %s is used in place of %.*s\n", f->file[from].name,
+                     f->file[found].name, SLICE_FMT(place));
     return found;
 }
 
@@ -272,6 +272,7 @@ void asyncapi_files_free(struct asyncapi_files *f)
     json_free(&f->doc);
     bundles_free(&f->used);
     bytes_free(&f->trouble);
+    bytes_free(&f->notes);
     bytes_free(&f->text);
     arena_free(&f->arena);
 }

@@ -1,11 +1,11 @@
 /* Folders of YAML (and JSON) files -> the documents of a plan or an apply. */
-#ifndef CLI_DOCUMENTS_H
-#define CLI_DOCUMENTS_H
+#ifndef DOCUMENTS_DOCUMENTS_H
+#define DOCUMENTS_DOCUMENTS_H
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "cli/bundle.h"
-#include "cli/limits.h"
+#include "documents/bundle.h"
+#include "documents/limits.h"
 
 struct document_place {
     char *file; /* owned */
@@ -21,22 +21,22 @@ struct documents {
     size_t n;
     size_t files_n;
     const char *team; /* of topics in AsyncAPI documents that name none; may be NULL */
-    const char *parameter[CLI_OPTIONS_MAX]; /* NAME=VALUE, for the addresses of their channels */
+    const char
+        *parameter[DOCUMENTS_PARAMETERS_MAX]; /* NAME=VALUE, for the addresses of their channels */
     size_t parameters_n;
+    struct bytes notes; /* lines for the user about AsyncAPI documents; appended to, owned */
+    void (*on_file)(void *arg, size_t files_n); /* before each file is read; may be NULL */
+    void *arg;
 };
-
-struct cli;
-/* --team and --parameter. */
-void documents_take_options(struct documents *d, const struct cli *c);
 
 /* Adds what path holds: a file, "-" for standard input, or a folder with all .yaml and .yml files
  * in it and below, in the order of their names, without hidden ones, schemas and files that
  * documents refer to. A text that is JSON is read as JSON, whatever its name: one document, a list
  * of them, what `writ export -o json` printed, or several of these after one another; otherwise
- * YAML. Of an AsyncAPI document the channels are topics, and what cannot be taken over is told on
- * standard error. value.schema and value.examples that begin with ./, ../ or / are replaced by the
- * text of the file that they name, relative to their own, and what a schema refers to in other
- * files comes along (bundle.h). Messages begin with file:line. */
+ * YAML. Of an AsyncAPI document the channels are topics, and what cannot be taken over is described
+ * in `notes`. value.schema and value.examples that begin with ./, ../ or / are replaced by the text
+ * of the file that they name, relative to their own, and what a schema refers to in other files
+ * comes along (bundle.h). Messages begin with file:line. */
 int documents_add(struct documents *d, const char *path, struct err *err);
 /* "/documents/3/value/format", as the node names places -> "orders.yaml:12 /value/format", with the
  * field's line, or where it is missing that of what it is missing in. */
@@ -46,9 +46,5 @@ void documents_put_place(const struct documents *d, const char *pointer, struct 
 void documents_put_detail(const struct documents *d, const char *pointer, const char *detail,
                           struct bytes *out);
 void documents_free(struct documents *d);
-
-/* diff.c: {"kind","name"} of each document that the cluster has and these lack, comma-separated. 0,
- * or the exit code after a message. */
-int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *out);
 
 #endif

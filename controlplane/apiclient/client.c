@@ -1,14 +1,24 @@
-#include "cli/client.h"
+#include "apiclient/client.h"
 
-#include "cli/internal.h"
-
+#include "apiclient/limits.h"
 #include "base/codec.h"
 #include "base/version.h"
 #include "httpclient/response.h"
 #include "httpclient/url.h"
+#include "os/clock.h"
 
+#include <cjson/cJSON.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+
+static void (*wait_hook)(int64_t since_ms, bool ended);
+
+void client_set_wait_hook(void (*hook)(int64_t since_ms, bool ended))
+{
+    wait_hook = hook;
+}
 
 static int parse_one(struct client_target *t, const char *server, struct err *err)
 {
@@ -52,8 +62,8 @@ int client_target_parse(struct client_target *t, const char *server, struct err 
         return err_set(err, ERR_LIMIT, "the list of servers is too long");
     t->others[0] = '\0';
     for (size_t i = 1; list_item(server, i, one, sizeof one); i++) {
-        if (i >= CLI_SERVERS_MAX)
-            return err_set(err, ERR_LIMIT, "more than %d servers", CLI_SERVERS_MAX);
+        if (i >= CLIENT_SERVERS_MAX)
+            return err_set(err, ERR_LIMIT, "more than %d servers", CLIENT_SERVERS_MAX);
         if (parse_one(&further, one, err) != 0)
             return err->code;
         tls |= further.tls;
@@ -119,7 +129,7 @@ static int open_stream(const struct client_target *t, struct stream **out, struc
                            .authorities = t->authorities,
                            .certificate = t->certificate,
                            .password_file = t->password_file,
-                           .timeout_ms = CLI_CONNECT_TIMEOUT_MS,
+                           .timeout_ms = CLIENT_CONNECT_TIMEOUT_MS,
                            .stopped = t->stopped,
                            .arg = t->arg};
     return stream_open(&to, out, err);
@@ -178,19 +188,19 @@ static int send_all(const struct client_target *t, struct stream *s, struct slic
 static int receive_all(const struct client_target *t, struct stream *s, int64_t deadline_ms,
                        struct bytes *out, struct err *err)
 {
-    struct progress p;
-    progress_start(&p, "waiting for the node");
+    int64_t since_ms = clock_monotonic_ms();
     int rc = 0;
     while (rc == 0) {
-        int64_t step = clock_monotonic_ms() + CLI_STEP_MS;
-        progress_step(&p, 0, 0);
+        int64_t step = clock_monotonic_ms() + CLIENT_STEP_MS;
+        if (wait_hook != NULL)
+            wait_hook(since_ms, false);
         bytes_reserve(out, 65536);
         ssize_t n = stream_read(s, out->p + out->n, 65536, step < deadline_ms ? step : deadline_ms);
         if (n > 0) {
             out->n += (size_t)n;
-            if (out->n > CLI_ANSWER_MAX_BYTES + CLI_ANSWER_HEAD_MAX_BYTES)
+            if (out->n > CLIENT_ANSWER_MAX_BYTES + CLIENT_ANSWER_HEAD_MAX_BYTES)
                 rc = err_set(err, ERR_LIMIT, "the response is larger than %d MiB",
-                             CLI_ANSWER_MAX_BYTES >> 20);
+                             CLIENT_ANSWER_MAX_BYTES >> 20);
         } else if (n == 0 || (errno == ECONNRESET && out->n > 0)) {
             break;
         } else if (errno != ETIMEDOUT) {
@@ -200,7 +210,8 @@ static int receive_all(const struct client_target *t, struct stream *s, int64_t 
                 t, "timed out waiting for the response; the request may still take effect", err);
         }
     }
-    progress_end(&p);
+    if (wait_hook != NULL)
+        wait_hook(since_ms, true);
     return rc;
 }
 
@@ -228,7 +239,7 @@ static int connect_living(const struct client_target *t, struct stream **out, st
     int rc = connect_to(t, out, err);
     if (rc != 0 || (t->tls && !uses_socket(t)))
         return rc;
-    int64_t deadline_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
+    int64_t deadline_ms = clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS;
     errno = 0;
     bool lives = stream_write(*out, slice_of(question, sizeof question - 1), deadline_ms) &&
                  (stream_read(*out, &byte, 1, deadline_ms) >= 0 || errno != ETIMEDOUT);
@@ -284,8 +295,9 @@ int client_call(struct client_target *t, const char *method, const char *path,
     int rc = connect_any(t, &s, err);
     if (rc != 0)
         return rc;
-    int64_t deadline_ms = clock_monotonic_ms() +
-                          (t->answer_timeout_ms > 0 ? t->answer_timeout_ms : CLI_ANSWER_TIMEOUT_MS);
+    int64_t deadline_ms =
+        clock_monotonic_ms() +
+        (t->answer_timeout_ms > 0 ? t->answer_timeout_ms : CLIENT_ANSWER_TIMEOUT_MS);
     bytes_printf(&head,
                  "%s %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n"
                  "Accept: application/json\r\nUser-Agent: writ/%s\r\n",
@@ -315,13 +327,13 @@ int client_call(struct client_target *t, const char *method, const char *path,
 static int receive_head(const struct client_target *t, struct stream *s, struct bytes *out,
                         struct err *err)
 {
-    int64_t deadline_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
+    int64_t deadline_ms = clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS;
     while (out->n < 4 || memcmp(out->p + out->n - 4, "\r\n\r\n", 4) != 0) {
         uint8_t byte;
         ssize_t n = stream_read(s, &byte, 1, deadline_ms);
         if (n < 0 && errno == ETIMEDOUT)
             return unreachable(t, "timed out waiting for the response", err);
-        if (n != 1 || out->n > CLI_ANSWER_HEAD_MAX_BYTES)
+        if (n != 1 || out->n > CLIENT_ANSWER_HEAD_MAX_BYTES)
             return unreachable(t, "the server closed the connection", err);
         bytes_add_u8(out, byte);
     }
@@ -332,11 +344,11 @@ static int receive_head(const struct client_target *t, struct stream *s, struct 
 static void receive_detail(struct stream *s, struct bytes *raw, char *out, size_t size)
 {
     struct bytes body = {0};
-    int64_t deadline_ms = clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS;
+    int64_t deadline_ms = clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS;
     int status;
     for (ssize_t n = 1;
          response_decode(bytes_slice(raw), n <= 0, &status, &body) == RESPONSE_TRUNCATED && n > 0 &&
-         raw->n < 2 * CLI_ANSWER_HEAD_MAX_BYTES;) {
+         raw->n < 2 * CLIENT_ANSWER_HEAD_MAX_BYTES;) {
         bytes_reserve(raw, 4096);
         n = stream_read(s, raw->p + raw->n, 4096, deadline_ms);
         raw->n += n > 0 ? (size_t)n : 0;
@@ -383,7 +395,7 @@ int client_upgrade(const struct client_target *t, const char *path, const char *
                  path, host_field(t, host), protocol, writ_version);
     add_authorization(t, &head);
     bytes_add_str(&head, "\r\n");
-    rc = send_all(t, s, bytes_slice(&head), clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS, err);
+    rc = send_all(t, s, bytes_slice(&head), clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS, err);
     if (rc == 0)
         rc = receive_head(t, s, &answer, err);
     int status = rc == 0 && answer.n > 12 ? atoi(bytes_cstr(&answer) + 9) : 0;
@@ -404,13 +416,13 @@ int client_status(const char *folder, struct bytes *answer, struct err *err)
     struct client_target t = {.host = "status.sock"};
     struct stream *s;
     (void)snprintf(path, sizeof path, "%s/status.sock", folder);
-    struct stream_to to = {.host = path, .timeout_ms = CLI_CONNECT_TIMEOUT_MS};
+    struct stream_to to = {.host = path, .timeout_ms = CLIENT_CONNECT_TIMEOUT_MS};
     int rc = stream_open(&to, &s, err);
     if (rc == ERR_UNAVAILABLE)
         return err_wrap(err, "no node is running on %s", folder);
     if (rc != 0)
         return err_wrap(err, "%s", folder);
-    rc = receive_all(&t, s, clock_monotonic_ms() + CLI_CONNECT_TIMEOUT_MS, answer, err);
+    rc = receive_all(&t, s, clock_monotonic_ms() + CLIENT_CONNECT_TIMEOUT_MS, answer, err);
     if (rc == ERR_UNAVAILABLE)
         (void)err_set(err, rc, "the node on %s does not respond; its process may be suspended",
                       folder);

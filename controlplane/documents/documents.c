@@ -1,17 +1,20 @@
-#include "cli/documents.h"
+#include "documents/documents.h"
 
 #include "asyncapi/read.h"
 #include "base/codec.h"
+#include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/asyncapi_files.h"
-#include "cli/internal.h"
-#include "cli/text.h"
-#include "cli/yaml_read.h"
+#include "documents/asyncapi_files.h"
+#include "documents/limits.h"
+#include "documents/text.h"
+#include "documents/yaml_read.h"
+#include "os/files.h"
 #include "policy/limits.h"
 
 #include <dirent.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -28,7 +31,6 @@ struct loading {
         uint32_t node, was_n, now_n;
     } grown[2]; /* schemas in place that have other nodes now */
     size_t grown_n;
-    struct progress progress;
     struct map used;  /* real paths of the files that documents refer to */
     bool may_put_off; /* the file at hand was found in a directory and has given no document yet */
     struct bytes put_off; /* such files without documents, each path ending with a NUL */
@@ -90,7 +92,7 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
     else if (l->json_values || is_schema)
         rc = bundle_read(bytes_cstr(&name), syntax, &text, NULL, err);
     else
-        rc = file_read(bytes_cstr(&name), CLI_FILE_MAX_BYTES, &text, err);
+        rc = file_read(bytes_cstr(&name), DOCUMENTS_FILE_MAX_BYTES, &text, err);
     note_used(l, bytes_cstr(&name));
     if (rc == 0 && !utf8_valid(bytes_slice(&text)))
         rc = err_set(err, ERR_INVALID, "%s is not UTF-8 text", bytes_cstr(&name));
@@ -249,8 +251,8 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
 
 static int make_room(struct documents *d, struct err *err)
 {
-    if (d->n == CLI_DOCUMENTS_MAX)
-        return err_set(err, ERR_LIMIT, "more than %d documents", CLI_DOCUMENTS_MAX);
+    if (d->n == DOCUMENTS_MAX)
+        return err_set(err, ERR_LIMIT, "more than %d documents", DOCUMENTS_MAX);
     if ((d->n & (d->n - 1)) == 0)
         d->place = mem_realloc(d->place, (d->n == 0 ? 1 : 2 * d->n) * sizeof *d->place);
     if (d->n > 0)
@@ -324,11 +326,11 @@ static int add_channels(struct loading *l, const struct asyncapi_files *f, struc
     asyncapi_read_with(&f->doc, &options, &r);
     for (size_t i = 0; i < r.notes_n; i++) {
         const char *name = asyncapi_files_place(f, r.note[i].node, &line);
-        (void)fprintf(stderr, "%s:%u: %s\n", name, line, r.note[i].text);
+        bytes_printf(&l->d->notes, "%s:%u: %s\n", name, line, r.note[i].text);
         refused |= r.note[i].refused;
     }
     if (refused && f->trouble.n > 0)
-        (void)fprintf(stderr, "%.*s", SLICE_FMT(bytes_slice(&f->trouble)));
+        bytes_add_slice(&l->d->notes, bytes_slice(&f->trouble));
     if (refused)
         rc = err_set(err, ERR_INVALID, "%s: its channels cannot be converted to topics", l->file);
     for (size_t i = 0; i < r.topics_n && rc == 0; i++) {
@@ -344,6 +346,7 @@ static int add_asyncapi(struct loading *l, const struct json_doc *doc, struct er
 {
     struct asyncapi_files f;
     int rc = asyncapi_files_merge(&f, l->path, l->file, doc, l->line, err);
+    bytes_add_slice(&l->d->notes, bytes_slice(&f.notes));
     if (rc == 0)
         rc = add_channels(l, &f, err);
     note_bundled(l, &f.used);
@@ -492,14 +495,15 @@ static int read_text(struct loading *l, struct slice text, struct err *err)
 static int add_file(struct loading *l, const char *path, bool found, struct err *err)
 {
     struct bytes text = {0};
-    if (l->d->files_n == CLI_FILES_MAX)
-        return err_set(err, ERR_LIMIT, "more than %d files", CLI_FILES_MAX);
+    if (l->d->files_n == DOCUMENTS_FILES_MAX)
+        return err_set(err, ERR_LIMIT, "more than %d files", DOCUMENTS_FILES_MAX);
     l->path = path;
     l->file = strcmp(path, "-") == 0 ? "standard input" : path;
     l->may_put_off = found;
     l->d->files_n++;
-    progress_step(&l->progress, l->d->files_n, 0);
-    int rc = file_read(path, CLI_FILE_MAX_BYTES, &text, err);
+    if (l->d->on_file != NULL)
+        l->d->on_file(l->d->arg, l->d->files_n);
+    int rc = file_read(path, DOCUMENTS_FILE_MAX_BYTES, &text, err);
     if (rc == 0)
         rc = text_decode(l->file, &text, err);
     if (rc == 0)
@@ -538,7 +542,7 @@ static int wanted(const struct dirent *e)
 static int add_folder(struct loading *l, const char *folder, unsigned depth, struct err *err)
 {
     struct dirent **entry;
-    if (depth == CLI_FOLDER_DEPTH_MAX)
+    if (depth == DOCUMENTS_FOLDER_DEPTH_MAX)
         return err_set(err, ERR_LIMIT, "%s: directories are nested too deeply", folder);
     int n = scandir(folder, &entry, wanted, alphasort);
     if (n < 0)
@@ -572,23 +576,13 @@ static int add_path(struct loading *l, const char *path, unsigned depth, struct 
                                : add_file(l, path, depth > 0, err);
 }
 
-void documents_take_options(struct documents *d, const struct cli *c)
-{
-    const char *value;
-    d->team = cli_value(c, "team");
-    for (d->parameters_n = 0; (value = cli_value_at(c, "parameter", d->parameters_n)) != NULL;)
-        d->parameter[d->parameters_n++] = value;
-}
-
 int documents_add(struct documents *d, const char *path, struct err *err)
 {
     struct loading l = {.d = d};
     size_t before = d->n, files_before = d->files_n;
-    progress_start(&l.progress, "reading documents");
     int rc = add_path(&l, path, 0, err);
     if (rc == 0)
         rc = add_put_off(&l, err);
-    progress_end(&l.progress);
     map_free(&l.used);
     bytes_free(&l.put_off);
     if (rc == 0 && d->n == before)
@@ -661,5 +655,6 @@ void documents_free(struct documents *d)
     }
     mem_free(d->place);
     bytes_free(&d->json);
+    bytes_free(&d->notes);
     *d = (struct documents){0};
 }

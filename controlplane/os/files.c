@@ -1,7 +1,8 @@
-#include "cli/internal.h"
+#include "os/files.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

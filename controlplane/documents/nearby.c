@@ -1,9 +1,9 @@
-#include "cli/nearby.h"
+#include "documents/nearby.h"
 
 #include "base/json.h"
 #include "base/mem.h"
-#include "cli/bundle.h"
-#include "cli/limits.h"
+#include "documents/bundle.h"
+#include "documents/limits.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -55,7 +55,7 @@ static void scan(struct nearby *n, const char *directory, struct scan what, unsi
         bool seen = ++n->entries <= ENTRIES_MAX && lstat(bytes_cstr(&path), &st) == 0;
         if (seen && S_ISDIR(st.st_mode)) {
             bytes_add_u8(&path, '/');
-            if (what.directories && depth < CLI_FOLDER_DEPTH_MAX &&
+            if (what.directories && depth < DOCUMENTS_FOLDER_DEPTH_MAX &&
                 !(what.searched && is_same(&st, what.searched)))
                 scan(n, bytes_cstr(&path), (struct scan){true, true, NULL}, depth + 1);
         } else if (seen && named && what.files && stat(bytes_cstr(&path), &st) == 0 &&

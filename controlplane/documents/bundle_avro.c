@@ -1,6 +1,6 @@
 /* Bundles the Avro types that a schema uses from other files. */
-#include "cli/bundle.h"
-#include "cli/internal.h"
+#include "base/json.h"
+#include "documents/bundle.h"
 
 static const struct json_limits limits = {.max_depth = 256};
 

@@ -1,11 +1,11 @@
 /* Bundles a schema and the nearby files that it refers to into the single text that the node
  * expects. */
-#ifndef CLI_BUNDLE_H
-#define CLI_BUNDLE_H
+#ifndef DOCUMENTS_BUNDLE_H
+#define DOCUMENTS_BUNDLE_H
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "cli/nearby.h"
+#include "documents/nearby.h"
 #include "schema/bundle.h"
 
 /* A part that came from another file, for messages. `pointer` is its location in the bundled

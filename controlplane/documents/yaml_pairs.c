@@ -1,4 +1,4 @@
-#include "cli/yaml_read.h"
+#include "documents/yaml_read.h"
 
 #include "base/codec.h"
 #include "base/json_text.h"

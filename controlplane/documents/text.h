@@ -1,6 +1,6 @@
 /* Decodes user-supplied text files and describes errors in them. */
-#ifndef CLI_TEXT_H
-#define CLI_TEXT_H
+#ifndef DOCUMENTS_TEXT_H
+#define DOCUMENTS_TEXT_H
 
 #include "base/bytes.h"
 #include "base/err.h"

@@ -1,9 +1,11 @@
-#include "cli/bundle.h"
+#include "documents/bundle.h"
 
+#include "base/json.h"
 #include "base/mem.h"
-#include "cli/internal.h"
-#include "cli/text.h"
-#include "cli/yaml_read.h"
+#include "documents/limits.h"
+#include "documents/text.h"
+#include "documents/yaml_read.h"
+#include "os/files.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -75,7 +77,7 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
 {
     static const struct json_limits limits = {.max_depth = 256};
     struct json_doc doc = {0};
-    int rc = file_read(file, CLI_FILE_MAX_BYTES, text, err);
+    int rc = file_read(file, DOCUMENTS_FILE_MAX_BYTES, text, err);
     if (rc == 0)
         rc = text_decode(file, text, err);
     if (rc != 0 || syntax == BUNDLE_TEXT)

@@ -1,11 +1,11 @@
 /* Merges an AsyncAPI document and the files that it refers to into the single document that
  * asyncapi/read.h expects. The files are appended to it, and every $ref is rewritten to point
  * into the result. */
-#ifndef CLI_ASYNCAPI_FILES_H
-#define CLI_ASYNCAPI_FILES_H
+#ifndef DOCUMENTS_ASYNCAPI_FILES_H
+#define DOCUMENTS_ASYNCAPI_FILES_H
 
 #include "base/json.h"
-#include "cli/bundle.h"
+#include "documents/bundle.h"
 
 struct asyncapi_file;
 
@@ -13,6 +13,7 @@ struct asyncapi_files {
     struct json_doc doc;  /* the result */
     struct bundles used;  /* every file that was read */
     struct bytes trouble; /* lines that say why files could not be read */
+    struct bytes notes;   /* lines that name the files used in place of URLs */
     struct bytes text;
     struct arena arena;
     struct asyncapi_file *file;

@@ -1,9 +1,9 @@
 /* Bundles the files that a .proto file imports. A node stores one text per schema, so the files
  * are appended to it, each after a line such as "//// file common/money.proto". */
 #include "base/mem.h"
-#include "cli/bundle.h"
-#include "cli/internal.h"
-#include "cli/text.h"
+#include "documents/bundle.h"
+#include "documents/text.h"
+#include "os/files.h"
 #include "schema/files.h"
 
 #include <limits.h>

@@ -1,0 +1,111 @@
+#include "apiclient/answer.h"
+
+#include "base/json.h"
+
+#include <string.h>
+
+static cJSON *parse(const struct bytes *body)
+{
+    const char *end = NULL;
+    cJSON *json = cJSON_ParseWithLengthOpts((const char *)body->p, body->n, &end, 0);
+    /* cJSON stops at the value's end: only white space may follow. */
+    for (; json != NULL && end < (const char *)body->p + body->n; end++) {
+        if (*end != ' ' && *end != '\n' && *end != '\r' && *end != '\t') {
+            cJSON_Delete(json);
+            return NULL;
+        }
+    }
+    return json;
+}
+
+void answer_free(struct answer *a)
+{
+    cJSON_Delete(a->json);
+    bytes_free(&a->body);
+    *a = (struct answer){0};
+}
+
+/* One that has just started and waits for the others. */
+static bool is_starting(const struct answer *a)
+{
+    const char *code = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(a->json, "code"));
+    return a->status == 503 && code != NULL && strcmp(code, "starting") == 0;
+}
+
+void answer_parse(struct answer *a)
+{
+    if (a->body.n > 0)
+        a->json = parse(&a->body);
+}
+
+int answer_fetch(struct client_target *t, const char *method, const char *path,
+                 const struct bytes *body, struct answer *out, struct err *err)
+{
+    *out = (struct answer){0};
+    for (size_t left = client_target_count(t);; left--) {
+        int rc = client_call(t, method, path, body, &out->status, &out->body, err);
+        if (rc == 0)
+            answer_parse(out);
+        if (rc != 0 || !is_starting(out) || left <= 1 || !client_target_next(t))
+            return rc;
+        answer_free(out);
+    }
+}
+
+const char *answer_text(const cJSON *object, const char *name)
+{
+    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
+    return text != NULL ? text : "";
+}
+
+bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next)
+{
+    bool first = true;
+    struct json_doc doc = {0};
+    struct arena arena;
+    arena_init(&arena, 0);
+    bytes_clear(next);
+    bool ok = json_parse(&doc, bytes_slice(&a->body), NULL, NULL) == 0 &&
+              json_type(&doc, 0) == JSON_OBJECT;
+    uint32_t list = ok ? json_get(&doc, 0, "items") : JSON_NONE;
+    ok = ok && json_type(&doc, list) == JSON_ARRAY;
+    for (uint32_t i = ok ? json_first(&doc, list) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(&doc, list, i)) {
+        if (!first)
+            bytes_add_u8(items, ',');
+        first = false;
+        bytes_add_slice(items, json_raw(&doc, i));
+    }
+    uint32_t cursor = ok ? json_get(&doc, 0, "next") : JSON_NONE;
+    if (json_type(&doc, cursor) == JSON_STRING)
+        bytes_add_slice(next, json_string(&doc, cursor, &arena));
+    arena_free(&arena);
+    json_free(&doc);
+    return ok;
+}
+
+static void percent_encode(struct bytes *out, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        unsigned char ch = (unsigned char)*text;
+        if ((ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9') ||
+            strchr("-._~", ch) != NULL)
+            bytes_add_u8(out, ch);
+        else
+            bytes_printf(out, "%%%02X", ch);
+    }
+}
+
+void path_add(struct bytes *path, const char *text)
+{
+    bytes_add_u8(path, '/');
+    percent_encode(path, text);
+}
+
+void query_add(struct bytes *path, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    bytes_printf(path, "%c%s=", memchr(path->p, '?', path->n) != NULL ? '&' : '?', name);
+    percent_encode(path, value);
+}

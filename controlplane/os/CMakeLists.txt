@@ -1,0 +1,1 @@
+writ_room(NAME os SOURCES clock.c files.c USES base)
