@@ -3,7 +3,7 @@ writ_room(NAME broker PURE
           fetcher.c fetcher_copy.c fetcher_request.c follow.c group_topics.c groups.c idmap.c isr.c retry_delay.c lag.c lead.c lease.c login.c login_guard.c metrics.c
           txn_outcome.c health.c once.c once_ask.c once_memory.c unread.c
           nodes.c offsets.c partition.c produce.c produce_ack.c produce_response.c produce_validate.c quarantine.c quotas.c rebuild.c
-          damage_audit.c damage_report.c repair.c repair_gather.c repair_peer.c scrub.c fetch_ahead.c
+          damage_audit.c damage_report.c repair.c repair_gather.c repair_peer.c scrub.c
           transactions.c txn_gate.c txn_markers.c txn_shard.c
           replays.c report.c restore.c permissions.c role.c sequence.c stable.c start.c topics.c visible.c waiters.c
           USES access base policy sasl sign catalogue wire log txn admit replica timer quota group)

@@ -211,8 +211,7 @@ static void broker_read_done(struct broker *b, uint64_t id, int status)
 {
     if (id == times_read_id) /* an error shows again when it is looked at */
         store_times_look(b->store, b->now_ms, &b->ops);
-    else if (!repair_peer_read_done(b, id) && !groups_read_done(b, id, status) &&
-             !fetch_ahead_done(b, id, status))
+    else if (!repair_peer_read_done(b, id) && !groups_read_done(b, id, status))
         fetch_read_done(b, id, status);
 }
 

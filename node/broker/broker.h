@@ -202,7 +202,6 @@ struct effect {
     uint64_t version;           /* VIEW_ENFORCED */
     uint64_t read_id;           /* READ */
     bool read_first;            /* READ: others of this node's readers may wait for it */
-    bool read_checks;           /* READ: if it is in memory; the status is plog_range_check's */
     struct plog_range range;    /* READ */
     uint64_t id;                /* GROUP_DONE */
     int16_t error;              /* GROUP_DONE: Kafka's code */

@@ -111,6 +111,8 @@ enum {
     /* So long after the first batch that is out of sequence another node may lead without this one
      * having heard of it: longer than a lease and a fence. */
     BROKER_GAP_DOUBT_MS = 5000,
+    /* Cached bytes that one fetch verifies without waiting for the reader thread. */
+    BROKER_VERIFY_AT_ONCE_BYTES = 4 << 20,
     /* Silent producers are looked for so often. */
     BROKER_PRODUCER_EXPIRY_EVERY_MS = 60000,
     /* Longest client software name and version kept of a connection. */

@@ -16,7 +16,6 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "broker/broker.h"
-#include "broker/fetch_ahead.h"
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "broker/metrics.h"
@@ -125,7 +124,6 @@ struct broker {
     uint64_t next_catalogue_id;
     struct idmap reads; /* read id -> struct fetch_part */
     uint64_t next_read_id;
-    struct fetch_ahead ahead[FETCH_AHEAD_CHECKS];
     size_t sessions_n, sessions_bytes; /* fetch sessions of consumers */
 
     /* Topics and partitions. */

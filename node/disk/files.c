@@ -75,6 +75,18 @@ static int64_t files_read(struct disk *d, const char *path, uint64_t offset, voi
     return result < 0 ? result : (int64_t)done;
 }
 
+static int64_t files_read_cached(struct disk *d, const char *path, uint64_t offset, void *p,
+                                 size_t n)
+{
+    struct fdcache_file *file = get(of(d), path, false);
+    if (!file)
+        return -errno;
+    struct iovec iov = {p, n};
+    ssize_t got = preadv2(file->fd, &iov, 1, (off_t)offset, RWF_NOWAIT);
+    fdcache_put(file);
+    return got == (ssize_t)n ? got : -EAGAIN;
+}
+
 int64_t files_read_past_cache(struct files *f, const char *path, uint64_t offset, void *p, size_t n)
 {
     struct fdcache_file *file = get(f, path, false);
@@ -271,6 +283,7 @@ void files_init(struct files *f, struct files_root *root, unsigned cache_max)
     *f = (struct files){
         .disk = {.size = files_size,
                  .read = files_read,
+                 .read_cached = files_read_cached,
                  .write = files_write,
                  .sync = files_sync,
                  .sync_dir = files_sync_dir,

@@ -21,7 +21,6 @@ struct job {
     uint64_t done; /* bytes */
     bool first;
     bool follows; /* nobody waits */
-    bool checks;  /* reader_check */
 };
 
 struct queue {
@@ -41,7 +40,6 @@ struct stream {
     uint64_t drop_at_ns; /* the next time then */
     bool ended;          /* there is no more */
     bool first;          /* it is a follower's */
-    bool was_cold;       /* some of its file had to be read from the disk */
 };
 
 struct reader {
@@ -58,7 +56,7 @@ struct reader {
     struct fdcache exact; /* for which it does not */
     uint64_t removals_seen;
     struct read_throttle pace;
-    struct queue queue[PACE_READERS_N], checks;
+    struct queue queue[PACE_READERS_N];
     struct stream stream[READER_STREAMS];
     uint8_t chunk[PACE_IDLE_PIECE_BYTES];
 };
@@ -136,10 +134,6 @@ static void sort_in(struct reader *r, uint64_t now_ns)
 {
     while (r->come.first) {
         struct job *job = queue_take(&r->come);
-        if (job->checks) {
-            queue_add(&r->checks, job);
-            continue;
-        }
         struct stream *s = stream_of(r, job);
         s->asked_bytes += job->range.size_bytes;
         s->asked_to = job->range.position + job->range.size_bytes;
@@ -279,8 +273,6 @@ static int read_piece(struct reader *r, enum read_throttle_reader who, const cha
     int rc = idle ? read_idle(r, path, from, n, &cold) : read_yielding(r, path, from, n, &cold);
     uint64_t end_ns = thread_clock_ns();
     look_at_syncs(r, end_ns);
-    for (int i = 0; cold && i < READER_STREAMS; i++)
-        r->stream[i].was_cold |= !strcmp(r->stream[i].path, path);
     if (cold && !idle) {
         atomic_fetch_add_explicit(&r->stats.read_bytes[who], n, memory_order_relaxed);
         read_throttle_took(&r->pace, who, end_ns - start_ns, end_ns);
@@ -339,35 +331,6 @@ static void serve(struct reader *r, enum read_throttle_reader who, uint64_t now_
         return;
     queue_take(&r->queue[who]);
     finish(r, job, rc < 0 && asked ? rc : 0); /* the end of the file is the broker's to find */
-}
-
-struct cached_file {
-    struct disk disk;
-    int fd;
-};
-
-static int64_t read_cached(struct disk *disk, const char *path, uint64_t offset, void *p, size_t n)
-{
-    struct iovec iov = {p, n};
-    (void)path;
-    ssize_t got = preadv2(((struct cached_file *)disk)->fd, &iov, 1, (off_t)offset, RWF_NOWAIT);
-    return got == (ssize_t)n ? got : -EAGAIN;
-}
-
-/* A file that comes from the disk is not checked ahead: its reader's requests set the pace. */
-static void check(struct reader *r, struct job *job, uint64_t now_ns)
-{
-    bool cold = false;
-    for (const struct stream *s = r->stream; s < r->stream + READER_STREAMS; s++)
-        cold |= s->was_cold && now_ns - s->used_ns < READER_GONE_MS * 1000000ull &&
-                !strcmp(s->path, job->range.path);
-    struct fdcache_file *file = cold ? NULL : open_file(r, &r->exact, job->range.path);
-    struct cached_file cached = {.disk = {.read = read_cached}, .fd = file ? file->fd : -1};
-    enum plog_checked checked =
-        file ? plog_range_check(&cached.disk, &job->range) : PLOG_UNCONFIRMED;
-    if (file)
-        fdcache_put(file);
-    finish(r, job, (int)checked);
 }
 
 static void read_ahead(struct reader *r, struct stream *s, uint64_t now_ns)
@@ -516,14 +479,11 @@ static bool work(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
     look_at_syncs(r, now_ns);
     forget_history(r, now_ns, wait_ns);
     stop_kernels(r, now_ns, wait_ns);
-    bool checks = r->checks.first != NULL;
-    if (checks)
-        check(r, queue_take(&r->checks), now_ns);
     int who = next_queue(r, now_ns, wait_ns);
-    if (who >= 0)
+    if (who >= 0) {
         serve(r, (enum read_throttle_reader)who, now_ns);
-    if (who >= 0 || checks)
         return true;
+    }
     struct stream *s = next_stream(r, now_ns, wait_ns);
     if (s)
         read_ahead(r, s, now_ns);
@@ -626,12 +586,6 @@ void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog
                          .since_ns = since_ns});
 }
 
-void reader_check(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range)
-{
-    atomic_fetch_add_explicit(&r->stats.waiting, 1, memory_order_relaxed);
-    push(r, (struct job){.done_kind = done_kind, .id = id, .range = *range, .checks = true});
-}
-
 void reader_follow(struct reader *r, const struct plog_range *range)
 {
     push(r, (struct job){.range = *range, .follows = true});
@@ -660,8 +614,6 @@ void reader_stop(struct reader *r)
     for (int who = 0; who < PACE_READERS_N; who++)
         while (r->queue[who].first)
             mem_free(queue_take(&r->queue[who]));
-    while (r->checks.first)
-        mem_free(queue_take(&r->checks));
     while (r->come.first)
         mem_free(queue_take(&r->come));
     reader_free(r);

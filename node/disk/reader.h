@@ -32,8 +32,6 @@ int reader_start(struct reader **out, const struct reader_config *config, struct
  * since_ns: from when on somebody waits, 0: now; who waits longest is served first. */
 void reader_push(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range,
                  bool first, uint64_t since_ns);
-/* Checks the batches of a range if that needs no disk read. The status is an enum plog_checked. */
-void reader_check(struct reader *r, int done_kind, uint64_t id, const struct plog_range *range);
 /* This range is being sent, and was in memory: what follows it is read ahead. */
 void reader_follow(struct reader *r, const struct plog_range *range);
 void reader_note_removals(struct reader *r); /* as files_note_removals, on its thread */

@@ -228,8 +228,6 @@ void fetch_answer(struct broker *b, struct request_row *row)
             struct wire_fetch_response_partition *o = &out->partitions[out->partitions_n];
             fetch_fill(b, part, o, req->topics[i].partitions[j].partition);
             any_error |= part->error != 0;
-            if (part->partition && !part->error)
-                fetch_ahead_ask(b, part->partition, &part->range);
             if (work->session && !fetch_session_news(work->session, part, o))
                 continue;
             out->partitions_n++;

@@ -111,8 +111,7 @@ static void fetch_verify(struct broker *b, struct fetch_part *part)
         part->range.size_bytes = 0;
         return;
     }
-    plog_range_refresh(p->log, &part->range); /* read-ahead may have verified it meanwhile */
-    if (part->range.verified || plog_verify(b->store, p->log, &part->range, &err) == 0) {
+    if (plog_verify(b->store, p->log, &part->range, &err) == 0) {
         part->range.verified = true;
         return;
     }
@@ -204,12 +203,17 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
 /* Returns true if reads were requested. The fetch resumes when they complete. */
 static bool fetch_read_first(struct broker *b, struct fetch_work *work)
 {
+    uint64_t budget = BROKER_VERIFY_AT_ONCE_BYTES;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         if (part->range.size_bytes == 0)
             continue;
         part->read_epoch =
             part->partition->leader_epoch; /* its verification may expire meanwhile */
+        if (!part->range.verified && part->range.size_bytes <= budget) {
+            budget -= part->range.size_bytes;
+            plog_verify_cached(b->store, part->partition->log, &part->range);
+        }
         if (part->range.verified)
             continue;
         fetch_ask_read(b, part);

@@ -42,6 +42,8 @@ struct disk {
     /* Calls back for each entry of a folder, in byte order of the names. */
     int (*list)(struct disk *d, const char *path, void (*entry)(void *arg, const char *name),
                 void *arg);
+    /* As read, but -EAGAIN instead of waiting for the device. May be NULL. */
+    int64_t (*read_cached)(struct disk *d, const char *path, uint64_t offset, void *p, size_t n);
 };
 
 enum disk_queue {

@@ -160,6 +160,7 @@ struct plog {
     uint64_t run_from, run_to;
     uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
     bool large;              /* in the store's list */
+    int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
     bool was_read;           /* since its last run began */
     int64_t reader_until_ms; /* its runs stay in memory for a reader */
 };
@@ -551,6 +552,7 @@ struct log_reader {
     int64_t epoch_until;
     const struct log_epoch *epochs; /* not NULL: of all batches, in place of the two above */
     uint32_t epochs_n;
+    bool cached;    /* fail instead of waiting for the device */
     uint8_t *bytes; /* owned */
     size_t cap, n;  /* n bytes from chunk_at on */
     uint64_t chunk_at;

@@ -222,14 +222,10 @@ static int check_all(struct log_reader *r, struct log_segment *g, struct err *er
     return e;
 }
 
-enum plog_checked plog_range_check(struct disk *disk, const struct plog_range *range)
+int plog_range_check(struct disk *disk, const struct plog_range *range, struct err *err)
 {
     struct log_reader r = reader_of(disk, range);
-    struct log_segment noted = {0};
-    if (check_all(&r, &noted, NULL)) {
-        return PLOG_UNCONFIRMED;
-    }
-    return noted.empty_hi ? PLOG_INTACT_WITH_GAPS : PLOG_INTACT;
+    return check_all(&r, NULL, err);
 }
 
 bool store_range_is_verified(const struct store *s, const struct plog_range *r)
@@ -250,15 +246,28 @@ static uint32_t end_in(const struct log_segment *g, const struct plog_range *r)
     return end < g->size ? (uint32_t)end : g->size;
 }
 
-void plog_range_verified(struct plog *p, const struct plog_range *r, enum plog_checked checked)
+void plog_range_verified(struct plog *p, const struct plog_range *r)
 {
     struct log_segment *g = segment_of(p, r);
-    if (g && checked == PLOG_INTACT_WITH_GAPS) {
-        log_empty_note(g, (uint32_t)r->position, end_in(g, r));
-    }
-    if (g && checked != PLOG_UNCONFIRMED) {
+    if (g) {
         log_verified_add(p->store, g, (uint32_t)r->position, end_in(g, r));
     }
+}
+
+void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r)
+{
+    if (!s->disk->read_cached || s->steady_ms < p->cold_until_ms) {
+        return;
+    }
+    struct log_reader reader = reader_in(p, r);
+    reader.cached = true;
+    if (check_all(&reader, segment_of(p, r), NULL)) {
+        p->cold_until_ms = s->steady_ms + LOG_COLD_MS;
+        return;
+    }
+    plog_range_verified(p, r);
+    r->verified = true;
+    r->checked_ms = s->steady_ms;
 }
 
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err)

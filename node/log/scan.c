@@ -99,7 +99,8 @@ static int reader_fill(struct log_reader *r, size_t want, struct err *err)
         r->bytes = mem_realloc(r->bytes, n);
         r->cap = n;
     }
-    int64_t got = r->disk->read(r->disk, r->path, r->position + kept, r->bytes + kept, n - kept);
+    int64_t got = (r->cached ? r->disk->read_cached : r->disk->read)(
+        r->disk, r->path, r->position + kept, r->bytes + kept, n - kept);
     if (got < 0) {
         return log_disk_error(err, "read", r->path, got);
     }

@@ -222,14 +222,11 @@ bool store_range_is_verified(const struct store *s, const struct plog_range *r);
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err);
 /* The same in two steps, for a thread of its own: the check uses nothing but the disk; the mark is
  * the owner's, after the check has succeeded. */
-enum plog_checked { PLOG_UNCONFIRMED, PLOG_INTACT, PLOG_INTACT_WITH_GAPS };
-enum plog_checked plog_range_check(struct disk *disk, const struct plog_range *r);
-void plog_range_verified(struct plog *p, const struct plog_range *r, enum plog_checked checked);
-/* About so many bytes behind a range that was sent, and not verified yet. False: there are none
- * within that distance. */
-bool plog_range_ahead(struct plog *p, const struct plog_range *sent, uint64_t bytes,
-                      struct plog_range *out);
-void plog_range_refresh(const struct plog *p, struct plog_range *r); /* r->verified, as of now */
+int plog_range_check(struct disk *disk, const struct plog_range *r, struct err *err);
+void plog_range_verified(struct plog *p, const struct plog_range *r);
+/* Sets r->verified if the range is in the page cache and intact. Never waits for the device, and
+ * leaves the report of damage to plog_verify. */
+void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r);
 /* An offset before which no batch has a time >= ms, by headers alone; -1: none has. */
 int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                          struct err *err);

@@ -255,10 +255,7 @@ static void execute(struct runtime *rt, struct effect *fx)
         fx->request = NULL;
         break;
     case EFFECT_READ:
-        if (fx->read_checks)
-            reader_check(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range);
-        else
-            reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range, fx->read_first, 0);
+        reader_push(rt->reader, MESSAGE_READ_DONE, fx->read_id, &fx->range, fx->read_first, 0);
         break;
     case EFFECT_REJECTION:
         hooks->rejection(hooks->arg, &fx->rejection);

@@ -144,7 +144,7 @@ static bool has_healed(struct cluster *c, const struct wound *w)
         return n->up;
     int64_t at = w->first > plog_start_offset(log) ? w->first : plog_start_offset(log);
     for (; at < w->next && at < plog_end_offset(log); at = range.next_offset)
-        if (!batch_at(c, n, log, at, &range) || plog_range_check(d, &range) == PLOG_UNCONFIRMED)
+        if (!batch_at(c, n, log, at, &range) || plog_range_check(d, &range, NULL))
             return false;
     return true;
 }

@@ -727,9 +727,9 @@ static int sim_sync_all(struct disk *d, const struct disk_sync *v, size_t n, siz
 struct sim_disk *sim_disk_new(uint64_t seed)
 {
     struct sim_disk *sd = MEM_NEW(struct sim_disk);
-    sd->disk = (struct disk){sim_size,     sim_read,     sim_write,    sim_sync,
-                             sim_sync_dir, sim_sync_all, sim_truncate, sim_allocate,
-                             sim_make_dir, sim_rename,   sim_remove,   sim_list};
+    sd->disk = (struct disk){sim_size,     sim_read,     sim_write,    sim_sync,     sim_sync_dir,
+                             sim_sync_all, sim_truncate, sim_allocate, sim_make_dir, sim_rename,
+                             sim_remove,   sim_list,     NULL};
     sd->random = seed;
     sd->space = UINT64_MAX;
     map_init(&sd->names, seed);

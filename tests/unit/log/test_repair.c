@@ -3,8 +3,11 @@
 #include "log_fixture.h"
 
 #include "log/gaps.h"
+#include "log/limits.h"
 #include "log/repair.h"
 #include "wire/batch.h"
+
+#include <errno.h>
 
 enum { BATCHES = 30, RECORDS = 3, END = BATCHES * RECORDS, STEP_BYTES = 1500 };
 
@@ -344,38 +347,44 @@ static void test_a_batch_within_a_record_is_not_taken_for_one(void **state)
     unmake(&m);
 }
 
-static void test_ranges_ahead_of_a_reader(void **state)
+static int64_t not_cached(struct disk *d, const char *path, uint64_t offset, void *p, size_t n)
+{
+    (void)d, (void)path, (void)offset, (void)p, (void)n;
+    return -EAGAIN;
+}
+
+/* Looks up the fourth batch at this time, and tries to verify it without waiting. */
+static bool verifies_at_once(struct made *m, int64_t after_ms)
+{
+    struct plog_range r;
+    store_set_steady(m->fx.s, m->fx.now_ms + after_ms);
+    assert_int_equal(plog_read(m->fx.s, m->p, (int64_t)3 * RECORDS, 1, INT64_MAX, &r, NULL), 0);
+    assert_false(r.verified);
+    plog_verify_cached(m->fx.s, m->p, &r);
+    return store_range_is_verified(m->fx.s, &r);
+}
+
+static void test_cached_ranges_are_verified_at_once(void **state)
 {
     struct made m;
-    struct plog_range sent, ahead, next;
     (void)state;
     make(&m, false);
     struct disk *d = sim_disk_disk(m.fx.sd);
     m.fx.config.recheck_ms = 5000;
     fx_close(&m.fx);
     reopen(&m);
-    assert_int_equal(plog_read(m.fx.s, m.p, RECORDS, 1, INT64_MAX, &sent, NULL), 0);
-    assert_int_equal(plog_read(m.fx.s, m.p, sent.next_offset, 1, INT64_MAX, &next, NULL), 0);
-    assert_false(next.verified);
-    assert_true(plog_range_ahead(m.p, &sent, 1500, &ahead));
-    assert_true(ahead.first_offset <= sent.next_offset && ahead.size_bytes <= 2000);
+    d->read_cached = not_cached;
+    assert_false(verifies_at_once(&m, 0));
+    assert_false(plog_has_suspicion(m.p));
+    d->read_cached = d->read;
+    assert_false(verifies_at_once(&m, LOG_COLD_MS - 1)); /* the reader thread sets the pace */
+    assert_true(verifies_at_once(&m, LOG_COLD_MS));
     flip(&m, 3, 90, 1);
-    assert_int_equal(plog_range_check(d, &ahead), PLOG_UNCONFIRMED);
-    flip(&m, 3, 90, 1);
-    assert_int_equal(plog_range_check(d, &ahead), PLOG_INTACT);
-    plog_range_verified(m.p, &ahead, PLOG_INTACT);
-    plog_range_refresh(m.p, &next);
-    assert_true(next.verified);
-    assert_false(plog_range_may_have_gaps(m.p, &next)); /* it is sent without another read */
-    assert_false(plog_range_ahead(m.p, &sent, 500, &ahead));
-    store_set_steady(m.fx.s, m.fx.now_ms + 6000);
-    plog_range_refresh(m.p, &next);
-    assert_false(next.verified);
-    assert_true(plog_range_ahead(m.p, &sent, 500, &ahead));
+    assert_false(verifies_at_once(&m, LOG_COLD_MS + 6000));
     unmake(&m);
 }
 
-static void test_a_check_ahead_reports_empty_batches(void **state)
+static void test_verifying_at_once_notes_empty_batches(void **state)
 {
     struct made m;
     struct plog_range all;
@@ -395,8 +404,8 @@ static void test_a_check_ahead_reports_empty_batches(void **state)
     reopen(&m);
     assert_int_equal(plog_read(m.fx.s, m.p, 0, 1 << 20, INT64_MAX, &all, NULL), 0);
     assert_false(plog_range_may_have_gaps(m.p, &all));
-    assert_int_equal(plog_range_check(sim_disk_disk(m.fx.sd), &all), PLOG_INTACT_WITH_GAPS);
-    plog_range_verified(m.p, &all, PLOG_INTACT_WITH_GAPS);
+    sim_disk_disk(m.fx.sd)->read_cached = sim_disk_disk(m.fx.sd)->read;
+    plog_verify_cached(m.fx.s, m.p, &all);
     assert_true(plog_range_may_have_gaps(m.p, &all));
     buf_unref(empty);
     unmake(&m);
@@ -410,8 +419,8 @@ int main(void)
         cmocka_unit_test(test_intact_batches_in_a_range_survive_its_repair),
         cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
         cmocka_unit_test(test_a_batch_with_a_damaged_offset_is_not_salvaged),
-        cmocka_unit_test(test_ranges_ahead_of_a_reader),
-        cmocka_unit_test(test_a_check_ahead_reports_empty_batches),
+        cmocka_unit_test(test_cached_ranges_are_verified_at_once),
+        cmocka_unit_test(test_verifying_at_once_notes_empty_batches),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
         cmocka_unit_test(test_a_truncation_does_not_trust_a_damaged_header),

@@ -315,7 +315,7 @@ static void test_truncate_keeps_what_was_given_out(void **state)
     assert_string_not_equal(after.path, before.path);
     assert_int_equal(d->size(d, before.path), -ENOENT);
     /* A check that ends late marks nothing. */
-    plog_range_verified(p, &before, PLOG_INTACT);
+    plog_range_verified(p, &before);
     store_check_invariants(fx.s);
     fx_free(&fx);
 }
