@@ -311,6 +311,29 @@ static void put_topic(struct json_writer *w, const struct manifest_topic *t)
     json_end_object(w);
 }
 
+/* The last member, on a line of its own, is the SHA-256 of all bytes before that line. A manifest
+ * that ends otherwise (0.2.0 wrote it, or a JSON tool) is not checked. */
+#define SUM_BEGIN "\n,\"sha256\":\""
+#define SUM_END   "\"}\n"
+
+static void end_with_sum(struct bytes *text)
+{
+    char sum[DIGEST_TEXT_BYTES];
+    text->n--; /* the closing brace */
+    manifest_digest(bytes_slice(text), sum);
+    bytes_printf(text, SUM_BEGIN "%s" SUM_END, sum);
+}
+
+static bool has_wrong_sum(struct slice text)
+{
+    size_t begin = strlen(SUM_BEGIN), line = begin + DIGEST_TEXT_BYTES - 1 + strlen(SUM_END);
+    char sum[DIGEST_TEXT_BYTES];
+    if (text.n < line || memcmp(text.p + text.n - line, SUM_BEGIN, begin) != 0)
+        return false;
+    manifest_digest(slice_of(text.p, text.n - line), sum);
+    return memcmp(text.p + text.n - line + begin, sum, DIGEST_TEXT_BYTES - 1) != 0;
+}
+
 int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err)
 {
     struct bytes text = {0};
@@ -338,7 +361,7 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     put_texts(&w, "missing", m->missing, m->missing_n);
     put_texts(&w, "garbage", m->garbage, m->garbage_n);
     json_end_object(&w);
-    bytes_add_u8(&text, '\n');
+    end_with_sum(&text);
     int rc = p->put(p, name, bytes_slice(&text), err);
     bytes_free(&text);
     return rc;
@@ -528,6 +551,8 @@ int manifest_read(struct place *p, const char *name, struct manifest *m, struct 
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, r.doc.error);
     if (rc == 0)
         rc = read_all(&r, name, err);
+    if (rc == 0 && has_wrong_sum(bytes_slice(&text)))
+        rc = err_set(err, ERR_CORRUPT, "%s is damaged: it does not match its checksum", name);
     json_free(&r.doc);
     bytes_free(&text);
     return rc;

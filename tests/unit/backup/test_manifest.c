@@ -95,8 +95,7 @@ static void reads_what_it_wrote(void **state)
     manifest_free(&back);
 }
 
-/* Each byte in turn is another one, or the last one: refused, or read as something else, never
- * more. */
+/* Each byte in turn is another one, or the last one: rejected, unless only the checksum is hit. */
 static void damage_is_survived(void **state)
 {
     struct fixture *f = *state;
@@ -113,7 +112,9 @@ static void damage_is_survived(void **state)
             text.p[i] = (uint8_t) "0}n"[k];
             assert_int_equal(f->place->put(f->place, "m", bytes_slice(&text), &err), 0);
             manifest_init(&m);
-            (void)manifest_read(f->place, "m", &m, &err);
+            int rc = manifest_read(f->place, "m", &m, &err);
+            bool in_sum = memchr(text.p, '\n', i) || was == '\n';
+            assert_true(rc != 0 || text.p[i] == was || in_sum);
             manifest_free(&m);
         }
         text.p[i] = was;
