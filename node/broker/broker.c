@@ -215,6 +215,11 @@ static void broker_read_done(struct broker *b, uint64_t id, int status)
         fetch_read_done(b, id, status);
 }
 
+void broker_idle(struct broker *b)
+{
+    store_verify_ahead(b->store);
+}
+
 void broker_spared(const struct broker *b, struct store_spared *out)
 {
     store_spared(b->store, out);

@@ -241,6 +241,9 @@ uint32_t broker_conn_pending(const struct broker *b, uint64_t conn);
 /* A request of it has held the thread for so long (of its quota). Between steps. */
 void broker_conn_took(struct broker *b, uint64_t conn, uint64_t took_ns);
 
+/* All responses are on their way: time for work that nobody waits for yet. Between steps. */
+void broker_idle(struct broker *b);
+
 /* What clients have done lately (access/seen.h). */
 const struct access_seen *broker_seen(struct broker *b);
 /* At an orderly end: writes it, for the next start. */

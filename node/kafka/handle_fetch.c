@@ -210,8 +210,8 @@ static bool fetch_read_first(struct broker *b, struct fetch_work *work)
             continue;
         part->read_epoch =
             part->partition->leader_epoch; /* its verification may expire meanwhile */
-        if (!part->range.verified && part->range.size_bytes <= budget) {
-            budget -= part->range.size_bytes;
+        if (part->range.size_bytes <= budget) {
+            budget -= part->range.verified ? 0 : part->range.size_bytes;
             plog_verify_cached(b->store, part->partition->log, &part->range);
         }
         if (part->range.verified)

@@ -160,6 +160,7 @@ struct plog {
     uint64_t run_from, run_to;
     uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
     bool large;              /* in the store's list */
+    int64_t ahead_offset;    /* where the range begins that was last verified ahead */
     int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
     bool was_read;           /* since its last run began */
     int64_t reader_until_ms; /* its runs stay in memory for a reader */
@@ -382,6 +383,11 @@ struct store {
     int64_t time_ms; /* the clock of the day; 0: the calls' now_ms */
     bool time_doubted;
     int64_t steady_ms; /* store_set_steady */
+    struct {
+        struct plog *log; /* NULL: none */
+        int64_t offset;
+        uint64_t max_bytes;
+    } ahead; /* the read that store_verify_ahead expects next */
     struct store_stats stats;
 };
 

@@ -33,6 +33,8 @@ enum {
     LOG_CURSORS = 4,        /* ends of recent reads remembered per plog */
     LOG_GAPS = 4,           /* gaps that consumers met, remembered per plog */
     LOG_SYNCS_WINDOW = 16,  /* syncs of a checkpoint under way */
+    LOG_AHEAD_LEAST_BYTES = 64 << 10, /* a smaller read is no sign of catching up */
+    LOG_AHEAD_MOST_BYTES = 4 << 20,   /* verified ahead at once */
     LOG_COLD_MS = 5000, /* after a miss in the page cache, the reader thread paces a log's reads */
     LOG_SCAN_BYTES = 64 << 10,         /* read at once when scanning headers */
     LOG_ALLOCATE_FROM_BYTES = 1 << 20, /* segments reserve space ahead from this size on */

@@ -63,6 +63,9 @@ struct plog *store_find(struct store *s, const struct plog_id *id)
 
 void log_plog_free(struct plog *p)
 {
+    if (p->store->ahead.log == p) {
+        p->store->ahead.log = NULL;
+    }
     for (uint32_t i = 0; i < p->segments_n; i++) {
         log_segment_free(&p->segment[i]);
     }

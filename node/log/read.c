@@ -163,6 +163,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     out->segment = log_segment_handle(p, g);
     out->position = k.position;
     out->size_bytes = end - k.position;
+    out->max_bytes = max_bytes;
     out->first_batch_bytes = k.batch.size_bytes;
     out->first_offset = k.batch.base_offset;
     out->next_offset = next;
@@ -254,9 +255,9 @@ void plog_range_verified(struct plog *p, const struct plog_range *r)
     }
 }
 
-void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r)
+static void verify_cached(struct store *s, struct plog *p, struct plog_range *r)
 {
-    if (!s->disk->read_cached || s->steady_ms < p->cold_until_ms) {
+    if (r->verified || !s->disk->read_cached || s->steady_ms < p->cold_until_ms) {
         return;
     }
     struct log_reader reader = reader_in(p, r);
@@ -268,6 +269,31 @@ void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r)
     plog_range_verified(p, r);
     r->verified = true;
     r->checked_ms = s->steady_ms;
+}
+
+void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r)
+{
+    bool catching_up = !r->verified || r->first_offset == p->ahead_offset;
+    verify_cached(s, p, r);
+    if (catching_up && r->verified && r->size_bytes >= LOG_AHEAD_LEAST_BYTES &&
+        r->max_bytes <= LOG_AHEAD_MOST_BYTES) {
+        s->ahead.log = p;
+        s->ahead.offset = r->next_offset;
+        s->ahead.max_bytes = r->max_bytes;
+    }
+}
+
+void store_verify_ahead(struct store *s)
+{
+    struct plog *p = s->ahead.log;
+    struct plog_range r;
+    s->ahead.log = NULL;
+    if (!p || p->deleted ||
+        plog_read(s, p, s->ahead.offset, s->ahead.max_bytes, INT64_MAX, &r, NULL) || r.verified) {
+        return;
+    }
+    verify_cached(s, p, &r);
+    p->ahead_offset = r.first_offset;
 }
 
 int plog_verify(struct store *s, struct plog *p, const struct plog_range *r, struct err *err)

@@ -206,6 +206,7 @@ struct plog_range {
     /* For the check: leader epoch of the batches below epoch_until; beyond it is higher. */
     int32_t epoch;
     int64_t epoch_until;
+    uint64_t max_bytes; /* that the reader asked for */
 };
 /* The lookup may have to read an index or scan batch headers: it does so through the disk given at
  * open (page cache). ERR_INVALID: out of range [start, stable]. size 0 at the end of the log. */
@@ -227,6 +228,9 @@ void plog_range_verified(struct plog *p, const struct plog_range *r);
 /* Sets r->verified if the range is in the page cache and intact. Never waits for the device, and
  * leaves the report of damage to plog_verify. */
 void plog_verify_cached(struct store *s, struct plog *p, struct plog_range *r);
+/* Does the same for the range that follows the last such one. Call it after a response has been
+ * sent, so that the check overlaps with the client's work. */
+void store_verify_ahead(struct store *s);
 /* An offset before which no batch has a time >= ms, by headers alone; -1: none has. */
 int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                          struct err *err);

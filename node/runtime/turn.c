@@ -360,6 +360,8 @@ void runtime_turn(struct runtime *rt, bool looked)
         more = net_turn(rt->net, looked && !round) || rt->fx.n;
     }
     more = more || net_has_waiting(rt->net);
+    if (!more)
+        broker_idle(rt->broker);
     if (worked) {
         rt->stats.turns++;
         histogram_add(&rt->stats.turn, thread_clock_ns() - start_ns);

@@ -384,6 +384,42 @@ static void test_cached_ranges_are_verified_at_once(void **state)
     unmake(&m);
 }
 
+static void test_the_next_range_is_verified_ahead(void **state)
+{
+    enum { LARGE = 4 };
+    struct made m;
+    struct plog_range r;
+    (void)state;
+    struct plog_id id = fx_id(1, 0);
+    fx_init(&m.fx, 3);
+    m.fx.config.journal_file_bytes = 1 << 20;
+    m.fx.config.journal_total_bytes = 4 << 20;
+    m.fx.config.group_max_bytes = 256 << 10;
+    assert_int_equal(fx_open(&m.fx), 0);
+    m.p = store_create(m.fx.s, &id, m.fx.now_ms);
+    struct buf *large = fx_batch(1, LOG_AHEAD_LEAST_BYTES, 2000, 0, 1);
+    for (int i = 0; i < LARGE; i++) {
+        struct buf *copy = buf_new(large->n);
+        memcpy(copy->data, large->data, copy->n = large->n);
+        fx_append_buf(&m.fx, m.p, copy, 1, 2000);
+        fx_drain(&m.fx);
+        buf_unref(copy);
+    }
+    m.fx.config.recheck_ms = 5000;
+    fx_close(&m.fx);
+    reopen(&m);
+    store_set_steady(m.fx.s, m.fx.now_ms + 6000);
+    sim_disk_disk(m.fx.sd)->read_cached = sim_disk_disk(m.fx.sd)->read;
+    for (int i = 0; i < LARGE; i++) {
+        assert_int_equal(plog_read(m.fx.s, m.p, i, 1, INT64_MAX, &r, NULL), 0);
+        assert_int_equal(r.verified, i > 0);
+        plog_verify_cached(m.fx.s, m.p, &r);
+        store_verify_ahead(m.fx.s);
+    }
+    buf_unref(large);
+    fx_free(&m.fx);
+}
+
 static void test_verifying_at_once_notes_empty_batches(void **state)
 {
     struct made m;
@@ -420,6 +456,7 @@ int main(void)
         cmocka_unit_test(test_two_batches_with_one_offset_are_not_salvaged),
         cmocka_unit_test(test_a_batch_with_a_damaged_offset_is_not_salvaged),
         cmocka_unit_test(test_cached_ranges_are_verified_at_once),
+        cmocka_unit_test(test_the_next_range_is_verified_ahead),
         cmocka_unit_test(test_verifying_at_once_notes_empty_batches),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
