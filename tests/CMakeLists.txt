@@ -1,4 +1,11 @@
 # Tests mirror the rooms; each folder with a CMakeLists.txt is taken.
+# gold links the several hundred test programs in less than half the time of the default linker.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold WRIT_HAS_GOLD)
+if(WRIT_HAS_GOLD)
+  add_link_options(-fuse-ld=gold)
+endif()
+
 file(GLOB folders LIST_DIRECTORIES true CONFIGURE_DEPENDS
      ${CMAKE_CURRENT_SOURCE_DIR}/lib ${CMAKE_CURRENT_SOURCE_DIR}/harness
      ${CMAKE_CURRENT_SOURCE_DIR}/unit/* ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*
