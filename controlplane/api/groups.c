@@ -216,7 +216,7 @@ static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct 
     struct json_writer w;
     (void)p;
     api_json(x, 200, &w);
-    api_put_visible_group(x, &w, bytes_slice(&r->body));
+    api_put_without_topics(x, &w, bytes_slice(&r->body));
 }
 
 /* Nobody has it: is that certain? */
@@ -247,7 +247,7 @@ static void on_group(struct api_ctx *x, struct api_pending *p, const struct api_
         if (part[i].status != 200)
             continue;
         api_json(x, 200, &w);
-        api_put_visible_group(x, &w, bytes_slice(&part[i].body));
+        api_put_without_topics(x, &w, bytes_slice(&part[i].body));
         return;
     }
     answer_nobody(x, p, part, n);

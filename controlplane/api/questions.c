@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/version.h"
+#include "catalogue/team_names.h"
 
 static void on_page_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
@@ -211,10 +212,33 @@ void api_get_status(struct api_ctx *x)
     ask_one(x, on_status_reply);
 }
 
+static bool sees_patterns(struct api_ctx *x, enum access_resource resource,
+                          const struct name_list *patterns)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, resource},
+                      pattern_stem(patterns->item[i])))
+            return false;
+    return true;
+}
+
+/* The catalogue does not list groups, so this checks the names that Grants deny. */
+static bool is_denied_a_name(struct api_ctx *x)
+{
+    size_t from, n = view_documents_of(x->view, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(x->view, i)->document->grant;
+        if (g->deny && !(sees_patterns(x, ACCESS_GROUP, &g->groups) &&
+                         sees_patterns(x, ACCESS_TOPIC, &g->topics)))
+            return true;
+    }
+    return false;
+}
+
 /* Metrics name every topic and group, and only a rule for all names matches the empty one. */
 static bool may_see_metrics(struct api_ctx *x)
 {
-    if (api_sees_topic(x, SLICE_LIT("")) && api_sees_every_topic(x) &&
+    if (api_sees_topic(x, SLICE_LIT("")) && api_sees_every_topic(x) && !is_denied_a_name(x) &&
         api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, SLICE_LIT("")))
         return true;
     api_problem(x, 403, "access.denied",

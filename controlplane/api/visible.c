@@ -42,7 +42,6 @@ struct copy {
     struct api_ctx *x;
     struct json_writer *w;
     struct json_doc doc;
-    bool filters; /* leave out the elements whose "topic" is hidden */
 };
 
 static bool is_name_byte(uint8_t c)
@@ -80,11 +79,17 @@ static void put_text(struct copy *c, struct slice text)
 
 static bool is_left_out(struct copy *c, uint32_t element)
 {
-    uint32_t topic = c->filters && json_type(&c->doc, element) == JSON_OBJECT
+    uint32_t topic = json_type(&c->doc, element) == JSON_OBJECT
                          ? json_get(&c->doc, element, "topic")
                          : JSON_NONE;
     return json_type(&c->doc, topic) == JSON_STRING &&
            !api_sees_topic(c->x, json_string(&c->doc, topic, c->x->arena));
+}
+
+static bool holds_messages(struct slice member)
+{
+    return slice_eq_str(member, "alarms") || slice_eq_str(member, "message") ||
+           slice_eq_str(member, "detail");
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): at most COPY_DEPTH_MAX levels */
@@ -108,8 +113,7 @@ static void copy_value(struct copy *c, uint32_t at, bool is_message)
             struct slice name = json_string(d, i, c->x->arena);
             uint32_t value = json_sibling(d, at, i);
             json_name_slice(c->w, name);
-            copy_value(c, value,
-                       is_message || slice_eq_str(name, "alarms") || slice_eq_str(name, "message"));
+            copy_value(c, value, is_message || holds_messages(name));
             i = json_sibling(d, at, value);
         }
         json_end_object(c->w);
@@ -118,9 +122,9 @@ static void copy_value(struct copy *c, uint32_t at, bool is_message)
     }
 }
 
-static void copy(struct api_ctx *x, struct json_writer *w, struct slice json, bool filters)
+void api_put_without_topics(struct api_ctx *x, struct json_writer *w, struct slice json)
 {
-    struct copy c = {.x = x, .w = w, .filters = filters};
+    struct copy c = {.x = x, .w = w};
     if (api_sees_all_topics(x))
         json_put_raw(w, json);
     else if (json_parse(&c.doc, json, &(struct json_limits){.max_depth = COPY_DEPTH_MAX}, NULL) ==
@@ -129,14 +133,4 @@ static void copy(struct api_ctx *x, struct json_writer *w, struct slice json, bo
     else
         json_put_null(w);
     json_free(&c.doc);
-}
-
-void api_put_without_topics(struct api_ctx *x, struct json_writer *w, struct slice json)
-{
-    copy(x, w, json, false);
-}
-
-void api_put_visible_group(struct api_ctx *x, struct json_writer *w, struct slice json)
-{
-    copy(x, w, json, true);
 }

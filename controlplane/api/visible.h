@@ -14,10 +14,8 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
 /* Checks an export, which cannot omit anything. Returns false after responding with 403. */
 bool api_may_see_documents(struct api_ctx *x);
 
-/* Copies a JSON value that the node has written, with hidden topics replaced in its alarms and
- * messages. */
+/* Copies a JSON value that the node has written. Hidden topics are replaced in its alarms and
+ * messages, and array elements whose "topic" is hidden are left out. */
 void api_put_without_topics(struct api_ctx *x, struct json_writer *w, struct slice json);
-/* Copies a consumer group without the offsets and assignments of hidden topics. */
-void api_put_visible_group(struct api_ctx *x, struct json_writer *w, struct slice json);
 
 #endif

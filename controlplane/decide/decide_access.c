@@ -90,6 +90,15 @@ static bool is_hidden(struct plan *p, enum document_kind kind, struct slice name
     return viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT;
 }
 
+/* A rejection would reveal that a hidden name has the prefix. The names of Producers are public,
+ * as part of their key IDs. Whether one exact name is taken is no secret either, because applying a
+ * document of that name shows it. */
+bool plan_prune_skips(struct plan *p, enum document_kind kind, struct slice name)
+{
+    return kind != DOCUMENT_PRODUCER && !slice_eq(name, p->r->prune_scope) &&
+           is_hidden(p, kind, name);
+}
+
 bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
 {
     const struct view_token *t = plan_token(p);
@@ -99,7 +108,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
         if (!map_put(&p->marks, SLICE_LIT("p"), p))
             plan_violation(
                 p, -1, "access.denied", "",
-                "the scope %.*s includes resources that %.*s may not view or delete: use "
+                "the scope %.*s includes Producers that %.*s may not view or delete: use "
                 "a longer prefix",
                 SLICE_FMT(p->r->prune_scope), SLICE_FMT(p->r->principal));
         return false;

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/decide_level.h"
+#include "decide/plan_caller.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "policy/limits.h"
@@ -26,7 +27,8 @@ static void index_documents(struct plan *p)
 
 static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return slice_starts(name, p->r->prune_scope) && !plan_document(p, kind, name);
+    return slice_starts(name, p->r->prune_scope) && !plan_document(p, kind, name) &&
+           !plan_prune_skips(p, kind, name);
 }
 
 /* The next topic in the prune scope, in name order; NULL at the end. */

@@ -18,5 +18,7 @@ static inline bool plan_is_by_policy(const struct request *r)
 }
 /* True if the caller may describe the topic, or names it in this request. */
 bool plan_shows_topic(struct plan *p, struct slice name);
+/* decide_access.c: is the resource outside every prune scope, because the caller may not see it? */
+bool plan_prune_skips(struct plan *p, enum document_kind kind, struct slice name);
 
 #endif

@@ -6,9 +6,13 @@ import sys
 from typing import Any
 
 from approvals import admins, apply, request, send, set_up, team, token, topic
+from frameworks import ask_for
+from raw_client import Client
 from rights import PASSWORD, writ
 
-from node import Node, main
+from node import Node, main, wait
+
+LIST_CONFIG_RESOURCES = 74
 
 
 def grant(name: str, **names: Any) -> dict[str, Any]:
@@ -85,8 +89,11 @@ def test_no_plan_names_what_is_hidden() -> None:
             responses += [send(n, who, "GET", f"/v1/changes/{c['id']}") for c in responses[-1][1]["items"]]
             for status, body in responses:
                 assert not re.search(r"hr.secret", json.dumps(body)), (kind, status, body)
-            assert all(status != 200 or body["violations"] for status, body in responses[:6]), responses[:6]
-        assert n.http("GET", "/v1/topics/hr.secret")[0] == 200
+            hidden, absent = (send(n, who, "POST", "/v1/plan", {**bodies[0], "scope": scope}) for scope in ("hr.s", "hr.x"))
+            assert hidden == absent and absent[0] == 200, (kind, hidden, absent)
+        assert send(n, "sam", "POST", "/v1/apply", {"documents": [topic("shop.b", "shop")], "prune": True, "scope": "hr."})[0] == 200
+        for path in ("topics/hr.secret", "grants/hr-secret-readers", "producers/hr-secret-app"):
+            assert n.http("GET", "/v1/" + path)[0] == 200
         change = request(n, "sam", grant("wide", topics=["hr.s*"]))
         assert "opens topics named hr.s* of the team hr" in send(n, "sam", "GET", f"/v1/changes/{change}")[1]["summary"]
         apply(n, None, producer("both", "hr", "shop.a"))
@@ -105,6 +112,26 @@ def test_metrics_can_ask_for_a_login() -> None:
         for who, wanted in ((None, 200), ("watcher", 200), (token(n, None, "v", "viewer", "v"), 200), ("sam", 403),
                             (limited, 403), ("writ_wrong", 401)):
             assert send(n, who, "GET", "/metrics")[0] == wanted, who
+        apply(n, None, {"kind": "Grant", "name": "no", "principals": ["watcher"], "operations": ["describe"], "effect": "deny",
+                        "groups": ["hr-secret*"]})
+        assert send(n, "watcher", "GET", "/metrics")[0] == 403
+
+
+def test_waiting_and_deleted_topics() -> None:
+    with Node("--governance", "on") as n:
+        apply(n, None, team("hr"), topic("hr.kept", "hr"), topic("hr.gone", "hr"),
+              {"kind": "Policy", "name": "all", "deletion": {"grace": "1h"}})
+        writ(n, "delete", "topic", "hr.gone", "--accept", "loses-records")
+        with Client(n) as c:
+            listed = c.send(LIST_CONFIG_RESOURCES, 1, b"\0\1\0")
+        assert b"hr.kept" in listed and b"hr.gone" not in listed, listed
+        for name in ("shop.new", "hr.secret"):
+            ask_for(n, name)
+        wait(lambda: len(n.http("GET", "/v1/status")[1]["waiting_topics"]) == 2)
+        limited = writ(n, "token", "add", "limited", "--role", "viewer", "--prefix", "shop.").stdout.strip()
+        for path in ("/v1/status", "/v1/status?scope=node"):
+            status = send(n, limited, "GET", path)[1]
+            assert [t["topic"] for t in status["waiting_topics"]] == ["shop.new"] and "secret" not in json.dumps(status), status
 
 
 if __name__ == "__main__":
