@@ -191,8 +191,26 @@ void sponsors_note_password(struct plan *p, struct slice user)
     store(p, row_name(p, "user", user), &s);
 }
 
+/* Does the request come from one of these sponsors, or from an identity that one has sponsored? */
+static bool is_requested_by(struct plan *p, const struct sponsors *s)
+{
+    struct sponsors caller = {0};
+    add_of_request(p, SLICE_NULL, &caller);
+    for (size_t i = 0; i < caller.n; i++)
+        if (!slice_eq(caller.line[i], ROOT) && has(s, caller.line[i]))
+            return true;
+    return has(&caller, TOO_MANY) || (has(s, TOO_MANY) && !is_only_root(&caller));
+}
+
+/* A principal that remains an administrator may still log in with a certificate. Its sponsors must
+ * not be able to erase their record by giving it a password and removing that again. */
 void sponsors_forget_user(struct plan *p, struct slice user)
 {
+    const char *role = row_name(p, "administrator", user);
+    struct sponsors s = {0};
+    bool administers = p->v->access && access_administers(p->v->access, user);
+    if (load(p, role, &s) && !(administers && is_requested_by(p, &s)))
+        forget(p, role);
     forget(p, row_name(p, "user", user));
 }
 

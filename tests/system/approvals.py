@@ -320,6 +320,17 @@ def test_independent_binds_administrators() -> None:
         assert n.http("POST", "/v1/apply", {"documents": [policy("yes")]})[0] == 422
 
 
+def test_sponsors_end_with_their_user() -> None:
+    with Node() as n:
+        set_up(n, "ada one two", admins("ada"), team("shop"), WRITER, policy("independent"))
+        fill(n, "shop.a")
+        apply(n, "ada", admins("ada", "one", "two"))
+        for remover, name, outcome in (("ada", "one", "change.other-person"), (None, "two", "done")):
+            assert send(n, remover, "DELETE", f"/v1/users/{name}")[0] < 300
+            assert n.http("PUT", f"/v1/users/{name}", {"password": PASSWORD})[0] == 200
+            assert accept(n, name, delete(n, "ada", "shop.a")) == outcome
+
+
 def test_joins_can_be_reserved() -> None:
     def add(c: Any, who: str) -> int:
         return ask(c, who, "POST", "/v1/join-tokens", {"lifetime": "1m"})[0]
