@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "main/conf_key.h"
+#include "main/conf_keys.h"
 #include "main/conf_listener.h"
 #include "main/conf_table.h"
 #include "oidc/oidc.h"
@@ -543,6 +544,10 @@ size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warn
     }
     if (!p.n)
         conf_warnings(&c, warnings);
+    if (!p.n && conf_keys_check(&c, warnings, &err) != 0) {
+        bytes_printf(&p.text, "%s: %s\n", path, err.msg);
+        p.n++;
+    }
     bytes_add_slice(problems, bytes_slice(&p.text));
     bytes_free(&p.text);
     bytes_free(&p.keys);

@@ -242,6 +242,14 @@ int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, 
     return 0;
 }
 
+int tlsproxy_check(const struct tlsproxy_config *config, struct err *err)
+{
+    struct keys *keys = NULL;
+    int rc = keys_new(&keys, config, err);
+    keys_free(keys);
+    return rc;
+}
+
 int tlsproxy_port(const struct tlsproxy *f, size_t door)
 {
     return f->port[door];

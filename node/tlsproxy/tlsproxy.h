@@ -56,6 +56,8 @@ struct tlsproxy_config {
 };
 
 int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, struct err *err);
+/* Loads the files as tlsproxy_start does, without listening. */
+int tlsproxy_check(const struct tlsproxy_config *config, struct err *err);
 int tlsproxy_port(const struct tlsproxy *f, size_t door);
 void tlsproxy_open(struct tlsproxy *f, size_t door);
 void tlsproxy_stop(struct tlsproxy *f);

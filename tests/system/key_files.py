@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from serving import Served, run
 
-from node import main, wait
+from node import BINARY, main, wait
 
 TLS = "tls=127.0.0.1:0 tls=on"
 MUTUAL = TLS + " certificates=required"
@@ -70,6 +70,18 @@ def revoke(authority: str, *names: str) -> None:
     pathlib.Path("ca.conf").write_text("[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=9\n")
     tool = f"openssl ca -config ca.conf -cert {authority}.crt -keyfile {authority}.key"
     shell(": >index;" + "".join(f"{tool} -revoke {name}.crt;" for name in names) + f"{tool} -gencrl -out {authority}.crl")
+
+
+def test_check_config_loads_the_files() -> None:
+    with company():
+        issue("other", "ours")
+        shell("openssl pkcs8 -topk8 -in node.key -out locked.key -passout file:password; echo other >wrong")
+        for key, password, code, told in (("node.key", "", 0, ""), ("locked.key", "password", 0, ""), ("other.key", "", 1, "tls-key"),
+                                          ("locked.key", "wrong", 1, "password"), ("absent.key", "", 0, "warning: tls-key: absent.key")):
+            pathlib.Path("conf").write_text(f"data: data\nlistener: {TLS}\ntls-certificate: node.chain\ntls-key: {key}\n"
+                                            f"tls-key-password-file: '{password}'\n")
+            done = subprocess.run([BINARY, "check-config", "conf"], capture_output=True, text=True, timeout=60, check=False)
+            assert done.returncode == code and told in done.stderr and bool(told) == bool(done.stderr), (key, done)
 
 
 def test_an_intermediate_authority_alone() -> None:
