@@ -56,8 +56,7 @@ static void tell_max_lag(struct plan *p, const struct contract *k, const struct 
     duration_text(kept_ms, kept);
     duration_text(k->compaction.max_lag_ms, limit);
     plan_impact(
-        p, k->once.id != ONCE_NONE ? "once.max-lag" : "signing.max-lag", DOCUMENT_TOPIC, k->name,
-        -1,
+        p, by_signing ? "signing.max-lag" : "once.max-lag", DOCUMENT_TOPIC, k->name, -1,
         "%s overrides compaction.max_lag: replaced and deleted values are kept for at least "
         "%s, not at most %s",
         by_signing ? "signing.window" : "once.window", kept, limit);

@@ -292,13 +292,17 @@ static void put_deleted(struct request_row *row, const struct found *f, struct c
     o->host = f->acl.host;
     o->operation = f->acl.operation;
     o->permission_type = f->acl.permission;
-    if (f->kind == DOCUMENT_GRANT && slice_starts(f->document, SLICE_LIT(ACL_GRANT_PREFIX)) &&
-        changes_add(c, f->document, SLICE_NULL))
+    bool is_acl =
+        f->kind == DOCUMENT_GRANT && slice_starts(f->document, SLICE_LIT(ACL_GRANT_PREFIX));
+    if (is_acl && changes_add(c, f->document, SLICE_NULL))
         return;
     o->error_code = WIRE_E_INVALID_REQUEST;
     o->error_message = slice_str(
-        arena_printf(&row->arena, "it is defined in the document %s/%.*s: change it there",
-                     document_kind_name(f->kind), SLICE_FMT(f->document)));
+        is_acl ? arena_printf(&row->arena,
+                              "one request deletes at most %zu ACLs: repeat it to delete the rest",
+                              c->most)
+               : arena_printf(&row->arena, "it is defined in the document %s/%.*s: change it there",
+                              document_kind_name(f->kind), SLICE_FMT(f->document)));
 }
 
 static void delete_one(struct broker *b, struct request_row *row,

@@ -221,6 +221,8 @@ static int forget(struct redrive *r, int32_t partition, int64_t offset, struct e
         if (rc == 0)
             rc = kafka_call(&r->k, node, WIRE_DELETE_RECORDS, DELETE_VERSION, &req, &response, err);
         got = response;
+        if (rc == 0 && (got->topics_n != 1 || got->topics[0].partitions_n != 1))
+            rc = err_set(err, ERR_CORRUPT, "node %d sent an unexpected response", node);
         if (rc == 0)
             rc = kafka_error_of("delete", got->topics[0].partitions[0].error_code, "topic", t.name,
                                 partition, err);

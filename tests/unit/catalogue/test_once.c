@@ -57,6 +57,9 @@ static void test_window_overrides_max_lag(void **state)
     assert_false(plan_says(&w, TOPIC(MAX_LAG("1s")), "max-lag"));
     assert_true(
         plan_says(&w, TOPIC(",\"signing\":{\"required\":true}" MAX_LAG("1s")), "signing.max-lag"));
+    assert_true(plan_says(
+        &w, TOPIC(ONCE("") ",\"signing\":{\"required\":true,\"window\":\"1h\"}" MAX_LAG("1s")),
+        "signing.max-lag"));
     world_must(&w, TOPIC(MAX_LAG("10m")), true);
     assert_true(plan_says(&w, TOPIC(ONCE("") MAX_LAG("10m")), "once.max-lag"));
     world_must(&w, TOPIC(ONCE("") MAX_LAG("10m")), true);

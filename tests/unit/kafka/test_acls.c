@@ -6,6 +6,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -135,9 +136,38 @@ static void test_members_give_what_is_theirs(void **state)
     world_free(w);
 }
 
+static void test_a_deletion_beyond_the_limit_says_so(void **state)
+{
+    enum { MOST = 1000 };
+    static struct wire_create_acls_request_creation list[MOST + 1];
+    static char name[MOST + 1][16];
+    (void)state;
+    struct world *w =
+        world_new(&(struct world_options){.seed = 4, .governance_off = true, .unchecked = true});
+    uint64_t c = world_connect(w);
+    for (int i = 0; i <= MOST; i++) {
+        (void)snprintf(name[i], sizeof name[i], "t%d", i);
+        list[i] = acl(2, name[i], 3, "User:a", 3);
+    }
+    assert_int_equal(create(w, c, list, MOST)->results[0].error_code, 0);
+    assert_int_equal(create(w, c, list + MOST, 1)->results[0].error_code, 0);
+    struct wire_delete_acls_request_filter all = {.resource_type_filter = ACL_ANY,
+                                                  .pattern_type_filter = ACL_ANY,
+                                                  .operation = ACL_ANY,
+                                                  .permission_type = ACL_ANY};
+    struct wire_delete_acls_request req = {.filters = &all, .filters_n = 1};
+    struct wire_delete_acls_response *r = world_call(w, c, WIRE_DELETE_ACLS, 3, &req);
+    assert_int_equal(r->filter_results[0].matching_acls_n, MOST + 1);
+    assert_true(says(r->filter_results[0].matching_acls[MOST].error_message, "at most 1000 ACLs"));
+    (void)world_call(w, c, WIRE_DELETE_ACLS, 3, &req);
+    finds(w, c, NULL, ACL_ANY, "");
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_acls),
+                                       cmocka_unit_test(test_a_deletion_beyond_the_limit_says_so),
                                        cmocka_unit_test(test_members_give_what_is_theirs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
