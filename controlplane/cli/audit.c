@@ -121,6 +121,17 @@ static const struct column columns[] = {{"SEQ", "seq"},
                                         {"WHY", "why"}};
 enum { COLUMNS = sizeof columns / sizeof columns[0] };
 
+static bool moves_keys(const cJSON *detail)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, cJSON_GetObjectItemCaseSensitive(detail, "impact"))
+    {
+        if (strcmp(answer_text(impact, "code"), "key.moves") == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Adds "from" and "why", which the two kinds of entries keep in different places. */
 static void decorate(cJSON *item)
 {
@@ -136,6 +147,8 @@ static void decorate(cJSON *item)
     if (answer_text(detail, "registered_by")[0] != '\0')
         (void)snprintf(why + strlen(why), sizeof why - strlen(why), "%sschema registered by %s",
                        why[0] != '\0' ? "; " : "", answer_text(detail, "registered_by"));
+    if (answer_text(detail, "registered_by")[0] != '\0' && moves_keys(detail))
+        (void)snprintf(why + strlen(why), sizeof why - strlen(why), "; impact key.moves");
     if (cJSON_IsNumber(times) && times->valuedouble > 1)
         (void)snprintf(why + strlen(why), sizeof why - strlen(why), " (%.0f times)",
                        times->valuedouble);

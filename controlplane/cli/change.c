@@ -329,8 +329,12 @@ static int print_documents(struct slice json)
             bytes_add_str(&out, "---\n");
         yaml_write(&doc, i, &out);
     }
-    if (ok)
-        export_history_write(&doc, &out);
+    if (ok && !export_history_write(&doc, &out))
+        (void)fprintf(
+            stderr,
+            "writ: warning: the older versions of schemas are left out, because the file would be "
+            "too large for writ apply; "
+            "writ check cannot validate transitive compatibility levels against this export\n");
     (void)fwrite(out.p, 1, out.n, stdout);
     bytes_free(&out);
     json_free(&doc);

@@ -30,6 +30,7 @@ static const struct cli_option check_options[] = {
     FILE_OPTION,
     {"against", 0, "PATH",
      "the catalogue before the change: a directory, or the output of writ export"},
+    {"strict", 0, NULL, "fail if --against lacks the older versions that a transitive level needs"},
     ACCEPT_OPTION,
     TEAM_OPTION,
     PARAMETER_OPTION,
@@ -101,7 +102,8 @@ static const struct cli_command commands[] = {
      "incompatible schema changes. That catalogue must be complete. Without --against, every "
      "document is treated as new, and teams that are defined elsewhere are assumed to exist. "
      "A transitive compatibility level needs the older versions of schemas, which only the output "
-     "of writ export contains.\n\n"
+     "of writ export contains. Without them, a changed schema gets a warning, or the exit code 1 "
+     "with --strict.\n\n"
      "  writ check -f contracts/\n"
      "  writ check -f contracts/ --against export.yaml\n"},
     {"plan", "", 0, 0, plan_options, true, true, cli_plan, "preview what writ apply would change",

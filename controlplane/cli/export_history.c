@@ -83,7 +83,7 @@ static void select_references(struct selection *s, uint32_t subject)
     }
 }
 
-void export_history_write(const struct json_doc *catalogue, struct bytes *yaml)
+bool export_history_write(const struct json_doc *catalogue, struct bytes *yaml)
 {
     struct selection s = {.doc = catalogue};
     uint32_t list = get(catalogue, 0, "/subjects");
@@ -102,11 +102,13 @@ void export_history_write(const struct json_doc *catalogue, struct bytes *yaml)
         base64_add(yaml, json_raw(catalogue, s.subject[i]));
         bytes_add_u8(yaml, '\n');
     }
-    if (yaml->n > CLI_FILE_MAX_BYTES)
+    bool fits = s.n == 0 || yaml->n <= CLI_FILE_MAX_BYTES;
+    if (!fits)
         yaml->n = documents_n;
     mem_free(s.subject);
     map_free(&s.waiting);
     arena_free(&s.arena);
+    return fits;
 }
 
 bool export_history_read(struct slice yaml, struct bytes *json)

@@ -6,8 +6,9 @@
 #include "base/json.h"
 
 /* Appends the comments to the YAML of a catalogue (GET /v1/catalogue). Appends nothing if no topic
- * has such a level, or if the file would become too large for writ apply. */
-void export_history_write(const struct json_doc *catalogue, struct bytes *yaml);
+ * has such a level. Returns false, having appended nothing, if the file would become too large for
+ * writ apply. */
+bool export_history_write(const struct json_doc *catalogue, struct bytes *yaml);
 /* Appends {"subjects":[...]} in the catalogue's format. Returns false if there are no such
  * comments. */
 bool export_history_read(struct slice yaml, struct bytes *json);

@@ -10,6 +10,7 @@
 #include "main/check_references.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 enum { NODES = 32 }; /* the most replicas that a contract may request */
 
@@ -20,6 +21,8 @@ struct judge {
     int64_t now_ms;      /* fixed time for all operations */
     const char *against; /* path of the baseline state; NULL: none */
     struct bytes before; /* the baseline's documents, as a request body */
+    bool strict;         /* a schema that cannot be checked completely is a violation */
+    size_t unchecked;    /* the number of such schemas */
 };
 
 static void decide(struct judge *j, struct request *r, struct result *out)
@@ -231,6 +234,33 @@ static int put_before(struct judge *j)
     return rc;
 }
 
+static size_t count_unchecked(struct slice plan)
+{
+    struct json_doc doc = {0};
+    struct json_limits limits = {.max_depth = 128};
+    bool ok = json_parse(&doc, plan, &limits, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT;
+    uint32_t list = ok ? json_get(&doc, 0, "impact") : JSON_NONE;
+    size_t n = 0;
+    for (uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+         i != JSON_NONE; i = json_sibling(&doc, list, i))
+        n += json_string_is(&doc, json_get(&doc, i, "code"), SLICE_LIT("schema.unchecked"));
+    json_free(&doc);
+    return n;
+}
+
+static int tell_unchecked(const struct judge *j)
+{
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "writ: %sthe check is incomplete, and writ apply may still reject this change: "
+                  "%s lacks the older versions "
+                  "for %zu of the changed schemas (schema.unchecked). Pass the output of writ "
+                  "export to --against%s\n",
+                  j->strict ? "" : "warning: ", j->against, j->unchecked,
+                  j->strict ? "" : ", and add --strict to make this an error");
+    return j->strict ? CLI_REFUSED : CLI_DONE;
+}
+
 /* Responds to the request as a node would. */
 static int answer(void *of, const char *method, const char *path, const struct bytes *body,
                   struct answer *a)
@@ -255,6 +285,8 @@ static int answer(void *of, const char *method, const char *path, const struct b
     bytes_free(&now);
     if (j->against == NULL && a->status == 200)
         leave_news_out(&a->body);
+    else if (a->status == 200)
+        j->unchecked = count_unchecked(bytes_slice(&a->body));
     return rc;
 }
 
@@ -275,12 +307,15 @@ int check_run(struct cli *c)
         return cli_fail(CLI_REFUSED, "no random numbers");
     begin(&j);
     j.against = cli_value(c, "against");
+    j.strict = cli_flag(c, "strict");
     int rc = j.against ? read_before(&j, c) : 0;
     if (rc == 0) {
         c->instead = answer;
         c->of = &j;
         rc = cli_plan(c);
     }
+    if (rc == CLI_DONE && j.unchecked > 0)
+        rc = tell_unchecked(&j);
     end(&j);
     return rc;
 }
