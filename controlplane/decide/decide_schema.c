@@ -1,8 +1,10 @@
 /* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
  * the contract and the policies allow it. */
+#include "base/log.h"
 #include "decide/decide_level.h"
 #include "decide/plan_producers.h"
 #include "decide/subject_plan.h"
+#include "schema/numbers.h"
 
 #include <stdio.h>
 
@@ -290,6 +292,12 @@ static void tell_keys_move(const struct change *of, const char *why)
                 "partition, lose their order relative to the old ones, and do not replace them in "
                 "compaction",
                 why);
+    if (!of->p->r->keeps_versions)
+        return;
+    /* A policy applies this change, so nobody sees its plan. */
+    log_event(LOG_WARN, "catalogue",
+              "a policy applies a key schema that moves keys to other partitions",
+              LOG_S("topic", of->k->name), LOG_T("impact", "key.moves"), LOG_T("why", why));
 }
 
 static void tell_users(const struct change *of)
@@ -319,6 +327,9 @@ static void tell_users(const struct change *of)
         plan_impact(p, "schema.forward", DOCUMENT_TOPIC, k->name, -1,
                     "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
                     place_of(&c), c.message, more);
+    if (breaks(schema_keeps_numbers, now, known, &c, more))
+        plan_impact(p, "schema.numbers", DOCUMENT_TOPIC, k->name, -1, "at %s: %s%s; %s",
+                    place_of(&c), c.message, more, c.remedy);
 }
 
 static void tell_other_format(const struct change *of, enum schema_level level)

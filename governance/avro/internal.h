@@ -92,6 +92,9 @@ const char *logical_name(const struct avro_type *t); /* NULL: it has none */
 /* Returns the Kafka Connect name of a number without a logical type, such as
  * "io.debezium.time.MicroTimestamp", or an empty slice. */
 struct slice logical_connect_name(const struct avro_schema *s, const struct avro_type *t);
+/* Do both have the same unit of time, which at least one of them states by its connect.name? */
+bool logical_same_time(const struct avro_schema *a, const struct avro_type *of_a,
+                       const struct avro_schema *b, const struct avro_type *of_b);
 /* Do both types have a logical type that is ignored here, and do these differ in name or scale?
  * Applications and Kafka Connect may still interpret them. */
 bool logical_ignored_differ(const struct avro_schema *a, const struct avro_type *of_a,

@@ -86,6 +86,34 @@ struct slice logical_connect_name(const struct avro_schema *s, const struct avro
     return json_type(doc, name) == JSON_STRING ? json_raw(doc, name) : SLICE_LIT("");
 }
 
+/* The type's logical type, or the one that its connect.name stands for. NULL: neither. */
+static const char *time_name(const struct avro_schema *s, const struct avro_type *t)
+{
+    static const char *const names[][2] = {
+        {"io.debezium.time.Date", "date"},
+        {"io.debezium.time.Time", "time-millis"},
+        {"io.debezium.time.MicroTime", "time-micros"},
+        {"io.debezium.time.Timestamp", "timestamp-millis"},
+        {"io.debezium.time.MicroTimestamp", "timestamp-micros"},
+        {"io.debezium.time.NanoTimestamp", "timestamp-nanos"},
+        {"org.apache.kafka.connect.data.Date", "date"},
+        {"org.apache.kafka.connect.data.Time", "time-millis"},
+        {"org.apache.kafka.connect.data.Timestamp", "timestamp-millis"},
+    };
+    struct slice name = logical_connect_name(s, t);
+    for (size_t i = 0; name.n && i < sizeof names / sizeof *names; i++)
+        if (slice_eq_str(name, names[i][0]))
+            return names[i][1];
+    return logical_name(t);
+}
+
+bool logical_same_time(const struct avro_schema *a, const struct avro_type *of_a,
+                       const struct avro_schema *b, const struct avro_type *of_b)
+{
+    const char *one = time_name(a, of_a), *other = time_name(b, of_b);
+    return !(of_a->meaning && of_b->meaning) && one && other && strcmp(one, other) == 0;
+}
+
 /* Returns the raw text of an attribute of a type that has no valid logical type. */
 static struct slice ignored(const struct avro_schema *s, const struct avro_type *t,
                             const char *name, const char *otherwise)

@@ -31,6 +31,8 @@ static bool reads(struct resolver *v, const struct avro_type *r, const struct av
 
 /* For each rule, the remedy if the reader is the newer schema, and if the writer is. */
 static const char *const remedies[][3] = {
+    {"aliases", "remove the alias, or use names that no earlier field had",
+     "do not use a name that is an alias of another field"},
     {"default", "give the field a default", "keep the field"},
     {"fields", "keep the fields in their order, or let each value name its schema",
      "keep the fields in their order, or let each value name its schema"},
@@ -113,8 +115,11 @@ static bool same_meaning(struct resolver *v, const struct avro_type *r, const st
     const char *was = v->rules == RULES_UNCHANGED ? "was" : "is written as";
     const char *had = v->rules == RULES_UNCHANGED ? "had" : "is written with";
     struct slice a = logical_connect_name(v->reader, r), b = logical_connect_name(v->writer, w);
-    if (v->rules == RULES_APACHE || (!now && w->logical == LOGICAL_UUID))
+    if (v->rules == RULES_APACHE || (!now && w->logical == LOGICAL_UUID) ||
+        logical_same_time(v->reader, r, v->writer, w))
         return true;
+    if (v->rules == RULES_MEANING && !then && r->logical == LOGICAL_UUID && r->kind == w->kind)
+        return true; /* the same text or bytes */
     if (r->meaning != w->meaning)
         return fail(v, r, w, "logicalType", "is %s%s, but %s %s%s", now ? "" : "a plain ",
                     now ? now : avro_kind_names[r->kind], was, then ? "" : "a plain ",
@@ -152,6 +157,39 @@ static uint32_t find_field(struct resolver *v, const struct avro_type *r, uint32
         if (is_alias(v->reader, r, r->field[i].aliases, w->field[k].name))
             return k;
     return w->n;
+}
+
+static const struct avro_field *field_named(const struct avro_type *t, struct slice name)
+{
+    for (uint32_t i = 0; i < t->n; i++)
+        if (slice_eq(t->field[i].name, name))
+            return &t->field[i];
+    return NULL;
+}
+
+/* Java applies aliases before it matches names, and other readers match names first. They fill the
+ * field with different values if an alias competes with a name. Both schemas having the same
+ * competing alias is no change. */
+static bool has_clear_aliases(struct resolver *v, const struct avro_type *r, uint32_t i,
+                              const struct avro_type *w)
+{
+    const struct avro_field *f = &r->field[i];
+    if (v->rules == RULES_APACHE || f->aliases == JSON_NONE)
+        return true;
+    const struct avro_field *own = field_named(w, f->name);
+    v->steps -= w->n / 64;
+    for (uint32_t k = 0; k < w->n; k++) {
+        struct slice name = w->field[k].name;
+        if (&w->field[k] == own || !is_alias(v->reader, r, f->aliases, name))
+            continue;
+        bool is_used = field_named(r, name) != NULL;
+        if ((own || is_used) && !(own && is_used && is_alias(v->writer, w, own->aliases, name)))
+            return fail(
+                v, r, w, "aliases",
+                "the field %.*s has the alias %.*s, so readers disagree about which value it gets",
+                SLICE_FMT(f->name), SLICE_FMT(name));
+    }
+    return true;
 }
 
 enum { NAME_TOLD_MAX = 50 }; /* the name appears twice in a remedy */
@@ -196,6 +234,7 @@ static bool reads_record(struct resolver *v, const struct avro_type *r, const st
         uint32_t k = find_field(v, r, i, w);
         if (read)
             read[k] = true;
+        ok = has_clear_aliases(v, r, i, w) && ok;
         if (k < w->n)
             ok = reads(v, r->part[i], w->part[k]) && ok;
         else if (r->field[i].standard == JSON_NONE)
@@ -234,6 +273,8 @@ static bool stands_record(struct resolver *v, const struct avro_type *r, const s
         if (!slice_eq(now->name, then->name) && !is_alias(v->reader, r, now->aliases, then->name))
             return fail(v, r, w, "fields", "the field %.*s is in the former position of %.*s",
                         SLICE_FMT(now->name), SLICE_FMT(then->name));
+        if (!slice_eq(now->name, then->name) && field_named(w, now->name))
+            ok = has_clear_aliases(v, r, i, w) && ok;
         ok = reads(v, r->part[i], w->part[i]) && ok;
     }
     if (r->n > w->n)

@@ -169,6 +169,7 @@ static bool types_meet(struct compare *v, const struct facts *f, struct part r)
         return true;
     if (!v->found)
         return false;
+    v->untyped |= (f->types | TYPE_NULL) == TYPE_ANY;
     type_names(missing, names);
     return conflict(v, f, r, "type", "rejects %s, which the writer allows", names);
 }
@@ -507,8 +508,8 @@ static void end(struct compare *v)
     json_scratch_free(v->scratch);
 }
 
-bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
-                        bool strict, struct schema_conflicts *found)
+static bool takes(const struct json_program *reader, const struct json_program *writer, bool strict,
+                  struct schema_conflicts *found, bool *untyped)
 {
     struct compare v = {.side = {{.program = reader}, {.program = writer}},
                         .scratch = json_scratch_new(),
@@ -527,6 +528,37 @@ bool json_program_takes(const struct json_program *reader, const struct json_pro
     } else if (found && !ok && found->n == before) {
         conflict(&v, &f, root, NULL, "cannot be shown to accept everything that the writer allows");
     }
+    *untyped = v.untyped;
     end(&v);
     return ok;
+}
+
+bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
+                        bool strict, struct schema_conflicts *found)
+{
+    bool untyped;
+    return takes(reader, writer, strict, found, &untyped);
+}
+
+/* Has the writer nothing in place of the reader's list of values or branches? */
+static bool lacks_choices(const struct schema_conflict *c)
+{
+    static const char *const keywords[] = {"enum", "const", "anyOf", "oneOf"};
+    for (size_t i = 0; !c->other_text[0] && i < sizeof keywords / sizeof *keywords; i++)
+        if (strcmp(c->rule, keywords[i]) == 0)
+            return true;
+    return false;
+}
+
+bool json_program_leaves_open(const struct json_program *newer, const struct json_program *older)
+{
+    enum { CONFLICTS_MAX = 128 };
+    struct schema_conflicts found = {.item = mem_zalloc(CONFLICTS_MAX, sizeof *found.item),
+                                     .cap = CONFLICTS_MAX};
+    bool untyped = false;
+    bool open = !takes(older, newer, true, &found, &untyped) && (untyped || found.n > found.cap);
+    for (size_t i = 0; i < found.n && i < found.cap; i++)
+        open |= lacks_choices(&found.item[i]);
+    mem_free(found.item);
+    return open;
 }

@@ -57,6 +57,7 @@ struct compare {
     bool must;                      /* the current goal is required to hold */
     bool over;                      /* the work limit was exceeded */
     bool deep;                      /* the nesting limit was exceeded */
+    bool untyped;                   /* in some conflict, the writer allows every type */
     struct schema_conflicts *found; /* NULL: do not collect conflicts */
 };
 

@@ -75,5 +75,8 @@ enum schema_verdict json_program_run_tape(const struct json_program *program,
  * names nor closes out is taken for one that nobody writes, unless `strict`. */
 bool json_program_takes(const struct json_program *reader, const struct json_program *writer,
                         bool strict, struct schema_conflicts *found);
+/* Does `newer` allow any value in a place where `older` says what a value is? Allowing further
+ * types, such as null by anyOf, is not that. */
+bool json_program_leaves_open(const struct json_program *newer, const struct json_program *older);
 
 #endif

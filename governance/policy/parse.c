@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/retry.h"
+#include "schema/bundle.h"
 
 #include <stdio.h>
 
@@ -171,9 +172,21 @@ static void check_compaction(struct parse *p, const struct contract *c)
         parse_invalid(p, "/compaction", "min_lag is longer than max_lag");
 }
 
+/* Java's parser allows comments in an Avro schema, but most clients cannot read them. */
+static void blank_comments(struct parse *p, enum schema_format format, struct slice *text)
+{
+    if (format != SCHEMA_AVRO || !text->n || !slice_find(*text, '/'))
+        return;
+    char *plain = arena_strdup(p->arena, *text);
+    avro_blank_comments((uint8_t *)plain, text->n);
+    *text = slice_of(plain, text->n);
+}
+
 static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
+    blank_comments(p, c->value.format, &c->value.schema_text);
+    blank_comments(p, contract_key_schema(c), &c->key.schema_text);
     if (c->timestamp.source == TIMESTAMP_APPEND && c->timestamp.past_ms >= 0)
         parse_invalid(
             p, "/timestamp/past",

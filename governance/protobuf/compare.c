@@ -1,7 +1,7 @@
 /* Compares two schemas: can one read what was written under the other, and does an unchanged
  * value remain valid? Fields are matched by number. Messages may be recursive, so each pair of
  * messages is queued only once. */
-#include "protobuf/internal.h"
+#include "protobuf/meaning.h"
 
 #include "base/map.h"
 #include "base/mem.h"
@@ -13,9 +13,12 @@ struct pair {
     const struct proto_message *reader, *writer;
 };
 
+#define RULE_DOUBT "doubt"
+
 struct comparison {
     bool as_it_stands; /* check that values stay valid under the reader */
     bool registry;     /* use the rules for subjects without a contract */
+    bool doubts;       /* report only what may be a conflict: RULE_DOUBT */
     struct map seen;   /* pairs of messages, and of enums */
     struct pair *pair;
     uint32_t n, cap, next;
@@ -30,31 +33,20 @@ struct place {
     const struct proto_field *reader, *writer;
 };
 
-static struct slice short_name(const struct proto_field *f)
-{
-    struct slice name = f->message   ? f->message->name
-                        : f->symbols ? f->symbols->name
-                                     : slice_str(proto_type_names[f->type]);
-    for (size_t i = name.n; i > 0; i--)
-        if (name.p[i - 1] == '.')
-            return slice_of(name.p + i, name.n - i);
-    return name;
-}
-
 /* "repeated Line lines = 3" */
 static void put_field(const struct proto_field *f, char *out, size_t size)
 {
     if (f->message && f->message->entry)
         (void)snprintf(out, size, "map<%.*s, %.*s> %.*s = %u",
-                       SLICE_FMT(short_name(proto_field_at(f->message, 1))),
-                       SLICE_FMT(short_name(proto_field_at(f->message, 2))), SLICE_FMT(f->name),
-                       f->number);
+                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 1))),
+                       SLICE_FMT(meaning_type_name(proto_field_at(f->message, 2))),
+                       SLICE_FMT(f->name), f->number);
     else
         (void)snprintf(out, size, "%s%.*s %.*s = %u",
                        f->repeated   ? "repeated "
                        : f->required ? "required "
                                      : "",
-                       SLICE_FMT(short_name(f)), SLICE_FMT(f->name), f->number);
+                       SLICE_FMT(meaning_type_name(f)), SLICE_FMT(f->name), f->number);
 }
 
 static void put_place(const struct proto_message *m, const struct proto_field *f, char *path,
@@ -76,6 +68,8 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
 static void conflict(struct comparison *c, const struct place *at, const char *rule,
                      const char *remedy, const char *fmt, ...)
 {
+    if (c->doubts && strcmp(rule, RULE_DOUBT) != 0)
+        return;
     c->fits = false;
     if (!c->found || c->found->n++ >= c->found->cap)
         return;
@@ -158,6 +152,13 @@ static struct slice without_prefix(struct slice symbol, struct slice type)
                                                 : symbol;
 }
 
+/* Does the enum keep the symbol's number under a name such as OLD_PAID? */
+static bool is_kept_as_retired(const struct proto_enum *in, const struct proto_symbol *s)
+{
+    const struct proto_symbol *kept = proto_symbol_at(in, s->number);
+    return kept && meaning_is_retired(kept->name, s->name);
+}
+
 /* Reports symbols whose number changed, because stored values would be read as other symbols.
  * Symbols that differ only in their prefix count as the same. */
 static void compare_numbers(struct comparison *c, const struct place *at)
@@ -171,15 +172,18 @@ static void compare_numbers(struct comparison *c, const struct place *at)
     for (uint32_t i = 0; i < reader->n; i++) {
         struct proto_symbol *r = &reader->symbol[i];
         if (proto_find_name(writer->by_name, writer->n, r->name) == UINT32_MAX)
-            map_put(&new_names, without_prefix(r->name, short_name(at->reader)), r);
+            map_put(&new_names, without_prefix(r->name, meaning_type_name(at->reader)), r);
     }
     for (uint32_t i = 0; i < writer->n; i++) {
         const struct proto_symbol *w = &writer->symbol[i];
         uint32_t k = proto_find_name(reader->by_name, reader->n, w->name);
         const struct proto_symbol *r =
-            k != UINT32_MAX ? &reader->symbol[k]
-                            : map_get(&new_names, without_prefix(w->name, short_name(at->writer)));
-        if (r && r->number != w->number)
+            k != UINT32_MAX
+                ? &reader->symbol[k]
+                : map_get(&new_names, without_prefix(w->name, meaning_type_name(at->writer)));
+        if (r && r->number != w->number &&
+            !(is_kept_as_retired(reader, w) && !proto_symbol_at(writer, r->number)) &&
+            !(is_kept_as_retired(writer, r) && !proto_symbol_at(reader, w->number)))
             conflict(c, at, "number", "keep the numbers, and give a new symbol a new one",
                      "the symbol %.*s has the number %d, but is written with %d",
                      SLICE_FMT(r->name), (int)r->number, (int)w->number);
@@ -202,7 +206,7 @@ static bool is_other_message(const struct comparison *c, const struct place *at)
     if (r->entry || w->entry)
         return r->entry != w->entry;
     if (r->imported || w->imported)
-        return !slice_eq(short_name(at->reader), short_name(at->writer));
+        return !slice_eq(meaning_type_name(at->reader), meaning_type_name(at->writer));
     return !slice_eq(local_name(r), local_name(w));
 }
 
@@ -213,8 +217,8 @@ static void compare_types(struct comparison *c, const struct place *at)
     (void)snprintf(other, sizeof other,
                    "give the new field a number of its own, and add: reserved %u", w->number);
     if (types[r->type].kind != types[w->type].kind || (r->message && is_other_message(c, at))) {
-        conflict(c, at, "type", other, "is %.*s, but is written as %.*s", SLICE_FMT(short_name(r)),
-                 SLICE_FMT(short_name(w)));
+        conflict(c, at, "type", other, "is %.*s, but is written as %.*s",
+                 SLICE_FMT(meaning_type_name(r)), SLICE_FMT(meaning_type_name(w)));
         return;
     }
     if (r->message) {
@@ -237,6 +241,10 @@ static void compare_field(struct comparison *c, const struct place *at)
 {
     const struct proto_field *r = at->reader, *w = at->writer;
     compare_types(c, at);
+    if (!c->registry && types[r->type].kind == types[w->type].kind && !meaning_same_default(r, w))
+        conflict(c, at, "default", "keep the default, or add a new field",
+                 "is read as %.*s when it is absent, but is omitted to mean %.*s",
+                 SLICE_FMT(meaning_default(r)), SLICE_FMT(meaning_default(w)));
     if (r->required && !w->required)
         conflict(c, at, "required", remedy(c, "make it optional", "keep it required"),
                  "is required, but may have been omitted while it was optional");
@@ -251,25 +259,28 @@ static const struct proto_field *by_name(const struct proto_message *m, const st
     return i == UINT32_MAX ? NULL : &m->field[i];
 }
 
-static bool same_type(const struct proto_field *a, const struct proto_field *b)
-{
-    return a->type == b->type && a->repeated == b->repeated &&
-           slice_eq(short_name(a), short_name(b));
-}
-
 /* The writer's field of the same name, if that has another number. A field may be replaced by one
- * of a new type and number while the old one stays under another name. */
-static const struct proto_field *renumbered(const struct place *at)
+ * of a new number while the old one stays under another name, if the type changes or the other name
+ * marks it as retired. */
+static const struct proto_field *renumbered(struct comparison *c, const struct place *at)
 {
     const struct proto_field *r = at->reader, *w = by_name(at->in->writer, r);
-    if (!w || w->number == r->number || !slice_eq(w->name, r->name))
+    if (!w || !slice_eq(w->name, r->name)) {
+        c->steps -= at->in->writer->n <= MEANING_FIELDS_MAX ? at->in->writer->n / 32 : 0;
+        return meaning_moved((struct meaning_pair){at->in->reader, at->in->writer}, r);
+    }
+    if (w->number == r->number)
         return NULL;
-    bool reader_has_both = proto_field_at(at->in->reader, w->number) != NULL;
-    if (same_type(r, w) || reader_has_both == (at->writer != NULL))
+    const struct proto_field *successor = proto_field_at(at->in->reader, w->number);
+    bool reader_has_both = successor != NULL;
+    if (reader_has_both != (at->writer != NULL) &&
+        meaning_is_retired((successor ? successor : at->writer)->name, r->name))
+        return NULL;
+    if (meaning_same_type(r, w) || reader_has_both == (at->writer != NULL))
         return w;
     /* A field that changes its type and takes another field's number still counts as renumbered. */
-    bool moved =
-        at->writer && types[r->type].kind == types[w->type].kind && !same_type(r, at->writer);
+    bool moved = at->writer && types[r->type].kind == types[w->type].kind &&
+                 !meaning_same_type(r, at->writer);
     return moved ? w : NULL;
 }
 
@@ -278,6 +289,22 @@ static void tell_number(struct comparison *c, const struct place *at,
 {
     conflict(c, &(struct place){at->in, at->reader, other}, "number", "keep the number",
              "has the number %u, but is written with %u", at->reader->number, other->number);
+}
+
+static void tell_doubts(struct comparison *c, const struct place *at)
+{
+    const struct proto_message *old = at->in->writer;
+    const struct proto_field *r = at->reader, *w = meaning_may_have_moved(
+                                                  (struct meaning_pair){at->in->reader, old}, r);
+    if (!at->writer && proto_in_ranges(old->reserved, old->reserved_n, r->number))
+        conflict(
+            c, at, RULE_DOUBT, "give the field a number that was never used",
+            "has the number %u, which was reserved, so it may read the values of a removed field",
+            r->number);
+    else if (w)
+        conflict(c, at, RULE_DOUBT, "a renamed field must keep its number",
+                 "has the number %u, so it does not read the values of the former field %.*s = %u",
+                 r->number, SLICE_FMT(w->name), w->number);
 }
 
 static void only_reader(struct comparison *c, const struct place *at)
@@ -362,7 +389,9 @@ static void compare_messages(struct comparison *c, struct pair in)
         }
         i += at.reader != NULL;
         k += at.writer != NULL;
-        const struct proto_field *moved = at.reader && !c->registry ? renumbered(&at) : NULL;
+        const struct proto_field *moved = at.reader && !c->registry ? renumbered(c, &at) : NULL;
+        if (c->doubts && at.reader && !moved)
+            tell_doubts(c, &at);
         if (c->registry && at.writer)
             compare_removal(c, &at);
         if (moved)
@@ -428,11 +457,26 @@ static bool is_part(const struct proto_message *m)
     return part;
 }
 
+/* Does a field that held the writer's first message now hold the reader's? */
+static bool is_held_alike(const struct proto_schema *reader, const struct proto_schema *writer)
+{
+    for (uint32_t i = 0; i < writer->messages_n; i++) {
+        const struct proto_message *w = writer->message[i], *r = namesake(reader, w);
+        for (uint32_t k = 0; r && k < w->n; k++) {
+            const struct proto_field *f = proto_field_at(r, w->field[k].number);
+            if (w->field[k].message == writer->root && f && f->message == reader->root)
+                return true;
+        }
+    }
+    return false;
+}
+
 /* Was the first message renamed, rather than moved or removed? */
 static bool is_renamed(const struct proto_schema *reader, const struct proto_schema *writer)
 {
     return !namesake(reader, writer->root) && !namesake(writer, reader->root) &&
-           (writer->top_n == 1 || (!is_part(writer->root) && !is_part(reader->root)));
+           (writer->top_n == 1 || (!is_part(writer->root) && !is_part(reader->root)) ||
+            is_held_alike(reader, writer));
 }
 
 /* If no contract type selects a message, a value may be any of them, so messages are paired by
@@ -517,6 +561,12 @@ bool proto_registry_reads(const struct proto_message *reader, const struct proto
                           struct schema_conflicts *found)
 {
     return compare((struct comparison){.registry = true, .found = found}, reader, writer);
+}
+
+bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
+                         struct schema_conflicts *found)
+{
+    return compare((struct comparison){.doubts = true, .found = found}, newer, older);
 }
 
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,

@@ -48,6 +48,10 @@ static void put_key(struct bytes *out, const struct proto_field *f, struct slice
         }
     } else if (key->type == PROTO_SINT32 || key->type == PROTO_SINT64) {
         bytes_printf(out, "%lld", (long long)zigzag_decode(found.value));
+    } else if (key->type == PROTO_INT32 || key->type == PROTO_SFIXED32) {
+        bytes_printf(out, "%d", (int)(int32_t)found.value);
+    } else if (key->type == PROTO_UINT64 || key->type == PROTO_FIXED64) {
+        bytes_printf(out, "%llu", (unsigned long long)found.value);
     } else if (key->type == PROTO_BOOL) {
         bytes_add_str(out, found.value ? "true" : "false");
     } else {

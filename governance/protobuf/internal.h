@@ -67,8 +67,9 @@ struct proto_enum {
 };
 
 struct proto_field {
-    struct slice name; /* for an extension: "[shop.v1.gift]" */
-    struct slice json; /* its name in JSON */
+    struct slice name;     /* for an extension: "[shop.v1.gift]" */
+    struct slice json;     /* its name in JSON */
+    struct slice standard; /* its declared default, as in a descriptor; empty: none */
     uint32_t number;
     uint32_t oneof; /* from 1; 0: not in a oneof */
     uint32_t bit;   /* its index among the required fields */

@@ -61,6 +61,9 @@ bool proto_reads(const struct proto_message *reader, const struct proto_message 
                  struct schema_conflicts *found);
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,
                  struct schema_conflicts *found);
+/* See schema_keeps_numbers. */
+bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
+                         struct schema_conflicts *found);
 /* As proto_reads, for subjects without a contract: what Confluent's registry rejects is rejected
  * too, and fields and symbols may exchange their names, as they may there. */
 bool proto_registry_reads(const struct proto_message *reader, const struct proto_message *writer,

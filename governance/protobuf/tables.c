@@ -344,6 +344,8 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
         f->name = arena_copy(b->a, f->name);
         f->json = slice_eq(f->json, f->name) ? f->name : arena_copy(b->a, f->json);
     }
+    if (get(raw, 7).bytes.n > 0)
+        f->standard = arena_copy(b->a, get(raw, 7).bytes);
     f->number = (uint32_t)get(raw, 3).value;
     f->type = (uint8_t)get(raw, 5).value;
     const struct proto_message *held =

@@ -6,6 +6,7 @@
 #include "msgpack/msgpack.h"
 #include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
+#include "schema/numbers.h"
 #include "json/program.h"
 
 #include <stdatomic.h>
@@ -201,40 +202,18 @@ bool schema_takes(const struct schema *newer, const struct schema *older,
            newer->room->takes(newer->compiled, older->compiled, found);
 }
 
+bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,
+                          struct schema_conflicts *found)
+{
+    return newer->format != SCHEMA_PROTOBUF || older->format != SCHEMA_PROTOBUF ||
+           !newer->compiled || !older->compiled ||
+           proto_keeps_numbers(newer->compiled, older->compiled, found);
+}
+
 bool schema_same_values(const struct schema *a, const struct schema *b)
 {
     return a->room == b->room && a->room && a->room->same_values &&
            a->room->same_values(a->compiled, b->compiled);
-}
-
-enum { LOOSENED_MAX = 128, ANY_TYPE_MIN = 3 };
-
-/* The conflict is a way in which the new JSON Schema allows more than the old one. Does it say
- * nothing at all where the old one said what a value is? Allowing one more type, such as null by
- * anyOf, is not that: the message lists the additional types. */
-static bool leaves_open(const struct schema_conflict *c)
-{
-    static const char *const keywords[] = {"enum", "const", "anyOf", "oneOf"};
-    size_t types = 0;
-    if (c->other_text[0])
-        return false;
-    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
-        if (strcmp(c->rule, keywords[i]) == 0)
-            return true;
-    for (const char *at = c->message; (at = strchr(at, ',')) != NULL; at++)
-        types++;
-    return strcmp(c->rule, "type") == 0 && types >= ANY_TYPE_MIN;
-}
-
-static bool leaves_any_open(const struct json_program *newer, const struct json_program *older)
-{
-    struct schema_conflicts found = {.item = mem_zalloc(LOOSENED_MAX, sizeof *found.item),
-                                     .cap = LOOSENED_MAX};
-    bool open = !json_program_takes(older, newer, true, &found) && found.n > found.cap;
-    for (size_t i = 0; i < found.n && i < found.cap; i++)
-        open |= leaves_open(&found.item[i]);
-    mem_free(found.item);
-    return open;
 }
 
 static bool is_json_schema(const struct schema *s)
@@ -264,7 +243,7 @@ static bool is_empty(const struct schema *s)
 bool schema_drops_validation(const struct schema *newer, const struct schema *older)
 {
     if (is_json_schema(newer) && is_json_schema(older))
-        return leaves_any_open(newer->compiled, older->compiled);
+        return json_program_leaves_open(newer->compiled, older->compiled);
     return is_empty(newer) && !is_empty(older);
 }
 
@@ -346,29 +325,39 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
                     : SCHEMA_INVALID;
 }
 
+typedef bool print_function(const void *compiled, struct slice payload, void *scratch,
+                            struct bytes *out);
+
+/* A serializer may write a framed value without its format's encoding. */
+static bool print_framed(const struct schema *s, print_function *print, const void *compiled,
+                         struct slice payload, struct schema_scratch *scratch, struct bytes *out)
+{
+    if (print(compiled, payload, scratch->of[s->format], out))
+        return true;
+    struct bytes encoded = {0};
+    bool printed = s->room->unencoded && s->room->unencoded(compiled, payload, &encoded) &&
+                   print(compiled, bytes_slice(&encoded), scratch->of[s->format], out);
+    bytes_free(&encoded);
+    return printed;
+}
+
 bool schema_print_readable(const struct schema *s, struct slice *index, struct slice *payload,
                            struct schema_scratch *scratch, struct bytes *out)
 {
     const void *compiled = !s->room ? NULL : index ? indexed(s, index, NULL) : s->compiled;
     if (!compiled || !s->room->print)
         return false;
-    return (s->room->print_readable ? s->room->print_readable : s->room->print)(
-        compiled, *payload, scratch->of[s->format], out);
+    print_function *print = s->room->print_readable ? s->room->print_readable : s->room->print;
+    return index ? print_framed(s, print, compiled, *payload, scratch, out)
+                 : print(compiled, *payload, scratch->of[s->format], out);
 }
 
 bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,
                           struct schema_scratch *scratch, struct bytes *out)
 {
     const void *compiled = indexed(s, index, NULL);
-    if (!compiled || !s->room->print)
-        return false;
-    if (s->room->print(compiled, *payload, scratch->of[s->format], out))
-        return true;
-    struct bytes encoded = {0};
-    bool printed = s->room->unencoded && s->room->unencoded(compiled, *payload, &encoded) &&
-                   s->room->print(compiled, bytes_slice(&encoded), scratch->of[s->format], out);
-    bytes_free(&encoded);
-    return printed;
+    return compiled && s->room->print &&
+           print_framed(s, s->room->print, compiled, *payload, scratch, out);
 }
 
 void schema_put_index(const struct schema *s, struct bytes *out)

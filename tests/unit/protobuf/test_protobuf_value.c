@@ -20,7 +20,8 @@
     "  optional group Gift = 7 { optional bool wrap = 1; } optional bytes raw = 8;\n"              \
     "  message Line { required string sku = 1; optional int32 n = 2; }\n"                          \
     "  enum State { NEW = 0; PAID = 1; } reserved 20; extensions 100 to 199; }\n"
-#define PLAIN "syntax = \"proto3\"; message Plain { string text = 1; int32 small_number = 2; }"
+#define PLAIN       "syntax = \"proto3\"; message Plain { string text = 1; int32 small_number = 2; }"
+#define KEYED(type) "syntax = \"proto3\"; message K { map<" type ", string> m = 1; }"
 
 static unsigned allocations;
 void *__real_mem_alloc(size_t n);
@@ -165,6 +166,12 @@ static void faults_are_named(void **state)
          SCHEMA_INVALID,
          ": has the field 20, which is reserved: it was removed from the schema (byte 2; in the "
          "schema /Order)"},
+        {KEYED("sfixed32"), "0a090dfeffffff1202c328", SCHEMA_INVALID,
+         "/m/-2: is not UTF-8 text (byte 7; in the schema /K/MEntry/value)"},
+        {KEYED("uint64"), "0a0f08ffffffffffffffffff011202c328", SCHEMA_INVALID,
+         "/m/18446744073709551615: is not UTF-8 text (byte 13; in the schema /K/MEntry/value)"},
+        {KEYED("fixed64"), "0a0d09ffffffffffffffff1202c328", SCHEMA_INVALID,
+         "/m/18446744073709551615: is not UTF-8 text (byte 11; in the schema /K/MEntry/value)"},
         {PLAIN, "0a02c328", SCHEMA_INVALID,
          "/text: is not UTF-8 text (byte 0; in the schema /Plain/text)"},
         {PLAIN, "7b2274657874223a2278227d", SCHEMA_MALFORMED,

@@ -1,6 +1,6 @@
 /* Pairs of schemas: which are the same for a serializer, and which changes alter stored values.
  * In the texts, ' stands for ". */
-#include "schema/schema.h"
+#include "schema/numbers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -219,6 +219,45 @@ static const struct {
     {"message M { required int32 a = 1; }", "message M { optional int32 b = 2; }", "", "required"},
     {KNOWN("timestamp") "message M { google.protobuf.Timestamp t = 1; }",
      KNOWN("duration") "message M { google.protobuf.Duration t = 1; }", "type", "type"},
+    /* Renamed and renumbered at once. */
+    {P3 "message M { string payer = 1; string payee = 2; }",
+     P3 "message M { string payee_id = 1; string payer_id = 2; }", "number", ""},
+    {P3 "message M { string note = 1; string payer = 2; }", P3 "message M { string payer_id = 1; }",
+     "number", ""},
+    {P3 "message M { string payer_id = 1; }", P3 "message M { string PayerID = 2; }", "number", ""},
+    {P3 "message M { string payer = 1; string payee = 2; }",
+     P3 "message M { string payer_id = 1; string payee_id = 2; }", "", ""},
+    {P3 "message M { string address = 1; }", P3 "message M { string billing_address = 2; }", "",
+     ""},
+    /* Defaults. */
+    {"message M { optional int32 a = 1 [default = 5]; }",
+     "message M { optional int32 a = 1 [default = 6]; }", "default", ""},
+    {"message M { optional string a = 1 [default = 'EUR']; }",
+     "message M { optional string a = 1; }", "default", ""},
+    {"message M { optional E e = 1; } enum E { A = 1; B = 2; }",
+     "message M { optional E e = 1; } enum E { B = 2; A = 1; }", "default", ""},
+    {P3 "message M { bool a = 1; }",
+     "package s; message M { optional bool a = 1 [default = true]; }", "default", ""},
+    {"message M { optional E e = 1; } enum E { A = 1; B = 2; }",
+     "message M { optional E e = 1 [default = A]; } enum E { B = 2; A = 1; }", "", ""},
+    {"message M { optional int32 a = 1 [default = 0x10]; optional double b = 2; optional bool c = "
+     "3; }",
+     "message M { optional int64 a = 1 [default = 16]; optional double b = 2 [default = 0.0]; "
+     "optional bool c = 3 [default = false]; }",
+     "", ""},
+    {"message M { required int32 a = 1 [default = 5]; }", "message M { required int32 a = 1; }", "",
+     ""},
+    /* Aliases. */
+    {RECORD(INT("a") "," INT("b")),
+     RECORD(WITH("a", "'int'", "'aliases':['b']") "," WITH("b", "'int'", "'aliases':['a']")),
+     "aliases", ""},
+    {RECORD(INT("a")),
+     RECORD(WITH("b", "'int'", "'aliases':['a']") "," WITH("a", "'int'", "'default':0")), "aliases",
+     ""},
+    {RECORD(INT("a")), RECORD(WITH("b", "'int'", "'aliases':['a','b']")), "", ""},
+    {RECORD(WITH("b", "'int'", "'aliases':['a']") "," INT("a")),
+     RECORD(WITH("b", "'long'", "'aliases':['a']") "," INT("a")), "", ""},
+    {CONNECT("MicroTimestamp"), LOGICAL("long", "timestamp-millis"), "logicalType", ""},
 };
 
 static void changes_that_alter_values(void **state)
@@ -235,6 +274,57 @@ static void changes_that_alter_values(void **state)
                 fail_msg("%s to %s (%d): %s", changes[i].older, changes[i].newer, plain,
                          first.rule);
         }
+        schema_unref(older);
+        schema_unref(newer);
+    }
+}
+
+static void harmless_changes_pass_in_both_directions(void **state)
+{
+    static const char *const pairs[][2] = {
+        {"'string'", LOGICAL("string", "uuid")},
+        {CONNECT("Timestamp"), LOGICAL("long", "timestamp-millis")},
+        {CONNECT("Timestamp"),
+         "{'type':'long','connect.name':'org.apache.kafka.connect.data.Timestamp'}"},
+        {P3 "message M { string id = 1; }",
+         P3 "message M { string legacy_id = 1; string id = 2; }"},
+        {P3 "message M { E e = 1; } enum E { NONE = 0; PAID = 1; }",
+         P3 "message M { E e = 1; } enum E { NONE = 0; PAID_OLD = 1; PAID = 2; }"},
+        {P3 "message Order { int32 n = 1; } message All { repeated Order o = 1; }",
+         P3 "message Sale { int32 n = 1; } message All { repeated Sale o = 1; }"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(pairs); i++) {
+        struct schema *a = compile(pairs[i][0]), *b = compile(pairs[i][1]);
+        bool takes = schema_format_of(a) == SCHEMA_AVRO || schema_takes(b, a, NULL);
+        if (!schema_reads(a, b, NULL) || !schema_reads(b, a, NULL) || !takes)
+            fail_msg("%s and %s", pairs[i][0], pairs[i][1]);
+        schema_unref(a);
+        schema_unref(b);
+    }
+}
+
+static void doubtful_numbers(void **state)
+{
+    static const struct {
+        const char *older, *newer;
+        bool kept;
+    } pairs[] = {
+        {P3 "message M { string from = 1; }", P3 "message M { string sender = 2; }", false},
+        {P3 "message M { int64 net = 1; }", P3 "message M { int64 fee = 1; int64 total = 2; }",
+         false},
+        {P3 "message M { I i = 1; } message I { reserved 1; }",
+         P3 "message M { I i = 1; } message I { bool b = 1; }", false},
+        {P3 "message M { string from = 1; }", P3 "message M { string sender = 1; }", true},
+        {P3 "message M { string from = 1; }", P3 "message M { reserved 1; string note = 2; }",
+         true},
+        {P3 "message M { string a = 1; }", P3 "message M { int32 a = 1; string b = 2; }", true},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(pairs); i++) {
+        struct schema *older = compile(pairs[i].older), *newer = compile(pairs[i].newer);
+        if (schema_keeps_numbers(newer, older, NULL) != pairs[i].kept)
+            fail_msg("%s to %s", pairs[i].older, pairs[i].newer);
         schema_unref(older);
         schema_unref(newer);
     }
@@ -264,6 +354,9 @@ static void bytes_without_a_length(void **state)
     assert_true(schema_print_indexed(s, &raw, &raw, scratch, &text));
     assert_true(schema_print_indexed(s, &encoded, &encoded, scratch, &text));
     assert_string_equal(bytes_cstr(&text), "\"raw\"\"raw\"");
+    bytes_clear(&text);
+    assert_true(schema_print_readable(s, &raw, &raw, scratch, &text));
+    assert_string_equal(bytes_cstr(&text), "\"raw\"");
     bytes_free(&text);
     schema_scratch_free(scratch);
     schema_unref(s);
@@ -275,6 +368,8 @@ int main(void)
         cmocka_unit_test(likeness),
         cmocka_unit_test(resolution_without_loss),
         cmocka_unit_test(changes_that_alter_values),
+        cmocka_unit_test(harmless_changes_pass_in_both_directions),
+        cmocka_unit_test(doubtful_numbers),
         cmocka_unit_test(a_recursive_first_message_may_be_renamed),
         cmocka_unit_test(bytes_without_a_length),
     };

@@ -1,0 +1,13 @@
+/* Changes to field numbers that may corrupt values, but that the schemas alone cannot tell from
+ * harmless ones. */
+#ifndef SCHEMA_NUMBERS_H
+#define SCHEMA_NUMBERS_H
+
+#include "schema/schema.h"
+
+/* Returns false if a field of `newer` may be an older one with a new name and number, or uses a
+ * number that `older` reserves. Always true for formats without field numbers. */
+bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,
+                          struct schema_conflicts *found);
+
+#endif
