@@ -62,11 +62,24 @@ bool adoption_made(const struct view_topic *t)
     return t->contract && list_has(t->contract->tag_names, ADOPTION_TAG);
 }
 
+bool adoption_is_allowed(const struct view *v, struct slice name)
+{
+    struct bytes subject = {0};
+    bool allowed = true;
+    for (int key = 0; key < 2 && allowed; key++) {
+        bytes_clear(&subject);
+        bytes_printf(&subject, "%.*s-%s", SLICE_FMT(name), key ? "key" : "value");
+        allowed = view_subject_mode(v, SLICE_NULL, bytes_slice(&subject)) == SUBJECT_READWRITE;
+    }
+    bytes_free(&subject);
+    return allowed;
+}
+
 bool adoption_is_due(const struct view *v, struct slice name, bool is_key)
 {
     const struct view_topic *t = view_topic_by_name(v, name);
     const struct view_version *value = adoption_version(v, name, false);
-    if (!t || t->deleted || !value || !view_adopting(v, name))
+    if (!t || t->deleted || !value || !view_adopting(v, name) || !adoption_is_allowed(v, name))
         return false;
     if (!t->contract)
         return true;

@@ -17,6 +17,9 @@ const struct view_version *adoption_version(const struct view *v, struct slice n
  * form. */
 bool adoption_topic_of(struct slice context, struct slice subject, struct slice *name,
                        bool *is_key);
+/* Do the modes of the topic's subjects allow a policy to give it a contract? They do not while the
+ * registry is read-only, or while further versions are being imported. */
+bool adoption_is_allowed(const struct view *v, struct slice name);
 /* A schema was registered for the topic's values or keys. Must a policy now give the topic a
  * contract, or add the key schema to the contract that it created? */
 bool adoption_is_due(const struct view *v, struct slice name, bool is_key);

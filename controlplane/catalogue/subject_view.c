@@ -135,8 +135,9 @@ enum subject_mode view_subject_mode(const struct view *v, struct slice context, 
 {
     const struct view_subject *s[3];
     size_t n = scopes(v, context, name, s);
-    if (n && s[n - 1]->mode == SUBJECT_READONLY_OVERRIDE)
-        return SUBJECT_READONLY_OVERRIDE;
+    for (size_t i = 0; i < n; i++)
+        if (s[i]->mode == SUBJECT_READONLY_OVERRIDE)
+            return SUBJECT_READONLY_OVERRIDE;
     for (size_t i = 0; i < n; i++)
         if (s[i]->mode != SUBJECT_UNSET)
             return s[i]->mode;

@@ -98,7 +98,7 @@ static bool adopt(struct plan *p, struct slice name, struct slice text)
 {
     struct request_document d = {0};
     struct document_errors errors = {0};
-    bool complete = adoption_version(p->v, name, false) != NULL;
+    bool complete = adoption_version(p->v, name, false) && adoption_is_allowed(p->v, name);
     bool required = !view_name_ungoverned(p->v, name);
     size_t first = 0;
     prepare(p, text, &d, &errors);

@@ -205,10 +205,12 @@ void registry_put_text(struct registry_ctx *x, const struct view_schema *s);
 /* ---- level.c ---- */
 enum schema_level registry_level(const struct view *v, struct registry_name name);
 /* Checks `newer` against the subject's live versions, or against `only` if that is set. Messages
- * are also written to w unless it is NULL. */
+ * are also written to w unless it is NULL. `metadata` is that of the new version, which selects its
+ * compatibility group; if it is empty, the latest version's is inherited. */
 bool registry_compatible(struct registry_ctx *x, struct registry_name name,
                          const struct view_subject *s, const struct view_version *only,
-                         const struct schema *newer, struct bytes *reasons, struct json_writer *w);
+                         const struct schema *newer, struct slice metadata, struct bytes *reasons,
+                         struct json_writer *w);
 
 /* ---- route handlers, one for each row of routes.def ---- */
 #define REGISTRY_ROUTE(operation, ...) void registry_##operation(struct registry_ctx *x);

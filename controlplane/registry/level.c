@@ -98,19 +98,62 @@ static bool compare(struct comparison *c, enum schema_level level, const struct 
     return back && forth;
 }
 
+/* A string member of a JSON object, or of its member `within` if that is not NULL. Returns
+ * SLICE_NULL if there is none. */
+static struct slice text_member(struct arena *a, struct slice json, const char *within,
+                                struct slice name)
+{
+    struct json_doc doc = {0};
+    uint32_t at = json.n && json_parse(&doc, json, NULL, NULL) == 0 ? 0 : JSON_NONE;
+    if (within && json_type(&doc, at) == JSON_OBJECT)
+        at = json_get(&doc, at, within);
+    at = json_type(&doc, at) == JSON_OBJECT ? json_get_slice(&doc, at, name) : JSON_NONE;
+    struct slice text =
+        json_type(&doc, at) == JSON_STRING ? arena_copy(a, json_string(&doc, at, a)) : SLICE_NULL;
+    json_free(&doc);
+    return text;
+}
+
+/* The metadata property that divides a subject's versions into groups; empty: none. */
+static struct slice group_property(struct registry_ctx *x, struct registry_name name)
+{
+    const struct registry_name scope[] = {name, {.context = name.context}, {.context = SLICE_NULL}};
+    struct slice property = SLICE_NULL;
+    for (size_t i = 0; i < sizeof scope / sizeof *scope && !property.n; i++) {
+        const struct view_subject *s =
+            view_subject_by_name(x->view, scope[i].context, scope[i].name);
+        if (s)
+            property = text_member(x->arena, s->config, NULL, SLICE_LIT("compatibilityGroup"));
+    }
+    return property;
+}
+
+/* Versions without the property form one group. */
+static struct slice group_of(struct registry_ctx *x, struct slice property, struct slice metadata)
+{
+    return property.n ? text_member(x->arena, metadata, "properties", property) : SLICE_NULL;
+}
+
 bool registry_compatible(struct registry_ctx *x, struct registry_name name,
                          const struct view_subject *s, const struct view_version *only,
-                         const struct schema *newer, struct bytes *reasons, struct json_writer *w)
+                         const struct schema *newer, struct slice metadata, struct bytes *reasons,
+                         struct json_writer *w)
 {
     enum schema_level level = registry_level(x->view, name);
     bool transitive = schema_level_is_transitive(level);
     struct comparison c = {.x = x, .newer = newer, .reasons = reasons, .w = w};
     bool fits = true, is_key;
     c.contract = view_subject_topic(x->view, name.context, name.name, &is_key) != NULL;
+    /* A client must not escape a contract's level by naming a new group. */
+    struct slice property = c.contract ? SLICE_NULL : group_property(x, name);
+    const struct view_version *latest = s ? registry_latest(s, false) : NULL;
+    struct slice group =
+        group_of(x, property, metadata.n || !latest ? metadata : latest->schema->metadata);
     c.found.cap = REGISTRY_CONFLICTS_MAX;
     c.found.item = mem_zalloc(c.found.cap, sizeof *c.found.item);
     for (size_t i = s ? s->versions_n : 0; level != LEVEL_NONE && i--;) {
-        if (s->version[i].deleted || (only && &s->version[i] != only))
+        if (s->version[i].deleted || (only && &s->version[i] != only) ||
+            !slice_eq(group, group_of(x, property, s->version[i].schema->metadata)))
             continue;
         fits &= compare(&c, level, &s->version[i]);
         if (!transitive)

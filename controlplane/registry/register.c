@@ -57,7 +57,8 @@ static void answer_compatible(struct registry_ctx *x, struct registry_name name,
     json_begin_array(&list);
     if (!compiles)
         json_put_string(&list, problem);
-    bool fits = compiles && registry_compatible(x, name, s, only, newer, &reasons, &list);
+    bool fits =
+        compiles && registry_compatible(x, name, s, only, newer, r.metadata, &reasons, &list);
     json_end_array(&list);
     registry_json(x, &w);
     json_begin_object(&w);
@@ -199,7 +200,7 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
         view_subject_topic(x->view, name.context, name.name, &x->out->is_key);
     struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
     bool accept = rules.proposals == PROPOSALS_COMPATIBLE &&
-                  registry_compatible(x, name, s, NULL, newer, &reasons, NULL) &&
+                  registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL) &&
                   !registry_drops_validation(x, s, newer);
     if (accept || !registry_proposed(x, name, r)) {
         registry_change(x, SUBJECT_PROPOSE, name, s, r);
@@ -236,7 +237,7 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
             fill_from(x, s, r);
         if (!r->id && is_next(s, r->version))
             r->version = 0;
-        if (!import && !registry_compatible(x, name, s, NULL, newer, &reasons, NULL)) {
+        if (!import && !registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL)) {
             registry_fail(x, INCOMPATIBLE,
                           "Schema being registered is incompatible with an earlier schema for "
                           "subject \"%.*s\", details: [%.*s]",

@@ -53,10 +53,8 @@ static int number_of(const cJSON *object, const char *member)
     return cJSON_IsNumber(v) ? v->valueint : 0;
 }
 
-static bool keep(struct import *m, size_t subject, cJSON *schema, bool deleted)
+static void keep(struct import *m, size_t subject, cJSON *schema, bool deleted)
 {
-    if (m->n == VERSIONS_MAX)
-        return false;
     if (m->n == m->cap) {
         m->cap = m->cap ? m->cap * 2 : 256;
         m->item = mem_realloc(m->item, m->cap * sizeof *m->item);
@@ -66,7 +64,6 @@ static bool keep(struct import *m, size_t subject, cJSON *schema, bool deleted)
                                      .version = number_of(schema, "version"),
                                      .deleted = deleted,
                                      .schema = schema};
-    return true;
 }
 
 static bool has_number(const cJSON *list, int number)
@@ -93,6 +90,14 @@ static int read_subject(struct import *m, size_t i)
     cJSON *all =
         status ? source_list(&m->source, bytes_cstr(&path), VERSIONS_PAGE_LEAST, &status) : NULL;
     const cJSON *v, *list = all ? all : living;
+    int rc = 0;
+    if (m->n + (size_t)cJSON_GetArraySize(list) > VERSIONS_MAX) {
+        rc = cli_fail(
+            CLI_REFUSED,
+            "%s has more than %d versions, which is the limit of an import; nothing was imported",
+            https_host(m->source.server), VERSIONS_MAX);
+        list = NULL;
+    }
     cJSON_ArrayForEach(v, list)
     {
         bool deleted = !has_number(living, v->valueint);
@@ -101,13 +106,16 @@ static int read_subject(struct import *m, size_t i)
         cJSON *schema = status ? source_get(&m->source, bytes_cstr(&path), &status) : NULL;
         if (schema == NULL && status == 0)
             break;
-        if (schema != NULL && !keep(m, i, schema, deleted))
-            break;
+        if (schema != NULL)
+            keep(m, i, schema, deleted);
+        else
+            (void)fprintf(stderr, "left out: %s: version %d is listed, but does not exist\n",
+                          subject_name(m, i), v->valueint);
     }
     cJSON_Delete(living);
     cJSON_Delete(all);
     bytes_free(&path);
-    return status == 0 ? CLI_UNREACHABLE : 0;
+    return status == 0 ? CLI_UNREACHABLE : rc;
 }
 
 /* Referenced schemas are older, so they usually have smaller IDs. */
@@ -347,9 +355,9 @@ static int delete_versions(struct import *m)
  * target has stored. */
 static void tell_settings(const char *name, const cJSON *sent, const cJSON *kept)
 {
-    static const char *const unused[] = {"compatibilityGroup", "compatibilityPolicy",
-                                         "defaultMetadata",    "overrideMetadata",
-                                         "defaultRuleSet",     "overrideRuleSet"};
+    static const char *const unused[] = {
+        "validateFields",   "validateRules",  "compatibilityPolicy", "defaultMetadata",
+        "overrideMetadata", "defaultRuleSet", "overrideRuleSet"};
     for (const cJSON *v = sent->child; v != NULL; v = v->next) {
         if (cJSON_IsNull(v) || cJSON_IsFalse(v))
             continue;
@@ -361,6 +369,26 @@ static void tell_settings(const char *name, const cJSON *sent, const cJSON *kept
                               "warning: %s: %s is imported, but is not applied to new versions\n",
                               name, v->string);
     }
+}
+
+static void tell_rules(const struct import *m)
+{
+    const char *first = NULL;
+    size_t n = 0;
+    for (size_t i = 0; i < m->n; i++) {
+        const cJSON *rules = cJSON_GetObjectItemCaseSensitive(m->item[i].schema, "ruleSet");
+        if (m->skipped[m->item[i].subject] || !cJSON_IsObject(rules) || !rules->child)
+            continue;
+        if (n++ == 0)
+            first = subject_name(m, m->item[i].subject);
+    }
+    if (n > 0)
+        (void)fprintf(stderr,
+                      "warning: versions with a rule set: %zu, the first in %s. Writ stores their "
+                      "rules and metadata for clients, "
+                      "but does not enforce them: a record that violates a rule, or that a rule "
+                      "should have encrypted, is accepted\n",
+                      n, first);
 }
 
 /* Copies the explicit settings, if any, of a subject, a context (":.dev:") or the registry (""). */
@@ -517,6 +545,7 @@ int registry_import_run(struct cli *c)
         int deleted = delete_versions(&m);
         int settings = copy_settings(&m); /* also ends mode IMPORT */
         rc = rc ? rc : deleted ? deleted : settings;
+        tell_rules(&m);
     }
     if (rc == 0)
         (void)printf("%u versions of %d subjects are here with their ids%s.\n", m.made,

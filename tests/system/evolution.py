@@ -206,7 +206,11 @@ def test_check_knows_older_versions() -> None:
                 assert plan.returncode == check.returncode == code and plan.stderr == check.stderr, (plan, check)
                 assert [line for line in plan.stdout.splitlines() if line.startswith("impact")] == \
                        [line for line in check.stdout.splitlines() if line.startswith("impact")], (plan, check)
-            assert "older versions are not known" in writ("check", "-f", "new.json", "--against", "documents.yaml").stdout
+            partial = writ("check", "-f", "new.json", "--against", "documents.yaml")
+            assert "older versions are not known" in partial.stdout and "check is incomplete" in partial.stderr, partial
+            assert partial.returncode == 0
+            for export, wanted in ("documents.yaml", 1), ("export.yaml", code):
+                assert writ("check", "-f", "new.json", "--against", export, "--strict").returncode == wanted
         assert "Nothing to change" in writ("apply", "-f", "export.yaml", "--data", n.data).stdout
 
         # The level is a policy's, and the oldest version has a reference.
@@ -220,6 +224,32 @@ def test_check_knows_older_versions() -> None:
         save("new.json", json.dumps([contract(record(part, {"name": "note", "type": "string"}), "by.policy")]))
         check = writ("check", "-f", "new.json", "--against", "export.yaml")
         assert check.returncode == 1 and "breaks-schema" in check.stdout + check.stderr, check
+
+
+def test_comments_numbers_groups_and_modes() -> None:
+    def major(number: int) -> dict[str, Any]:
+        return {"metadata": {"properties": {"major": str(number)}}}
+
+    with Cluster("--governance", "on") as n:
+        commented = '// An order\n{"type": "record", /* x */ "name": "O", "doc": "http://a", "fields": []}'
+        document = contract(commented, compatibility="BACKWARD")
+        n.apply({**document, "key": {"format": "avro", "schema": commented}})
+        assert json.loads(n.latest()["schema"])["doc"] == json.loads(n.latest("o-key")["schema"])["doc"] == "http://a"
+        n.apply(contract(USER % "string from = 1;", "u", compatibility="FULL"))
+        assert "schema.numbers: at /User/sender" in n.plan(contract(USER % "string sender = 2;", "u", compatibility="FULL"))
+
+        assert n.http("PUT", "/config", {"compatibilityGroup": "major"})[0] == 200
+        assert n.register("g", "int", **major(1))["version"] == 1
+        assert n.register("g", "string")["error_code"] == n.register("g", "string", **major(1))["error_code"] == 40901
+        assert n.post("/compatibility/subjects/g/versions", "string", **major(2))["is_compatible"]
+        assert n.register("g", "string", **major(2))["version"] == 2
+        assert n.register("g", "bytes", **major(1))["error_code"] == 40901
+        assert n.register("g", "long", **major(1))["version"] == 3
+        assert not n.post("/compatibility/subjects/o-value/versions", "string", **major(2))["is_compatible"]
+
+        for scope, mode in (":.dev:s", "READWRITE"), (":.dev:", "READONLY_OVERRIDE"):
+            assert n.http("PUT", f"/mode/{scope}", {"mode": mode})[0] == 200
+        assert n.register(":.dev:s", "int")["error_code"] == 42205
 
 
 def test_plain_subjects() -> None:

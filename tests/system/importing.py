@@ -60,7 +60,7 @@ class Source(http.server.ThreadingHTTPServer):
             case ["subjects"]:
                 return list(self.subjects)[int(query.get("offset", 0)):][:PAGE]
             case ["subjects", name, "versions"]:
-                return list(range(1, len(self.subjects[name]) + 1))
+                return list(range(1 + int(query.get("offset", 0)), len(self.subjects[name]) + 1))
             case ["subjects", name, "versions", version]:
                 schema_id, schema, more = self.subjects[name][int(version) - 1]
                 return {"subject": name, "version": int(version), "id": schema_id, "schema": json.dumps(schema), **more}
@@ -138,10 +138,20 @@ def test_settings_pages_and_failures() -> None:
             assert done.returncode == code and ("does not accept the credentials" in done.stderr) == (code != 0), done.stderr
         assert not source.failures and n.http("GET", "/subjects")[1] == list(subjects)
         assert "defaultRuleSet is imported, but is not applied" in done.stderr and "s2: the setting later" in done.stderr
+        assert "rule set: 1, the first in s0" in done.stderr and "compatibilityGroup" not in done.stderr, done.stderr
         assert n.http("GET", "/config")[1] == source.config[""] and n.http("GET", "/config/s4")[1] == source.config["s4"]
         assert n.http("GET", "/subjects/old-name/versions/latest")[1]["id"] == 2
         first, second = (n.http("GET", f"/subjects/s0/versions/{v}")[1] for v in (1, 2))
         assert (first["metadata"], first["ruleSet"]) == (metadata, RULES) and "metadata" not in second
+
+
+def test_too_many_versions() -> None:
+    """Each list is within its own limit."""
+    version = (1, "int", {})
+    with node.Node() as n, Source({"a": [version], "b": [version] * 1000000}) as source:
+        done = source.import_into(n)
+        assert done.returncode == 1 and "more than 1000000 versions" in done.stderr, done
+        assert n.http("GET", "/subjects")[1] == []
 
 
 if __name__ == "__main__":
