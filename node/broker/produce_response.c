@@ -214,14 +214,13 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     produce_refuse(b, part, error, message);
 }
 
-/* Recognizes Kafka Streams, Kafka Connect and Flink by their producers' client IDs. */
+/* Recognizes the producers that lose nothing if a valid record fails as an invalid one: Kafka
+ * Connect treats all such errors alike, and Flink's transactional sink fails as a whole. Kafka
+ * Streams is not among them, because its exception handlers skip records by the error's type. */
 static bool is_framework(struct slice client_id)
 {
-    static const char *const parts[] = {"-StreamThread-", "connector-producer-", "flink"};
-    for (size_t i = 0; client_id.n && i < sizeof parts / sizeof *parts; i++)
-        if (memmem(client_id.p, client_id.n, parts[i], strlen(parts[i])))
-            return true;
-    return false;
+    return slice_starts(client_id, SLICE_LIT("connector-producer-")) ||
+           slice_starts(client_id, SLICE_LIT("producer-flink"));
 }
 
 /* For a record that the response does not list, Java's producer reports a fixed text without the

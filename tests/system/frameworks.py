@@ -272,6 +272,26 @@ def test_optional_adoption_never_fails_a_request() -> None:
         assert document(n, "try.a")["mode"] == "quarantine"
 
 
+def test_modes_hold_adoption_back() -> None:
+    with node.Node(*GOVERNED) as n:
+        for name in ("app.a", "app.b"):
+            register(n, name + "-value", record(ID))
+        apply(n, policy("app.", adopt={"team": "data"}, proposals="compatible"))
+        for mode, name in (("READONLY", "app.a"), ("IMPORT", "app.b")):
+            assert n.http("PUT", "/mode?force=true", {"mode": mode})[0] == 200
+            assert create(n, name)[0] == 0
+            register(n, name + "-value", record(ID))
+            assert document(n, name) is None
+        assert n.http("PUT", "/mode", {"mode": "READWRITE"})[0] == 200
+        for subject, schema in (("app.a-value", record(ID)), ("app.a-key", record(ID, name="K"))):
+            register(n, subject, schema)
+        assert document(n, "app.a")["key"]["format"] == "avro"
+
+        register(n, "app.a-key", record(ID, NOTE, name="K"))
+        node.wait(lambda: "key.moves" in n.log())
+        node.wait(lambda: "key.moves" in writ(n, "audit").stdout)
+
+
 def test_adoption_with_permissions() -> None:
     """The application needs the permissions to create and write, and is no member of the team."""
     with node.Node(*GOVERNED) as n:
@@ -413,24 +433,31 @@ def test_policy_does_not_drop_validation() -> None:
         register(n, "proto-value", proto % "int32 id = 1; int32 more = 2;", schemaType="PROTOBUF")
         register(n, "json-value", row(id={"type": "number"}, at=row(id={"anyOf": [text, {"type": "null"}]})),
                  schemaType="JSON")
+        scalars = [{"type": name} for name in ("string", "null", "number", "boolean")]
+        apply(n, contract("wide", row(id=text), format="json"))
+        register(n, "wide-value", row(id={"anyOf": scalars}), schemaType="JSON")
+        apply(n, contract("wider", row(id={"type": ["string", "null", "number", "boolean", "array"]}), format="json"))
+        assert offer(n, "wider-value", row(id={}), schemaType="JSON")[0] == 422
 
 
 def test_neighbours() -> None:
     with node.Node(*GOVERNED) as n:
         apply(n, contract("rows", record(ID), framing="none"))
         records = [(None, b"\2")] * 7 + [(None, b"")] + [(None, b"\2")] * 2
-        code, message, errors = produce(n, "rows", *records)
-        assert code == INVALID_RECORD and errors == {7: message}, errors
+        # Java gives every listed record the type of an invalid one, which these clients may skip.
+        for client in ("app", "app-1f-StreamThread-1-producer", "flink-feeder"):
+            code, message, errors = produce(n, "rows", *records, client=client)
+            assert code == INVALID_RECORD and errors == {7: message}, errors
         verdict = str(message)
-        for client in ("app-1f-StreamThread-1-producer", "connector-producer-shop-0", "producer-flink-job-0-1"):
+        for client in ("connector-producer-shop-0", "producer-flink-job-0-1"):
             code, message, errors = produce(n, "rows", *records, client=client)
             assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
             assert code == INVALID_RECORD and "another of the 10 records" in str(message) and verdict in str(message)
         produce(n, "rows", *records, (None, b""))
-        node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 6)
+        node.wait(lambda: len(n.http("GET", "/v1/rejections")[1]["items"]) >= 7)
         entries = n.http("GET", "/v1/rejections?order=asc")[1]["items"]
-        assert [e["neighbours"] for e in entries] == [9, 9, 9, 9, 9, 0], entries
-        assert "shared a batch with these: 45" in writ(n, "rejections").stderr
+        assert [e["neighbours"] for e in entries] == [9, 9, 9, 9, 9, 9, 0], entries
+        assert "shared a batch with these: 54" in writ(n, "rejections").stderr
 
 
 def test_version_numbers_agree() -> None:
