@@ -44,6 +44,12 @@ struct admit_spared {
     uint32_t count;
 };
 
+/* An invalid record that the contract's mode has let pass. */
+struct admit_violation {
+    int32_t index;
+    struct verdict verdict;
+};
+
 /* By what a record is stored once: a BLAKE2b of 128 bits. */
 struct admit_id {
     bool present;
@@ -64,6 +70,7 @@ struct admit_job {
     bool base_is_final; /* it was the batch's turn when it was noted */
     int64_t base_offset;
     bool redrives;          /* the records come back from the quarantine */
+    bool lists_violations;  /* in `violation` */
     bool principal_granted; /* found by admit_judge */
     struct buf *buf;        /* owned reference */
     struct slice batch;
@@ -92,6 +99,8 @@ struct admit_job {
     size_t spared_n;
     uint32_t spared_code[VERDICT_CODE_COUNT]; /* records, by what they break */
     uint32_t spared_twice;                    /* so many of them stand under two codes */
+    struct admit_violation *violation;        /* owned; one for each such record, in their order */
+    size_t violations_n;
     /* Mode quarantine, when records break the contract: those, and the batch without them. Owned; a
      * batch each. away_set: which ones they are, never 0. */
     struct buf *away, *kept;
@@ -148,7 +157,10 @@ typedef void (*admit_signature_seen)(void *arg, int32_t offset_delta,
                                      const struct judge_signature *signature);
 int admit_signatures(struct slice batch, struct admit_scratch *scratch, admit_signature_seen seen,
                      void *arg, struct err *err);
-/* The same for the ids of a contract with `once`. */
+/* Reads the record's idempotency header (wire/outcome.h). */
+void admit_idempotency_id(const struct wire_record *record, struct admit_id *out);
+/* Like admit_signatures, for the ids of a contract with `once`, or for idempotency headers if `c`
+ * is NULL. */
 typedef void (*admit_id_seen)(void *arg, int32_t offset_delta, const struct admit_id *id);
 int admit_ids(const struct wire_batch *batch, const struct contract *c,
               struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err);

@@ -2,6 +2,9 @@
  * client and for one read from the log. */
 #include "admit/scratch.h"
 
+#include "base/codec.h"
+#include "wire/outcome.h"
+
 #include <sodium.h>
 
 static void id_of_bytes(struct slice bytes, struct admit_id *out)
@@ -40,6 +43,15 @@ void admit_id_of(const struct contract *c, const struct wire_record *record, str
     }
 }
 
+void admit_idempotency_id(const struct wire_record *record, struct admit_id *out)
+{
+    _Static_assert(sizeof out->bytes == WIRE_IDEMPOTENCY_BYTES, "the header holds one ID");
+    struct slice value = header_value(record, SLICE_LIT(WIRE_IDEMPOTENCY_HEADER));
+    size_t n = 0;
+    out->present = value.n > 0 && base64url_get(value, out->bytes, sizeof out->bytes, &n) &&
+                   n == sizeof out->bytes;
+}
+
 int admit_ids(const struct wire_batch *batch, const struct contract *c,
               struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err)
 {
@@ -55,7 +67,10 @@ int admit_ids(const struct wire_batch *batch, const struct contract *c,
         return code;
     wire_record_iter_init(&it, records, batch, false);
     while ((code = wire_record_next(&it, &record, err)) == 1) {
-        admit_id_of(c, &record, &id);
+        if (c)
+            admit_id_of(c, &record, &id);
+        else
+            admit_idempotency_id(&record, &id);
         if (id.present)
             seen(arg, record.offset_delta, &id);
     }

@@ -12,10 +12,22 @@ static bool is_kind(const struct admit_spared *s, const struct verdict *v)
            strcmp(s->first.verdict.path, v->path) == 0;
 }
 
+static void list_violation(struct admit_job *job, int32_t index, const struct verdict *verdict)
+{
+    size_t n = job->violations_n;
+    if (n > 0 && job->violation[n - 1].index == index)
+        return;
+    if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
+        job->violation = mem_realloc(job->violation, (n ? 2 * n : 1) * sizeof *job->violation);
+    job->violation[job->violations_n++] = (struct admit_violation){index, *verdict};
+}
+
 void admit_spare(struct admit_job *job, const struct wire_record *record,
                  const struct verdict *verdict)
 {
     job->spared_code[verdict->code]++;
+    if (job->lists_violations)
+        list_violation(job, admit_place(job, record->index), verdict);
     for (size_t i = 0; i < job->spared_n; i++) {
         if (is_kind(&job->spared[i], verdict)) {
             job->spared[i].count++;

@@ -38,12 +38,13 @@ struct broker_config {
     int32_t default_replicas;  /* 0: as many as there are nodes, at most 3 */
     int64_t max_request_bytes; /* a frame; enforced by the runtime, told in errors */
     int64_t fetch_max_bytes;
-    uint64_t replay_memory_bytes; /* bound of the replay memory of signed topics */
-    uint64_t once_memory_bytes;   /* ... and of the ids that are stored once; 0: 256 MiB */
-    uint64_t broker_epoch;        /* of this life's registration; EVENT_EPOCH changes it */
-    int64_t replica_lag_ms;       /* a follower that has not caught up for so long leaves the ISR;
-                                   * 0: 10 s */
-    int64_t replica_wait_ms;      /* of a follower's long poll; 0: 500 ms */
+    uint64_t replay_memory_bytes;  /* bound of the replay memory of signed topics */
+    uint64_t once_memory_bytes;    /* ... and of the ids that are stored once; 0: 256 MiB */
+    int64_t idempotency_window_ms; /* how long idempotency keys are remembered; 0: 15 min */
+    uint64_t broker_epoch;         /* of this life's registration; EVENT_EPOCH changes it */
+    int64_t replica_lag_ms;        /* a follower that has not caught up for so long leaves the ISR;
+                                    * 0: 10 s */
+    int64_t replica_wait_ms;       /* of a follower's long poll; 0: 500 ms */
     int64_t replica_fetch_max_bytes; /* of one answer to a follower; 0: 16 MiB */
     /* Of a round of compaction (log/clean.h); 0: 128 MiB, 4 MiB. */
     uint64_t compaction_memory_bytes, compaction_step_bytes;

@@ -7,6 +7,7 @@
 #include "broker/once.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
+#include "broker/outcomes.h"
 #include "broker/sequence.h"
 #include "broker/txn_outcome.h"
 
@@ -132,6 +133,25 @@ static enum once_result firsts_decide(struct produce_part *part, const struct fi
     return ONCE_JUDGE;
 }
 
+/* For a producer that removes the repeats itself. `asked`: other partitions were queried. */
+static enum once_result firsts_list(struct broker *b, struct produce_part *part,
+                                    const struct firsts *f, bool asked)
+{
+    const struct admit_job *job = part->job;
+    for (int32_t i = 0; (size_t)i < job->signatures_n; i++) {
+        const uint8_t *id = job->id_of[i].bytes;
+        if (f->offset[i] < 0)
+            continue;
+        if (asked && once_ask_found(part, id) >= 0)
+            outcomes_list_copy(part, i, WIRE_OUTCOME_DUPLICATE, -1);
+        else if (once_memory_find(b, part->partition, id) == f->offset[i])
+            outcomes_list_copy(part, i, WIRE_OUTCOME_DUPLICATE, f->offset[i]);
+        else
+            outcomes_list_copy(part, i, WIRE_OUTCOME_LATER, -1);
+    }
+    return ONCE_LISTED;
+}
+
 static enum once_result once_find(struct broker *b, struct produce_part *part, struct firsts *f,
                                   const char **why)
 {
@@ -140,11 +160,14 @@ static enum once_result once_find(struct broker *b, struct produce_part *part, s
     *why = in_open;
     if (fate != TXN_OUTCOME_COUNTS)
         return fate == TXN_OUTCOME_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
-    if (f->news > 0 && t->contract->once.replay == REPLAY_TOPIC && t->partitions_n > 1) {
+    bool asks = f->news > 0 && t->contract->once.replay == REPLAY_TOPIC && t->partitions_n > 1;
+    if (asks) {
         enum once_result result = firsts_ask(b, part, f, why);
         if (result != ONCE_STORE)
             return result;
     }
+    if (f->repeats > 0 && outcomes_are_wanted(part))
+        return firsts_list(b, part, f, asks);
     *why = no_room;
     return f->full && f->news > 0 ? ONCE_PUT_OFF : firsts_decide(part, f);
 }

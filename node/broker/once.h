@@ -9,6 +9,7 @@
 enum once_result {
     ONCE_STORE,   /* store the job's batch; its IDs fit in memory */
     ONCE_REPEAT,  /* store nothing; base_offset and needed_offset are set */
+    ONCE_LISTED,  /* store nothing; the part's outcomes list the repeats */
     ONCE_JUDGE,   /* the pool must remove the records the job marks */
     ONCE_WAIT,    /* wait for the disk or other nodes; keeps its place */
     ONCE_PUT_OFF, /* retriable error; the reason is in *why */

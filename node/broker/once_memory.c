@@ -2,6 +2,7 @@
 #include "broker/txn_outcome.h"
 
 #include "base/log.h"
+#include "wire/outcome.h"
 
 /* ---- queue of partitions with unread records ---- */
 
@@ -32,6 +33,8 @@ static void memory_begin_anew(struct broker *b, struct once_memory *m)
 {
     txn_once_free(m->ids);
     m->ids = txn_once_new(&b->once.budget, &m->partition->topic->once_bytes, broker_random(b));
+    if (m->of_keys)
+        txn_once_match_prefix(m->ids, WIRE_IDEMPOTENCY_ID_BYTES);
     m->known_to = -1;
     m->led_epoch = -1;
     m->stuck = false;
@@ -40,9 +43,20 @@ static void memory_begin_anew(struct broker *b, struct once_memory *m)
 
 /* ---- lifecycle ---- */
 
-void once_memory_free(struct broker *b, struct partition *p)
+static struct once_memory *memory_new(struct broker *b, struct partition *p)
 {
-    struct once_memory *m = p->once;
+    struct once_memory *m = MEM_NEW(struct once_memory);
+    m->partition = p;
+    m->next = b->once.all;
+    if (m->next)
+        m->next->prev = m;
+    b->once.all = m;
+    return m;
+}
+
+static void memory_free(struct broker *b, struct once_memory **owner)
+{
+    struct once_memory *m = *owner;
     if (!m)
         return;
     memory_leave_line(b, m);
@@ -51,7 +65,13 @@ void once_memory_free(struct broker *b, struct partition *p)
         m->next->prev = m->prev;
     txn_once_free(m->ids);
     mem_free(m);
-    p->once = NULL;
+    *owner = NULL;
+}
+
+void once_memory_free(struct broker *b, struct partition *p)
+{
+    memory_free(b, &p->once);
+    memory_free(b, &p->keys);
 }
 
 int64_t once_memory_retention_ms(const struct view_topic *t)
@@ -66,17 +86,11 @@ void once_memory_apply(struct broker *b, struct partition *p)
     const struct view_topic *t = p->topic->view;
     struct once_memory *m = p->once;
     if (!t->governed || t->contract->once.id == ONCE_NONE) {
-        once_memory_free(b, p);
+        memory_free(b, &p->once);
         return;
     }
-    if (!m) {
-        m = p->once = MEM_NEW(struct once_memory);
-        m->partition = p;
-        m->next = b->once.all;
-        if (m->next)
-            m->next->prev = m;
-        b->once.all = m;
-    }
+    if (!m)
+        m = p->once = memory_new(b, p);
     uint64_t rule = hash_bytes(t->contract->once.header, (uint64_t)t->contract->once.id);
     if (rule != m->rule || t->contract->once.window_ms > m->window_ms)
         memory_begin_anew(b, m);
@@ -89,17 +103,28 @@ static bool memory_is_led(const struct once_memory *m)
     return m->partition->lead && m->led_epoch == m->partition->leader_epoch;
 }
 
+static void memory_moved(struct broker *b, struct once_memory *m)
+{
+    if (memory_is_led(m)) /* transaction markers have no IDs */
+        m->known_to = plog_end_offset(m->partition->log);
+    memory_line_up(b, m);
+}
+
 void once_memory_moved(struct broker *b, struct partition *p)
 {
-    if (memory_is_led(p->once)) /* transaction markers have no IDs */
-        p->once->known_to = plog_end_offset(p->log);
-    memory_line_up(b, p->once);
+    if (!p->lead)
+        memory_free(b, &p->keys);
+    if (p->keys)
+        memory_moved(b, p->keys);
+    if (p->once)
+        memory_moved(b, p->once);
 }
 
 void once_memory_truncated(struct broker *b, struct partition *p)
 {
     struct once_memory *m = p->once;
     int64_t end = plog_end_offset(p->log);
+    memory_free(b, &p->keys);
     if (!m)
         return;
     txn_once_truncate(m->ids, end);
@@ -111,6 +136,8 @@ void once_memory_bypassed(struct partition *p)
 {
     if (p->once)
         p->once->led_epoch = -1;
+    if (p->keys)
+        p->keys->led_epoch = -1;
 }
 
 void once_memory_reload(struct broker *b)
@@ -213,7 +240,7 @@ static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *i
 static int reading_reserve(struct memory_reading *r, size_t n)
 {
     struct partition *p = r->m->partition;
-    bool enforces = p->lead && p->topic->view->contract->mode != MODE_SHADOW;
+    bool enforces = p->lead && (r->m->of_keys || p->topic->view->contract->mode != MODE_SHADOW);
     if (enforces ? txn_once_reserve_stored(r->m->ids, n) : txn_once_reserve(r->m->ids, n))
         return 0;
     once_memory_note_full(r->b, p->topic);
@@ -229,11 +256,14 @@ static bool reading_batch(void *arg, int64_t base_offset, struct slice bytes)
     r->base_offset = base_offset;
     r->stored_ms = code ? 0 : batch_stored_ms(r->b, &batch);
     bool counts = !code && r->stored_ms >= memory_since_ms(r->b, m);
+    if (counts && m->of_keys) /* only uncompressed batches can list outcomes */
+        counts = wire_batch_codec(&batch) == WIRE_CODEC_NONE &&
+                 batch.records_count <= WIRE_OUTCOME_RECORDS_MAX;
     if (counts)
         code = reading_reserve(r, (size_t)batch.records_count);
     if (counts && !code)
-        code = admit_ids(&batch, m->partition->topic->view->contract, broker_scratch(r->b),
-                         reading_id, r, &r->err);
+        code = admit_ids(&batch, m->of_keys ? NULL : m->partition->topic->view->contract,
+                         broker_scratch(r->b), reading_id, r, &r->err);
     if (code) {
         txn_once_truncate(m->ids, m->known_to);
         m->stuck = true;
@@ -264,9 +294,9 @@ static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t byte
     return r.left_bytes - BROKER_ONCE_RECORD_BYTES;
 }
 
-enum once_knows once_memory_knows(struct broker *b, struct partition *p)
+static enum once_knows memory_knows(struct broker *b, struct once_memory *m)
 {
-    struct once_memory *m = p->once;
+    struct partition *p = m->partition;
     if (memory_is_led(m))
         return ONCE_KNOWS_ALL;
     int64_t stable = plog_stable_offset(p->log);
@@ -281,6 +311,29 @@ enum once_knows once_memory_knows(struct broker *b, struct partition *p)
         return ONCE_KNOWS_SOON;
     m->led_epoch = p->leader_epoch;
     return ONCE_KNOWS_ALL;
+}
+
+enum once_knows once_memory_knows(struct broker *b, struct partition *p)
+{
+    return memory_knows(b, p->once);
+}
+
+enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p)
+{
+    if (!p->keys) {
+        int64_t window_ms = b->config.idempotency_window_ms;
+        p->keys = memory_new(b, p);
+        p->keys->of_keys = true;
+        p->keys->window_ms = window_ms ? window_ms : BROKER_IDEMPOTENCY_WINDOW_MS;
+        memory_begin_anew(b, p->keys);
+    }
+    return memory_knows(b, p->keys);
+}
+
+int64_t once_memory_find_key(const struct broker *b, const struct partition *p, const uint8_t *id,
+                             uint8_t *stored)
+{
+    return txn_once_get(p->keys->ids, id, memory_since_ms(b, p->keys), stored);
 }
 
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id)

@@ -1,6 +1,7 @@
 /* The IDs that a partition has stored within its contract's window, kept on every replica. They
  * are derived from the log. The leader adds the IDs that it appends. All others are read from
- * the log one slice at a time: after a restart, on followers, and after a contract change. */
+ * the log one slice at a time: after a restart, on followers, and after a contract change.
+ * A leader may have a second memory, for idempotency keys (idempotency.h). */
 #ifndef BROKER_ONCE_MEMORY_H
 #define BROKER_ONCE_MEMORY_H
 
@@ -11,6 +12,7 @@ struct once_memory {
     struct once_memory *prev, *next; /* the broker's list of all of them */
     struct once_memory *behind_next; /* queue of those with unread records */
     bool behind;
+    bool of_keys;         /* it is the partition's `keys`, not its `once` */
     struct txn_once *ids; /* owned */
     uint64_t rule;        /* hash of the contract's ID definition */
     int64_t window_ms;
@@ -40,6 +42,10 @@ enum once_knows {
 /* For a leader: does it know the IDs of its whole log? */
 enum once_knows once_memory_knows(struct broker *b, struct partition *p);
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id);
+/* The same for idempotency keys. The first call creates p->keys. See txn_once_get for `stored`. */
+enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p);
+int64_t once_memory_find_key(const struct broker *b, const struct partition *p, const uint8_t *id,
+                             uint8_t *stored);
 
 /* Records that a topic with `once` found the memory full. Logs at most once a minute. */
 void once_memory_note_full(struct broker *b, struct topic_row *t);

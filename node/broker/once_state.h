@@ -13,8 +13,9 @@ enum {
     BROKER_ONCE_COMPLAIN_MS = 60000,
     /* How long a batch waits for the topic's other partitions before the producer must retry. */
     BROKER_ONCE_ASK_MS = 3000,
-    BROKER_ONCE_PAUSE_MOST_MS = 128,      /* between queries; doubles from 2 ms */
-    BROKER_ONCE_MEMORY_BYTES = 256 << 20, /* default */
+    BROKER_ONCE_PAUSE_MOST_MS = 128,           /* between queries; doubles from 2 ms */
+    BROKER_ONCE_MEMORY_BYTES = 256 << 20,      /* default */
+    BROKER_IDEMPOTENCY_WINDOW_MS = 15 * 60000, /* default */
 };
 
 struct once_memory;

@@ -117,6 +117,7 @@ struct partition {
     int64_t replay_window_ms;      /* 0: not governed */
     int64_t replay_blind_until_ms; /* replay memory incomplete: reject until then */
     struct once_memory *once;      /* owned; when its contract has `once` */
+    struct once_memory *keys;      /* owned; on a leader that has received idempotency keys */
     int64_t signed_until_ms;       /* its last signature is remembered until then */
     int64_t noted_offset;          /* producer state is saved up to here */
     uint64_t since_note_bytes, note_after_bytes;

@@ -6,10 +6,12 @@
  *
  * Judging happens in the pool and finishes in any order; the admission queue puts it in order
  * again, so sequence numbers and offsets follow arrival. */
+#include "broker/idempotency.h"
 #include "broker/lease.h"
 #include "broker/once.h"
 #include "broker/once_ask.h"
 #include "broker/once_memory.h"
+#include "broker/outcomes.h"
 #include "broker/produce_queue.h"
 #include "broker/quarantine.h"
 #include "broker/rebuild.h"
@@ -89,11 +91,14 @@ static void part_append(struct broker *b, struct produce_part *part)
         wire_batch_set_log_append_time((uint8_t *)batch->bytes.p, batch->bytes.n, b->time_ms);
     } else {
         batch->max_timestamp = once_stamp(b, part->partition, batch->max_timestamp);
+        batch->max_timestamp = idempotency_stamp(b, part, batch->max_timestamp);
         wire_batch_set_max_timestamp((uint8_t *)batch->bytes.p, batch->bytes.n,
                                      batch->max_timestamp);
     }
     produce_store(b, part, buf, batch);
     once_stored(b, part);
+    idempotency_stored(b, part);
+    outcomes_list_violations(part);
     if (t->view->governed)
         produce_count_records(b, part, batch->records_count);
     if (part_is_rest(
@@ -120,7 +125,23 @@ static void part_is_duplicate(struct broker *b, struct produce_part *part, int64
     part->partition->topic->counters.duplicates++;
     part->base_offset = base_offset;
     part->needed_offset = last_offset + 1;
+    outcomes_list_violations(part);
     produce_wait(b, part);
+}
+
+/* Responds with the list of records that are already stored, and stores none of the others. */
+static void part_has_copies(struct broker *b, struct produce_part *part)
+{
+    if (!outcomes_are_durable(part)) {
+        part_put_off(b, part, "the first copy of a record is not durable yet; try again");
+        return;
+    }
+    for (int32_t i = 0; i < part->outcomes_n; i++)
+        part->partition->topic->counters.repeats +=
+            part->outcome[i].kind == WIRE_OUTCOME_DUPLICATE ||
+            part->outcome[i].kind == WIRE_OUTCOME_REPEATED;
+    sequence_refused(part->partition, &part->batch);
+    produce_refuse(b, part, WIRE_E_INVALID_RECORD, "some records of the batch are already stored");
 }
 
 static bool part_is_shadow(const struct produce_part *part)
@@ -143,6 +164,9 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
         return true;
     case REPLAY_RETRY:
         part_is_duplicate(b, part, part->base_offset, part->needed_offset - 1);
+        return true;
+    case REPLAY_LISTED:
+        part_has_copies(b, part);
         return true;
     case REPLAY_REFUSED:
         sequence_refused(part->partition, &part->batch);
@@ -178,6 +202,9 @@ static bool part_check_once(struct broker *b, struct produce_part *part, bool *a
         return part_check_replay(b, part, append);
     case ONCE_REPEAT:
         part_is_duplicate(b, part, part->base_offset, part->needed_offset - 1);
+        return true;
+    case ONCE_LISTED:
+        part_has_copies(b, part);
         return true;
     case ONCE_JUDGE:
         produce_judge(b, part);
@@ -361,12 +388,21 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (gate == TXN_WAIT)
         return false;
     int16_t sequence = part_sequence(b, part, &stored, &message);
+    const char *why = NULL;
+    enum idempotency_result keys =
+        sequence < 0 || gate ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
+    if (keys == IDEMPOTENCY_WAIT)
+        return false;
     if (part->redrives == 2 && !job->error) { /* only a question */
         produce_answer(b, part, 0);
     } else if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
     } else if (gate) {
         part_refuse_gate(b, part, gate);
+    } else if (keys == IDEMPOTENCY_PUT_OFF) {
+        part_put_off(b, part, why);
+    } else if (keys == IDEMPOTENCY_LISTED) { /* also if the records are no longer valid */
+        part_has_copies(b, part);
     } else if (job && (job->error || job->away) && produce_may_be_in_time(b, job)) {
         part_put_off(b, part, clock_doubted);
     } else if (job && job->error) {
@@ -484,7 +520,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
      * back hears again which of them are still refused, so they are judged first. With `once`
      * the offset to tell may be that of a first copy, which its ids find. */
     struct txn_stored stored;
-    if (!malformed && !part->redrives && !p->once &&
+    if (!malformed && !part->redrives && !p->once && !outcomes_are_wanted(part) &&
         sequence_is_stored(b, p, &part->batch, &stored)) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
@@ -498,6 +534,12 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     }
     if (error) {
         part_put_off(b, part, store_is_full(b->store) ? disk_full : not_enough_replicas);
+        return;
+    }
+    struct admit_refusal *unconverted = NULL;
+    size_t unconverted_n = malformed ? 0 : outcomes_unconverted(part, &unconverted);
+    if (unconverted_n > 0) {
+        produce_refuse_records(b, part, WIRE_E_INVALID_RECORD, unconverted, unconverted_n);
         return;
     }
     error = malformed;

@@ -40,6 +40,8 @@ struct produce_part {
     bool other_time;   /* clock uncertain, and the first of the two times failed */
     struct once_question *question; /* to other partitions; in the row's arena */
     int64_t first_offset;           /* first copy's offset if all records are repeats; else -1 */
+    struct keyed_record *keyed;     /* records with an idempotency key; in the row's arena */
+    int32_t keyed_n;
     struct txn_gate gate;
     /* The response. */
     int16_t error;
@@ -51,7 +53,9 @@ struct produce_part {
     const char *error_message;                               /* in the row's arena, or NULL */
     struct wire_produce_response_record_error *record_error; /* in the row's arena */
     int32_t record_errors_n;
-    int32_t repeats; /* in a redrive: records left out by `once` */
+    int32_t repeats;                      /* in a redrive: records left out by `once` */
+    struct wire_produce_outcome *outcome; /* outcomes.h; in the row's arena */
+    int32_t outcomes_n;
 };
 
 /* ---- produce.c: batches from arrival to the head of the queue ---- */

@@ -1,4 +1,5 @@
 /* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
+#include "broker/outcomes.h"
 #include "broker/produce.h"
 #include "broker/sequence.h"
 #include "broker/start.h"
@@ -258,6 +259,9 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     const struct view_topic *t = part->partition->topic->view;
     int32_t records_n = part->batch.records_count;
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
+    if (outcomes_are_wanted(part)) /* its producer sends the other records again */
+        neighbours = 0;
+    outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;
     for (size_t i = 0; i < n; i++) {

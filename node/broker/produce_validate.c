@@ -1,4 +1,5 @@
 /* Validation of produced batches. They are sent to the pool and return in any order. */
+#include "broker/outcomes.h"
 #include "broker/quarantine.h"
 
 #include <stdio.h>
@@ -32,6 +33,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
                  SLICE_FMT(part->row->header.client_id));
         part->job->partition = p->index;
         part->job->redrives = part->redrives != 0;
+        part->job->lists_violations = outcomes_are_wanted(part);
         part->job->away_max_bytes = quarantine_max_bytes(b);
     } else {
         admit_job_again(part->job);

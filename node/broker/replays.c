@@ -3,6 +3,7 @@
  * stored without it. Anything else that shows the same key id and jti is refused
  * (docs/reference/signatures.md). */
 #include "broker/replays.h"
+#include "broker/outcomes.h"
 #include "broker/txn_outcome.h"
 
 #include <stdio.h>
@@ -200,6 +201,22 @@ static void replay_compare_all(struct replay_compare *rc, struct produce_part *p
     }
 }
 
+/* For a producer that removes the retried records itself. */
+static enum replay_result replay_list(struct produce_part *part, const int64_t *offset)
+{
+    struct admit_job *job = part->job;
+    int64_t end = plog_end_offset(part->partition->log);
+    for (int32_t i = 0; (size_t)i < job->signatures_n; i++) {
+        if (offset[i] >= end)
+            outcomes_list_copy(part, i, WIRE_OUTCOME_LATER, -1);
+        else if (offset[i] >= 0)
+            outcomes_list_copy(part, i, WIRE_OUTCOME_DUPLICATE, offset[i]);
+    }
+    mem_free(job->stored);
+    job->stored = NULL;
+    return REPLAY_LISTED;
+}
+
 static enum replay_result replay_judge(struct broker *b, struct produce_part *part,
                                        const int64_t *offset, const struct replay_found *f)
 {
@@ -219,6 +236,8 @@ static enum replay_result replay_judge(struct broker *b, struct produce_part *pa
         job->stored = NULL;
         return REPLAY_AWAY;
     }
+    if (job->refusals_n == 0 && outcomes_are_wanted(part))
+        return replay_list(part, offset);
     bool rest = job->refusals_n == 0 && f->seen < job->signatures_n;
     if (rest)
         return REPLAY_WAIT; /* for the pool: job->stored says what it is to leave out */

@@ -8,6 +8,7 @@ enum { REPLAY_INSERTED = -2, REPLAY_TOO_OLD_MARK = -3 };
 enum replay_result {
     REPLAY_NONE,    /* no replay; all signatures are now remembered */
     REPLAY_RETRY,   /* exact copy of stored records; base_offset and needed_offset are set */
+    REPLAY_LISTED,  /* the part's outcomes list the exact copies of stored records */
     REPLAY_REFUSED, /* the job's refusals list the replays */
     REPLAY_AWAY,    /* quarantine mode: the pool must split off job->seen */
     REPLAY_WAIT,    /* the original record is not on disk yet */

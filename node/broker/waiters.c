@@ -35,7 +35,7 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
 {
     if (p->deletes && change & CHANGED_START)
         deletes_moved(b, p);
-    if (p->once && change & CHANGED_LOG)
+    if ((p->once || p->keys) && change & CHANGED_LOG)
         once_memory_moved(b, p);
     if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_PERMIT))
         produce_moved(b, p);

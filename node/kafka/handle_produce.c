@@ -110,6 +110,8 @@ static void produce_finish(struct broker *b, struct request_row *row)
             o->record_errors = part->record_error;
             o->record_errors_n = part->record_errors_n;
             o->repeats = part->repeats;
+            o->outcomes = part->outcome;
+            o->outcomes_n = part->outcomes_n;
             o->error_message = text_or_null(part->error_message);
             moved |= part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER;
         }

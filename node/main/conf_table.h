@@ -206,6 +206,9 @@ KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL
 KEY("once-memory", once_memory_bytes, SIZE, "256MiB", KIB(64), INT64_MAX, NULL,                    \
     "Memory for the ids of records that are stored once, at 36 to 54 bytes each, allocated on "    \
     "demand. When it is full, new ids get a retriable error.")                                     \
+KEY("idempotency-window", idempotency_window_ms, DURATION, "15m", SECONDS(1), DAYS(7), NULL,       \
+    "How long the `Idempotency-Key` of an HTTP request is remembered. Each of its records uses "   \
+    "`once-memory` for this time. Set the same value on all nodes.")                               \
 KEY("compaction-memory", compaction_memory_bytes, SIZE, "128MiB", KIB(16), GIB(32), NULL,          \
     "Memory for the keys of one compaction round, at 20 bytes each, allocated only during the "    \
     "round. If the keys do not fit, compaction takes several rounds.")                             \

@@ -25,6 +25,7 @@ struct txn_once {
     struct txn_once_budget *budget;
     uint64_t *topic_bytes;
     uint64_t seed;
+    size_t match_bytes;
     struct entry *ring; /* owned */
     uint32_t *bucket;   /* owned; `cap` numbers of the newest entries */
     uint32_t cap, head, n;
@@ -37,7 +38,14 @@ struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_by
     m->budget = budget;
     m->topic_bytes = topic_bytes;
     m->seed = seed;
+    m->match_bytes = TXN_ONCE_ID_BYTES;
     return m;
+}
+
+void txn_once_match_prefix(struct txn_once *m, size_t n)
+{
+    ASSERT(m->n == 0 && n <= TXN_ONCE_ID_BYTES);
+    m->match_bytes = n;
 }
 
 void txn_once_free(struct txn_once *m)
@@ -61,8 +69,7 @@ static struct entry *entry_at(const struct txn_once *m, uint32_t i)
 
 static uint32_t *bucket_of(const struct txn_once *m, const uint8_t *id)
 {
-    return &m->bucket[((hash_bytes(slice_of(id, TXN_ONCE_ID_BYTES), m->seed) >> 32) * m->cap) >>
-                      32];
+    return &m->bucket[((hash_bytes(slice_of(id, m->match_bytes), m->seed) >> 32) * m->cap) >> 32];
 }
 
 static void push(struct txn_once *m, const struct entry *e)
@@ -80,6 +87,7 @@ static void resize(struct txn_once *m, uint32_t cap)
     struct txn_once next = {.budget = m->budget,
                             .topic_bytes = m->topic_bytes,
                             .seed = m->seed,
+                            .match_bytes = m->match_bytes,
                             .cap = cap,
                             .first = 1};
     if (cap) {
@@ -150,13 +158,21 @@ static bool has_expired(const struct entry *e, int64_t since_ms)
 
 int64_t txn_once_find(const struct txn_once *m, const uint8_t *id, int64_t since_ms)
 {
+    uint8_t stored[TXN_ONCE_ID_BYTES];
+    return txn_once_get(m, id, since_ms, stored);
+}
+
+int64_t txn_once_get(const struct txn_once *m, const uint8_t *id, int64_t since_ms, uint8_t *stored)
+{
     if (m->n == 0)
         return -1;
     uint32_t below = m->n, i = *bucket_of(m, id) - m->first;
     while (i < below) {
         const struct entry *e = entry_at(m, i);
-        if (memcmp(e->id, id, sizeof e->id) == 0 && !has_expired(e, since_ms))
+        if (memcmp(e->id, id, m->match_bytes) == 0 && !has_expired(e, since_ms)) {
+            memcpy(stored, e->id, sizeof e->id);
             return e->offset;
+        }
         below = i;
         i = e->older - m->first;
     }

@@ -22,6 +22,8 @@ struct txn_once;
 /* `budget` and `topic_bytes`, the total size of the topic's tables, are borrowed for the table's
  * lifetime. */
 struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_bytes, uint64_t seed);
+/* For an empty table: only the first n bytes identify an ID, and the rest is the caller's data. */
+void txn_once_match_prefix(struct txn_once *m, size_t n);
 void txn_once_free(struct txn_once *m); /* NULL is allowed */
 
 /* Reserves space for n more IDs. Returns false if the topic's share of the budget is used up. */
@@ -33,6 +35,9 @@ void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t
 /* Returns the ID's offset, or -1 if it was not stored at or after since_ms. Times are rounded up
  * to seconds. */
 int64_t txn_once_find(const struct txn_once *m, const uint8_t *id, int64_t since_ms);
+/* The same, and copies all bytes of the stored ID to `stored` if it is found. */
+int64_t txn_once_get(const struct txn_once *m, const uint8_t *id, int64_t since_ms,
+                     uint8_t *stored);
 /* Forgets the IDs at or after end_offset. */
 void txn_once_truncate(struct txn_once *m, int64_t end_offset);
 /* Forgets the IDs stored before since_ms, and releases unneeded memory. */
