@@ -70,5 +70,9 @@ bool avro_print_readable(const struct avro_schema *s, struct slice value,
                          struct avro_scratch *scratch, struct bytes *out);
 enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, struct bytes *out,
                                 struct schema_problem *problem);
+/* Also accepts what avro_print_readable writes, any union value without its branch name, and
+ * integers and decimals written as strings. */
+enum schema_verdict avro_encode_readable(const struct avro_schema *s, struct slice json,
+                                         struct bytes *out, struct schema_problem *problem);
 
 #endif

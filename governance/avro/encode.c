@@ -31,15 +31,15 @@ static void charge_bytes(struct encoder *e, size_t n)
     e->steps -= e->counts_bytes ? (int64_t)n / 16 : 0;
 }
 
-static void put_long(struct bytes *out, int64_t v)
+void encode_long(struct bytes *out, int64_t v)
 {
     uint8_t text[10];
     bytes_add(out, text, varint_put(text, zigzag_encode(v)));
 }
 
-static void put_sized(struct bytes *out, struct slice s)
+void encode_sized(struct bytes *out, struct slice s)
 {
-    put_long(out, (int64_t)s.n);
+    encode_long(out, (int64_t)s.n);
     bytes_add_slice(out, s);
 }
 
@@ -52,7 +52,7 @@ static bool encode_number(struct encoder *e, const struct avro_type *t, uint32_t
     const char *why = logical_check(t, v, SLICE_NULL);
     if (why != NULL)
         return fail(e, node, "logicalType", "%s", why);
-    put_long(e->out, v);
+    encode_long(e->out, v);
     return true;
 }
 
@@ -78,6 +78,8 @@ static bool encode_real(struct encoder *e, const struct avro_type *t, uint32_t n
         return fail(e, node, avro_kind_names[t->kind], "must be a number");
     if (t->kind == AVRO_FLOAT) {
         float small = (float)v;
+        if (e->readable && isinf(small) && json_type(e->doc, node) == JSON_NUMBER)
+            return fail(e, node, "float", "is too large for a float");
         memcpy(&bits, &small, sizeof small);
     } else {
         memcpy(&bits, &v, sizeof v);
@@ -114,7 +116,7 @@ static bool encode_text(struct encoder *e, const struct avro_type *t, uint32_t n
         e->steps -= t->n;
         for (uint32_t i = 0; i < t->n; i++) {
             if (slice_eq(t->symbol[i], text)) {
-                put_long(e->out, i);
+                encode_long(e->out, i);
                 return true;
             }
         }
@@ -130,7 +132,7 @@ static bool encode_text(struct encoder *e, const struct avro_type *t, uint32_t n
     if (t->kind == AVRO_FIXED)
         bytes_add_slice(e->out, text);
     else
-        put_sized(e->out, text);
+        encode_sized(e->out, text);
     return true;
 }
 
@@ -144,6 +146,7 @@ static bool encode_default(struct encoder *e, const struct avro_type *t, uint32_
     struct encoder other = *e;
     other.doc = &e->schema->documents[t->document];
     other.is_default = true;
+    other.readable = false;
     bool ok = encode_value(&other, t->part[i], f->standard);
     e->steps = other.steps;
     return ok;
@@ -186,23 +189,23 @@ static bool encode_items(struct encoder *e, const struct avro_type *t, uint32_t 
         return fail(e, node, avro_kind_names[t->kind], "must be an %s", map ? "object" : "array");
     uint32_t count = e->doc->node[node].count, i = json_first(e->doc, node);
     if (count > 0)
-        put_long(e->out, count);
+        encode_long(e->out, count);
     for (; i != JSON_NONE; i = json_sibling(e->doc, node, i)) {
         if (map) {
             charge_bytes(e, e->doc->node[i].length);
-            put_sized(e->out, json_string(e->doc, i, e->arena));
+            encode_sized(e->out, json_string(e->doc, i, e->arena));
             i = json_sibling(e->doc, node, i);
         }
         if (!encode_value(e, t->part[0], i))
             return false;
     }
-    put_long(e->out, 0);
+    encode_long(e->out, 0);
     return true;
 }
 
 static bool encode_branch(struct encoder *e, const struct avro_type *t, uint32_t i, uint32_t node)
 {
-    put_long(e->out, i);
+    encode_long(e->out, i);
     return encode_value(e, t->part[i], node);
 }
 
@@ -221,6 +224,33 @@ static bool encode_any(struct encoder *e, const struct avro_type *t, uint32_t no
     }
     e->problem = problem;
     return fail(e, node, "union", "matches no branch of the union");
+}
+
+/* Orders the branches so that a number keeps its digits and a string stays a string. */
+static int branch_rank(const struct avro_type *t)
+{
+    return t->kind == AVRO_FLOAT    ? 3
+           : t->kind == AVRO_DOUBLE ? 2
+                                    : t->kind == AVRO_BYTES || t->kind == AVRO_FIXED;
+}
+
+/* Encodes a value that does not name its branch as the first one that can hold it. */
+static bool encode_unnamed(struct encoder *e, const struct avro_type *t, uint32_t node)
+{
+    struct schema_problem *problem = e->problem;
+    size_t before = e->out->n;
+    bool ok = false;
+    e->problem = NULL;
+    for (int rank = 0; rank <= 3 && !ok; rank++) {
+        for (uint32_t i = 0; i < t->n && !ok && e->steps >= 0; i++) {
+            e->out->n = before;
+            e->in_union = true;
+            ok = branch_rank(t->part[i]) == rank && encode_branch(e, t, i, node);
+        }
+    }
+    e->in_union = false;
+    e->problem = problem;
+    return ok || fail(e, node, "union", "matches no branch of the union");
 }
 
 /* null, {"branch": value}, or the value alone where null is the only other branch. */
@@ -246,6 +276,8 @@ static bool encode_union(struct encoder *e, const struct avro_type *t, uint32_t 
     }
     if (others == 1 && t->n == 2 && type != JSON_NULL)
         return encode_branch(e, t, other, node);
+    if (e->readable)
+        return encode_unnamed(e, t, node);
     return fail(e, node, "union", "must name its branch: {\"%.*s\": ...}",
                 (int)(t->n > 0 ? avro_branch_name(t->part[other]).n : 0),
                 t->n > 0 ? (const char *)avro_branch_name(t->part[other]).p : "");
@@ -254,6 +286,11 @@ static bool encode_union(struct encoder *e, const struct avro_type *t, uint32_t 
 static bool encode_by_kind(struct encoder *e, const struct avro_type *t, uint32_t node)
 {
     enum json_type type = json_type(e->doc, node);
+    const char *why = NULL;
+    if (e->readable && readable_encode(e, t, node, &why))
+        return !why ||
+               fail(e, node, t->meaning ? "logicalType" : avro_kind_names[t->kind], "%s", why);
+    e->in_union = false;
     switch ((enum avro_kind)t->kind) {
     case AVRO_NULL:
         return type == JSON_NULL || fail(e, node, "null", "must be null");
@@ -293,8 +330,9 @@ bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
     return ok;
 }
 
-enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, struct bytes *out,
-                                struct schema_problem *problem)
+static enum schema_verdict encode_whole(const struct avro_schema *s, struct slice json,
+                                        bool readable, struct bytes *out,
+                                        struct schema_problem *problem)
 {
     struct json_limits limits = {.max_depth = AVRO_JSON_DEPTH_MAX};
     struct json_doc doc = {0};
@@ -303,7 +341,10 @@ enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, 
                         .doc = &doc,
                         .arena = &arena,
                         .out = out,
-                        .steps = AVRO_ENCODE_STEPS,
+                        .readable = readable,
+                        .steps = readable ? AVRO_STEPS_BASE +
+                                                AVRO_READABLE_STEPS_PER_BYTE * (int64_t)json.n
+                                          : AVRO_ENCODE_STEPS,
                         .problem = problem};
     enum schema_verdict verdict = SCHEMA_VALID;
     arena_init(&arena, 0);
@@ -320,4 +361,16 @@ enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, 
     json_free(&doc);
     arena_free(&arena);
     return verdict;
+}
+
+enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, struct bytes *out,
+                                struct schema_problem *problem)
+{
+    return encode_whole(s, json, false, out, problem);
+}
+
+enum schema_verdict avro_encode_readable(const struct avro_schema *s, struct slice json,
+                                         struct bytes *out, struct schema_problem *problem)
+{
+    return encode_whole(s, json, true, out, problem);
 }

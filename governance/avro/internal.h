@@ -108,6 +108,14 @@ const char *logical_check(const struct avro_type *t, int64_t v, struct slice byt
 struct reader;
 bool readable_put(const struct avro_schema *s, const struct avro_type *t, struct reader *r,
                   struct bytes *out);
+struct avro_clock {
+    const char *name;
+    enum { CLOCK_DATE, CLOCK_TIME, CLOCK_LOCAL_TIMESTAMP, CLOCK_TIMESTAMP } shape;
+    int digits; /* of the fraction of a second */
+};
+/* The kind of date or time that an int or long holds, or NULL. */
+const struct avro_clock *readable_clock(const struct avro_schema *s, const struct avro_type *t);
+bool readable_is_scaled_decimal(const struct avro_type *t); /* Debezium's record */
 
 /* encode.c */
 struct encoder {
@@ -117,10 +125,18 @@ struct encoder {
     struct bytes *out;
     bool is_default;   /* union values then omit the branch name */
     bool counts_bytes; /* also charge for long names and numbers (defaults repeat) */
+    bool readable;     /* also accept the human-readable form */
+    bool in_union;     /* the value is being tried as a branch that it does not name */
     uint32_t depth;
     int64_t steps;                  /* remaining work budget */
     struct schema_problem *problem; /* NULL: only the verdict */
 };
 bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node);
+void encode_long(struct bytes *out, int64_t v);
+void encode_sized(struct bytes *out, struct slice s);
+
+/* encode_readable.c: returns false if the node is not in the type's human-readable form. Otherwise
+ * the value is appended, or *why is set. */
+bool readable_encode(struct encoder *e, const struct avro_type *t, uint32_t node, const char **why);
 
 #endif

@@ -7,44 +7,46 @@
 
 #include <inttypes.h>
 
-enum shape { DATE, TIME, LOCAL_TIMESTAMP, TIMESTAMP };
-
-static const struct clock {
-    const char *name;
-    enum shape shape;
-    int digits; /* of the fraction of a second */
-} clocks[] = {
-    {"date", DATE, 0},
-    {"time-millis", TIME, 3},
-    {"time-micros", TIME, 6},
-    {"timestamp-millis", TIMESTAMP, 3},
-    {"timestamp-micros", TIMESTAMP, 6},
-    {"timestamp-nanos", TIMESTAMP, 9},
-    {"local-timestamp-millis", LOCAL_TIMESTAMP, 3},
-    {"local-timestamp-micros", LOCAL_TIMESTAMP, 6},
-    {"local-timestamp-nanos", LOCAL_TIMESTAMP, 9},
-    {"org.apache.kafka.connect.data.Date", DATE, 0},
-    {"org.apache.kafka.connect.data.Time", TIME, 3},
-    {"org.apache.kafka.connect.data.Timestamp", TIMESTAMP, 3},
-    {"io.debezium.time.Date", DATE, 0},
-    {"io.debezium.time.Time", TIME, 3},
-    {"io.debezium.time.MicroTime", TIME, 6},
-    {"io.debezium.time.NanoTime", TIME, 9},
-    {"io.debezium.time.Timestamp", LOCAL_TIMESTAMP, 3},
-    {"io.debezium.time.MicroTimestamp", LOCAL_TIMESTAMP, 6},
-    {"io.debezium.time.NanoTimestamp", LOCAL_TIMESTAMP, 9},
+static const struct avro_clock clocks[] = {
+    {"date", CLOCK_DATE, 0},
+    {"time-millis", CLOCK_TIME, 3},
+    {"time-micros", CLOCK_TIME, 6},
+    {"timestamp-millis", CLOCK_TIMESTAMP, 3},
+    {"timestamp-micros", CLOCK_TIMESTAMP, 6},
+    {"timestamp-nanos", CLOCK_TIMESTAMP, 9},
+    {"local-timestamp-millis", CLOCK_LOCAL_TIMESTAMP, 3},
+    {"local-timestamp-micros", CLOCK_LOCAL_TIMESTAMP, 6},
+    {"local-timestamp-nanos", CLOCK_LOCAL_TIMESTAMP, 9},
+    {"org.apache.kafka.connect.data.Date", CLOCK_DATE, 0},
+    {"org.apache.kafka.connect.data.Time", CLOCK_TIME, 3},
+    {"org.apache.kafka.connect.data.Timestamp", CLOCK_TIMESTAMP, 3},
+    {"io.debezium.time.Date", CLOCK_DATE, 0},
+    {"io.debezium.time.Time", CLOCK_TIME, 3},
+    {"io.debezium.time.MicroTime", CLOCK_TIME, 6},
+    {"io.debezium.time.NanoTime", CLOCK_TIME, 9},
+    {"io.debezium.time.Timestamp", CLOCK_LOCAL_TIMESTAMP, 3},
+    {"io.debezium.time.MicroTimestamp", CLOCK_LOCAL_TIMESTAMP, 6},
+    {"io.debezium.time.NanoTimestamp", CLOCK_LOCAL_TIMESTAMP, 9},
 };
 
-static const struct clock *clock_of(struct slice name)
+const struct avro_clock *readable_clock(const struct avro_schema *s, const struct avro_type *t)
 {
+    struct slice name = t->meaning ? slice_str(logical_name(t)) : logical_connect_name(s, t);
     for (size_t i = 0; i < sizeof clocks / sizeof *clocks; i++)
         if (slice_eq_str(name, clocks[i].name))
             return &clocks[i];
     return NULL;
 }
 
+bool readable_is_scaled_decimal(const struct avro_type *t)
+{
+    return t->kind == AVRO_RECORD &&
+           slice_eq_str(t->name, "io.debezium.data.VariableScaleDecimal") && t->n == 2 &&
+           t->part[0]->kind == AVRO_INT && t->part[1]->kind == AVRO_BYTES;
+}
+
 /* False: the year is outside 0 to 9999, or the value is not a valid time of day. */
-static bool put_clock(const struct clock *c, int64_t v, struct bytes *out)
+static bool put_clock(const struct avro_clock *c, int64_t v, struct bytes *out)
 {
     enum { DAY_S = 24 * 60 * 60, DAYS_MAX = 3000000 };
     char text[TIME_TEXT_SIZE];
@@ -52,19 +54,19 @@ static bool put_clock(const struct clock *c, int64_t v, struct bytes *out)
     for (int i = 0; i < c->digits; i++)
         per_second *= 10;
     int64_t fraction = v % per_second, seconds = v / per_second - (fraction < 0);
-    int64_t days = c->shape == DATE ? v : seconds / DAY_S;
-    if (days < -DAYS_MAX || days > DAYS_MAX || (c->shape == TIME && (v < 0 || days > 0)))
+    int64_t days = c->shape == CLOCK_DATE ? v : seconds / DAY_S;
+    if (days < -DAYS_MAX || days > DAYS_MAX || (c->shape == CLOCK_TIME && (v < 0 || days > 0)))
         return false;
-    time_text((c->shape == DATE ? v * DAY_S : seconds) * 1000, text);
+    time_text((c->shape == CLOCK_DATE ? v * DAY_S : seconds) * 1000, text);
     if (strchr(text, 'T') == NULL)
         return false;
-    if (c->shape == DATE)
+    if (c->shape == CLOCK_DATE)
         bytes_printf(out, "\"%.10s\"", text);
     else
-        bytes_printf(out, "\"%.*s.%0*" PRId64 "%s\"", c->shape == TIME ? 8 : 19,
-                     text + (c->shape == TIME ? 11 : 0), c->digits,
+        bytes_printf(out, "\"%.*s.%0*" PRId64 "%s\"", c->shape == CLOCK_TIME ? 8 : 19,
+                     text + (c->shape == CLOCK_TIME ? 11 : 0), c->digits,
                      fraction < 0 ? fraction + per_second : fraction,
-                     c->shape == TIMESTAMP ? "Z" : "");
+                     c->shape == CLOCK_TIMESTAMP ? "Z" : "");
     return true;
 }
 
@@ -113,13 +115,11 @@ static bool put_value(const struct avro_schema *s, const struct avro_type *t, st
     struct slice logical = slice_str(logical_name(t)), bytes;
     int64_t number;
     if (t->kind == AVRO_INT || t->kind == AVRO_LONG) {
-        const struct clock *c = clock_of(logical.n > 0 ? logical : logical_connect_name(s, t));
+        const struct avro_clock *c = readable_clock(s, t);
         return c != NULL && read_long(r, &number) && put_clock(c, number, out);
     }
     if (t->kind == AVRO_RECORD)
-        return slice_eq_str(t->name, "io.debezium.data.VariableScaleDecimal") && t->n == 2 &&
-               t->part[0]->kind == AVRO_INT && t->part[1]->kind == AVRO_BYTES &&
-               read_int(r, &number) && read_sized(r, &bytes) &&
+        return readable_is_scaled_decimal(t) && read_int(r, &number) && read_sized(r, &bytes) &&
                decimal_put_scaled(bytes, number, out);
     if (logical.n == 0 ||
         !(t->kind == AVRO_FIXED ? read_bytes(r, t->n, &bytes) : read_sized(r, &bytes)))

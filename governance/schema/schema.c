@@ -380,6 +380,14 @@ enum schema_verdict schema_encode(const struct schema *s, struct slice json, str
     return SCHEMA_VALID;
 }
 
+enum schema_verdict schema_encode_readable(const struct schema *s, struct slice json,
+                                           struct bytes *out, struct schema_problem *problem)
+{
+    if (s->room && s->room->encode_readable)
+        return s->room->encode_readable(s->compiled, json, out, problem);
+    return schema_encode(s, json, out, problem);
+}
+
 enum schema_verdict schema_judge_example(const struct schema *s, struct slice json,
                                          struct schema_scratch *scratch,
                                          struct schema_problem *problem)

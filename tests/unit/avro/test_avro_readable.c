@@ -1,0 +1,85 @@
+/* Encoding the human-readable form: exact, and the inverse of printing it. */
+#include "avro/avro.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#define LOGICAL(type, name) "{\"type\":\"" type "\",\"logicalType\":\"" name "\"}"
+#define MONEY               "{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":30,\"scale\":2}"
+#define FIXED(size, more)   "{\"type\":\"fixed\",\"name\":\"F\",\"size\":" #size "," more "}"
+#define FIXED_MONEY         FIXED(8, "\"logicalType\":\"decimal\",\"precision\":6,\"scale\":2")
+
+static const struct {
+    const char *schema, *json;
+    const char *printed; /* or, after '!', the problem */
+} cases[] = {
+    {MONEY, "12.34", "12.34"},
+    {MONEY, "\"-12.3\"", "-12.30"},
+    {MONEY, "1.28", "1.28"},
+    {MONEY, "-1.28", "-1.28"},
+    {MONEY, "-0", "0.00"},
+    {MONEY, "5e-2", "0.05"},
+    {MONEY, "9999999999999999999999999999.99", "9999999999999999999999999999.99"},
+    {MONEY, "\"\\u0004\\u00d2\"", "12.34"},
+    {MONEY, "1e28", "!has more digits than its precision"},
+    {MONEY, "1e99999999999999999999999", "!has too many digits"},
+    {MONEY, "0.001", "!has more decimal places than its scale"},
+    {FIXED_MONEY, "-0.01", "-0.01"},
+    {"[\"null\"," MONEY "]", "1", "1.00"},
+    {LOGICAL("bytes", "big-decimal"), "1.500", "1.500"},
+    {"\"long\"", "\"-9223372036854775808\"", "-9223372036854775808"},
+    {"\"long\"", "9007199254740993.0", "9007199254740993"},
+    {"\"long\"", "\"9223372036854775808\"", "!must be a whole number of 64 bits"},
+    {"\"int\"", "1.5", "!must be a whole number of 32 bits"},
+    {"\"float\"", "1e300", "!is too large for a float"},
+    {LOGICAL("int", "date"), "\"1969-12-31\"", "\"1969-12-31\""},
+    {LOGICAL("int", "date"), "1", "\"1970-01-02\""},
+    {LOGICAL("int", "date"), "\"2026-02-30\"", "!must be a date such as 2026-01-31"},
+    {LOGICAL("int", "time-millis"), "\"09:30:00.5\"", "\"09:30:00.500\""},
+    {LOGICAL("long", "timestamp-micros"), "\"1969-01-01T01:00:00.000001+01:00\"",
+     "\"1969-01-01T00:00:00.000001Z\""},
+    {LOGICAL("long", "timestamp-millis"), "\"2026-01-01T00:00:00.0001Z\"",
+     "!is more precise than its type"},
+    {LOGICAL("long", "timestamp-nanos"), "\"2300-01-01T00:00:00Z\"",
+     "!is outside the range of its type"},
+    {LOGICAL("long", "local-timestamp-millis"), "\"2026-01-01T09:30:00\"",
+     "\"2026-01-01T09:30:00.000\""},
+    {FIXED(16, "\"logicalType\":\"uuid\""), "\"00112233-4455-6677-8899-aabbccddeeff\"",
+     "\"00112233-4455-6677-8899-aabbccddeeff\""},
+    {FIXED(12, "\"logicalType\":\"duration\""), "\"P1M2DT3.004S\"", "\"P1M2DT3.004S\""},
+    {"[\"double\",\"long\",\"string\"]", "9007199254740993", "{\"long\":9007199254740993}"},
+    {"[\"long\",\"bytes\",\"string\"]", "\"12\"", "{\"string\":\"12\"}"},
+    {"[\"float\",\"double\",\"int\"]", "0.1", "{\"double\":0.1}"},
+    {"[\"long\",\"string\"]", "{\"long\":\"12\"}", "{\"long\":12}"},
+    {"[\"long\",\"string\"]", "true", "!matches no branch of the union"},
+};
+
+static void values_are_exact_or_rejected(void **state)
+{
+    (void)state;
+    struct avro_scratch *scratch = avro_scratch_new();
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct avro_schema *s;
+        struct schema_problem problem = {0};
+        struct bytes value = {0}, text = {0};
+        assert_int_equal(avro_compile(slice_str(cases[i].schema), NULL, 0, &s, NULL, NULL), 0);
+        if (avro_encode_readable(s, slice_str(cases[i].json), &value, &problem) == SCHEMA_VALID)
+            assert_true(avro_print_readable(s, bytes_slice(&value), scratch, &text));
+        else
+            bytes_printf(&text, "!%s", problem.message);
+        assert_string_equal(bytes_cstr(&text), cases[i].printed);
+        bytes_free(&value);
+        bytes_free(&text);
+        avro_free(s);
+    }
+    avro_scratch_free(scratch);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(values_are_exact_or_rejected)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
