@@ -479,15 +479,31 @@ static bool is_renamed(const struct proto_schema *reader, const struct proto_sch
             is_held_alike(reader, writer));
 }
 
+/* Is there a message such as OldAddress beside m, which is called Address? */
+static bool has_retired_twin(struct comparison *c, const struct proto_message *m)
+{
+    const struct proto_schema *s = m->schema;
+    if (s->top_n > MEANING_FIELDS_MAX)
+        return false;
+    c->steps -= s->top_n / 32;
+    for (uint32_t i = 0; i < s->top_n; i++)
+        if (meaning_is_retired(local_name(s->top[i]), local_name(m)))
+            return true;
+    return false;
+}
+
 /* If no contract type selects a message, a value may be any of them, so messages are paired by
  * name. A message that is only used inside others may be removed together with the fields that
- * used it. */
+ * used it, or pass its name on to a new message; the fields then show which messages correspond. */
 static void add_declared(struct comparison *c, const struct proto_schema *reader,
                          struct proto_message *const *list, uint32_t n, bool top)
 {
     for (uint32_t i = 0; i < n; i++) {
         const struct proto_message *w = list[i], *r = namesake(reader, w);
         if (w->entry || (c->as_it_stands && w->held))
+            continue;
+        if (r && !c->registry && w->held && r->held && w != w->schema->root &&
+            has_retired_twin(c, r) != has_retired_twin(c, w))
             continue;
         if (r) {
             add_pair(c, r, w);

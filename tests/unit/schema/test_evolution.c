@@ -290,6 +290,9 @@ static void harmless_changes_pass_in_both_directions(void **state)
          P3 "message M { string legacy_id = 1; string id = 2; }"},
         {P3 "message M { E e = 1; } enum E { NONE = 0; PAID = 1; }",
          P3 "message M { E e = 1; } enum E { NONE = 0; PAID_OLD = 1; PAID = 2; }"},
+        {P3 "message M { A a = 1; } message A { int32 x = 1; }",
+         P3 "message M { OldA a = 1; A b = 2; } message OldA { int32 x = 1; } message A { string y "
+            "= 1; }"},
         {P3 "message Order { int32 n = 1; } message All { repeated Order o = 1; }",
          P3 "message Sale { int32 n = 1; } message All { repeated Sale o = 1; }"},
     };
