@@ -172,8 +172,8 @@ bool api_may_write(struct api_ctx *x, const struct document *d)
 bool api_may_write_all(struct api_ctx *x, struct request *r)
 {
     struct document_errors errors = {0};
-    for (size_t i = 0; i < r->documents_n; i++) {
-        struct request_document *d = &r->documents[i];
+    for (size_t i = 0; i < r->apply.documents_n; i++) {
+        struct request_document *d = &r->apply.documents[i];
         const char *why = why_not_write(x, d->document);
         char pointer[32];
         if (!why)

@@ -197,7 +197,7 @@ struct request *api_result(struct api *a, const struct view *view, struct api_pe
                            const struct result *result, struct api_response *out)
 {
     struct api_ctx x = pending_ctx(a, view, p, out);
-    if (!result->code && result->first_producer_id > 0)
+    if (!result->code && result->waiting_change > 0)
         api_problem(&x, 409, "change.waits", "%s", result->message);
     else
         p->on_result(&x, p, result);

@@ -61,7 +61,7 @@ struct request *api_request_new(struct api_ctx *x, enum request_kind kind)
 void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending *p)
 {
     ASSERT(p->on_result);
-    if (r->documents_n && api_must_ask_nodes(x, r)) {
+    if (request_as_apply(r)->documents_n && api_must_ask_nodes(x, r)) {
         api_pending_free(p);
         return;
     }

@@ -128,7 +128,7 @@ static void drain(struct api_ctx *x, enum request_kind kind, bool enable)
         return;
     struct request *r = api_request_new(x, kind);
     r->node.id = n->id;
-    r->enable = enable;
+    r->node.drain = enable;
     struct api_pending *p = api_pending_new(x);
     p->node = n->id;
     p->on_result = on_drain_result;
@@ -249,7 +249,7 @@ static void on_token_result(struct api_ctx *x, struct api_pending *p, const stru
     json_name(&w, "token");
     json_put_cstr(&w, arena_printf(x->arena, "%.*s.%s", SLICE_FMT(p->item), x->api->ca_digest));
     json_name(&w, "node");
-    json_put_int(&w, r->node_id);
+    json_put_int(&w, r->node.id);
     json_name(&w, "expires_at");
     time_text(p->expires_ms, when);
     json_put_cstr(&w, when);
@@ -320,14 +320,14 @@ static void ask_token(struct api_ctx *x, int32_t node)
     }
     json_free(&doc);
     struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
-    r->node.id = (int32_t)id;
-    r->lifetime_ms = lifetime_ms;
-    r->count = (int32_t)x->api->config.join_role;
+    r->join_token.node_id = (int32_t)id;
+    r->join_token.lifetime_ms = lifetime_ms;
+    r->join_token.role = x->api->config.join_role;
     x->outcome->forget = node;
     struct api_pending *p = api_pending_new(x);
     p->expires_ms = x->call->now_ms + lifetime_ms;
     p->item = make_token(x, &p->arena);
-    r->token = arena_copy(&r->arena, p->item);
+    r->join_token.token = arena_copy(&r->arena, p->item);
     /* Asked again, it is another token: the first one's secret is not kept where it could be told.
      */
     r->idempotency_key = SLICE_NULL;
@@ -353,7 +353,7 @@ void api_revoke_join_token(struct api_ctx *x)
 {
     struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
     struct api_pending *p = api_pending_new(x);
-    r->name = arena_copy(&r->arena, x->param[0]);
+    r->join_token.revoke = arena_copy(&r->arena, x->param[0]);
     p->on_result = on_token_revoked;
     api_ask_catalogue(x, r, p);
 }

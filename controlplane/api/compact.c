@@ -23,8 +23,8 @@ void api_compact_topic(struct api_ctx *x)
     struct view_config *mark = arena_alloc(&r->arena, sizeof *mark);
     *mark = (struct view_config){SLICE_LIT(CONFIG_COMPACTION), SLICE_LIT("on")};
     r->name = arena_copy(&r->arena, t->name);
-    r->config = mark;
-    r->config_n = 1;
+    r->topic.config = mark;
+    r->topic.config_n = 1;
     struct api_pending *p = api_pending_new(x);
     p->name = arena_copy(&p->arena, t->name);
     p->on_result = api_on_topic_result;

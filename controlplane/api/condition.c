@@ -23,9 +23,10 @@ static uint64_t etag_version(struct slice s)
  * several. */
 static uint64_t present_version(const struct view *v, const struct request *r)
 {
-    const struct document *only = r->documents_n == 1 ? r->documents[0].document : NULL;
+    const struct request_apply *apply = request_as_apply(r);
+    const struct document *only = apply->documents_n == 1 ? apply->documents[0].document : NULL;
     enum document_kind kind = only                        ? only->kind
-                              : r->kind == REQUEST_DELETE ? r->target_kind
+                              : r->kind == REQUEST_DELETE ? r->deletion.kind
                                                           : DOCUMENT_PRODUCER;
     struct slice name = only ? only->name : r->name;
     if (kind == DOCUMENT_TOPIC) {
@@ -58,7 +59,7 @@ bool api_condition(struct api_ctx *x, struct request *r)
         /* The resource must exist. Require the version known here; the catalogue reports if it
          * has changed since. */
         r->if_resource_version = present_version(x->view, r);
-        if (!r->if_resource_version && r->documents_n < 2) {
+        if (!r->if_resource_version && request_as_apply(r)->documents_n < 2) {
             api_problem(x, 412, "if-match", "it does not exist");
             return false;
         }

@@ -33,7 +33,7 @@ void api_cut_topic(struct api_ctx *x)
         return;
     struct request *r = api_request_new(x, REQUEST_CUT);
     int64_t *offset = arena_zalloc(&r->arena, (size_t)t->partitions_n, sizeof *offset);
-    if (!take_offsets(api_query(x, "starts"), offset, t->partitions_n, &r->count)) {
+    if (!take_offsets(api_query(x, "starts"), offset, t->partitions_n, &r->cut.n)) {
         api_problem(x, 400, "query.invalid",
                     "starts must be a comma-separated list of at most %d offsets, one for each "
                     "partition",
@@ -41,7 +41,7 @@ void api_cut_topic(struct api_ctx *x)
         request_free(r);
         return;
     }
-    r->cut = offset;
+    r->cut.offset = offset;
     r->name = arena_copy(&r->arena, t->name);
     api_take_accept(x, r);
     struct api_pending *p = api_pending_new(x);

@@ -161,9 +161,9 @@ static void put_prepared(struct api_ctx *x, enum document_kind kind,
                          const struct request_document *prepared)
 {
     struct request *r = api_request_new(x, REQUEST_APPLY);
-    r->documents = MEM_NEW(struct request_document);
-    r->documents[0] = *prepared;
-    r->documents_n = 1;
+    r->apply.documents = MEM_NEW(struct request_document);
+    r->apply.documents[0] = *prepared;
+    r->apply.documents_n = 1;
     if (!api_condition(x, r)) {
         request_free(r);
         return;
@@ -239,7 +239,7 @@ void api_take_accept(struct api_ctx *x, struct request *r)
 void api_delete_document(struct api_ctx *x, enum document_kind kind)
 {
     struct request *r = api_request_new(x, REQUEST_DELETE);
-    r->target_kind = kind;
+    r->deletion.kind = kind;
     r->name = arena_copy(&r->arena, x->param[0]);
     api_take_accept(x, r);
     if (!api_condition(x, r)) {

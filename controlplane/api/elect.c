@@ -92,7 +92,7 @@ static const struct {
 
 static void on_elected(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
-    const struct result_partition *o = r->partitions_n ? &r->partition[0] : NULL;
+    const struct result_partition *o = r->partitions.n ? &r->partitions.item[0] : NULL;
     if (r->code || !o) {
         api_problem_result(x, r);
         return;
@@ -147,8 +147,8 @@ void api_elect_leader(struct api_ctx *x)
     /* With a leader there is nothing to lose; should it go at this moment, nothing was accepted. */
     *one = (struct request_partition){
         .topic = t->id, .partition = number, .unclean = unclean && accepts_loss(x)};
-    r->partition = one;
-    r->partitions_n = 1;
+    r->partitions.item = one;
+    r->partitions.n = 1;
     struct api_pending *p = api_pending_new(x);
     p->name = arena_copy(&p->arena, t->name);
     p->node = number;

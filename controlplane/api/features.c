@@ -177,10 +177,10 @@ static const char *news(const struct view *v, const struct request_document *d)
 bool api_must_ask_nodes(struct api_ctx *x, struct request *r)
 {
     const char *brings = NULL;
-    if (r->keeps_versions) /* all nodes were asked when its policy was applied */
+    if (r->apply.keeps_versions) /* all nodes were asked when its policy was applied */
         return false;
-    for (size_t i = 0; i < r->documents_n && !brings; i++)
-        brings = news(x->view, &r->documents[i]);
+    for (size_t i = 0; i < r->apply.documents_n && !brings; i++)
+        brings = news(x->view, &r->apply.documents[i]);
     int64_t age_ms = x->call->now_ms - x->api->nodes_know_ms;
     if (!brings || (age_ms >= 0 && age_ms < API_KNOWN_MS))
         return false;

@@ -115,7 +115,7 @@ void api_put_access(struct api_ctx *x)
             api_problem(x, 422, "value.invalid", "\"access\" must be \"on\" or \"off\"");
         } else {
             struct request *r = api_request_new(x, REQUEST_ACCESS);
-            r->enable = on;
+            r->access.enforce = on;
             if (api_take_guards(x, &doc, json_get(&doc, 0, "accept"), r)) {
                 struct api_pending *p = api_pending_new(x);
                 p->on_result = on_switched;

@@ -31,14 +31,14 @@ static bool take_documents(struct api_ctx *x, const struct json_doc *doc, struct
                     API_DOCUMENTS_MAX);
         return false;
     }
-    r->documents = mem_zalloc(n ? n : 1, sizeof *r->documents);
-    r->documents_n = n;
+    r->apply.documents = mem_zalloc(n ? n : 1, sizeof *r->apply.documents);
+    r->apply.documents_n = n;
     bool ok = true;
     uint32_t i = json_first(doc, list);
     for (uint32_t k = 0; k < n; k++, i = json_sibling(doc, list, i)) {
         char prefix[32];
         snprintf(prefix, sizeof prefix, "/documents/%u", k);
-        ok &= api_prepare_document(x, doc, i, prefix, &r->documents[k], errors);
+        ok &= api_prepare_document(x, doc, i, prefix, &r->apply.documents[k], errors);
     }
     return ok;
 }
@@ -83,14 +83,14 @@ static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct r
         api_problem(x, 400, "value.invalid", "\"prune\" must be true or false");
         return false;
     }
-    r->prune = json_type(doc, prune) == JSON_TRUE;
+    r->apply.prune = json_type(doc, prune) == JSON_TRUE;
     if (json_type(doc, scope) == JSON_STRING) {
-        r->prune_scope = arena_copy(&r->arena, json_string(doc, scope, x->arena));
+        r->apply.prune_scope = arena_copy(&r->arena, json_string(doc, scope, x->arena));
     } else if (json_type(doc, scope) != JSON_NULL) {
         api_problem(x, 400, "value.invalid", "\"scope\" must be a string: a name prefix");
         return false;
     }
-    if (r->prune && r->prune_scope.n == 0) {
+    if (r->apply.prune && r->apply.prune_scope.n == 0) {
         api_problem(x, 422, "scope.missing",
                     "prune removes documents that are not in the request, so \"scope\" must give "
                     "the name prefix to prune");
@@ -124,8 +124,8 @@ static bool judge_without_examples(struct request *r, const struct document_erro
     for (size_t i = 0; i < errors->n; i++)
         if (strcmp(errors->item[i].code, "example.invalid") != 0)
             return false;
-    for (size_t i = 0; i < r->documents_n; i++) {
-        struct request_document *d = &r->documents[i];
+    for (size_t i = 0; i < r->apply.documents_n; i++) {
+        struct request_document *d = &r->apply.documents[i];
         struct document_errors none = {0};
         if (d->document->kind != DOCUMENT_TOPIC || d->schema)
             continue;
@@ -178,8 +178,8 @@ static bool only_looks(const struct api_ctx *x)
 /* Each document as if it came alone. What a prune deletes the catalogue finds, and looks at. */
 static bool may_change(struct api_ctx *x, struct request *r)
 {
-    for (size_t i = 0; r->dry_run && i < r->documents_n; i++)
-        if (!api_may_read(x, r->documents[i].document))
+    for (size_t i = 0; r->dry_run && i < r->apply.documents_n; i++)
+        if (!api_may_read(x, r->apply.documents[i].document))
             return false;
     return (r->dry_run && only_looks(x)) || api_may_write_all(x, r);
 }
@@ -200,9 +200,9 @@ static void change(struct api_ctx *x, bool dry_run)
     if (!ok) {
         if (errors.n)
             api_problem_list(x, 422, "document.refused", refused, &errors);
-        free_documents(r->documents, r->documents_n);
-        r->documents = NULL;
-        r->documents_n = 0;
+        free_documents(r->apply.documents, r->apply.documents_n);
+        r->apply.documents = NULL;
+        r->apply.documents_n = 0;
         request_free(r);
         goto out;
     }

@@ -137,11 +137,11 @@ bool api_put_schema(struct api_ctx *x, struct request *r, const struct document 
     struct bytes text = {0};
     struct json_doc doc = {0};
     put_contract(d, is_key, schema, &text);
-    r->made_of = view_topic_by_name(x->view, d->name)->version;
-    r->documents = MEM_NEW(struct request_document);
-    r->documents_n = 1;
+    r->apply.made_of = view_topic_by_name(x->view, d->name)->version;
+    r->apply.documents = MEM_NEW(struct request_document);
+    r->apply.documents_n = 1;
     bool good = json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
-                api_prepare_document(x, &doc, 0, "", &r->documents[0], errors);
+                api_prepare_document(x, &doc, 0, "", &r->apply.documents[0], errors);
     json_free(&doc);
     bytes_free(&text);
     return good;
@@ -211,7 +211,7 @@ static void ask_to_accept(struct api_ctx *x, struct request *r, const struct vie
     struct api_pending *pending = api_pending_new(x);
     pending->dry_run = r->dry_run;
     pending->on_result = on_accepted;
-    r->proposal = p->id;
+    r->apply.proposal = p->id;
     api_ask_catalogue(x, r, pending);
 }
 

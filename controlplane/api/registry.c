@@ -212,8 +212,8 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
     struct document d = *view_topic_document(answer->accept, x->arena);
     struct request *r = api_request_new(x, REQUEST_APPLY);
     r->principal = SLICE_LIT("policy");
-    r->owner_checked = false; /* the team has approved through the policy */
-    r->keeps_versions = true; /* running producers must keep working */
+    r->owner_checked = false;       /* the team has approved through the policy */
+    r->apply.keeps_versions = true; /* running producers must keep working */
     if (d.topic.value.accept == ACCEPT_LATEST)
         d.topic.value.accept = ACCEPT_COMPATIBLE;
     const struct request_subject *of = answer->change;

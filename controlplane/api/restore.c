@@ -61,7 +61,7 @@ static void on_restore(struct api_ctx *x, struct api_pending *p, const struct re
 static void ask_restore(struct api_ctx *x, struct request *r)
 {
     struct api_pending *p = api_pending_new(x);
-    p->name = arena_copy(&p->arena, r->name);
+    p->name = arena_copy(&p->arena, r->restore.backup_id);
     p->on_result = on_restore;
     api_ask_catalogue(x, r, p);
 }
@@ -79,9 +79,9 @@ void api_begin_restore(struct api_ctx *x)
             api_problem(x, 422, "value.invalid", "\"clients_stay\" must be true or false");
         } else {
             struct request *r = api_request_new(x, REQUEST_RESTORE);
-            r->name = arena_copy(&r->arena, json_string(&doc, id, x->arena));
-            r->count = RESTORE_STEP_BEGIN;
-            r->enable = json_type(&doc, stay) != JSON_TRUE;
+            r->restore.backup_id = arena_copy(&r->arena, json_string(&doc, id, x->arena));
+            r->restore.step = RESTORE_STEP_BEGIN;
+            r->restore.exclusive = json_type(&doc, stay) != JSON_TRUE;
             ask_restore(x, r);
         }
     }
@@ -159,10 +159,10 @@ void api_restore_catalogue(struct api_ctx *x)
         take_flag(x, &doc, "clients_stay", &stay)) {
         struct request *r = api_request_new(x, REQUEST_RESTORE);
         struct api_pending *p = api_pending_new(x);
-        r->count = RESTORE_STEP_UNITS;
-        r->units = arena_copy(&r->arena, units);
+        r->restore.step = RESTORE_STEP_UNITS;
+        r->restore.units = arena_copy(&r->arena, units);
         r->dry_run = dry_run;
-        r->enable = !stay;
+        r->restore.exclusive = !stay;
         p->on_result = on_piece;
         api_ask_catalogue(x, r, p);
     }
@@ -174,7 +174,7 @@ void api_note_backup(struct api_ctx *x)
     if (!api_may_back_up(x))
         return;
     struct request *r = api_request_new(x, REQUEST_RESTORE);
-    r->count = RESTORE_STEP_SAVED;
+    r->restore.step = RESTORE_STEP_SAVED;
     ask_restore(x, r);
 }
 

@@ -78,8 +78,8 @@ void api_rotate_token(struct api_ctx *x)
     memcpy(both, x->call->random, SECRET_BYTES);
     memcpy(both + SECRET_BYTES, s->token_set ? s->token_sha256 : x->api->config.token_sha256,
            SHA256_DIGEST_LENGTH);
-    r->token = arena_copy(&r->arena, slice_of(both, sizeof both));
-    r->lifetime_ms = keep_ms;
+    r->admin_token.secrets = arena_copy(&r->arena, slice_of(both, sizeof both));
+    r->admin_token.keep_ms = keep_ms;
     explicit_bzero(both, sizeof both);
     explicit_bzero(text.p, text.n);
     bytes_free(&text);
@@ -168,7 +168,8 @@ void api_rotate_authority(struct api_ctx *x)
     }
     x->api->nodes_ready_ms = 0;
     struct request *r = secret_request(x, REQUEST_AUTHORITY);
-    r->count = p->node = step + 1;
+    p->node = step + 1;
+    r->authority.step = (enum authority_step)p->node;
     p->on_result = on_step;
     api_ask_catalogue(x, r, p); /* the shell generates the first step's keys */
 }

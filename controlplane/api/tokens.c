@@ -136,7 +136,7 @@ static bool take_token(struct api_ctx *x, const struct json_doc *doc, struct req
     if (!take_text(x, doc, "name", SLICE_NULL, &name) ||
         !take_text(x, doc, "role", SLICE_NULL, &role) ||
         !take_text(x, doc, "principal", name, &principal) || !take_topics(x, doc, &topics) ||
-        !take_lifetime(x, doc, &r->lifetime_ms))
+        !take_lifetime(x, doc, &r->token.lifetime_ms))
         return false;
     const struct view_config set[] = {
         {SLICE_LIT(TOKEN_SET_PRINCIPAL), arena_copy(&r->arena, principal)},
@@ -144,8 +144,8 @@ static bool take_token(struct api_ctx *x, const struct json_doc *doc, struct req
         {SLICE_LIT(TOKEN_SET_TOPICS), arena_copy(&r->arena, topics)},
     };
     r->name = arena_copy(&r->arena, name);
-    r->config_n = sizeof set / sizeof *set;
-    r->config = memcpy(arena_alloc(&r->arena, sizeof set), set, sizeof set);
+    r->token.config_n = sizeof set / sizeof *set;
+    r->token.config = memcpy(arena_alloc(&r->arena, sizeof set), set, sizeof set);
     return true;
 }
 
@@ -159,7 +159,7 @@ static void make_secret(struct api_ctx *x, struct api_pending *p, struct request
     base64url_add(&text, slice_of(x->call->random, SECRET_BYTES));
     SHA256(text.p, text.n, digest);
     p->item = arena_copy(&p->arena, bytes_slice(&text));
-    r->token = arena_copy(&r->arena, slice_of(digest, sizeof digest));
+    r->token.digest = arena_copy(&r->arena, slice_of(digest, sizeof digest));
     explicit_bzero(r->random, sizeof r->random);
     explicit_bzero(text.p, text.n);
     bytes_free(&text);
@@ -239,8 +239,8 @@ static bool take_kept(struct api_ctx *x, const struct json_doc *doc, struct requ
         api_problem(x, 409, "token.ended", "the token has expired since the backup");
         return false;
     }
-    r->token = arena_copy(&r->arena, slice_of(digest, sizeof digest));
-    r->lifetime_ms = ends_ms ? ends_ms - x->call->now_ms : 0;
+    r->token.digest = arena_copy(&r->arena, slice_of(digest, sizeof digest));
+    r->token.lifetime_ms = ends_ms ? ends_ms - x->call->now_ms : 0;
     return true;
 }
 

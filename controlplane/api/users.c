@@ -145,7 +145,7 @@ static void on_removed(struct api_ctx *x, struct api_pending *p, const struct re
 static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
 {
     struct api_pending *p = api_pending_new(x);
-    p->name = arena_copy(&p->arena, r->credential[0].user);
+    p->name = arena_copy(&p->arena, r->credentials.item[0].user);
     p->on_result = on_result;
     api_ask_catalogue(x, r, p);
 }
@@ -164,8 +164,8 @@ static void set_password(struct api_ctx *x, struct request *r, struct slice name
                SCRAM_NEW_SALT_BYTES);
         scram_keys_of_password(&k[i].keys, password);
     }
-    r->credential = k;
-    r->credentials_n = 2;
+    r->credentials.item = k;
+    r->credentials.n = 2;
 }
 
 static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct slice name,
@@ -241,8 +241,8 @@ void api_delete_user(struct api_ctx *x)
     struct request_credential *k = arena_zalloc(&r->arena, 1, sizeof *k);
     k->user = arena_copy(&r->arena, name);
     k->remove = true;
-    r->credential = k;
-    r->credentials_n = 1;
+    r->credentials.item = k;
+    r->credentials.n = 1;
     api_take_accept(x, r);
     ask(x, r, on_removed);
 }
@@ -343,16 +343,16 @@ void api_restore_users(struct api_ctx *x)
     bool good = json_type(&doc, list) == JSON_ARRAY, found;
     for (uint32_t i = good ? json_first(&doc, list) : JSON_NONE; i != JSON_NONE && good;
          i = json_sibling(&doc, list, i)) {
-        struct request_credential *one = &k[r->credentials_n];
+        struct request_credential *one = &k[r->credentials.n];
         good =
-            r->credentials_n < CATALOGUE_CREDENTIALS_ASKED_MAX && take_credential(x, &doc, i, one);
+            r->credentials.n < CATALOGUE_CREDENTIALS_ASKED_MAX && take_credential(x, &doc, i, one);
         if (!good)
             break;
         one->user = arena_copy(&r->arena, one->user);
         find_user(x->view, one->user, &found);
-        r->credentials_n += !found;
+        r->credentials.n += !found;
     }
-    r->credential = k;
+    r->credentials.item = k;
     json_free(&doc);
     if (!good) {
         api_problem(x, 422, "users.invalid",

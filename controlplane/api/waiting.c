@@ -239,7 +239,7 @@ void api_refuse_change(struct api_ctx *x)
         return;
     struct request *r = api_request_new(x, REQUEST_CHANGE_REFUSE);
     struct api_pending *p = api_pending_new(x);
-    r->count = c->id;
+    r->change.id = c->id;
     p->on_result = on_refused;
     api_ask_catalogue(x, r, p);
 }

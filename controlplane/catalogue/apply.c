@@ -174,7 +174,7 @@ static void write_idempotency(struct catalogue *c, const struct facts_head *h,
 {
     struct row r = row_new(TABLE_IDEMPOTENCY);
     struct bytes packed = {0};
-    outcome_pack(out, &packed);
+    outcome_pack(out, &h->result, &packed);
     r.rev = c->version;
     r.cell[IDEMPOTENCY_PRINCIPAL].b = h->principal;
     r.cell[IDEMPOTENCY_KEY].b = h->idempotency_key;
@@ -193,10 +193,7 @@ static void finish(struct catalogue *c, struct applying *a, struct result *out, 
     out->code = ERR_OK;
     out->changed = true;
     out->version = c->version;
-    out->first_producer_id = h->first_producer_id;
-    out->topic_id = h->topic_id;
-    out->node_id = h->node_id;
-    out->broker_epoch = h->broker_epoch;
+    result_from_wire(out, h->kind, &h->result);
     outcome_unpack_partitions(h->outcomes, out);
     snprintf(out->message, sizeof out->message, "%.*s", SLICE_FMT(h->message));
     if (h->body.n) {
@@ -276,8 +273,8 @@ static void begin(struct catalogue *c, struct applying *a)
     a->result.version = c->version;
     a->version = c->version + 1;
     arena_init(&a->touched.arena, 0);
-    if (h->idempotency_key.n &&
-        outcome_recorded(c, h->principal, h->idempotency_key, h->request_digest, &a->result))
+    if (h->idempotency_key.n && outcome_recorded(c, h->kind, h->principal, h->idempotency_key,
+                                                 h->request_digest, &a->result))
         a->phase = PHASE_END;
     else if ((h->strict && h->base_version != c->version) ||
              (h->staged && (h->staged != c->staged.id || h->staged_part != c->staged.n)))

@@ -84,11 +84,11 @@ void catalogue_set_report(struct catalogue *c, const struct report *r)
 /* Deleting, a shorter retention and a first contract ask for a topic's records. */
 bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
 {
-    if (r->kind != REQUEST_APPLY || r->prune)
+    if (r->kind != REQUEST_APPLY || r->apply.prune)
         return r->kind == REQUEST_APPLY || r->kind == REQUEST_CUT ||
-               (r->kind == REQUEST_DELETE && r->target_kind == DOCUMENT_TOPIC);
-    for (size_t i = 0; i < r->documents_n; i++) {
-        const struct document *d = r->documents[i].document;
+               (r->kind == REQUEST_DELETE && r->deletion.kind == DOCUMENT_TOPIC);
+    for (size_t i = 0; i < r->apply.documents_n; i++) {
+        const struct document *d = r->apply.documents[i].document;
         const struct view_topic *t =
             d->kind == DOCUMENT_TOPIC ? view_topic_live(cat_view(c), d->name) : NULL;
         if (t && (!t->contract || t->retention_ms != d->topic.retention.time_ms ||

@@ -38,12 +38,12 @@ static struct schema *schema_in_view(struct catalogue *c, const struct leaf_body
 static struct schema *schema_prepared(struct catalogue *c, const struct leaf_body *b,
                                       struct slice digest, const struct request *prepared)
 {
-    if (!prepared || !prepared->documents_n)
+    if (!prepared || prepared->kind != REQUEST_APPLY || !prepared->apply.documents_n)
         return NULL;
     if (!c->prepared.n) {
         map_init(&c->prepared, be64_get(prepared->random));
-        for (size_t i = 0; i < prepared->documents_n; i++) {
-            const struct request_document *d = &prepared->documents[i];
+        for (size_t i = 0; i < prepared->apply.documents_n; i++) {
+            const struct request_document *d = &prepared->apply.documents[i];
             if (d->schema && d->document && d->document->kind == DOCUMENT_TOPIC)
                 map_put(&c->prepared, d->document->name, (void *)(uintptr_t)d);
         }

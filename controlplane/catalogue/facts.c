@@ -112,10 +112,10 @@ static void write_payload(const struct facts_head *h, const struct facts *f, str
                                   h->body,      h->idempotency_key, h->request_digest};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
         put_slice(out, texts[i]);
-    put_varint(out, zigzag_encode(h->first_producer_id));
-    bytes_add(out, h->topic_id.bytes, sizeof h->topic_id.bytes);
-    put_varint(out, zigzag_encode(h->node_id));
-    put_varint(out, h->broker_epoch);
+    put_varint(out, zigzag_encode(h->result.number));
+    bytes_add(out, h->result.topic_id.bytes, sizeof h->result.topic_id.bytes);
+    put_varint(out, zigzag_encode(h->result.node_id));
+    put_varint(out, h->result.broker_epoch);
     put_slice(out, h->outcomes);
     struct facts_cut from = {0};
     if (h->staged) {
@@ -241,15 +241,15 @@ static bool read_head(struct facts_reader *r, struct facts_head *h, bool staged)
             return false;
     if (!get_varint(r, &v))
         return false;
-    h->first_producer_id = zigzag_decode(v);
-    if ((size_t)(r->end - r->p) < sizeof h->topic_id.bytes)
+    h->result.number = zigzag_decode(v);
+    if ((size_t)(r->end - r->p) < sizeof h->result.topic_id.bytes)
         return false;
-    memcpy(h->topic_id.bytes, r->p, sizeof h->topic_id.bytes);
-    r->p += sizeof h->topic_id.bytes;
+    memcpy(h->result.topic_id.bytes, r->p, sizeof h->result.topic_id.bytes);
+    r->p += sizeof h->result.topic_id.bytes;
     if (!get_varint(r, &v))
         return false;
-    h->node_id = (int32_t)zigzag_decode(v);
-    return get_varint(r, &h->broker_epoch) && get_slice(r, &h->outcomes) &&
+    h->result.node_id = (int32_t)zigzag_decode(v);
+    return get_varint(r, &h->result.broker_epoch) && get_slice(r, &h->outcomes) &&
            (!staged || get_staged(r, h)) && get_varint(r, &r->left);
 }
 

@@ -8,7 +8,7 @@
  *
  * payload: u8 kind, u8 flags (1: strict), varint request id, varint base version, zigzag time_ms,
  * then length-prefixed principal, correlation id, action, target, detail (JSON), message, body
- * (JSON after the version member), idempotency key, request digest; zigzag first producer id, 16
+ * (JSON after the version member), idempotency key, request digest; zigzag result number, 16
  * bytes topic id, zigzag node id, varint broker epoch, length-prefixed outcomes of partitions
  * (outcome.h), [of a staged change: be64 its id, varint number of its parts], varint number of
  * writes, and the writes: u8 op, u8 table, [varint expected rev], cells.
@@ -22,7 +22,7 @@
 #define CATALOGUE_FACTS_H
 
 #include "base/err.h"
-#include "catalogue/request.h"
+#include "catalogue/request_wire.h"
 #include "catalogue/rows.h"
 
 enum { FACTS_VERSION = 2, FACTS_VERSION_LATER = 3, FACTS_VERSION_NEWER = 4 };
@@ -45,10 +45,7 @@ struct facts_head {
     int64_t time_ms;
     struct slice principal, correlation_id, action, target, detail, message, body;
     struct slice idempotency_key, request_digest; /* empty: none */
-    int64_t first_producer_id;
-    struct topic_id topic_id;
-    int32_t node_id;
-    uint64_t broker_epoch;
+    struct result_wire result;
     struct slice outcomes;
     bool part;            /* nothing of the above: a part of a staged change */
     uint64_t staged;      /* id of the staged change that this is part of, or the end; 0: none */

@@ -9,7 +9,6 @@ struct view;
 
 enum { TOKEN_SECRET_BYTES = 32 };
 
-/* Also request.count of REQUEST_JOIN_TOKEN. */
 enum join_role { JOIN_ROLE_UNSET, JOIN_ROLE_OPERATOR, JOIN_ROLE_ADMINISTRATOR };
 
 bool view_joins_are_reserved(const struct view *v); /* to administrators */

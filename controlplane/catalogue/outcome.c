@@ -21,7 +21,7 @@ void outcome_set(struct result *out, enum err_code code, const char *reason, con
  * body | body */
 enum { PACKED_FORMAT = 1, PACKED_HEAD = 1 + 8 + 8 + 16 + 1 };
 
-void outcome_pack(const struct result *r, struct bytes *out)
+void outcome_pack(const struct result *r, const struct result_wire *w, struct bytes *out)
 {
     size_t message_n = strnlen(r->message, 255);
     struct slice body = bytes_slice(&r->body);
@@ -33,8 +33,8 @@ void outcome_pack(const struct result *r, struct bytes *out)
     }
     bytes_add_u8(out, PACKED_FORMAT);
     bytes_add_be64(out, r->version);
-    bytes_add_be64(out, (uint64_t)r->first_producer_id);
-    bytes_add(out, r->topic_id.bytes, sizeof r->topic_id.bytes);
+    bytes_add_be64(out, (uint64_t)w->number);
+    bytes_add(out, w->topic_id.bytes, sizeof w->topic_id.bytes);
     bytes_add_u8(out, (uint8_t)message_n);
     bytes_add(out, r->message, message_n);
     bytes_add_be32(out, (uint32_t)body.n);
@@ -42,15 +42,16 @@ void outcome_pack(const struct result *r, struct bytes *out)
     bytes_free(&summary);
 }
 
-static void read_recorded(struct slice s, struct result *out)
+static void read_recorded(enum request_kind kind, struct slice s, struct result *out)
 {
     if (s.n < PACKED_HEAD || s.p[0] != PACKED_FORMAT)
         return;
     out->code = ERR_OK;
     out->changed = true;
     out->version = be64_get(s.p + 1);
-    out->first_producer_id = (int64_t)be64_get(s.p + 9);
-    memcpy(out->topic_id.bytes, s.p + 17, sizeof out->topic_id.bytes);
+    struct result_wire w = {.number = (int64_t)be64_get(s.p + 9)};
+    memcpy(w.topic_id.bytes, s.p + 17, sizeof w.topic_id.bytes);
+    result_from_wire(out, kind, &w);
     size_t message_n = s.p[33];
     if (s.n < PACKED_HEAD + message_n + 4)
         return;
@@ -67,11 +68,11 @@ static void read_recorded(struct slice s, struct result *out)
  * partition epoch */
 void outcome_pack_partitions(const struct result *r, struct bytes *out)
 {
-    if (r->partitions_n == 0)
+    if (r->type != RESULT_PARTITIONS || r->partitions.n == 0)
         return;
-    pack_u64(out, r->partitions_n);
-    for (size_t i = 0; i < r->partitions_n; i++) {
-        const struct result_partition *p = &r->partition[i];
+    pack_u64(out, r->partitions.n);
+    for (size_t i = 0; i < r->partitions.n; i++) {
+        const struct result_partition *p = &r->partitions.item[i];
         pack_i64(out, p->code);
         pack_slice(out, slice_str(p->reason));
         pack_i64(out, p->leader);
@@ -82,21 +83,22 @@ void outcome_pack_partitions(const struct result *r, struct bytes *out)
 
 void result_partitions_new(struct result *r, size_t n)
 {
-    r->partition = mem_zalloc(n ? n : 1, sizeof *r->partition);
-    r->partitions_n = n;
+    r->type = RESULT_PARTITIONS;
+    r->partitions.item = mem_zalloc(n ? n : 1, sizeof *r->partitions.item);
+    r->partitions.n = n;
 }
 
 bool outcome_unpack_partitions(struct slice in, struct result *r)
 {
-    if (in.n == 0)
-        return true;
+    if (in.n == 0 || r->type != RESULT_PARTITIONS)
+        return in.n == 0;
     struct unpack u = unpack_of(in);
     uint64_t n = unpack_u64(&u);
     if (u.failed || n > CATALOGUE_REQUEST_PARTITIONS_MAX)
         return false;
     result_partitions_new(r, (size_t)n);
     for (size_t i = 0; i < n; i++) {
-        struct result_partition *p = &r->partition[i];
+        struct result_partition *p = &r->partitions.item[i];
         p->code = (enum err_code)unpack_i32(&u);
         unpack_text(&u, p->reason, sizeof p->reason);
         p->leader = unpack_i32(&u);
@@ -106,8 +108,8 @@ bool outcome_unpack_partitions(struct slice in, struct result *r)
     return !u.failed && u.p == u.end;
 }
 
-bool outcome_recorded(struct catalogue *c, struct slice principal, struct slice key,
-                      struct slice request, struct result *out)
+bool outcome_recorded(struct catalogue *c, enum request_kind kind, struct slice principal,
+                      struct slice key, struct slice request, struct result *out)
 {
     struct row r = row_new(TABLE_IDEMPOTENCY);
     r.cell[IDEMPOTENCY_PRINCIPAL].b = principal;
@@ -115,7 +117,7 @@ bool outcome_recorded(struct catalogue *c, struct slice principal, struct slice 
     if (!rows_get(&c->rows, &r, &c->scratch))
         return false;
     if (slice_eq(r.cell[IDEMPOTENCY_REQUEST].b, request))
-        read_recorded(r.cell[IDEMPOTENCY_RESULT].b, out);
+        read_recorded(kind, r.cell[IDEMPOTENCY_RESULT].b, out);
     else
         outcome_set(out, ERR_CONFLICT, "idempotency.mismatch",
                     "this Idempotency-Key was used before for another request");
@@ -154,35 +156,37 @@ static void add_subject(struct bytes *b, const struct request_subject *s)
 
 void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
 {
+    const struct request_wire w = request_to_wire(r);
+    const struct request_apply *apply = request_as_apply(r);
     struct bytes b = {0};
     bytes_add_u8(&b, (uint8_t)r->kind);
-    bytes_add_u8(&b, (uint8_t)r->target_kind);
-    bytes_add_u8(&b, (uint8_t)(r->prune | r->replace_configs << 1 | r->governance_off << 2));
-    add(&b, r->name);
-    add(&b, r->prune_scope);
-    bytes_add_be32(&b, (uint32_t)r->partitions);
-    bytes_add_be32(&b, (uint32_t)r->replicas);
-    bytes_add_be32(&b, (uint32_t)r->count);
+    bytes_add_u8(&b, (uint8_t)w.target_kind);
+    bytes_add_u8(&b, (uint8_t)(w.prune | w.replace_configs << 1 | w.governance_off << 2));
+    add(&b, w.name);
+    add(&b, apply->prune_scope);
+    bytes_add_be32(&b, (uint32_t)w.partitions);
+    bytes_add_be32(&b, (uint32_t)w.replicas);
+    bytes_add_be32(&b, (uint32_t)w.count);
     for (size_t i = 0; i < r->accept.n; i++)
         add(&b, r->accept.item[i]);
-    add(&b, r->key.id);
-    add(&b, r->key.reason);
-    bytes_add(&b, r->key.public_key, sizeof r->key.public_key);
-    bytes_add_be64(&b, (uint64_t)r->key.not_before_ms);
-    bytes_add_be64(&b, (uint64_t)r->key.not_after_ms);
-    for (size_t i = 0; i < r->config_n; i++) {
-        add(&b, r->config[i].name);
-        bytes_add_u8(&b, r->config[i].value.p != NULL);
-        add(&b, r->config[i].value);
+    add(&b, w.key.id);
+    add(&b, w.key.reason);
+    bytes_add(&b, w.key.public_key, sizeof w.key.public_key);
+    bytes_add_be64(&b, (uint64_t)w.key.not_before_ms);
+    bytes_add_be64(&b, (uint64_t)w.key.not_after_ms);
+    for (size_t i = 0; i < w.config_n; i++) {
+        add(&b, w.config[i].name);
+        bytes_add_u8(&b, w.config[i].value.p != NULL);
+        add(&b, w.config[i].value);
     }
-    if (r->subject)
+    if (r->kind == REQUEST_SUBJECT)
         add_subject(&b, r->subject);
-    for (size_t i = 0; i < r->credentials_n; i++) { /* a salt differs each time */
-        add(&b, r->credential[i].user);
-        bytes_add_u8(&b, (uint8_t)(r->credential[i].keys.hash << 1 | r->credential[i].remove));
+    for (size_t i = 0; i < w.credentials_n; i++) { /* a salt differs each time */
+        add(&b, w.credential[i].user);
+        bytes_add_u8(&b, (uint8_t)(w.credential[i].keys.hash << 1 | w.credential[i].remove));
     }
-    for (size_t i = 0; i < r->documents_n; i++)
-        document_write(r->documents[i].document, &b);
+    for (size_t i = 0; i < apply->documents_n; i++)
+        document_write(apply->documents[i].document, &b);
     digest_of(bytes_slice(&b), out);
     bytes_free(&b);
 }

@@ -2,6 +2,38 @@
 
 #include "base/mem.h"
 
+static const struct {
+    const char *payload;
+    enum result_type result;
+    enum request_wait wait;
+} kinds[REQUEST_KINDS] = {
+#define REQUEST(kind, payload, result, wait) {#payload, RESULT_##result, REQUEST_WAIT_##wait},
+#include "catalogue/requests.def"
+#undef REQUEST
+};
+
+enum request_wait request_wait_of(enum request_kind kind)
+{
+    return kinds[kind].wait;
+}
+
+enum result_type request_result_type(enum request_kind kind)
+{
+    return kind < REQUEST_KINDS ? kinds[kind].result : RESULT_NONE;
+}
+
+const struct request_apply *request_as_apply(const struct request *r)
+{
+    static const struct request_apply empty;
+    return r->kind == REQUEST_APPLY ? &r->apply : &empty;
+}
+
+const struct request_topic *request_as_topic(const struct request *r)
+{
+    static const struct request_topic empty;
+    return strcmp(kinds[r->kind].payload, "topic") == 0 ? &r->topic : &empty;
+}
+
 struct request *request_new(enum request_kind kind)
 {
     struct request *r = MEM_NEW(struct request);
@@ -14,8 +46,8 @@ void request_prepare(struct request *r)
 {
     if (r->kind == REQUEST_SUBJECT)
         subject_prepare(r->subject);
-    for (size_t i = 0; i < r->documents_n; i++) {
-        struct request_document *d = &r->documents[i];
+    for (size_t i = 0; i < request_as_apply(r)->documents_n; i++) {
+        struct request_document *d = &r->apply.documents[i];
         if (d->prepared || !d->document || d->document->kind != DOCUMENT_TOPIC)
             continue;
         d->prepared = prepared_new(d->document);
@@ -25,13 +57,15 @@ void request_prepare(struct request *r)
 
 bool request_free_some(struct request *r, size_t documents)
 {
-    for (; documents && r->documents_n; documents--) {
-        struct request_document *d = &r->documents[--r->documents_n];
+    if (r->kind != REQUEST_APPLY)
+        return false;
+    for (; documents && r->apply.documents_n; documents--) {
+        struct request_document *d = &r->apply.documents[--r->apply.documents_n];
         document_free(d->document);
         schema_unref(d->schema);
         prepared_free(d->prepared);
     }
-    return r->documents_n > 0;
+    return r->apply.documents_n > 0;
 }
 
 void request_free(struct request *r)
@@ -39,8 +73,8 @@ void request_free(struct request *r)
     if (!r)
         return;
     request_free_some(r, SIZE_MAX);
-    mem_free(r->documents);
-    if (r->subject)
+    mem_free(request_as_apply(r)->documents);
+    if (r->kind == REQUEST_SUBJECT && r->subject)
         prepared_free(r->subject->prepared);
     arena_free(&r->arena);
     mem_free(r);
@@ -49,7 +83,8 @@ void request_free(struct request *r)
 void result_free(struct result *r)
 {
     bytes_free(&r->body);
-    mem_free(r->partition);
+    if (r->type == RESULT_PARTITIONS)
+        mem_free(r->partitions.item);
     document_errors_free(&r->violations);
     *r = (struct result){0};
 }

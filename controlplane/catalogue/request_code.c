@@ -6,6 +6,7 @@
 #include "catalogue/outcome.h"
 #include "catalogue/pack.h"
 #include "catalogue/partition.h"
+#include "catalogue/request_wire.h"
 
 enum { REQUEST_FORMAT = 1, RESULT_FORMAT = 1, NAMES_MAX = 1000, CONFIGS_MAX = 1000 };
 
@@ -126,12 +127,12 @@ static void put_credential(struct bytes *out, const struct request_credential *k
     pack_slice(out, slice_of(k->keys.server_key, sizeof k->keys.server_key));
 }
 
-static void get_credentials(struct unpack *u, struct request *r)
+static void get_credentials(struct unpack *u, struct request *r, struct request_wire *w)
 {
-    r->credentials_n = unpack_count(u, CATALOGUE_CREDENTIALS_ASKED_MAX);
-    struct request_credential *k = arena_zalloc(&r->arena, r->credentials_n + 1, sizeof *k);
-    r->credential = k;
-    for (size_t i = 0; i < r->credentials_n && !u->failed; i++, k++) {
+    w->credentials_n = unpack_count(u, CATALOGUE_CREDENTIALS_ASKED_MAX);
+    struct request_credential *k = arena_zalloc(&r->arena, w->credentials_n + 1, sizeof *k);
+    w->credential = k;
+    for (size_t i = 0; i < w->credentials_n && !u->failed; i++, k++) {
         k->user = unpack_copy(u, &r->arena);
         k->remove = unpack_bool(u);
         uint64_t hash = unpack_u64(u);
@@ -170,12 +171,13 @@ static void get_caller(struct unpack *u, struct request *r)
 
 void request_encode(const struct request *r, struct bytes *out)
 {
-    ASSERT(r->documents_n == 0);
+    const struct request_wire wire = request_to_wire(r), *w = &wire;
+    ASSERT(request_can_be_forwarded(r));
     bytes_add_u8(out, REQUEST_FORMAT);
     pack_u64(out, r->kind);
     pack_u64(out, r->id);
-    const struct slice text[] = {r->principal, r->correlation_id, r->idempotency_key, r->name};
-    const struct slice more[] = {r->ca_cert_pem, r->ca_key_pem, r->token};
+    const struct slice text[] = {r->principal, r->correlation_id, r->idempotency_key, w->name};
+    const struct slice more[] = {w->ca_cert_pem, w->ca_key_pem, w->token};
     for (size_t i = 0; i < sizeof text / sizeof text[0]; i++)
         pack_slice(out, text[i]);
     put_caller(r, out);
@@ -185,39 +187,39 @@ void request_encode(const struct request *r, struct bytes *out)
     pack_slice(out, slice_of(r->random, sizeof r->random));
     pack_u64(out, r->if_version);
     pack_u64(out, r->if_resource_version);
-    const bool flags[] = {r->dry_run,        r->owner_checked, r->prune, r->replace_configs,
-                          r->governance_off, r->clean,         r->enable};
+    const bool flags[] = {r->dry_run,        r->owner_checked, w->prune, w->replace_configs,
+                          w->governance_off, w->clean,         w->enable};
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
         pack_u64(out, flags[i]);
     pack_u64(out, r->accept.n);
     for (size_t i = 0; i < r->accept.n; i++)
         pack_slice(out, r->accept.item[i]);
-    pack_u64(out, r->target_kind);
-    put_key(out, &r->key);
-    pack_i64(out, r->partitions);
-    pack_i64(out, r->replicas);
-    pack_i64(out, r->count);
-    pack_i64(out, r->lifetime_ms);
-    pack_u64(out, r->config_n);
-    for (size_t i = 0; i < r->config_n; i++) {
-        pack_slice(out, r->config[i].name);
-        pack_slice(out, r->config[i].value);
+    pack_u64(out, w->target_kind);
+    put_key(out, &w->key);
+    pack_i64(out, w->partitions);
+    pack_i64(out, w->replicas);
+    pack_i64(out, w->count);
+    pack_i64(out, w->lifetime_ms);
+    pack_u64(out, w->config_n);
+    for (size_t i = 0; i < w->config_n; i++) {
+        pack_slice(out, w->config[i].name);
+        pack_slice(out, w->config[i].value);
     }
-    put_node(out, &r->node);
-    pack_u64(out, r->voters_n);
-    for (size_t i = 0; i < r->voters_n; i++)
-        put_node(out, &r->voter[i]);
-    pack_u64(out, r->partitions_n);
-    for (size_t i = 0; i < r->partitions_n; i++)
-        put_partition(out, &r->partition[i]);
+    put_node(out, &w->node);
+    pack_u64(out, w->voters_n);
+    for (size_t i = 0; i < w->voters_n; i++)
+        put_node(out, &w->voter[i]);
+    pack_u64(out, w->partitions_n);
+    for (size_t i = 0; i < w->partitions_n; i++)
+        put_partition(out, &w->partition[i]);
     if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
         return;
-    pack_u64(out, r->credentials_n);
-    for (size_t i = 0; i < r->credentials_n; i++)
-        put_credential(out, &r->credential[i]);
+    pack_u64(out, w->credentials_n);
+    for (size_t i = 0; i < w->credentials_n; i++)
+        put_credential(out, &w->credential[i]);
 }
 
-static void get_lists(struct unpack *u, struct request *r)
+static void get_lists(struct unpack *u, struct request *r, struct request_wire *w)
 {
     struct arena *a = &r->arena;
     r->accept.n = unpack_count(u, NAMES_MAX);
@@ -226,30 +228,30 @@ static void get_lists(struct unpack *u, struct request *r)
         r->accept.item[i] = unpack_copy(u, a);
     uint64_t target = unpack_u64(u);
     u->failed |= target >= DOCUMENT_KINDS;
-    r->target_kind = (enum document_kind)target;
-    get_key(u, a, &r->key);
-    r->partitions = unpack_i32(u);
-    r->replicas = unpack_i32(u);
-    r->count = unpack_i32(u);
-    r->lifetime_ms = unpack_i64(u);
-    r->config_n = unpack_count(u, CONFIGS_MAX);
-    struct view_config *config = arena_zalloc(a, r->config_n + 1, sizeof *config);
-    for (size_t i = 0; i < r->config_n; i++) {
+    w->target_kind = (enum document_kind)target;
+    get_key(u, a, &w->key);
+    w->partitions = unpack_i32(u);
+    w->replicas = unpack_i32(u);
+    w->count = unpack_i32(u);
+    w->lifetime_ms = unpack_i64(u);
+    w->config_n = unpack_count(u, CONFIGS_MAX);
+    struct view_config *config = arena_zalloc(a, w->config_n + 1, sizeof *config);
+    for (size_t i = 0; i < w->config_n; i++) {
         config[i].name = unpack_copy(u, a);
         config[i].value = unpack_copy(u, a);
     }
-    r->config = config;
-    get_node(u, a, &r->node);
-    r->voters_n = unpack_count(u, CATALOGUE_NODES_MAX);
-    struct view_node *voter = arena_zalloc(a, r->voters_n + 1, sizeof *voter);
-    for (size_t i = 0; i < r->voters_n; i++)
+    w->config = config;
+    get_node(u, a, &w->node);
+    w->voters_n = unpack_count(u, CATALOGUE_NODES_MAX);
+    struct view_node *voter = arena_zalloc(a, w->voters_n + 1, sizeof *voter);
+    for (size_t i = 0; i < w->voters_n; i++)
         get_node(u, a, &voter[i]);
-    r->voter = voter;
-    r->partitions_n = unpack_count(u, CATALOGUE_REQUEST_PARTITIONS_MAX);
-    struct request_partition *partition = arena_zalloc(a, r->partitions_n + 1, sizeof *partition);
-    for (size_t i = 0; i < r->partitions_n; i++)
+    w->voter = voter;
+    w->partitions_n = unpack_count(u, CATALOGUE_REQUEST_PARTITIONS_MAX);
+    struct request_partition *partition = arena_zalloc(a, w->partitions_n + 1, sizeof *partition);
+    for (size_t i = 0; i < w->partitions_n; i++)
         get_partition(u, a, &partition[i]);
-    r->partition = partition;
+    w->partition = partition;
 }
 
 int request_decode(struct slice in, struct request **out, struct err *err)
@@ -263,9 +265,10 @@ int request_decode(struct slice in, struct request **out, struct err *err)
     if (u.failed || kind >= REQUEST_KINDS)
         return err_set(err, ERR_INVALID, "a forwarded request of an unknown kind");
     struct request *r = request_new((enum request_kind)kind);
+    struct request_wire wire = {0}, *w = &wire;
     r->id = unpack_u64(&u);
-    struct slice *text[] = {&r->principal, &r->correlation_id, &r->idempotency_key, &r->name};
-    struct slice *more[] = {&r->ca_cert_pem, &r->ca_key_pem, &r->token};
+    struct slice *text[] = {&r->principal, &r->correlation_id, &r->idempotency_key, &w->name};
+    struct slice *more[] = {&w->ca_cert_pem, &w->ca_key_pem, &w->token};
     for (size_t i = 0; i < sizeof text / sizeof text[0]; i++)
         *text[i] = unpack_copy(&u, &r->arena);
     get_caller(&u, r);
@@ -275,14 +278,15 @@ int request_decode(struct slice in, struct request **out, struct err *err)
     unpack_exactly(&u, r->random, sizeof r->random);
     r->if_version = unpack_u64(&u);
     r->if_resource_version = unpack_u64(&u);
-    bool *flags[] = {&r->dry_run,        &r->owner_checked, &r->prune, &r->replace_configs,
-                     &r->governance_off, &r->clean,         &r->enable};
+    bool *flags[] = {&r->dry_run,        &r->owner_checked, &w->prune, &w->replace_configs,
+                     &w->governance_off, &w->clean,         &w->enable};
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
         *flags[i] = unpack_bool(&u);
-    get_lists(&u, r);
+    get_lists(&u, r, w);
     if (r->kind == REQUEST_CREDENTIALS)
-        get_credentials(&u, r);
-    if (u.failed || u.p != u.end) {
+        get_credentials(&u, r, w);
+    request_from_wire(r, wire);
+    if (u.failed || u.p != u.end || !request_can_be_forwarded(r)) {
         request_free(r);
         return err_set(err, ERR_INVALID, "a forwarded request is damaged");
     }
@@ -295,6 +299,7 @@ int request_decode(struct slice in, struct request **out, struct err *err)
 
 void result_encode(const struct result *r, struct bytes *out)
 {
+    const struct result_wire w = result_to_wire(r);
     bytes_add_u8(out, RESULT_FORMAT);
     pack_u64(out, r->request_id);
     pack_i64(out, r->code);
@@ -309,10 +314,10 @@ void result_encode(const struct result *r, struct bytes *out)
         pack_slice(out, slice_str(r->violations.item[i].pointer));
         pack_slice(out, slice_str(r->violations.item[i].detail));
     }
-    pack_i64(out, r->first_producer_id);
-    pack_slice(out, slice_of(r->topic_id.bytes, sizeof r->topic_id.bytes));
-    pack_i64(out, r->node_id);
-    pack_u64(out, r->broker_epoch);
+    pack_i64(out, w.number);
+    pack_slice(out, slice_of(w.topic_id.bytes, sizeof w.topic_id.bytes));
+    pack_i64(out, w.node_id);
+    pack_u64(out, w.broker_epoch);
     struct bytes partitions = {0};
     outcome_pack_partitions(r, &partitions);
     pack_slice(out, bytes_slice(&partitions));
@@ -333,7 +338,7 @@ static void get_violations(struct unpack *u, struct result *r)
     }
 }
 
-int result_decode(struct slice in, struct result **out, struct err *err)
+int result_decode(enum request_kind kind, struct slice in, struct result **out, struct err *err)
 {
     *out = NULL;
     if (in.n < 2 || in.p[0] != RESULT_FORMAT)
@@ -350,10 +355,12 @@ int result_decode(struct slice in, struct result **out, struct err *err)
     r->changed = unpack_bool(&u);
     bytes_add_slice(&r->body, unpack_slice(&u));
     get_violations(&u, r);
-    r->first_producer_id = unpack_i64(&u);
-    unpack_exactly(&u, r->topic_id.bytes, sizeof r->topic_id.bytes);
-    r->node_id = unpack_i32(&u);
-    r->broker_epoch = unpack_u64(&u);
+    struct result_wire w = {0};
+    w.number = unpack_i64(&u);
+    unpack_exactly(&u, w.topic_id.bytes, sizeof w.topic_id.bytes);
+    w.node_id = unpack_i32(&u);
+    w.broker_epoch = unpack_u64(&u);
+    result_from_wire(r, kind, &w);
     struct slice partitions = unpack_slice(&u);
     bool whole = !u.failed && outcome_unpack_partitions(partitions, r) && u.p == u.end;
     if (!whole) {

@@ -50,7 +50,7 @@ struct bytes;
 struct catalogue;
 void catalogue_join_tokens(struct catalogue *c, int64_t now_ms, struct bytes *out);
 
-/* The keys of request.config in REQUEST_TOKEN_ADD: */
+/* The keys of request_token.config: */
 #define TOKEN_SET_PRINCIPAL "principal"
 #define TOKEN_SET_ROLE      "role"
 #define TOKEN_SET_TOPICS    "topics" /* access_pattern_fits patterns, one per line; "": all */

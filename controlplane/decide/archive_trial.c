@@ -68,19 +68,19 @@ static int trial_begin(struct trial *t, enum governance governance, int64_t node
     catalogue_allow_access(t->c, NULL, 0);
     catalogue_allow_level(t->c, NULL, 0);
     struct request *r = trial_request(t, REQUEST_BOOTSTRAP);
-    r->governance_off = governance != GOVERNANCE_ON;
-    r->governance_optional = governance == GOVERNANCE_OPTIONAL;
-    r->enable = true;
+    r->bootstrap.governance_off = governance != GOVERNANCE_ON;
+    r->bootstrap.governance_optional = governance == GOVERNANCE_OPTIONAL;
+    r->bootstrap.await_restore = true;
     int rc = trial_do(t, r, NULL, err);
     for (int32_t id = 1; id <= nodes && rc == 0; id++) {
         r = trial_request(t, REQUEST_NODE_REGISTER);
-        r->node = (struct view_node){.id = id,
-                                     .kafka_host = SLICE_LIT("localhost"),
-                                     .kafka_port = id,
-                                     .raft_id = (uint64_t)id,
-                                     .role = SLICE_LIT("voter"),
-                                     .state = SLICE_LIT("active")};
-        r->clean = true;
+        r->registration.node = (struct view_node){.id = id,
+                                                  .kafka_host = SLICE_LIT("localhost"),
+                                                  .kafka_port = id,
+                                                  .raft_id = (uint64_t)id,
+                                                  .role = SLICE_LIT("voter"),
+                                                  .state = SLICE_LIT("active")};
+        r->registration.clean = true;
         rc = trial_do(t, r, NULL, err);
     }
     return rc;
@@ -90,8 +90,8 @@ static struct request *request_of(struct trial *t, enum archive_piece kind, stru
 {
     struct request *r = trial_request(t, kind == ARCHIVE_STATE ? REQUEST_RESTORE : REQUEST_SUBJECT);
     if (kind == ARCHIVE_STATE) {
-        r->count = RESTORE_STEP_UNITS;
-        r->units = body;
+        r->restore.step = RESTORE_STEP_UNITS;
+        r->restore.units = body;
         return r;
     }
     r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);

@@ -48,8 +48,8 @@ static bool decide_answered(struct catalogue *c, const struct request *r, struct
     if (r->idempotency_key.n) {
         uint8_t digest[DIGEST_BYTES];
         outcome_request_digest(r, digest);
-        if (outcome_recorded(c, r->principal, r->idempotency_key, slice_of(digest, sizeof digest),
-                             out))
+        if (outcome_recorded(c, r->kind, r->principal, r->idempotency_key,
+                             slice_of(digest, sizeof digest), out))
             return true;
     }
     return !version_holds(c, r, out);
@@ -57,7 +57,7 @@ static bool decide_answered(struct catalogue *c, const struct request *r, struct
 
 static void decide_kind(struct plan *p)
 {
-    static void (*const decide[REQUEST_KINDS])(struct plan * p) = {
+    static void (*const decide[])(struct plan * p) = {
         [REQUEST_DELETE] = decide_delete,
         [REQUEST_KEY_ADD] = decide_key_add,
         [REQUEST_KEY_REVOKE] = decide_key_revoke,
@@ -103,7 +103,8 @@ static void decide_kind(struct plan *p)
         [REQUEST_RECOVER] = decide_recover,
         [REQUEST_CUT] = decide_cut,
     };
-    if (p->r->kind < REQUEST_KINDS && decide[p->r->kind])
+    _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
+    if (decide[p->r->kind])
         decide[p->r->kind](p);
     else
         outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown",
@@ -121,7 +122,8 @@ struct decision *catalogue_decide_begin(struct catalogue *c, const struct reques
                                         size_t part_bytes, struct result *out)
 {
     struct decision *d = MEM_NEW(struct decision);
-    *out = (struct result){.request_id = r->id, .version = c->version};
+    *out = (struct result){
+        .request_id = r->id, .version = c->version, .type = request_result_type(r->kind)};
     d->decided = decide_answered(c, r, out);
     plan_open(&d->p, c, r, out);
     d->p.facts.part_bytes = part_bytes;

@@ -23,11 +23,12 @@ static struct document *parse_document(struct slice json, struct document_errors
 static bool stays(struct plan *p, const struct view_document *d)
 {
     const struct request *r = p->r;
-    bool of_kind = r->target_kind == d->kind;
-    for (size_t i = 0; of_kind && r->kind == REQUEST_GRANTS && i < r->config_n; i++)
-        if (slice_eq(r->config[i].name, d->name))
+    bool in_grants = r->kind == REQUEST_GRANTS && r->grants.kind == d->kind;
+    for (size_t i = 0; in_grants && i < r->grants.n; i++)
+        if (slice_eq(r->grants.item[i].name, d->name))
             return false;
-    return !(of_kind && r->kind == REQUEST_DELETE && slice_eq(r->name, d->name)) &&
+    return !(r->kind == REQUEST_DELETE && r->deletion.kind == d->kind &&
+             slice_eq(r->name, d->name)) &&
            !plan_document(p, d->kind, d->name) && !plan_goes(p, d->kind, d->name);
 }
 
@@ -40,19 +41,20 @@ static bool names_administrators(enum document_kind kind)
 static bool has_administrator(struct plan *p)
 {
     const struct request *r = p->r;
-    size_t acls_n = r->kind == REQUEST_GRANTS ? r->config_n : 0;
+    size_t acls_n = r->kind == REQUEST_GRANTS ? r->grants.n : 0;
     struct document **acl = arena_zalloc(&p->arena, acls_n + 1, sizeof(struct document *));
     struct access_builder *b = access_begin(NULL);
     for (size_t i = 0; i < acls_n; i++) {
         struct document_errors errors = {0};
-        acl[i] = r->config[i].value.p ? parse_document(r->config[i].value, &errors, NULL) : NULL;
+        acl[i] = r->grants.item[i].value.p ? parse_document(r->grants.item[i].value, &errors, NULL)
+                                           : NULL;
         if (acl[i])
             access_add(b, acl[i]);
         document_errors_free(&errors);
     }
-    for (size_t i = 0; i < r->documents_n; i++)
-        if (names_administrators(r->documents[i].document->kind))
-            access_add(b, r->documents[i].document);
+    for (size_t i = 0; i < p->apply->documents_n; i++)
+        if (names_administrators(p->apply->documents[i].document->kind))
+            access_add(b, p->apply->documents[i].document);
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
         if (names_administrators(d->kind) && stays(p, d))
@@ -95,7 +97,7 @@ static bool is_hidden(struct plan *p, enum document_kind kind, struct slice name
  * document of that name shows it. */
 bool plan_prune_skips(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return kind != DOCUMENT_PRODUCER && !slice_eq(name, p->r->prune_scope) &&
+    return kind != DOCUMENT_PRODUCER && !slice_eq(name, p->apply->prune_scope) &&
            is_hidden(p, kind, name);
 }
 
@@ -104,13 +106,13 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     const struct view_token *t = plan_token(p);
     const struct access_need need = {ACCESS_DELETE, access_resource_of(kind)};
     bool hidden = is_hidden(p, kind, name);
-    if (hidden && !slice_eq(name, p->r->prune_scope)) {
+    if (hidden && !slice_eq(name, p->apply->prune_scope)) {
         if (!map_put(&p->marks, SLICE_LIT("p"), p))
             plan_violation(
                 p, -1, "access.denied", "",
                 "the scope %.*s includes Producers that %.*s may not view or delete: use "
                 "a longer prefix",
-                SLICE_FMT(p->r->prune_scope), SLICE_FMT(p->r->principal));
+                SLICE_FMT(p->apply->prune_scope), SLICE_FMT(p->r->principal));
         return false;
     }
     /* While access control is off, ownership is not checked, so a token is limited only by topic
@@ -263,14 +265,14 @@ void decide_access(struct plan *p)
     struct row now;
     bool found = meta_get(p->c, meta_name(row_key), &now),
          on = found && now.cell[META_NUMBER].i != 0;
-    p->action = p->r->enable ? "access.on" : "access.off";
-    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->enable || !plan_all_newer(p))
+    p->action = p->r->access.enforce ? "access.on" : "access.off";
+    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce || !plan_all_newer(p))
         return;
-    if (p->r->enable) {
+    if (p->r->access.enforce) {
         guard(p);
         guard_unchecked(p);
     }
-    struct row row = meta_row(row_key, p->r->enable, SLICE_LIT(""));
+    struct row row = meta_row(row_key, p->r->access.enforce, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = SLICE_LIT("Access/cluster");
 }
@@ -280,7 +282,7 @@ static void put_document(struct plan *p, struct slice json)
     struct document_errors errors = {0};
     struct err err = {0};
     struct document *d = parse_document(json, &errors, &err);
-    if (d && d->kind == p->r->target_kind)
+    if (d && d->kind == p->r->grants.kind)
         plan_grant(p, -1, d);
     else if (p->out->code == ERR_OK)
         outcome_set(p->out, ERR_INVALID, "document.refused", "%s",
@@ -294,17 +296,17 @@ void decide_grants(struct plan *p)
 {
     const struct request *r = p->r;
     p->action = "delete";
-    for (size_t i = 0; i < r->config_n; i++) {
+    for (size_t i = 0; i < r->grants.n; i++) {
         const struct view_document *d =
-            view_document_by_name(p->v, r->target_kind, r->config[i].name);
+            view_document_by_name(p->v, r->grants.kind, r->grants.item[i].name);
         bool repeated = false;
         for (size_t k = 0; k < i && !repeated; k++)
-            repeated = slice_eq(r->config[k].name, r->config[i].name);
+            repeated = slice_eq(r->grants.item[k].name, r->grants.item[i].name);
         if (repeated)
             continue;
-        if (r->config[i].value.p) {
+        if (r->grants.item[i].value.p) {
             p->action = "apply";
-            put_document(p, r->config[i].value);
+            put_document(p, r->grants.item[i].value);
         } else if (d) {
             plan_mark_gone(p, d->kind, d->name);
             plan_document_delete(p, -1, d);

@@ -152,14 +152,14 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     if (settings.retention_ms != standard.retention_ms)
         add_default(p, config, config_n, "retention.ms", settings.retention_ms);
     if (settings.min_insync_replicas != standard.min_insync_replicas &&
-        settings.min_insync_replicas <= r->replicas)
+        settings.min_insync_replicas <= r->topic.replicas)
         add_default(p, config, config_n, "min.insync.replicas", settings.min_insync_replicas);
     for (size_t i = 0; i < *config_n; i++)
         if (config[i].value.p)
             config_apply(&config[i], &settings);
     return adopt_topic(p, (struct adoption){.settings = &settings,
-                                            .partitions = r->partitions,
-                                            .replicas = r->replicas});
+                                            .partitions = r->topic.partitions,
+                                            .replicas = r->topic.replicas});
 }
 
 static void adopt_key(struct plan *p, const struct view_topic *t)

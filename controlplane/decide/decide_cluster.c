@@ -16,8 +16,8 @@ void decide_bootstrap(struct plan *p)
     struct row id;
     if (meta_get(p->c, "cluster_id", &id))
         return; /* it has been: nothing to change */
-    if ((r->name.n && r->name.n != CLUSTER_ID_BYTES) || r->ca_cert_pem.n > PEM_MAX_BYTES ||
-        r->ca_key_pem.n > PEM_MAX_BYTES) {
+    if ((r->bootstrap.cluster_id.n && r->bootstrap.cluster_id.n != CLUSTER_ID_BYTES) ||
+        r->bootstrap.ca_cert_pem.n > PEM_MAX_BYTES || r->bootstrap.ca_key_pem.n > PEM_MAX_BYTES) {
         outcome_set(p->out, ERR_INVALID, "bootstrap.invalid",
                     "a cluster id has %d characters, and a certificate at most %d bytes",
                     CLUSTER_ID_BYTES, PEM_MAX_BYTES);
@@ -25,35 +25,38 @@ void decide_bootstrap(struct plan *p)
     }
     struct bytes text = {0};
     base64url_add(&text, slice_of(r->random, 16));
-    struct slice name = r->name.n ? r->name : arena_copy(&p->arena, bytes_slice(&text));
+    struct slice name = r->bootstrap.cluster_id.n ? r->bootstrap.cluster_id
+                                                  : arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     struct row rows[] = {
         meta_row(META_KEY_CLUSTER_ID, 0, name),
         meta_row(META_KEY_GOVERNANCE,
-                 r->governance_off + (r->governance_off && r->governance_optional), SLICE_LIT("")),
+                 r->bootstrap.governance_off +
+                     (r->bootstrap.governance_off && r->bootstrap.governance_optional),
+                 SLICE_LIT("")),
         meta_row(META_KEY_NEXT_PRODUCER_ID, 1, SLICE_LIT("")),
-        meta_row(META_KEY_CA_CERT, 0, r->ca_cert_pem),
-        meta_row(META_KEY_CA_KEY, 0, r->ca_key_pem),
+        meta_row(META_KEY_CA_CERT, 0, r->bootstrap.ca_cert_pem),
+        meta_row(META_KEY_CA_KEY, 0, r->bootstrap.ca_key_pem),
     };
-    size_t n = sizeof rows / sizeof rows[0] - (r->ca_cert_pem.n ? 0 : 2);
-    for (size_t i = 0; i < r->voters_n; i++)
-        if (!node_ok(p, &r->voter[i]))
+    size_t n = sizeof rows / sizeof rows[0] - (r->bootstrap.ca_cert_pem.n ? 0 : 2);
+    for (size_t i = 0; i < r->bootstrap.voters_n; i++)
+        if (!node_ok(p, &r->bootstrap.voter[i]))
             return;
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
-    if (r->enable) { /* whichever backup comes first */
+    if (r->bootstrap.await_restore) { /* whichever backup comes first */
         struct row restoring = meta_row(META_KEY_RESTORING, RESTORE_ALONE, SLICE_LIT(""));
         facts_put(&p->facts, &restoring, 0);
     }
-    for (size_t i = 0; i < r->voters_n; i++)
-        node_awaited(p, &r->voter[i]);
+    for (size_t i = 0; i < r->bootstrap.voters_n; i++)
+        node_awaited(p, &r->bootstrap.voter[i]);
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));
 }
 
 void decide_producer_ids(struct plan *p)
 {
     p->action = "producer-ids.allocate";
-    int32_t n = p->r->count;
+    int32_t n = p->r->producer_ids.count;
     if (n < 1 || n > CATALOGUE_PRODUCER_IDS_MAX) {
         outcome_set(p->out, ERR_INVALID, "count.invalid", "1 to %d producer ids at once, not %d",
                     CATALOGUE_PRODUCER_IDS_MAX, n);

@@ -22,8 +22,8 @@ static int64_t count_lost(struct plan *p, const struct view_topic *t)
 {
     const struct report_partition **of = reports_of(p, t);
     int64_t lost = 0;
-    for (int32_t k = 0; k < p->r->count; k++) {
-        int64_t offset = p->r->cut[k];
+    for (int32_t k = 0; k < p->r->cut.n; k++) {
+        int64_t offset = p->r->cut.offset[k];
         if (offset && !of[k]) {
             outcome_set(p->out, ERR_CONFLICT, "partition.leaderless",
                         "partition %d of %.*s has no replica that responds", k, SLICE_FMT(t->name));
@@ -46,7 +46,7 @@ static void put_cut(struct plan *p, const struct view_topic *t)
     bytes_add_str(&p->detail, ",\"before\":[");
     for (int32_t k = 0; k < t->partitions_n; k++) {
         struct view_cut cut = k < t->cuts_n ? t->cut[k] : (struct view_cut){0};
-        int64_t offset = k < p->r->count ? p->r->cut[k] : 0;
+        int64_t offset = k < p->r->cut.n ? p->r->cut.offset[k] : 0;
         if (offset && (offset > cut.offset || cut.leader_epoch != t->partition[k].leader_epoch))
             cut = (struct view_cut){offset, t->partition[k].leader_epoch};
         bytes_printf(&text, "%lld:%d,", (long long)cut.offset, cut.leader_epoch);
@@ -62,7 +62,7 @@ void decide_cut(struct plan *p)
 {
     const struct view_topic *t = view_topic_live(p->v, p->r->name);
     p->action = "topic.cut";
-    if (!t || !p->r->cut || p->r->count > t->partitions_n) {
+    if (!t || !p->r->cut.offset || p->r->cut.n > t->partitions_n) {
         outcome_set(p->out, ERR_NOT_FOUND, "topic.unknown", "there is no topic %.*s",
                     SLICE_FMT(p->r->name));
         return;

@@ -16,7 +16,7 @@ static void hand_over(struct plan *p, const struct request_partition *asked)
     partition_load(&old, &t->partition[asked->partition]);
     now = old;
     now.leader = now.last_leader = asked->replica[0];
-    if (old.leader != p->r->node.id || old.leader_epoch != asked->leader_epoch)
+    if (old.leader != p->r->damage.node_id || old.leader_epoch != asked->leader_epoch)
         outcome_set(p->out, ERR_CONFLICT, "leader-epoch", "the leader has changed meanwhile");
     else if (!node_set_has(&old.isr, now.leader) || !members_serves(&g.members, now.leader) ||
              members_find(&g.members, now.leader)->unfit)
@@ -30,16 +30,16 @@ static void put_detail(struct plan *p, const struct request_partition *asked)
 {
     const struct request *r = p->r;
     struct json_writer w;
-    bytes_printf(&p->detail, ",\"node\":%d", r->node.id);
+    bytes_printf(&p->detail, ",\"node\":%d", r->damage.node_id);
     if (asked->replicas_n == 1)
         bytes_printf(&p->detail, ",\"%s\":%d",
-                     r->count == DAMAGE_EVENT_HAND_OVER ? "leader" : "copied_from",
+                     r->damage.event == DAMAGE_EVENT_HAND_OVER ? "leader" : "copied_from",
                      asked->replica[0]);
-    for (size_t i = 0; i < r->config_n; i++) {
-        bool is_file = slice_eq_str(r->config[i].name, "file");
+    for (size_t i = 0; i < r->damage.values_n; i++) {
+        bool is_file = slice_eq_str(r->damage.value[i].name, "file");
         bytes_add_str(&p->detail, is_file ? ",\"file\":" : ",\"offsets\":");
         json_writer_init(&w, &p->detail);
-        json_put_string(&w, r->config[i].value);
+        json_put_string(&w, r->damage.value[i].value);
     }
 }
 
@@ -53,19 +53,19 @@ void decide_damage(struct plan *p)
                                                            "damage.leader-moved"};
     const struct request *r = p->r;
     struct row now;
-    if (r->count < 0 || r->count >= DAMAGE_EVENTS || r->partitions_n != 1) {
+    if ((unsigned)r->damage.event >= DAMAGE_EVENTS || r->damage.partitions_n != 1) {
         outcome_set(p->out, ERR_INVALID, "request.invalid", "the report of damage is malformed");
         return;
     }
-    p->action = actions[r->count];
-    put_detail(p, r->partition);
-    if (r->count == DAMAGE_EVENT_HAND_OVER) {
-        hand_over(p, r->partition);
+    p->action = actions[r->damage.event];
+    put_detail(p, r->damage.partition);
+    if (r->damage.event == DAMAGE_EVENT_HAND_OVER) {
+        hand_over(p, r->damage.partition);
     } else { /* an entry without a fact would not be audited */
         bool found = meta_get(p->c, "audited", &now);
         struct row row = meta_row(META_KEY_AUDITED, r->now_ms, SLICE_LIT(""));
         facts_put(&p->facts, &row, found ? now.rev : 0);
     }
-    p->target = slice_str(
-        arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name), r->partition->partition));
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name),
+                                       r->damage.partition->partition));
 }

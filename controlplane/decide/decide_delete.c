@@ -136,14 +136,14 @@ static void leave_out_policy(struct plan *p, struct slice name)
 static void not_found(struct plan *p)
 {
     outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no %s %.*s",
-                document_kind_name(p->r->target_kind), SLICE_FMT(p->r->name));
+                document_kind_name(p->r->deletion.kind), SLICE_FMT(p->r->name));
 }
 
 void decide_delete(struct plan *p)
 {
     const struct request *r = p->r;
     p->action = "delete";
-    if (r->target_kind == DOCUMENT_TOPIC) {
+    if (r->deletion.kind == DOCUMENT_TOPIC) {
         const struct view_topic *t = view_topic_live(p->v, r->name);
         if (!t && !soft_delete_emptied(p))
             not_found(p);
@@ -152,7 +152,7 @@ void decide_delete(struct plan *p)
             plan_topic_delete(p, -1, t, true);
         return;
     }
-    const struct view_document *d = view_document_by_name(p->v, r->target_kind, r->name);
+    const struct view_document *d = view_document_by_name(p->v, r->deletion.kind, r->name);
     if (d && d->kind == DOCUMENT_POLICY)
         leave_out_policy(p, d->name);
     if (!d)

@@ -9,9 +9,8 @@
 
 static void index_documents(struct plan *p)
 {
-    const struct request *r = p->r;
-    for (size_t i = 0; i < r->documents_n; i++) {
-        const struct document *d = r->documents[i].document;
+    for (size_t i = 0; i < p->apply->documents_n; i++) {
+        const struct document *d = p->apply->documents[i].document;
         if (plan_document(p, d->kind, d->name)) {
             plan_violation(p, (int)i, "document.duplicate", "/name",
                            "%s %.*s appears twice in the set", document_kind_name(d->kind),
@@ -21,13 +20,13 @@ static void index_documents(struct plan *p)
         uint8_t *key = arena_alloc(&p->arena, d->name.n + 1);
         key[0] = (uint8_t)d->kind;
         memcpy(key + 1, d->name.p, d->name.n);
-        map_put(&p->documents, slice_of(key, d->name.n + 1), &r->documents[i]);
+        map_put(&p->documents, slice_of(key, d->name.n + 1), &p->apply->documents[i]);
     }
 }
 
 static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
 {
-    return slice_starts(name, p->r->prune_scope) && !plan_document(p, kind, name) &&
+    return slice_starts(name, p->apply->prune_scope) && !plan_document(p, kind, name) &&
            !plan_prune_skips(p, kind, name);
 }
 
@@ -35,13 +34,13 @@ static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
 static const struct view_topic *next_in_scope(const struct plan *p, size_t *i)
 {
     const struct view_topic *t = *i < p->v->topics_n ? view_topic_at(p->v, (*i)++) : NULL;
-    return t && slice_starts(t->name, p->r->prune_scope) ? t : NULL;
+    return t && slice_starts(t->name, p->apply->prune_scope) ? t : NULL;
 }
 
 /* Marks for deletion everything in the prune scope that the documents do not name. */
 static void mark_pruned(struct plan *p)
 {
-    size_t at = view_topic_find(p->v, p->r->prune_scope);
+    size_t at = view_topic_find(p->v, p->apply->prune_scope);
     for (const struct view_topic *t; (t = next_in_scope(p, &at));)
         if (t->contract && pruned(p, DOCUMENT_TOPIC, t->name))
             plan_mark_gone(p, DOCUMENT_TOPIC, t->name);
@@ -56,16 +55,16 @@ static void mark_pruned(struct plan *p)
  * these. */
 static void lay_policies(struct plan *p)
 {
-    size_t cap = p->v->policies_n + p->r->documents_n + 1, n = 0;
+    size_t cap = p->v->policies_n + p->apply->documents_n + 1, n = 0;
     const struct policy **list = arena_zalloc(&p->arena, cap, sizeof(void *));
     for (size_t i = 0; i < p->v->policies_n; i++) {
         struct slice name = p->v->policy[i]->name;
         if (!plan_document(p, DOCUMENT_POLICY, name) && !plan_goes(p, DOCUMENT_POLICY, name))
             list[n++] = p->v->policy[i];
     }
-    for (size_t i = 0; i < p->r->documents_n; i++)
-        if (p->r->documents[i].document->kind == DOCUMENT_POLICY)
-            list[n++] = &p->r->documents[i].document->policy;
+    for (size_t i = 0; i < p->apply->documents_n; i++)
+        if (p->apply->documents[i].document->kind == DOCUMENT_POLICY)
+            list[n++] = &p->apply->documents[i].document->policy;
     p->policy = list;
     p->policies_n = n;
 }
@@ -95,37 +94,38 @@ static bool has_long_principal(const struct document *d)
 static bool limits_hold(struct plan *p)
 {
     const struct request *r = p->r;
-    if (r->documents_n > CATALOGUE_DOCUMENTS_MAX) {
+    if (p->apply->documents_n > CATALOGUE_DOCUMENTS_MAX) {
         outcome_set(p->out, ERR_LIMIT, "documents.too-many", "%zu documents, more than %d",
-                    r->documents_n, CATALOGUE_DOCUMENTS_MAX);
+                    p->apply->documents_n, CATALOGUE_DOCUMENTS_MAX);
         return false;
     }
-    if (r->prune && r->prune_scope.n == 0) {
+    if (p->apply->prune && p->apply->prune_scope.n == 0) {
         outcome_set(p->out, ERR_INVALID, "scope.missing",
                     "prune needs a scope: the prefix of the names that may be removed");
         return false;
     }
-    if (r->if_resource_version && r->documents_n != 1) {
+    if (r->if_resource_version && p->apply->documents_n != 1) {
         outcome_set(p->out, ERR_INVALID, "if-match.several",
                     "a condition on one resource requires exactly one document");
         return false;
     }
-    for (size_t i = 0; i < r->documents_n; i++)
-        if (has_long_principal(r->documents[i].document) &&
+    for (size_t i = 0; i < p->apply->documents_n; i++)
+        if (has_long_principal(p->apply->documents[i].document) &&
             !plan_needs_level(p, VIEW_LEVEL_THIRD, "a principal of more than 120 bytes"))
             return false;
-    uint64_t version = r->documents_n == 1 ? version_of(p, r->documents[0].document) : 0;
-    if (r->made_of && r->made_of != version) {
+    uint64_t version =
+        p->apply->documents_n == 1 ? version_of(p, p->apply->documents[0].document) : 0;
+    if (p->apply->made_of && p->apply->made_of != version) {
         outcome_set(p->out, ERR_CONFLICT, "subject.moved",
                     "the contract changed while its schema was being replaced: try again");
         return false;
     }
-    return r->documents_n != 1 || plan_condition(p, version);
+    return p->apply->documents_n != 1 || plan_condition(p, version);
 }
 
 static void plan_one(struct plan *p, size_t i)
 {
-    const struct request_document *d = &p->r->documents[i];
+    const struct request_document *d = &p->apply->documents[i];
     if (plan_document(p, d->document->kind, d->document->name) != d)
         return; /* a duplicate, already reported as a violation */
     switch (d->document->kind) {
@@ -162,11 +162,11 @@ static void plan_one(struct plan *p, size_t i)
 
 static bool next_document(struct plan *p)
 {
-    if (p->at == p->r->documents_n)
+    if (p->at == p->apply->documents_n)
         return false;
     size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
     plan_one(p, i);
-    const char *denied = p->r->documents[i].denied;
+    const char *denied = p->apply->documents[i].denied;
     if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
         plan_violation(p, (int)i, "access.denied", "", "%s", denied);
     return true;
@@ -185,7 +185,7 @@ static bool next_policy_topic(struct plan *p)
 
 static bool next_pruned_topic(struct plan *p)
 {
-    const struct view_topic *t = p->r->prune ? next_in_scope(p, &p->at) : NULL;
+    const struct view_topic *t = p->apply->prune ? next_in_scope(p, &p->at) : NULL;
     if (t && plan_goes(p, DOCUMENT_TOPIC, t->name) && plan_may_prune(p, DOCUMENT_TOPIC, t->name))
         plan_topic_delete(p, -1, t, true);
     return t != NULL;
@@ -193,7 +193,7 @@ static bool next_pruned_topic(struct plan *p)
 
 static bool next_pruned_document(struct plan *p)
 {
-    if (!p->r->prune || p->at == p->v->documents_n)
+    if (!p->apply->prune || p->at == p->v->documents_n)
         return false;
     const struct view_document *d = view_document_at(p->v, p->at++);
     if (plan_goes(p, d->kind, d->name) && plan_may_prune(p, d->kind, d->name))
@@ -211,7 +211,7 @@ static bool begin_documents(struct plan *p)
     if (!limits_hold(p))
         return false;
     index_documents(p);
-    if (p->r->prune)
+    if (p->apply->prune)
         mark_pruned(p);
     lay_policies(p);
     return true;
@@ -224,7 +224,7 @@ bool decide_documents(struct plan *p, size_t work)
     while (work--) {
         if (steps[p->step](p))
             continue;
-        p->at = p->step == 1 && p->r->prune ? view_topic_find(p->v, p->r->prune_scope) : 0;
+        p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
         if (++p->step == STEPS_N)
             return false;
     }

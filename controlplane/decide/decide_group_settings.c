@@ -63,10 +63,10 @@ void decide_group_settings(struct plan *p)
     const struct request *r = p->r;
     struct view_group was = view_group_of(p->v, r->name), g = was;
     p->action = "group.configure";
-    if (r->replace_configs)
+    if (r->group.replace_configs)
         memset(g.ms, 0, sizeof g.ms);
-    for (size_t i = 0; i < r->config_n; i++)
-        if (!change(p, &r->config[i], &g))
+    for (size_t i = 0; i < r->group.config_n; i++)
+        if (!change(p, &r->group.config[i], &g))
             return;
     if (number_of(&g) == number_of(&was) || !settings_ok(p, &g, number_of(&was) == 0) ||
         !plan_needs_level(p, VIEW_LEVEL_ONCE, "a setting of a group"))

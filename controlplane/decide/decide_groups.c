@@ -7,9 +7,9 @@ void decide_groups_deleted(struct plan *p)
     const struct request *r = p->r;
     struct row now;
     p->action = "group.delete";
-    if (!r->config_n || !plan_all_newer(p))
+    if (!r->audit.values_n || !plan_all_newer(p))
         return;
-    for (size_t i = 0; i < r->config_n; i++) {
+    for (size_t i = 0; i < r->audit.values_n; i++) {
         struct json_writer w;
         if (i)
             bytes_add_u8(&p->changes, ',');
@@ -18,7 +18,7 @@ void decide_groups_deleted(struct plan *p)
         json_member_cstr(&w, "action", "delete");
         json_member_cstr(&w, "kind", "Group");
         json_name(&w, "name");
-        json_put_string(&w, r->config[i].name);
+        json_put_string(&w, r->audit.value[i].name);
         json_name(&w, "fields");
         json_begin_array(&w);
         json_end_array(&w);
@@ -28,8 +28,9 @@ void decide_groups_deleted(struct plan *p)
     bool found = meta_get(p->c, "groups_deleted", &now);
     struct row row = meta_row(META_KEY_GROUPS_DELETED, r->now_ms, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    if (r->config_n == 1)
-        p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->config[0].name)));
+    if (r->audit.values_n == 1)
+        p->target =
+            slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->audit.value[0].name)));
 }
 
 void decide_audited(struct plan *p)
@@ -45,9 +46,9 @@ void decide_audited(struct plan *p)
     bytes_add_str(&p->detail, ",\"values\":");
     json_writer_init(&w, &p->detail);
     json_begin_object(&w);
-    for (size_t i = 0; i < r->config_n; i++) {
-        json_name_slice(&w, r->config[i].name);
-        json_put_string(&w, r->config[i].value);
+    for (size_t i = 0; i < r->audit.values_n; i++) {
+        json_name_slice(&w, r->audit.value[i].name);
+        json_put_string(&w, r->audit.value[i].value);
     }
     json_end_object(&w);
     bool found = meta_get(p->c, "audited", &now);

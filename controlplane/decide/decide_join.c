@@ -22,9 +22,8 @@ static bool same_secret(struct slice stored, const uint8_t given[TOKEN_SECRET_BY
 }
 
 /* "<id>.<secret, base64url>" */
-static bool token_read(struct plan *p, struct token *t)
+static bool token_read(struct plan *p, struct slice s, struct token *t)
 {
-    struct slice s = p->r->token;
     const uint8_t *dot = s.n ? memchr(s.p, '.', s.n) : NULL;
     size_t n = 0;
     if (dot) {
@@ -66,13 +65,13 @@ static void revoke(struct plan *p)
 {
     struct row row = row_new(TABLE_TOKEN);
     p->action = "node.token.revoke";
-    row.cell[TOKEN_ID].b = p->r->name;
+    row.cell[TOKEN_ID].b = p->r->join_token.revoke;
     if (!plan_owner(p, -1, SLICE_NULL))
         return;
     if (!rows_get(&p->c->rows, &row, &p->arena) || row.cell[TOKEN_EXPIRES].i <= p->r->now_ms) {
         outcome_set(p->out, ERR_NOT_FOUND, "token.unknown",
                     "there is no join token %.*s: it is used up, has expired or was revoked",
-                    SLICE_FMT(p->r->name));
+                    SLICE_FMT(p->r->join_token.revoke));
         return;
     }
     node_target(p, (int32_t)row.cell[TOKEN_NODE].i);
@@ -81,8 +80,8 @@ static void revoke(struct plan *p)
 
 static void record_join_role(struct plan *p)
 {
-    bool reserved = p->r->count == JOIN_ROLE_ADMINISTRATOR;
-    if (p->r->count == JOIN_ROLE_UNSET || reserved == view_joins_are_reserved(p->v))
+    bool reserved = p->r->join_token.role == JOIN_ROLE_ADMINISTRATOR;
+    if (p->r->join_token.role == JOIN_ROLE_UNSET || reserved == view_joins_are_reserved(p->v))
         return;
     struct row row = meta_row(META_KEY_JOINS_RESERVED, reserved, SLICE_LIT(""));
     facts_put_any(&p->facts, &row);
@@ -93,20 +92,21 @@ void decide_join_token(struct plan *p)
 {
     const struct request *r = p->r;
     struct token t;
-    if (r->name.n) {
+    if (r->join_token.revoke.n) {
         revoke(p);
         return;
     }
     p->action = "node.token";
-    if (!plan_owner(p, -1, SLICE_NULL) || !authority_stands(p) || !token_read(p, &t))
+    if (!plan_owner(p, -1, SLICE_NULL) || !authority_stands(p) ||
+        !token_read(p, r->join_token.token, &t))
         return;
-    int64_t lifetime_ms = r->lifetime_ms ? r->lifetime_ms : TOKEN_DEFAULT_MS;
-    if (lifetime_ms < 0 || lifetime_ms > CATALOGUE_JOIN_TOKEN_MAX_MS || r->node.id < 0) {
+    int64_t lifetime_ms = r->join_token.lifetime_ms ? r->join_token.lifetime_ms : TOKEN_DEFAULT_MS;
+    if (lifetime_ms < 0 || lifetime_ms > CATALOGUE_JOIN_TOKEN_MAX_MS || r->join_token.node_id < 0) {
         outcome_set(p->out, ERR_INVALID, "token.invalid",
                     "a join token must be valid for at most 7 days and for a node id of 1 or more");
         return;
     }
-    int32_t id = r->node.id ? r->node.id : free_number(p);
+    int32_t id = r->join_token.node_id ? r->join_token.node_id : free_number(p);
     if (!number_free(p, id))
         return;
     if (tokens_sweep(p, id) >= CATALOGUE_JOIN_TOKENS_MAX) {
@@ -131,15 +131,15 @@ void decide_join_token(struct plan *p)
  * process on that folder, and joins anew. */
 static bool joined_already(struct plan *p)
 {
-    const struct view_node *n = &p->r->node;
+    const struct view_node *n = &p->r->join.node;
     for (size_t i = 0; i < p->v->nodes_n; i++) {
         const struct view_node *old = &p->v->node[i];
         if (old->incarnation != n->incarnation || old->raft_id != n->raft_id ||
             memcmp(old->link_key, n->link_key, sizeof n->link_key) != 0 ||
             !slice_eq_str(old->state, "joining"))
             continue;
-        p->out->node_id = old->id;
-        p->out->broker_epoch = old->broker_epoch;
+        p->out->node.id = old->id;
+        p->out->node.broker_epoch = old->broker_epoch;
         return true;
     }
     return false;
@@ -147,8 +147,8 @@ static bool joined_already(struct plan *p)
 
 static bool raft_id_free(struct plan *p, int32_t id)
 {
-    for (size_t i = 0; p->r->node.raft_id && i < p->v->nodes_n; i++)
-        if (p->v->node[i].raft_id == p->r->node.raft_id && p->v->node[i].id != id) {
+    for (size_t i = 0; p->r->join.node.raft_id && i < p->v->nodes_n; i++)
+        if (p->v->node[i].raft_id == p->r->join.node.raft_id && p->v->node[i].id != id) {
             outcome_set(p->out, ERR_CONFLICT, "raft-id.used", "node %d has this Raft id",
                         p->v->node[i].id);
             return false;
@@ -159,14 +159,14 @@ static bool raft_id_free(struct plan *p, int32_t id)
 void decide_node_join(struct plan *p)
 {
     struct token t;
-    const struct view_node *n = &p->r->node;
+    const struct view_node *n = &p->r->join.node;
     p->action = "node.join";
     if (n->incarnation == 0) {
         outcome_set(p->out, ERR_INVALID, "node.invalid",
                     "a joining node must send its incarnation");
         return;
     }
-    if (joined_already(p) || !authority_stands(p) || !token_read(p, &t))
+    if (joined_already(p) || !authority_stands(p) || !token_read(p, p->r->join.token, &t))
         return;
     struct row row = row_new(TABLE_TOKEN);
     row.cell[TOKEN_ID].b = t.id;

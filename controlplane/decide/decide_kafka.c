@@ -39,16 +39,16 @@ static const struct view_topic *ungoverned(struct plan *p, const char *instead)
 static struct view_config *read_configs(struct plan *p)
 {
     const struct request *r = p->r;
-    if (r->config_n > CONFIG_NAMES_MAX) {
+    if (r->topic.config_n > CONFIG_NAMES_MAX) {
         outcome_set(p->out, ERR_INVALID, "config.invalid", "more than %d settings",
                     CONFIG_NAMES_MAX);
         return NULL;
     }
     struct view_config *list =
-        arena_zalloc(&p->arena, r->config_n + ADOPTION_CONFIGS, sizeof *list);
-    for (size_t i = 0; i < r->config_n; i++) {
+        arena_zalloc(&p->arena, r->topic.config_n + ADOPTION_CONFIGS, sizeof *list);
+    for (size_t i = 0; i < r->topic.config_n; i++) {
         struct err err = {0};
-        if (config_read(&r->config[i], &p->arena, &list[i], &err) != 0) {
+        if (config_read(&r->topic.config[i], &p->arena, &list[i], &err) != 0) {
             outcome_set(p->out, ERR_INVALID, "config.invalid", "%s", err.msg);
             return NULL;
         }
@@ -67,9 +67,9 @@ static int32_t min_insync_of(const struct request *r, const struct view_config *
 {
     struct view_topic t;
     config_defaults(&t);
-    if (!r->replace_configs)
+    if (!r->topic.replace_configs)
         t.min_insync_replicas = now;
-    for (size_t i = 0; i < r->config_n; i++) {
+    for (size_t i = 0; i < r->topic.config_n; i++) {
         if (!slice_eq_str(config[i].name, "min.insync.replicas"))
             continue;
         if (config[i].value.p)
@@ -109,8 +109,8 @@ static bool placeable(struct plan *p, int32_t from, int32_t replicas)
 {
     const struct request *r = p->r;
     char why[160];
-    if (r->partitions_n) {
-        if (topic_placed_ok(p, from, r->partitions, replicas, why))
+    if (r->topic.assignments_n) {
+        if (topic_placed_ok(p, from, r->topic.partitions, replicas, why))
             return true;
         outcome_set(p->out, ERR_INVALID, "assignment.invalid", "%s", why);
         return false;
@@ -152,17 +152,17 @@ static bool check_new_topic(struct plan *p)
                     SLICE_FMT(r->name), policy_advice(r->name));
         return false;
     }
-    if (r->partitions < 1 || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+    if (r->topic.partitions < 1 || r->topic.partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
         outcome_set(out, ERR_INVALID, "partitions.invalid", "%d partitions: 1 to %d are possible",
-                    r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+                    r->topic.partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
         return false;
     }
-    if (r->replicas < 1) {
+    if (r->topic.replicas < 1) {
         outcome_set(out, ERR_INVALID, "replication.invalid", "%d replicas: at least 1 is needed",
-                    r->replicas);
+                    r->topic.replicas);
         return false;
     }
-    if (!placeable(p, 0, r->replicas))
+    if (!placeable(p, 0, r->topic.replicas))
         return false;
     if (p->v->topics_all_n >= CATALOGUE_TOPICS_MAX) {
         outcome_set(out, ERR_LIMIT, "limit.topics", "more than %d topics", CATALOGUE_TOPICS_MAX);
@@ -194,12 +194,12 @@ static void put_new_topic(struct plan *p, struct slice name, int32_t replicas,
         t.cell[TOPIC_SCHEMA_ID].i = VIEW_QUARANTINE_SCHEMA_ID;
     facts_put(&p->facts, &t, 0);
     topic_put_claim(p, name);
-    topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->partitions, replicas);
+    topic_put_partitions(p, t.cell[TOPIC_ID].b, NULL, r->topic.partitions, replicas);
     for (size_t i = 0; i < config_n; i++)
         if (config[i].value.p)
             put_config(p, t.cell[TOPIC_ID].b, &config[i]);
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name,
-                       number_field(p, "/partitions", "null", r->partitions));
+                       number_field(p, "/partitions", "null", r->topic.partitions));
 }
 
 void decide_topic_create(struct plan *p)
@@ -208,11 +208,11 @@ void decide_topic_create(struct plan *p)
     if (decide_ladder(p))
         return;
     struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
-    size_t config_n = p->r->config_n;
-    if (!config || !check_min_insync(p, config, 1, p->r->replicas) ||
+    size_t config_n = p->r->topic.config_n;
+    if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
         adoption_at_creation(p, config, &config_n))
         return;
-    put_new_topic(p, p->r->name, p->r->replicas, config, config_n);
+    put_new_topic(p, p->r->name, p->r->topic.replicas, config, config_n);
     struct view_config mark = compaction_mark(p, NULL, config);
     if (mark.name.p)
         put_config(p, arena_copy(&p->arena, slice_of(p->topic_id.bytes, 16)), &mark);
@@ -238,10 +238,11 @@ void decide_partitions_add(struct plan *p)
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     if (!t || !ladder_is_not(p, t))
         return;
-    if (r->partitions <= t->partitions_n || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+    if (r->topic.partitions <= t->partitions_n ||
+        r->topic.partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
         outcome_set(p->out, ERR_INVALID, "partitions.invalid",
                     "the topic has %d partitions: the new count %d must be larger, and at most %d",
-                    t->partitions_n, r->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+                    t->partitions_n, r->topic.partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
         return;
     }
     int32_t replicas = partition_replicas_wanted(&t->partition[0]);
@@ -249,12 +250,12 @@ void decide_partitions_add(struct plan *p)
         return;
     struct row row = topic_row_of(p, t);
     facts_put(&p->facts, &row, leaf_of(t)->rev);
-    topic_put_partitions(p, row.cell[TOPIC_ID].b, t, r->partitions, replicas);
+    topic_put_partitions(p, row.cell[TOPIC_ID].b, t, r->topic.partitions, replicas);
     p->topic_id = t->id;
     char old[16];
     snprintf(old, sizeof old, "%d", t->partitions_n);
     plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name,
-                       number_field(p, "/partitions", old, r->partitions));
+                       number_field(p, "/partitions", old, r->topic.partitions));
 }
 
 static const struct view_config *config_of(const struct view_topic *t, struct slice name)
@@ -334,9 +335,9 @@ void decide_groups_topic(struct plan *p)
         groups_require_two(p, t);
         return;
     }
-    if (r->partitions < 1 || r->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
+    if (r->topic.partitions < 1 || r->topic.partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
         outcome_set(p->out, ERR_INVALID, "partitions.invalid",
-                    "%d partitions: 1 to %d are possible", r->partitions,
+                    "%d partitions: 1 to %d are possible", r->topic.partitions,
                     CATALOGUE_TOPIC_PARTITIONS_MAX);
         return;
     }
@@ -362,9 +363,9 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
     const struct request *r = p->r;
     struct view_topic now = *t;
     config_defaults(&now);
-    for (size_t i = 0; i < t->config_n && !r->replace_configs; i++)
+    for (size_t i = 0; i < t->config_n && !r->topic.replace_configs; i++)
         config_apply(&t->config[i], &now);
-    for (size_t i = 0; i < r->config_n; i++) {
+    for (size_t i = 0; i < r->topic.config_n; i++) {
         struct view_topic fresh;
         config_defaults(&fresh);
         if (config[i].value.p)
@@ -404,11 +405,11 @@ void decide_config_set(struct plan *p)
     struct view_config mark = compaction_mark(p, t, config);
     if (mark.name.p)
         change_config(p, t, &mark, &fields);
-    for (size_t i = 0; i < r->config_n; i++)
+    for (size_t i = 0; i < r->topic.config_n; i++)
         change_config(p, t, &config[i], &fields);
-    for (size_t i = 0; r->replace_configs && i < t->config_n; i++) {
+    for (size_t i = 0; r->topic.replace_configs && i < t->config_n; i++) {
         bool named = slice_eq_str(t->config[i].name, CONFIG_COMPACTION); /* nobody sees it */
-        for (size_t k = 0; k < r->config_n; k++)
+        for (size_t k = 0; k < r->topic.config_n; k++)
             named |= slice_eq(config[k].name, t->config[i].name);
         struct view_config gone = {.name = t->config[i].name};
         if (!named)

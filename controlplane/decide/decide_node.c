@@ -76,7 +76,7 @@ size_t tokens_sweep(struct plan *p, int32_t node)
 /* A node that starts: its folder must be the one that the catalogue knows, or the row is new. */
 static bool may_register(struct plan *p, const struct row *old)
 {
-    const struct view_node *n = &p->r->node;
+    const struct view_node *n = &p->r->registration.node;
     if (slice_eq_str(old->cell[NODE_PHASE].b, PHASE_GONE)) {
         outcome_set(p->out, ERR_DENIED, "node.gone",
                     "node %d was removed from the cluster: it may join again with a token", n->id);
@@ -97,9 +97,10 @@ static bool may_register(struct plan *p, const struct row *old)
 static bool is_sole(const struct plan *p)
 {
     for (size_t i = 0; i < p->v->nodes_n; i++)
-        if (p->v->node[i].id != p->r->node.id && !slice_eq_str(p->v->node[i].state, PHASE_GONE))
+        if (p->v->node[i].id != p->r->registration.node.id &&
+            !slice_eq_str(p->v->node[i].state, PHASE_GONE))
             return false;
-    return slice_eq_str(p->r->node.state, "active");
+    return slice_eq_str(p->r->registration.node.state, "active");
 }
 
 static struct member *member_of(struct placing *g, int32_t id)
@@ -117,21 +118,21 @@ static struct member *member_of(struct placing *g, int32_t id)
  * nobody to have it from. */
 static bool is_older_folder(const struct plan *p)
 {
-    const struct view_node *n = view_node_by_id(p->v, p->r->node.id);
-    return n && view_node_served_after(n, p->r->node.broker_epoch) && !is_sole(p);
+    const struct view_node *n = view_node_by_id(p->v, p->r->registration.node.id);
+    return n && view_node_served_after(n, p->r->registration.node.broker_epoch) && !is_sole(p);
 }
 
 /* What a process has sent that is gone may be decided when the next one has served: that one's
  * folder is no older copy. */
 static bool is_late(struct plan *p)
 {
-    if (!is_older_folder(p) ||
-        p->r->node.served_epoch == view_node_by_id(p->v, p->r->node.id)->served_epoch)
+    if (!is_older_folder(p) || p->r->registration.node.served_epoch ==
+                                   view_node_by_id(p->v, p->r->registration.node.id)->served_epoch)
         return false;
     outcome_set(
         p->out, ERR_CONFLICT, "node.behind",
         "node %d has been in service since this request: it must catch up with the catalogue first",
-        p->r->node.id);
+        p->r->registration.node.id);
     return true;
 }
 
@@ -139,16 +140,17 @@ static bool is_late(struct plan *p)
 static void put_listeners(struct plan *p)
 {
     struct row was;
-    const char *name = arena_printf(&p->arena, META_LISTENERS "%d", p->r->node.id);
+    const char *name = arena_printf(&p->arena, META_LISTENERS "%d", p->r->registration.node.id);
     bool found = meta_get(p->c, name, &was);
-    struct row row = meta_row_named(name, 0, p->r->name.n ? p->r->name : SLICE_LIT(""));
-    if (!slice_eq(found ? was.cell[META_CONTENT].b : SLICE_NULL, p->r->name))
+    struct slice listeners = p->r->registration.node.listeners;
+    struct row row = meta_row_named(name, 0, listeners.n ? listeners : SLICE_LIT(""));
+    if (!slice_eq(found ? was.cell[META_CONTENT].b : SLICE_NULL, listeners))
         facts_put(&p->facts, &row, found ? was.rev : 0);
 }
 
 void decide_node_register(struct plan *p)
 {
-    const struct view_node *n = &p->r->node;
+    const struct view_node *n = &p->r->registration.node;
     p->action = "node.register";
     if (!node_ok(p, n))
         return;
@@ -182,7 +184,7 @@ void decide_node_register(struct plan *p)
     struct member *m = member_of(&g, n->id);
     m->member = true;
     m->fenced = r.cell[NODE_FENCED].i != 0;
-    if (!p->r->clean || is_older_folder(p))
+    if (!p->r->registration.clean || is_older_folder(p))
         placing_node(&g, PLACING_LOSE, n->id);
     else
         placing_node(&g, m->fenced ? PLACING_LEAVE : PLACING_SERVE, n->id);
@@ -195,14 +197,14 @@ void decide_node_register(struct plan *p)
 /* The row of node.id, its broker epoch compared where one is given; false: answered. */
 static bool about(struct plan *p, struct row *r)
 {
-    const struct view_node *n = &p->r->node;
+    const struct request_node *n = &p->r->node;
     if (!node_get(p, n->id, r)) {
         outcome_set(p->out, ERR_NOT_FOUND, "node.unknown", "there is no node %d", n->id);
         return false;
     }
     node_target(p, n->id);
-    p->out->node_id = n->id;
-    p->out->broker_epoch = p->broker_epoch = (uint64_t)r->cell[NODE_BROKER_EPOCH].i;
+    p->out->node.id = n->id;
+    p->out->node.broker_epoch = p->broker_epoch = (uint64_t)r->cell[NODE_BROKER_EPOCH].i;
     if (n->broker_epoch && n->broker_epoch != p->broker_epoch) {
         outcome_set(p->out, ERR_CONFLICT, "broker-epoch",
                     "node %d has registered again since: its broker epoch is %llu, not %llu", n->id,
@@ -348,10 +350,10 @@ static void start_drain(struct plan *p, struct row *r, bool removing)
 void decide_node_drain(struct plan *p)
 {
     struct row r;
-    p->action = p->r->enable ? "node.drain" : "node.drain-end";
+    p->action = p->r->node.drain ? "node.drain" : "node.drain-end";
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
-    if (p->r->enable) {
+    if (p->r->node.drain) {
         start_drain(p, &r, false);
     } else if (r.cell[NODE_DRAINING].i) {
         r.cell[NODE_DRAINING].i = r.cell[NODE_REMOVING].i = 0;
@@ -375,14 +377,14 @@ void decide_node_remove(struct plan *p)
 {
     struct row r;
     /* "node.remove" is who asked for it; what the controller does last has a name of its own. */
-    p->action = p->r->enable ? "node.remove" : "node.gone";
+    p->action = p->r->node.drain ? "node.remove" : "node.gone";
     if (!plan_owner(p, -1, SLICE_NULL) || !about(p, &r))
         return;
     size_t held = replicas_on(p->v, p->r->node.id);
     bool voter = slice_eq_str(r.cell[NODE_ROLE].b, "voter");
-    if (voter && p->r->enable && !r.cell[NODE_REMOVING].i && !other_votes(p, p->r->node.id))
+    if (voter && p->r->node.drain && !r.cell[NODE_REMOVING].i && !other_votes(p, p->r->node.id))
         return;
-    if ((held || voter) && p->r->enable) {
+    if ((held || voter) && p->r->node.drain) {
         start_drain(p, &r, true);
         return;
     }
@@ -408,7 +410,7 @@ void decide_node_remove(struct plan *p)
 void decide_node_role(struct plan *p)
 {
     struct row r;
-    const struct view_node *n = &p->r->node;
+    const struct request_node *n = &p->r->node;
     p->action = "node.role";
     if (!about(p, &r))
         return;
@@ -443,7 +445,7 @@ void node_awaited(struct plan *p, const struct view_node *n)
 
 void node_joins(struct plan *p, int32_t id)
 {
-    const struct view_node *n = &p->r->node;
+    const struct view_node *n = &p->r->join.node;
     struct row r;
     bool found = node_get(p, id, &r);
     if (!found)

@@ -72,7 +72,7 @@ static const char *unfit(struct placing *g, const struct judged *j, int32_t i)
 static bool alter_allowed(struct placing *g, struct judged *j, const struct node_set *isr)
 {
     const struct request_partition *a = j->asked;
-    if (a->leader_epoch != j->old.leader_epoch || j->old.leader != g->p->r->node.id) {
+    if (a->leader_epoch != j->old.leader_epoch || j->old.leader != g->p->r->partitions.sender_id) {
         refuse(j, ERR_CONFLICT, "leader-epoch");
         return false;
     }
@@ -117,16 +117,17 @@ static void alter(struct placing *g, struct judged *j)
 static bool sender_ok(struct placing *g)
 {
     const struct plan *p = g->p;
-    const struct member *m = members_find(&g->members, p->r->node.id);
+    const struct member *m = members_find(&g->members, p->r->partitions.sender_id);
     if (!m || !m->member || m->fenced) {
-        outcome_set(p->out, ERR_CONFLICT, "fenced", "node %d is fenced", p->r->node.id);
+        outcome_set(p->out, ERR_CONFLICT, "fenced", "node %d is fenced",
+                    p->r->partitions.sender_id);
         return false;
     }
-    if (m->broker_epoch != p->r->node.broker_epoch) {
+    if (m->broker_epoch != p->r->partitions.sender_epoch) {
         outcome_set(p->out, ERR_CONFLICT, "broker-epoch",
                     "node %d has registered again since: its broker epoch is %llu, not %llu",
-                    p->r->node.id, (unsigned long long)m->broker_epoch,
-                    (unsigned long long)p->r->node.broker_epoch);
+                    p->r->partitions.sender_id, (unsigned long long)m->broker_epoch,
+                    (unsigned long long)p->r->partitions.sender_epoch);
         return false;
     }
     return true;
@@ -235,19 +236,19 @@ static void reassign(struct placing *g, struct judged *j)
 static bool request_ok(struct plan *p)
 {
     const struct request *r = p->r;
-    if (r->partitions_n > CATALOGUE_REQUEST_PARTITIONS_MAX) {
+    if (r->partitions.n > CATALOGUE_REQUEST_PARTITIONS_MAX) {
         outcome_set(p->out, ERR_LIMIT, "partitions.too-many",
-                    "%zu partitions in one request: at most %d", r->partitions_n,
+                    "%zu partitions in one request: at most %d", r->partitions.n,
                     CATALOGUE_REQUEST_PARTITIONS_MAX);
         return false;
     }
     struct map seen;
     bool twice = false;
     map_init(&seen, 0);
-    for (size_t i = 0; i < r->partitions_n && !twice; i++) {
+    for (size_t i = 0; i < r->partitions.n && !twice; i++) {
         uint8_t key[20];
-        memcpy(key, r->partition[i].topic.bytes, 16);
-        memcpy(key + 16, &r->partition[i].partition, 4);
+        memcpy(key, r->partitions.item[i].topic.bytes, 16);
+        memcpy(key + 16, &r->partitions.item[i].partition, 4);
         twice = map_put(&seen, slice_of(key, sizeof key), p) != NULL;
     }
     map_free(&seen);
@@ -260,17 +261,17 @@ static void judge_all(struct placing *g, void (*judge)(struct placing *g, struct
 {
     struct plan *p = g->p;
     struct judged *j = arena_alloc(&p->arena, sizeof *j);
-    result_partitions_new(p->out, p->r->partitions_n);
-    for (size_t i = 0; i < p->r->partitions_n; i++) {
-        j->asked = &p->r->partition[i];
-        j->out = &p->out->partition[i];
+    result_partitions_new(p->out, p->r->partitions.n);
+    for (size_t i = 0; i < p->r->partitions.n; i++) {
+        j->asked = &p->r->partitions.item[i];
+        j->out = &p->out->partitions.item[i];
         if (!find(g, j))
             continue;
         judge(g, j);
         if (placing_put(g, j->t, j->asked->partition, &j->old, &j->now))
             answer(j, &j->now);
     }
-    if (p->r->partitions_n == 1 && g->partitions)
+    if (p->r->partitions.n == 1 && g->partitions)
         p->target = slice_str(
             arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(j->t->name), j->asked->partition));
 }

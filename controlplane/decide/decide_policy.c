@@ -103,7 +103,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
 static void note_moved(struct plan *p, const struct policy *policy)
 {
     if (!p->moved)
-        p->moved = arena_zalloc(&p->arena, p->r->documents_n, sizeof(void *));
+        p->moved = arena_zalloc(&p->arena, p->apply->documents_n, sizeof(void *));
     p->moved[p->moved_n++] = policy;
 }
 

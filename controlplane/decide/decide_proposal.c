@@ -132,7 +132,8 @@ void subject_refuse(struct plan *p)
 
 static const struct view_topic *changed_by_policy(struct plan *p)
 {
-    return p->r->keeps_versions ? view_topic_live(p->v, p->r->documents[0].document->name) : NULL;
+    return p->apply->keeps_versions ? view_topic_live(p->v, p->apply->documents[0].document->name)
+                                    : NULL;
 }
 
 int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32_t since)
@@ -148,7 +149,7 @@ int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32
  * not reinstate retired versions of the subject whose schema is unchanged. */
 static void keep_retired(struct plan *p, const struct view_topic *t)
 {
-    bool key_stays = !contract_key_changes(t->contract, &p->r->documents[0].document->topic);
+    bool key_stays = !contract_key_changes(t->contract, &p->apply->documents[0].document->topic);
     const struct view_version *now = view_contract_version(view_topic_subject(p->v, t, key_stays));
     if (!now || now->since == now->version)
         return;
@@ -164,7 +165,7 @@ void proposal_accepted(struct plan *p)
     const struct view_topic *t = changed_by_policy(p);
     if (t && t->contract && t->contract->value.accept == ACCEPT_LATEST)
         keep_retired(p, t);
-    const struct view_proposal *v = p->r->proposal ? asked(p, p->r->proposal) : NULL;
+    const struct view_proposal *v = p->apply->proposal ? asked(p, p->apply->proposal) : NULL;
     if (!v)
         return;
     take_away(p, v);
@@ -175,7 +176,7 @@ void proposals_settle(struct plan *p, struct slice topic, bool is_key, const uin
 {
     for (size_t i = 0; i < view_proposals_n(p->v); i++) {
         const struct leaf_proposal *l = (const struct leaf_proposal *)view_proposal_at(p->v, i);
-        if (slice_eq(l->v.topic, topic) && l->v.id != p->r->proposal &&
+        if (slice_eq(l->v.topic, topic) && l->v.id != p->apply->proposal &&
             (!identity ||
              (l->v.is_key == is_key && memcmp(l->identity, identity, DIGEST_BYTES) == 0)))
             take_away(p, &l->v);

@@ -27,7 +27,7 @@ static bool is_empty(const struct view *v)
 
 static bool has_room(struct plan *p)
 {
-    if (p->v->restore != RESTORE_NONE || !p->r->enable || is_empty(p->v))
+    if (p->v->restore != RESTORE_NONE || !p->r->restore.exclusive || is_empty(p->v))
         return true;
     outcome_set(p->out, ERR_CONFLICT, "cluster.not-empty",
                 "the cluster already has topics or documents, which clients may be using");
@@ -37,13 +37,13 @@ static bool has_room(struct plan *p)
 static bool may_begin(struct plan *p, const struct row *now, enum view_restore state)
 {
     const struct request *r = p->r;
-    if (r->name.n == 0 || r->name.n > BACKUP_ID_MAX_BYTES) {
+    if (r->restore.backup_id.n == 0 || r->restore.backup_id.n > BACKUP_ID_MAX_BYTES) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "a backup's id has 1 to %d bytes",
                     BACKUP_ID_MAX_BYTES);
         return false;
     }
     struct slice other = now->cell[META_CONTENT].b; /* empty: any backup is accepted */
-    if (state != RESTORE_NONE && other.n && !slice_eq(other, r->name)) {
+    if (state != RESTORE_NONE && other.n && !slice_eq(other, r->restore.backup_id)) {
         outcome_set(p->out, ERR_CONFLICT, "restore.other",
                     "another backup is being restored (%.*s): finish that restore, or end it with "
                     "writ restore --give-up",
@@ -59,22 +59,24 @@ static void begin_or_end(struct plan *p)
     struct row now;
     bool found = meta_get(p->c, meta_name(row_key), &now);
     enum view_restore state = found ? (enum view_restore)now.cell[META_NUMBER].i : RESTORE_NONE;
-    enum view_restore wanted = !r->count   ? RESTORE_NONE
-                               : r->enable ? RESTORE_ALONE
-                                           : RESTORE_BESIDE;
-    p->action = r->count ? "restore.begin" : "restore.end";
-    if (r->count && !may_begin(p, &now, state))
+    bool begins = r->restore.step != RESTORE_STEP_END;
+    enum view_restore wanted = !begins                ? RESTORE_NONE
+                               : r->restore.exclusive ? RESTORE_ALONE
+                                                      : RESTORE_BESIDE;
+    p->action = begins ? "restore.begin" : "restore.end";
+    if (begins && !may_begin(p, &now, state))
         return;
     bool named = state && now.cell[META_CONTENT].b.n;
-    if (r->count ? named : state == wanted)
+    if (begins ? named : state == wanted)
         return; /* continues in its original mode, or none is open */
-    if (state && r->count)
+    if (state && begins)
         wanted = state;
-    struct row row = meta_row(row_key, wanted, r->count ? r->name : SLICE_LIT(""));
+    struct row row = meta_row(row_key, wanted, begins ? r->restore.backup_id : SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
-    p->target = slice_str(arena_printf(&p->arena, "Backup/%.*s",
-                                       SLICE_FMT(r->count ? r->name : now.cell[META_CONTENT].b)));
-    if (r->count)
+    p->target = slice_str(
+        arena_printf(&p->arena, "Backup/%.*s",
+                     SLICE_FMT(begins ? r->restore.backup_id : now.cell[META_CONTENT].b)));
+    if (begins)
         restoring_raise_producer_ids(p, r->now_ms * PRODUCER_IDS_PER_MS);
 }
 
@@ -117,8 +119,10 @@ static void add_units(struct plan *p)
         [GOVERNANCE_ON] = "on", [GOVERNANCE_OFF] = "off", [GOVERNANCE_OPTIONAL] = "optional"};
     const struct view *v = p->v;
     struct json_doc doc = {0};
-    struct restoring x = {
-        .p = p, .doc = &doc, .fresh = v->restore ? v->restore == RESTORE_ALONE : p->r->enable};
+    struct restoring x = {.p = p,
+                          .doc = &doc,
+                          .fresh =
+                              v->restore ? v->restore == RESTORE_ALONE : p->r->restore.exclusive};
     struct map *maps[] = {&x.written, &x.texts, &x.parents};
     p->action = "restore.catalogue";
     if (v->restore == RESTORE_NONE && !p->r->dry_run) {
@@ -130,7 +134,7 @@ static void add_units(struct plan *p)
         return;
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], be64_get(p->r->random));
-    if (json_parse(&doc, p->r->units, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_ARRAY)
+    if (json_parse(&doc, p->r->restore.units, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_ARRAY)
         restore_units(&x);
     else
         outcome_set(p->out, ERR_INVALID, "units.invalid", "the units are not a JSON array");
@@ -152,9 +156,9 @@ static void note_backup(struct plan *p)
 
 void decide_restore(struct plan *p)
 {
-    if (p->r->count == RESTORE_STEP_UNITS)
+    if (p->r->restore.step == RESTORE_STEP_UNITS)
         add_units(p);
-    else if (p->r->count == RESTORE_STEP_SAVED)
+    else if (p->r->restore.step == RESTORE_STEP_SAVED)
         note_backup(p);
     else
         begin_or_end(p);

@@ -292,7 +292,7 @@ static void tell_keys_move(const struct change *of, const char *why)
                 "partition, lose their order relative to the old ones, and do not replace them in "
                 "compaction",
                 why);
-    if (!of->p->r->keeps_versions)
+    if (!of->p->apply->keeps_versions)
         return;
     /* A policy applies this change, so nobody sees its plan. */
     log_event(LOG_WARN, "catalogue",
@@ -308,7 +308,7 @@ static void tell_users(const struct change *of)
     const struct schema *now = of->now, *known = of->was.schema;
     char more[32];
     bool framed = framing_of(of) != FRAMING_NONE;
-    bool kept = p->r->keeps_versions;
+    bool kept = p->apply->keeps_versions;
     bool producers = !framed && !kept && breaks(schema_takes, now, known, &c, more);
     if (framed && !kept)
         tell_senders(of);

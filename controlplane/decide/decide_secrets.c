@@ -26,22 +26,24 @@ void decide_admin_token(struct plan *p)
     const struct request *r = p->r;
     struct row now;
     bool found = meta_get(p->c, token_row, &now);
-    p->action = r->token.n ? "token.rotate" : "token.end-old";
+    p->action = r->admin_token.secrets.n ? "token.rotate" : "token.end-old";
     p->target = SLICE_LIT("Token/admin");
     if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
         return;
-    if (r->lifetime_ms < 0 || r->lifetime_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
-        (r->token.n && r->token.n != 2 * SECRETS_BYTES)) {
+    if (r->admin_token.keep_ms < 0 ||
+        r->admin_token.keep_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
+        (r->admin_token.secrets.n && r->admin_token.secrets.n != 2 * SECRETS_BYTES)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
                     "the previous token can be kept for at most 30d");
         return;
     }
-    if (!r->token.n && !found)
+    if (!r->admin_token.secrets.n && !found)
         return; /* there is no old token */
     struct row row =
-        meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->lifetime_ms,
-                 r->token.n ? r->token : arena_copy(&p->arena, now.cell[META_CONTENT].b));
-    if (!r->token.n && now.cell[META_NUMBER].i <= r->now_ms)
+        meta_row(META_KEY_ADMIN_TOKEN, r->now_ms + r->admin_token.keep_ms,
+                 r->admin_token.secrets.n ? r->admin_token.secrets
+                                          : arena_copy(&p->arena, now.cell[META_CONTENT].b));
+    if (!r->admin_token.secrets.n && now.cell[META_NUMBER].i <= r->now_ms)
         return;
     facts_put(&p->facts, &row, found ? now.rev : 0);
 }
@@ -56,15 +58,15 @@ static void put_next(struct plan *p, int64_t step, struct slice cert, uint64_t r
 static void begin_authority(struct plan *p)
 {
     const struct request *r = p->r;
-    struct row key = meta_row(META_KEY_AUTHORITY_NEXT_KEY, 0, r->ca_key_pem),
-               id = meta_row(META_KEY_AUTHORITY_NEXT_ID, 0, r->name);
-    if (!r->ca_cert_pem.n || !r->ca_key_pem.n || r->ca_cert_pem.n > PEM_MAX ||
-        r->ca_key_pem.n > PEM_MAX || r->name.n > 24) {
+    struct row key = meta_row(META_KEY_AUTHORITY_NEXT_KEY, 0, r->authority.key_pem),
+               id = meta_row(META_KEY_AUTHORITY_NEXT_ID, 0, r->authority.digest);
+    if (!r->authority.cert_pem.n || !r->authority.key_pem.n || r->authority.cert_pem.n > PEM_MAX ||
+        r->authority.key_pem.n > PEM_MAX || r->authority.digest.n > 24) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
                     "the request contains no certificate authority");
         return;
     }
-    put_next(p, AUTHORITY_TRUSTED, r->ca_cert_pem, 0);
+    put_next(p, AUTHORITY_TRUSTED, r->authority.cert_pem, 0);
     facts_put(&p->facts, &key, rows_rev(&p->c->rows, &key));
     facts_put(&p->facts, &id, rows_rev(&p->c->rows, &id));
 }
@@ -98,12 +100,12 @@ void decide_authority(struct plan *p)
     p->target = SLICE_LIT("Cluster/authority");
     if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
         return;
-    if (p->r->count != step + 1) {
+    if ((int)p->r->authority.step != (int)step + 1) {
         outcome_set(p->out, ERR_CONFLICT, "authority.moved",
                     "the rotation of the authority has advanced in the meantime: try again");
         return;
     }
-    bytes_printf(&p->detail, ",\"step\":%d", p->r->count);
+    bytes_printf(&p->detail, ",\"step\":%d", p->r->authority.step);
     if (!found)
         begin_authority(p);
     else if (step == AUTHORITY_TRUSTED)

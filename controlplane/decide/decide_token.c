@@ -8,9 +8,9 @@ enum { TOKEN_TOPICS_MAX = 100 };
 
 static struct slice setting(const struct request *r, const char *name)
 {
-    for (size_t i = 0; i < r->config_n; i++)
-        if (slice_eq_str(r->config[i].name, name))
-            return r->config[i].value;
+    for (size_t i = 0; i < r->token.config_n; i++)
+        if (slice_eq_str(r->token.config[i].name, name))
+            return r->token.config[i].value;
     return SLICE_LIT("");
 }
 
@@ -58,7 +58,7 @@ static bool token_ok(struct plan *p)
         return refuse_role(p, setting(r, TOKEN_SET_ROLE));
     if (!topics_ok(setting(r, TOKEN_SET_TOPICS)))
         return refuse(p, "a token can list at most 100 topic names or prefixes");
-    if (r->token.n != VIEW_TOKEN_DIGEST_BYTES || r->lifetime_ms < 0)
+    if (r->token.digest.n != VIEW_TOKEN_DIGEST_BYTES || r->token.lifetime_ms < 0)
         return refuse(p, "a token needs a digest and an expiry time in the future");
     return true;
 }
@@ -75,7 +75,7 @@ static bool is_free(struct plan *p)
 {
     const struct request *r = p->r;
     const struct view_token *old = view_token_by_name(p->v, r->name), *over = NULL;
-    const struct view_token *same = view_token_by_digest(p->v, r->token.p);
+    const struct view_token *same = view_token_by_digest(p->v, r->token.digest.p);
     char when[TIME_TEXT_SIZE];
     if (same && view_token_is_revoked(same)) { /* resubmitted from a backup */
         time_text(same->expires_ms, when);
@@ -119,12 +119,12 @@ void decide_token_add(struct plan *p)
     struct row row = row_new(TABLE_ACCESS_TOKEN);
     row.cell[ACCESS_TOKEN_NAME].b = r->name;
     uint64_t rev = p->c->rows.newer ? rows_rev(&p->c->rows, &row) : 0;
-    row.cell[ACCESS_TOKEN_SHA256].b = r->token;
+    row.cell[ACCESS_TOKEN_SHA256].b = r->token.digest;
     row.cell[ACCESS_TOKEN_PRINCIPAL].b = setting(r, TOKEN_SET_PRINCIPAL);
     row.cell[ACCESS_TOKEN_ROLE].b = slice_str(access_role_name(role));
     row.cell[ACCESS_TOKEN_TOPICS].b = setting(r, TOKEN_SET_TOPICS);
     row.cell[ACCESS_TOKEN_CREATED].i = r->now_ms;
-    row.cell[ACCESS_TOKEN_EXPIRES].i = r->lifetime_ms ? r->now_ms + r->lifetime_ms : 0;
+    row.cell[ACCESS_TOKEN_EXPIRES].i = r->token.lifetime_ms ? r->now_ms + r->token.lifetime_ms : 0;
     row.cell[ACCESS_TOKEN_BY].b = r->principal;
     facts_put(&p->facts, &row, rev);
     sponsors_note_token(p, r->name);

@@ -275,9 +275,9 @@ static void add_grants(struct plan *p, const struct producer *producer)
 static void load_grants(struct plan *p)
 {
     size_t from, n = view_documents_of(p->v, DOCUMENT_PRODUCER, &from);
-    for (size_t i = 0; i < p->r->documents_n; i++)
-        if (p->r->documents[i].document->kind == DOCUMENT_PRODUCER)
-            add_grants(p, &p->r->documents[i].document->producer);
+    for (size_t i = 0; i < p->apply->documents_n; i++)
+        if (p->apply->documents[i].document->kind == DOCUMENT_PRODUCER)
+            add_grants(p, &p->apply->documents[i].document->producer);
     for (size_t i = from; i < from + n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
         if (!plan_document(p, DOCUMENT_PRODUCER, d->name) &&

@@ -87,8 +87,8 @@ static uint64_t version_of(const struct view *v, struct slice user)
 static bool is_removed(const struct request *r, const struct view_credential *k)
 {
     bool removed = false;
-    for (size_t i = 0; i < r->credentials_n; i++) {
-        const struct request_credential *c = &r->credential[i];
+    for (size_t i = 0; i < r->credentials.n; i++) {
+        const struct request_credential *c = &r->credentials.item[i];
         if (!slice_eq(c->user, k->user))
             continue;
         if (!c->remove)
@@ -118,9 +118,9 @@ static bool changes_password(const struct view *v, const struct request_credenti
 
 static bool removes_administrator(const struct plan *p)
 {
-    for (size_t i = 0; p->v->access && i < p->r->credentials_n; i++)
-        if (p->r->credential[i].remove &&
-            access_administers(p->v->access, p->r->credential[i].user))
+    for (size_t i = 0; p->v->access && i < p->r->credentials.n; i++)
+        if (p->r->credentials.item[i].remove &&
+            access_administers(p->v->access, p->r->credentials.item[i].user))
             return true;
     return false;
 }
@@ -148,29 +148,29 @@ static void guard_last_administrator(struct plan *p)
 void decide_credentials(struct plan *p)
 {
     const struct request *r = p->r;
-    bool removes = true, one = r->credentials_n > 0;
-    for (size_t i = 0; i < r->credentials_n; i++) {
-        removes &= r->credential[i].remove;
-        one &= slice_eq(r->credential[i].user, r->credential[0].user);
-        if (!r->credential[i].remove && !set_ok(p, &r->credential[i]))
+    bool removes = true, one = r->credentials.n > 0;
+    for (size_t i = 0; i < r->credentials.n; i++) {
+        removes &= r->credentials.item[i].remove;
+        one &= slice_eq(r->credentials.item[i].user, r->credentials.item[0].user);
+        if (!r->credentials.item[i].remove && !set_ok(p, &r->credentials.item[i]))
             return;
     }
-    if (one && !plan_condition(p, version_of(p->v, r->credential[0].user)))
+    if (one && !plan_condition(p, version_of(p->v, r->credentials.item[0].user)))
         return;
     if (removes_administrator(p))
         guard_last_administrator(p);
     p->action = removes ? "user.remove" : "user.password";
-    p->target =
-        one ? slice_str(arena_printf(&p->arena, "User/%.*s", SLICE_FMT(r->credential[0].user)))
-            : SLICE_LIT("");
+    p->target = one ? slice_str(arena_printf(&p->arena, "User/%.*s",
+                                             SLICE_FMT(r->credentials.item[0].user)))
+                    : SLICE_LIT("");
     bytes_add_str(&p->detail, ",\"credentials\":[");
-    for (size_t i = 0; i < r->credentials_n; i++)
-        (r->credential[i].remove ? drop : set)(p, &r->credential[i]);
+    for (size_t i = 0; i < r->credentials.n; i++)
+        (r->credentials.item[i].remove ? drop : set)(p, &r->credentials.item[i]);
     bytes_add_str(&p->detail, "]");
-    for (size_t i = 0; i < r->credentials_n; i++) {
-        if (changes_password(p->v, &r->credential[i]))
-            waiting_withdraw(p, r->credential[i].user);
-        if (r->credential[i].remove)
-            end_user(p, r->credential[i].user);
+    for (size_t i = 0; i < r->credentials.n; i++) {
+        if (changes_password(p->v, &r->credentials.item[i]))
+            waiting_withdraw(p, r->credentials.item[i].user);
+        if (r->credentials.item[i].remove)
+            end_user(p, r->credentials.item[i].user);
     }
 }

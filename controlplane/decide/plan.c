@@ -13,7 +13,8 @@ enum { DETAIL_SIZE = 320 };
 
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out)
 {
-    *p = (struct plan){.c = c, .r = r, .out = out, .v = view_ref(cat_view(c))};
+    *p = (struct plan){
+        .c = c, .r = r, .apply = request_as_apply(r), .out = out, .v = view_ref(cat_view(c))};
     arena_init(&p->arena, 0);
     p->report = c->report;
     p->report_known = c->report_known;
@@ -434,7 +435,7 @@ static void final_body(struct plan *p, bool changed)
 {
     bytes_clear(&p->out->body);
     bytes_printf(&p->out->body, "{\"version\":%llu,", (unsigned long long)p->c->version);
-    if (p->r->kind == REQUEST_SUBJECT || p->r->units.n)
+    if (p->r->kind == REQUEST_SUBJECT || (p->r->kind == REQUEST_RESTORE && p->r->restore.units.n))
         bytes_add_slice(&p->out->body, bytes_slice(&p->body));
     else
         write_body(p, changed, &p->out->body);
@@ -586,10 +587,10 @@ static void encode(struct plan *p, struct bytes *entry)
         .message = slice_str(p->message ? p->message : ""),
         .body = bytes_slice(&body),
         .idempotency_key = p->r->idempotency_key,
-        .first_producer_id = p->first_producer_id,
-        .topic_id = p->topic_id,
-        .node_id = p->node_id,
-        .broker_epoch = p->broker_epoch,
+        .result = {.number = p->waiting_change ? p->waiting_change : p->first_producer_id,
+                   .topic_id = p->topic_id,
+                   .node_id = p->node_id,
+                   .broker_epoch = p->broker_epoch},
         .outcomes = bytes_slice(&outcomes),
     };
     if (p->r->idempotency_key.n) {

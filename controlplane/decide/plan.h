@@ -11,6 +11,7 @@ struct viewer;
 struct plan {
     struct catalogue *c;
     const struct request *r;
+    const struct request_apply *apply; /* empty unless r is a REQUEST_APPLY */
     struct result *out;
     const struct view *v; /* the state decided on; borrowed */
     struct arena arena;
@@ -23,7 +24,7 @@ struct plan {
     struct slice target;   /* "Topic/name" of the only change, "" when there are several */
     struct slice accepted; /* guards that were overridden, comma-separated */
     bool strict;           /* must be applied to exactly this version */
-    int64_t first_producer_id;
+    int64_t first_producer_id, waiting_change;
     struct topic_id topic_id;
     int32_t node_id;
     uint64_t broker_epoch;

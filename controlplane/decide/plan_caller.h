@@ -14,7 +14,7 @@ bool plan_by_administrator(struct plan *p);
 /* Is a policy changing a contract because the caller has registered a schema? */
 static inline bool plan_is_by_policy(const struct request *r)
 {
-    return r->made_of && !r->proposal;
+    return r->kind == REQUEST_APPLY && r->apply.made_of && !r->apply.proposal;
 }
 /* True if the caller may describe the topic, or names it in this request. */
 bool plan_shows_topic(struct plan *p, struct slice name);

@@ -9,7 +9,7 @@
 static const struct view_config *given(const struct plan *p, const struct view_config *config,
                                        const char *name)
 {
-    for (size_t i = 0; i < p->r->config_n; i++)
+    for (size_t i = 0; i < p->r->topic.config_n; i++)
         if (slice_eq_str(config[i].name, name))
             return &config[i];
     return NULL;

@@ -116,8 +116,8 @@ static bool brings_own(const struct opening *o, struct slice pattern)
 {
     const struct request *r = o->p->r;
     enum { LOOK_MAX = 1000 };
-    for (size_t i = 0; i < r->documents_n && i < LOOK_MAX; i++) {
-        const struct document *d = r->documents[i].document;
+    for (size_t i = 0; i < o->p->apply->documents_n && i < LOOK_MAX; i++) {
+        const struct document *d = o->p->apply->documents[i].document;
         if (d->kind == DOCUMENT_TOPIC && policy_grant_covers(pattern, d->name) &&
             (slice_eq(d->topic.team, o->team) || plan_is_member(o->p, d->topic.team, r->principal)))
             return true;

@@ -287,7 +287,7 @@ static bool is_first(struct plan *p, const struct view_topic *of, const struct l
 static bool has_room(struct plan *p, const struct contract *k, size_t groups, size_t topics)
 {
     char why[160];
-    if (p->r->partitions_n)
+    if (p->r->topic.assignments_n)
         outcome_set(p->out, ERR_INVALID, "assignment.invalid",
                     "retry topics are placed by the cluster");
     else if (groups >= LADDER_GROUPS_MAX)
@@ -323,9 +323,9 @@ static void make_wanted(struct plan *p, const struct view_topic *of, const struc
 static bool is_restored(const struct plan *p)
 {
     const struct request *r = p->r;
-    return view_ladder_returns(p->v, r->name) && r->partitions >= 1 &&
-           r->partitions <= CATALOGUE_TOPIC_PARTITIONS_MAX &&
-           has_setting(r->config, r->config_n, &append_time);
+    return view_ladder_returns(p->v, r->name) && r->topic.partitions >= 1 &&
+           r->topic.partitions <= CATALOGUE_TOPIC_PARTITIONS_MAX &&
+           has_setting(r->topic.config, r->topic.config_n, &append_time);
 }
 
 bool decide_ladder(struct plan *p)
@@ -335,7 +335,7 @@ bool decide_ladder(struct plan *p)
     if (is_restored(p)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))
-            make(p, k, &l, l.rung, p->r->partitions);
+            make(p, k, &l, l.rung, p->r->topic.partitions);
         return true;
     }
     if (!of || view_topic_live(p->v, p->r->name))

@@ -308,7 +308,7 @@ static void put_change(struct plan *p)
     p->accepted = SLICE_NULL;
     p->action = "change.ask";
     p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
-    p->first_producer_id = id;
+    p->waiting_change = id;
     p->message = arena_printf(&p->arena,
                               "nothing has changed yet: this is pending as change %" PRId64
                               " until someone else approves it (writ change accept %" PRId64 ")",
@@ -379,10 +379,11 @@ void waiting_withdraw(struct plan *p, struct slice user)
 /* Allowed for the requester, the approving team and administrators. */
 void decide_change_refuse(struct plan *p)
 {
-    const struct view_change *v = view_change_by_id(p->v, p->r->count);
+    const struct view_change *v = view_change_by_id(p->v, p->r->change.id);
     p->action = "change.refuse";
     if (!v) {
-        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d", p->r->count);
+        outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "there is no change %d",
+                    p->r->change.id);
         return;
     }
     if (!slice_eq(v->principal, p->r->principal))

@@ -206,12 +206,13 @@ static bool placed_ok(struct plan *p, const struct request_partition *asked, cha
 bool topic_placed_ok(struct plan *p, int32_t from, int32_t to, int32_t replicas, char why[160])
 {
     const struct request *r = p->r;
-    if (r->partitions_n != (size_t)(to - from)) {
-        snprintf(why, 160, "%d new partitions, but %zu assignments", to - from, r->partitions_n);
+    if (r->topic.assignments_n != (size_t)(to - from)) {
+        snprintf(why, 160, "%d new partitions, but %zu assignments", to - from,
+                 r->topic.assignments_n);
         return false;
     }
     for (int32_t i = 0; i < to - from; i++) {
-        const struct request_partition *asked = &r->partition[i];
+        const struct request_partition *asked = &r->topic.assignment[i];
         if (asked->partition != from + i) {
             snprintf(why, 160, "the new partitions must be %d to %d, each assigned once", from,
                      to - 1);
@@ -245,14 +246,15 @@ static void place_by_hand(struct plan *p, const struct request_partition *asked,
 void topic_put_partitions(struct plan *p, struct slice id, const struct view_topic *old, int32_t to,
                           int32_t replicas)
 {
+    const struct request_topic *asked = request_as_topic(p->r);
     struct assign *a = plan_assign(p);
     struct partition_state s = {0};
     int32_t from = old ? old->partitions_n : 0;
     assign_topic(a, old);
     for (int32_t n = from; n < to; n++) {
         s.leader = -1;
-        if (p->r->partitions_n)
-            place_by_hand(p, &p->r->partition[n - from], &s);
+        if (asked->assignments_n)
+            place_by_hand(p, &asked->assignment[n - from], &s);
         else if (assign_more(a, s.replicas.id, 0, replicas))
             s.leader = s.replicas.id[0];
         if (s.leader < 0)

@@ -67,7 +67,7 @@ static void make_repeatable(struct member *m, struct request *r)
 
 void forward_put(struct member *m, struct ask *a)
 {
-    if (a->request->documents_n || a->request->subject) { /* these are forwarded as HTTP requests */
+    if (!request_can_be_forwarded(a->request)) {
         ask_refuse(m, a, "controller.elsewhere",
                    "this node is not the controller: send the request to the controller");
         return;
@@ -122,7 +122,7 @@ bool forward_returned(struct member *m, const struct member_event *ev)
         refuse_level(m, a);
         return true;
     }
-    if (code == ERR_OK && result_decode(ev->body, &r, &err))
+    if (code == ERR_OK && result_decode(a->request->kind, ev->body, &r, &err))
         code = err.code;
     bool again = code == ERR_UNAVAILABLE ||
                  (r && r->code == ERR_UNAVAILABLE && strcmp(r->reason, "outcome.unknown") != 0);

@@ -41,26 +41,7 @@ uint64_t lease_enforced(const struct member *m)
  * before the response is sent. Other changes (placement, IDs and nodes) are protected by epochs. */
 bool ask_is_governance(const struct request *r)
 {
-    switch (r->kind) {
-    case REQUEST_APPLY:
-    case REQUEST_DELETE:
-    case REQUEST_KEY_ADD:
-    case REQUEST_KEY_REVOKE:
-    case REQUEST_TOPIC_CREATE:
-    case REQUEST_TOPIC_DELETE:
-    case REQUEST_PARTITIONS_ADD:
-    case REQUEST_CONFIG_SET:
-    case REQUEST_GROUP_SETTINGS:
-    case REQUEST_GRANTS:
-    case REQUEST_SUBJECT:
-    case REQUEST_UNDELETE:
-    case REQUEST_TOKEN_ADD:
-    case REQUEST_TOKEN_REVOKE:
-    case REQUEST_ADMIN_TOKEN:
-        return true;
-    default:
-        return false;
-    }
+    return request_wait_of(r->kind) == REQUEST_WAIT_GOVERNANCE;
 }
 
 /* Is the request's change in force? A governance change must be enforced on every node that may
@@ -69,10 +50,7 @@ bool ask_in_force(const struct member *m, const struct ask *a)
 {
     if (m->data_runs && m->enforced < a->result.version)
         return false;
-    /* A leader that is unaware of a restore would treat the backup's records as new ones. */
-    bool everywhere = ask_is_governance(a->request) || a->request->kind == REQUEST_RESTORE ||
-                      a->request->kind == REQUEST_ACCESS;
-    if (!everywhere || a->call || !m->controller)
+    if (request_wait_of(a->request->kind) == REQUEST_WAIT_THIS_NODE || a->call || !m->controller)
         return true;
     return controller_enforced(m->controller, a->result.version, m->now.boot_ms);
 }

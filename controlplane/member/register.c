@@ -55,14 +55,14 @@ static struct request *make_request(const struct member *m)
     const struct view_node *own = who_is(m, who_self(m));
     struct request *r = request_new(REQUEST_NODE_REGISTER);
     r->principal = SLICE_LIT("node");
-    r->clean = g->clean;
-    r->node = m->config.self;
-    r->name = arena_copy(&r->arena, r->node.listeners); /* older releases ignore this field */
-    r->node.role =
+    r->registration.clean = g->clean;
+    r->registration.node = m->config.self;
+    r->registration.node.listeners = arena_copy(&r->arena, m->config.self.listeners);
+    r->registration.node.role =
         votes(m) ? SLICE_LIT("voter") : SLICE_LIT(""); /* "": keep the catalogue's role */
-    r->node.state = SLICE_LIT("active");
-    r->node.broker_epoch = g->last_epoch;
-    r->node.served_epoch = own ? own->served_epoch : 0;
+    r->registration.node.state = SLICE_LIT("active");
+    r->registration.node.broker_epoch = g->last_epoch;
+    r->registration.node.served_epoch = own ? own->served_epoch : 0;
     return r;
 }
 
@@ -95,9 +95,9 @@ void register_answered(struct member *m, const struct result *r)
     if (m->stopping) {
         /* ignore the result during shutdown */
     } else if (r->code == ERR_OK) {
-        keep_epoch(m, r->broker_epoch);
+        keep_epoch(m, r->node.broker_epoch);
         g->there = true;
-        m->broker_epoch = r->broker_epoch;
+        m->broker_epoch = r->node.broker_epoch;
         g->version = r->version;
         if (g->told)
             do_put(m, MEMBER_DO_EPOCH)->index = m->broker_epoch;

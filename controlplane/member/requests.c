@@ -341,9 +341,16 @@ static void answer_call(struct member *m, void *to, enum err_code code, const ch
 /* A node may send these requests only on its own behalf. */
 static bool may_ask(const struct request *r, int32_t from)
 {
-    return (r->kind != REQUEST_NODE_REGISTER && r->kind != REQUEST_PARTITION_ALTER &&
-            r->kind != REQUEST_DAMAGE) ||
-           r->node.id == from;
+    switch (r->kind) {
+    case REQUEST_NODE_REGISTER:
+        return r->registration.node.id == from;
+    case REQUEST_PARTITION_ALTER:
+        return r->partitions.sender_id == from;
+    case REQUEST_DAMAGE:
+        return r->damage.node_id == from;
+    default:
+        return true;
+    }
 }
 
 void requests_received(struct member *m, const struct member_event *ev)

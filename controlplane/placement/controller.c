@@ -440,9 +440,10 @@ static bool misses_another(const struct controller *c, int32_t node)
 
 bool controller_admits(struct controller *c, const struct request *r)
 {
-    const struct view_node *n = view_node_by_id(c->view, r->node.id);
-    struct member *m = controller_member(c, r->node.id);
-    if (!n || !m || n->fenced || !r->clean || view_node_served_after(n, r->node.broker_epoch))
+    const struct view_node *n = view_node_by_id(c->view, r->registration.node.id);
+    struct member *m = controller_member(c, r->registration.node.id);
+    if (!n || !m || n->fenced || !r->registration.clean ||
+        view_node_served_after(n, r->registration.node.broker_epoch))
         return true; /* it is in no ISR with others, or must leave them before they do */
     m->whole = true;
     return !misses_another(c, n->id);

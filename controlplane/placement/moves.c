@@ -66,8 +66,8 @@ struct request *moves_request(struct moves *m)
         return NULL;
     struct request_partition *copy = arena_alloc(&m->r->arena, m->n * sizeof *copy);
     memcpy(copy, m->want, m->n * sizeof *copy);
-    m->r->partition = copy;
-    m->r->partitions_n = m->n;
+    m->r->partitions.item = copy;
+    m->r->partitions.n = m->n;
     return m->r;
 }
 
@@ -277,10 +277,10 @@ static struct request *next_balance(struct controller *c)
                 if (!(r = controller_request(c, REQUEST_ELECT, 0)))
                     return NULL;
                 want = arena_zalloc(&r->arena, ELECTIONS_MAX, sizeof *want);
-                r->partition = want;
+                r->partitions.item = want;
             }
-            want[r->partitions_n++] = (struct request_partition){.topic = t->id, .partition = k};
-            if (r->partitions_n == ELECTIONS_MAX) {
+            want[r->partitions.n++] = (struct request_partition){.topic = t->id, .partition = k};
+            if (r->partitions.n == ELECTIONS_MAX) {
                 c->balance_ms = c->now_ms + SCAN_MS; /* there is more */
                 return r;
             }

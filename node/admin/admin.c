@@ -113,8 +113,8 @@ static void keep_deletion(struct admin *a, const struct flight *f, const struct 
     struct request *told = request_new(REQUEST_GROUPS_DELETED);
     struct view_config *group = arena_zalloc(&told->arena, 1, sizeof *group);
     group->name = arena_copy(&told->arena, slice_str(slash ? slash + 1 : ""));
-    told->config = group;
-    told->config_n = 1;
+    told->audit.value = group;
+    told->audit.values_n = 1;
     told->caller = f->caller;
     told->principal = arena_copy(&told->arena, caller_principal(&f->caller));
     told->reason = arena_copy(&told->arena, slice_str(f->reason));

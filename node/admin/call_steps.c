@@ -131,12 +131,12 @@ static void make_authority(struct request *r, struct slice cluster_id)
     char cert[LINK_PEM_MAX], key[LINK_PEM_MAX];
     struct err err;
     snprintf(cluster, sizeof cluster, "%.*s", SLICE_FMT(cluster_id));
-    if (r->kind != REQUEST_AUTHORITY || r->count != AUTHORITY_TRUSTED ||
+    if (r->kind != REQUEST_AUTHORITY || r->authority.step != AUTHORITY_TRUSTED ||
         link_authority_make(cluster, cert, key, &err) || !link_authorities(cert, id))
         return; /* the catalogue rejects a request without them */
-    r->ca_cert_pem = arena_copy(&r->arena, slice_str(cert));
-    r->ca_key_pem = arena_copy(&r->arena, slice_str(key));
-    r->name = arena_copy(&r->arena, slice_str(id[0]));
+    r->authority.cert_pem = arena_copy(&r->arena, slice_str(cert));
+    r->authority.key_pem = arena_copy(&r->arena, slice_str(key));
+    r->authority.digest = arena_copy(&r->arena, slice_str(id[0]));
     OPENSSL_cleanse(key, sizeof key);
 }
 
@@ -212,7 +212,8 @@ static void follow(struct flight *f, const struct api_call *call, struct api_out
         break;
     case API_CATALOGUE:
         f->request = out->request;
-        if (!f->to || out->request->kind == REQUEST_SUBJECT || out->request->made_of)
+        if (!f->to || out->request->kind == REQUEST_SUBJECT ||
+            request_as_apply(out->request)->made_of)
             relay_keep(f, call);
         if (out->forget > 0)
             control_forget(a->control, out->forget, on_forgotten, f);

@@ -67,13 +67,13 @@ static struct request *request_of(const struct broker *b, const struct damage_no
     config[0] =
         (struct view_config){SLICE_LIT("offsets"), arena_copy(&r->arena, slice_str(n->offsets))};
     config[1] = (struct view_config){SLICE_LIT("file"), arena_copy(&r->arena, slice_str(n->file))};
-    r->config = config;
-    r->config_n = *n->offsets ? 2 : 0;
-    r->partition = partition;
-    r->partitions_n = 1;
-    r->count = (int32_t)n->event;
+    r->damage.value = config;
+    r->damage.values_n = *n->offsets ? 2 : 0;
+    r->damage.partition = partition;
+    r->damage.partitions_n = 1;
+    r->damage.event = n->event;
     r->name = arena_copy(&r->arena, slice_str(n->topic));
-    r->node.id = b->config.node_id;
+    r->damage.node_id = b->config.node_id;
     if (n->event == DAMAGE_EVENT_SKIPPED) {
         r->caller = n->caller;
         r->principal = arena_copy(&r->arena, caller_principal(&n->caller));

@@ -56,7 +56,7 @@ bool groups_may_be_old(const struct broker *b, const struct coordinator *c)
 bool groups_ask_topic(struct broker *b, struct request_row *row, catalogue_done done)
 {
     struct request *r = request_new(REQUEST_GROUPS_TOPIC);
-    r->partitions = b->config.groups_partitions;
+    r->topic.partitions = b->config.groups_partitions;
     return catalogue_ask(b, r, row, 0, done);
 }
 

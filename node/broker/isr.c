@@ -75,9 +75,9 @@ static void isr_answered(struct broker *b, struct request_row *row, uint32_t par
     (void)row;
     (void)part;
     size_t n = b->isr_sent;
-    bool whole = r->partitions_n == n;
+    bool whole = r->partitions.n == n;
     for (size_t i = 0; i < n; i++)
-        isr_settle(b, &b->isr_wish[i], r, whole ? &r->partition[i] : NULL);
+        isr_settle(b, &b->isr_wish[i], r, whole ? &r->partitions.item[i] : NULL);
     b->isr_wishes -= n;
     memmove(b->isr_wish, b->isr_wish + n, b->isr_wishes * sizeof *b->isr_wish);
     b->isr_sent = 0;
@@ -125,10 +125,10 @@ void isr_flush(struct broker *b)
     struct request_partition *rp = arena_alloc(&r->arena, b->isr_wishes * sizeof *rp);
     for (size_t i = 0; i < b->isr_wishes; i++)
         isr_fill(r, &rp[i], &b->isr_wish[i]);
-    r->partition = rp;
-    r->partitions_n = b->isr_wishes;
-    r->node.id = b->config.node_id;
-    r->node.broker_epoch = b->broker_epoch;
+    r->partitions.item = rp;
+    r->partitions.n = b->isr_wishes;
+    r->partitions.sender_id = b->config.node_id;
+    r->partitions.sender_epoch = b->broker_epoch;
     b->metrics.isr_proposals += b->isr_wishes;
     /* Too many requests under way: they stay, and the next step tries again. */
     if (catalogue_ask(b, r, NULL, 0, isr_answered))

@@ -27,8 +27,8 @@ static void name_voters(const struct link_bundle *b, struct request *r)
         n[i].peer_address = arena_copy(&r->arena, slice_str(v->address));
         memcpy(n[i].link_key, v->link_public, sizeof n[i].link_key);
     }
-    r->voter = n;
-    r->voters_n = b->voters_n;
+    r->bootstrap.voter = n;
+    r->bootstrap.voters_n = b->voters_n;
 }
 
 static struct request *bootstrap(const struct control_config *k)
@@ -38,11 +38,11 @@ static struct request *bootstrap(const struct control_config *k)
     uint8_t id[16];
     size_t n;
     r->principal = SLICE_LIT("node");
-    r->governance_off = k->governance_off;
-    r->governance_optional = k->governance_optional;
-    r->enable = b->await_restore;
-    r->ca_cert_pem = arena_copy(&r->arena, slice_str(b->identity.ca_cert_pem));
-    r->ca_key_pem = arena_copy(&r->arena, slice_str(b->ca_key_pem));
+    r->bootstrap.governance_off = k->governance_off;
+    r->bootstrap.governance_optional = k->governance_optional;
+    r->bootstrap.await_restore = b->await_restore;
+    r->bootstrap.ca_cert_pem = arena_copy(&r->arena, slice_str(b->identity.ca_cert_pem));
+    r->bootstrap.ca_key_pem = arena_copy(&r->arena, slice_str(b->ca_key_pem));
     name_voters(b, r);
     get_random(r->random, sizeof r->random);
     /* The cluster ID is derived from these bytes, and must match the one in the certificates. */

@@ -48,7 +48,7 @@ static void give_answer(struct control *c, struct member_effect *e)
     e->result = NULL;
     call->answer(call->arg, result);
     mem_free(call);
-    if (r->documents_n <= FREE_AT_ONCE || c->stopping) {
+    if (request_as_apply(r)->documents_n <= FREE_AT_ONCE || c->stopping) {
         request_free(r);
         return;
     }

@@ -95,7 +95,7 @@ static void on_joined(void *arg, struct result *result)
     struct control *c = j->control;
     struct bytes text = {0};
     struct err err;
-    int32_t node = result->node_id;
+    int32_t node = result->node.id;
     int rc = result->code ? err_set(&err, result->code, "%s", result->message) : 0;
     if (!rc && !c->stopping)
         rc = make_answer(j, node, &text, &err);
@@ -118,15 +118,15 @@ static struct request *join_request(struct join *j)
     bytes_add_u8(&token, '.');
     base64url_add(&token, slice_of(j->token.secret, sizeof j->token.secret));
     r->principal = SLICE_LIT("join");
-    r->token = arena_copy(&r->arena, bytes_slice(&token));
+    r->join.token = arena_copy(&r->arena, bytes_slice(&token));
     bytes_free(&token);
-    r->node = (struct view_node){
+    r->join.node = (struct view_node){
         .id = j->question.node_id,
         .incarnation = j->question.incarnation,
         .raft_id = j->question.raft_id,
         .peer_address = arena_copy(&r->arena, slice_str(j->question.peer_address)),
     };
-    memcpy(r->node.link_key, j->question.link_public, sizeof r->node.link_key);
+    memcpy(r->join.node.link_key, j->question.link_public, sizeof r->join.node.link_key);
     return r;
 }
 

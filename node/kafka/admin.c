@@ -78,7 +78,7 @@ static void admin_answered(struct broker *b, struct request_row *row, uint32_t i
     struct admin_work *work = row->work;
     int16_t error = catalogue_error(r);
     static const struct topic_id none;
-    if (memcmp(&r->topic_id, &none, sizeof none) != 0)
+    if (r->type == RESULT_TOPIC && memcmp(&r->topic_id, &none, sizeof none) != 0)
         work->item[i].id = r->topic_id;
     admin_settle(row, i, error, error ? catalogue_message(r, &row->arena) : NULL);
     if (row->left == 0)
@@ -91,11 +91,11 @@ static uint64_t mutations(const struct broker *b, const struct request *r)
     const struct topic_row *t = topic_by_name(b, r->name);
     int32_t there = t ? t->partitions_n : 0;
     if (r->kind == REQUEST_TOPIC_CREATE)
-        return r->partitions > 0 ? (uint64_t)r->partitions : 1;
+        return r->topic.partitions > 0 ? (uint64_t)r->topic.partitions : 1;
     if (r->kind == REQUEST_TOPIC_DELETE)
         return (uint64_t)there;
-    bool adds = r->kind == REQUEST_PARTITIONS_ADD && r->partitions > there;
-    return adds ? (uint64_t)(r->partitions - there) : 0;
+    bool adds = r->kind == REQUEST_PARTITIONS_ADD && r->topic.partitions > there;
+    return adds ? (uint64_t)(r->topic.partitions - there) : 0;
 }
 
 void admin_ask(struct broker *b, struct request_row *row, uint32_t i, struct request *r)

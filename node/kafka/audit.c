@@ -118,8 +118,8 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
                                        arena_copy(&r->arena, value[i].value)};
     name.n = name.n < NAME_MAX_BYTES ? name.n : NAME_MAX_BYTES;
     r->name = slice_str(arena_printf(&r->arena, "%s/%.*s", target_kind, SLICE_FMT(name)));
-    r->config = copy;
-    r->config_n = n;
+    r->audit.value = copy;
+    r->audit.values_n = n;
     if (!catalogue_tell(b, r, c, kind, done_told))
         done_told(b, NULL, kind, NULL);
 }
@@ -158,8 +158,8 @@ void audit_groups_deleted(struct broker *b, struct request_row *row, const struc
             if (!error[i])
                 name[taken++].name = arena_copy(&r->arena, slice_of(group[i].p, bytes));
         }
-        r->config = name;
-        r->config_n = taken;
+        r->audit.value = name;
+        r->audit.values_n = taken;
         if (!catalogue_tell(b, r, c, taken, groups_told))
             groups_told(b, NULL, taken, NULL);
     }

@@ -145,7 +145,7 @@ struct changes {
 static struct changes changes_new(size_t most)
 {
     struct changes c = {.request = request_new(REQUEST_GRANTS), .most = most};
-    c.request->target_kind = DOCUMENT_GRANT;
+    c.request->grants.kind = DOCUMENT_GRANT;
     c.item = arena_alloc(&c.request->arena, (most + 1) * sizeof *c.item);
     return c;
 }
@@ -166,8 +166,8 @@ static bool changes_add(struct changes *c, struct slice name, struct slice value
 static void changes_send(struct broker *b, struct request_row *row, struct changes *c)
 {
     const struct conn *conn = row->conn;
-    c->request->config = c->item;
-    c->request->config_n = c->n;
+    c->request->grants.item = c->item;
+    c->request->grants.n = c->n;
     /* Team members may also grant permissions, but only on what their team owns. */
     c->request->owner_checked = !access_is_administrator(b, row);
     if (conn)

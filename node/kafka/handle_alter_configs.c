@@ -99,9 +99,11 @@ static struct request *alter_request(int8_t type, struct slice name,
         config[i].value = change[i].value.p ? arena_copy(&r->arena, change[i].value) : SLICE_NULL;
     }
     r->name = arena_copy(&r->arena, name);
-    r->config = config;
-    r->config_n = n;
-    r->replace_configs = replace;
+    if (type == RESOURCE_GROUP)
+        r->group = (struct request_group){config, n, replace};
+    else
+        r->topic =
+            (struct request_topic){.config = config, .config_n = n, .replace_configs = replace};
     r->dry_run = dry_run;
     return r;
 }

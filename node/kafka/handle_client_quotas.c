@@ -156,9 +156,9 @@ static const char *quota_request(const struct broker *b, const struct request_ro
     item->name = arena_copy(a, d.name);
     item->value = limits ? arena_copy(a, bytes_slice(&text)) : SLICE_NULL;
     bytes_free(&text);
-    r->target_kind = DOCUMENT_QUOTA;
-    r->config = item;
-    r->config_n = limits || old;
+    r->grants.kind = DOCUMENT_QUOTA;
+    r->grants.item = item;
+    r->grants.n = limits || old;
     r->principal = arena_copy(a, conn_principal(row->conn));
     r->dry_run = ((const struct wire_alter_client_quotas_request *)row->request)->validate_only;
     return NULL;
@@ -201,7 +201,7 @@ static void alter_client_quotas_begin(struct broker *b, struct request_row *row)
     for (uint32_t i = 0; i < (uint32_t)req->entries_n; i++) {
         struct request *r = request_new(REQUEST_GRANTS);
         const char *wrong = refused ? message : quota_request(b, row, &req->entries[i], r);
-        if (!wrong && r->config_n) {
+        if (!wrong && r->grants.n) {
             admin_ask(b, row, i, r);
             continue;
         }

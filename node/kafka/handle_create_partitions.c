@@ -72,8 +72,8 @@ static void grow_place(struct request *r, const struct wire_create_partitions_re
     for (int32_t k = 0; k < t->assignments_n; k++)
         request_place(r, &place[k], t->count - t->assignments_n + k, t->assignments[k].broker_ids,
                       t->assignments[k].broker_ids_n);
-    r->partition = place;
-    r->partitions_n = (size_t)t->assignments_n;
+    r->topic.assignment = place;
+    r->topic.assignments_n = (size_t)t->assignments_n;
 }
 
 static void create_partitions_begin(struct broker *b, struct request_row *row)
@@ -96,7 +96,7 @@ static void create_partitions_begin(struct broker *b, struct request_row *row)
         }
         struct request *r = request_new(REQUEST_PARTITIONS_ADD);
         r->name = arena_copy(&r->arena, req->topics[i].name);
-        r->partitions = req->topics[i].count;
+        r->topic.partitions = req->topics[i].count;
         r->dry_run = req->validate_only;
         grow_place(r, &req->topics[i]);
         admin_ask(b, row, (uint32_t)i, r);

@@ -115,9 +115,9 @@ static void create_place(struct request *r, const struct wire_create_topics_requ
         request_place(r, &place[as->partition_index], as->partition_index, as->broker_ids,
                       as->broker_ids_n);
     }
-    r->partition = place;
-    r->partitions_n = (size_t)t->assignments_n;
-    r->replicas = place[0].replicas_n;
+    r->topic.assignment = place;
+    r->topic.assignments_n = (size_t)t->assignments_n;
+    r->topic.replicas = place[0].replicas_n;
 }
 
 static struct request *create_request(const struct broker *b, const struct request_row *row,
@@ -127,8 +127,8 @@ static struct request *create_request(const struct broker *b, const struct reque
     const struct wire_create_topics_request_topic *t = &req->topics[i];
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = arena_copy(&r->arena, t->name);
-    r->partitions = create_partitions_wanted(b, t);
-    r->replicas = create_replicas_wanted(b, t);
+    r->topic.partitions = create_partitions_wanted(b, t);
+    r->topic.replicas = create_replicas_wanted(b, t);
     r->dry_run = req->validate_only;
     struct view_config *config = arena_alloc(&r->arena, (size_t)t->configs_n * sizeof *config);
     for (int32_t k = 0; k < t->configs_n; k++) {
@@ -136,8 +136,8 @@ static struct request *create_request(const struct broker *b, const struct reque
         config[k].value =
             t->configs[k].value.p ? arena_copy(&r->arena, t->configs[k].value) : SLICE_NULL;
     }
-    r->config = config;
-    r->config_n = (size_t)t->configs_n;
+    r->topic.config = config;
+    r->topic.config_n = (size_t)t->configs_n;
     if (t->assignments_n > 0)
         create_place(r, t);
     return r;

@@ -77,7 +77,6 @@ static void delete_one(struct broker *b, struct request_row *row, uint32_t i)
         return;
     }
     struct request *r = request_new(REQUEST_TOPIC_DELETE);
-    r->target_kind = DOCUMENT_TOPIC;
     r->name = arena_copy(&r->arena, t->name);
     admin_ask(b, row, i, r);
     item->id = id;

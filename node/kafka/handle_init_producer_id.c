@@ -59,7 +59,7 @@ static void ids_ask(struct broker *b)
     if (!txn_ids_ask(&b->ids, IDS_LOW))
         return;
     struct request *r = request_new(REQUEST_PRODUCER_IDS);
-    r->count = BROKER_PRODUCER_IDS_BLOCK;
+    r->producer_ids.count = BROKER_PRODUCER_IDS_BLOCK;
     if (!catalogue_ask(b, r, NULL, 0, ids_arrived))
         txn_ids_asked_in_vain(&b->ids);
 }

@@ -187,8 +187,8 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
 {
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = arena_copy(&r->arena, name);
-    r->partitions = b->config.default_partitions;
-    r->replicas = default_replicas(b);
+    r->topic.partitions = b->config.default_partitions;
+    r->topic.replicas = default_replicas(b);
     return r;
 }
 

@@ -162,8 +162,8 @@ static void ask_user(struct broker *b, struct request_row *row, uint32_t item, s
         list[i] = w[i].credential;
         list[i].user = arena_copy(&r->arena, w[i].user);
     }
-    r->credential = list;
-    r->credentials_n = n;
+    r->credentials.item = list;
+    r->credentials.n = n;
     admin_ask(b, row, item, r);
 }
 

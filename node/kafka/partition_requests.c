@@ -105,13 +105,13 @@ static void partitions_answered(struct broker *b, struct request_row *row, uint3
     (void)part;
     for (uint32_t k = 0; k < work->asked_n; k++) {
         struct partition_item *item = &work->item[work->asked[k]];
-        if (k < r->partitions_n) {
-            item->error = partitions_error(work, &r->partition[k]);
-            const struct reason *known = reason_of(&r->partition[k]);
+        if (k < r->partitions.n) {
+            item->error = partitions_error(work, &r->partitions.item[k]);
+            const struct reason *known = reason_of(&r->partitions.item[k]);
             if (item->error)
-                item->message = known
-                                    ? known->sentence
-                                    : arena_strdup(&row->arena, slice_str(r->partition[k].reason));
+                item->message =
+                    known ? known->sentence
+                          : arena_strdup(&row->arena, slice_str(r->partitions.item[k].reason));
         } else {
             item->error = catalogue_error(r);
             if (item->error)
@@ -131,8 +131,8 @@ void partitions_ask(struct broker *b, struct request_row *row, int32_t timeout_m
         work->finish(b, row);
         return;
     }
-    r->partition = work->wanted;
-    r->partitions_n = work->asked_n;
+    r->partitions.item = work->wanted;
+    r->partitions.n = work->asked_n;
     if (!catalogue_ask(b, r, row, 0, partitions_answered)) {
         partitions_expire(b, row);
         return;

@@ -61,13 +61,13 @@ static void begin(struct judge *j)
     begin_request(j, request_new(REQUEST_LEVEL));
     for (int32_t id = 1; id <= NODES; id++) {
         struct request *r = request_new(REQUEST_NODE_REGISTER);
-        r->node = (struct view_node){.id = id,
-                                     .kafka_host = SLICE_LIT("check"),
-                                     .kafka_port = 9092,
-                                     .raft_id = (uint64_t)id,
-                                     .role = SLICE_LIT("voter"),
-                                     .state = SLICE_LIT("active")};
-        r->clean = true;
+        r->registration.node = (struct view_node){.id = id,
+                                                  .kafka_host = SLICE_LIT("check"),
+                                                  .kafka_port = 9092,
+                                                  .raft_id = (uint64_t)id,
+                                                  .role = SLICE_LIT("voter"),
+                                                  .state = SLICE_LIT("active")};
+        r->registration.clean = true;
         begin_request(j, r);
     }
 }

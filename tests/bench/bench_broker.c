@@ -94,21 +94,23 @@ static const struct view *make_view(struct catalogue **c)
         struct request *q = request_new(kinds[i]);
         q->principal = SLICE_LIT("bench");
         q->now_ms = 1700000000000;
-        q->governance_off = true;
         q->random[0] = (uint8_t)(i + 1);
-        if (kinds[i] == REQUEST_TOPIC_CREATE)
+        if (kinds[i] == REQUEST_BOOTSTRAP) {
+            q->bootstrap.governance_off = true;
+        } else if (kinds[i] == REQUEST_TOPIC_CREATE) {
             q->name = SLICE_LIT("bench");
-        q->partitions = PARTITIONS;
-        q->replicas = 1;
-        q->node = (struct view_node){.id = 1,
-                                     .kafka_host = SLICE_LIT("h"),
-                                     .kafka_port = 1,
-                                     .admin_url = SLICE_LIT("http://h:2"),
-                                     .rack = SLICE_LIT(""),
-                                     .role = SLICE_LIT("voter"),
-                                     .state = SLICE_LIT("active"),
-                                     .broker_epoch = 1,
-                                     .raft_id = 1};
+            q->topic = (struct request_topic){.partitions = PARTITIONS, .replicas = 1};
+        } else {
+            q->registration.node = (struct view_node){.id = 1,
+                                                      .kafka_host = SLICE_LIT("h"),
+                                                      .kafka_port = 1,
+                                                      .admin_url = SLICE_LIT("http://h:2"),
+                                                      .rack = SLICE_LIT(""),
+                                                      .role = SLICE_LIT("voter"),
+                                                      .state = SLICE_LIT("active"),
+                                                      .broker_epoch = 1,
+                                                      .raft_id = 1};
+        }
         facts.n = 0;
         catalogue_decide(*c, q, &facts, &r);
         if (facts.n)

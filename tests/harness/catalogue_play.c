@@ -52,7 +52,7 @@ void play_catalogue_open(struct world *w)
     struct request *r = request_new(REQUEST_BOOTSTRAP);
     r->now_ms = world_now_ms(w);
     r->principal = SLICE_LIT("test");
-    r->governance_off = w->options.governance_off;
+    r->bootstrap.governance_off = w->options.governance_off;
     struct result *out = play_now(w, r, &changed);
     if (out->code != ERR_OK)
         fail_msg("bootstrap: %s", out->message);
@@ -62,7 +62,7 @@ void play_catalogue_open(struct world *w)
     r = request_new(REQUEST_NODE_REGISTER);
     r->now_ms = world_now_ms(w);
     r->principal = SLICE_LIT("test");
-    r->node = (struct view_node){
+    r->registration.node = (struct view_node){
         .id = 1,
         .kafka_host = SLICE_LIT("node1.example"),
         .kafka_port = 9092,
@@ -177,11 +177,11 @@ void world_apply(struct world *w, const char *documents)
     if (json_parse(&doc, slice_str(documents), NULL, &err))
         fail_msg("documents: %s", err.msg);
     struct request *r = request_new(REQUEST_APPLY);
-    r->documents_n = doc.node[0].count;
-    r->documents = mem_zalloc(r->documents_n, sizeof *r->documents);
+    r->apply.documents_n = doc.node[0].count;
+    r->apply.documents = mem_zalloc(r->apply.documents_n, sizeof *r->apply.documents);
     size_t n = 0;
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
-        struct request_document *d = &r->documents[n++];
+        struct request_document *d = &r->apply.documents[n++];
         d->document = document_parse(&doc, i, &errors);
         if (!d->document || document_compile(d->document, &d->schema, &errors))
             play_fail(&errors);

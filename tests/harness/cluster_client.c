@@ -324,11 +324,11 @@ static void apply_documents(struct cluster *c, const char *documents)
     int rc = json_parse(&doc, slice_str(documents), NULL, &err);
     ASSERT(rc == 0);
     struct request *r = request_new(REQUEST_APPLY);
-    r->documents_n = doc.node[0].count;
-    r->documents = mem_zalloc(r->documents_n, sizeof *r->documents);
+    r->apply.documents_n = doc.node[0].count;
+    r->apply.documents = mem_zalloc(r->apply.documents_n, sizeof *r->apply.documents);
     size_t n = 0;
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
-        struct request_document *d = &r->documents[n++];
+        struct request_document *d = &r->apply.documents[n++];
         d->document = document_parse(&doc, i, &errors);
         if (!d->document || document_compile(d->document, &d->schema, &errors))
             cluster_violation(c, "document refused: %s", errors.n ? errors.item[0].detail : "?");
@@ -355,11 +355,11 @@ static void make_topic(struct cluster *c)
     snprintf(bytes, sizeof bytes, "%u", c->options.retention_bytes);
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT(DATA);
-    r->partitions = 3;
-    r->replicas = REPLICATION;
+    r->topic.partitions = 3;
+    r->topic.replicas = REPLICATION;
     config[1].value = arena_copy(&r->arena, slice_of(bytes, strlen(bytes)));
-    r->config = (const void *)arena_copy(&r->arena, slice_of(config, sizeof config)).p;
-    r->config_n = c->options.retention_bytes ? 2 : 1;
+    r->topic.config = (const void *)arena_copy(&r->arena, slice_of(config, sizeof config)).p;
+    r->topic.config_n = c->options.retention_bytes ? 2 : 1;
     control_ask(c, &c->node[c->leader], r, ASK_OPERATOR);
 }
 

@@ -253,13 +253,13 @@ static struct request *bootstrap(const struct cluster *c)
     struct view_node *voter = arena_zalloc(&r->arena, (size_t)c->nodes, sizeof *voter);
     for (int i = 0; i < c->nodes; i++)
         voter[i] = row_of(&c->node[i]);
-    r->voter = voter;
-    r->voters_n = (size_t)c->nodes;
+    r->bootstrap.voter = voter;
+    r->bootstrap.voters_n = (size_t)c->nodes;
     r->principal = SLICE_LIT("node");
     for (size_t i = 0; i < sizeof r->random; i++)
         r->random[i] = (uint8_t)(c->options.seed >> i % 8 * 8);
-    r->ca_cert_pem = SLICE_LIT("cert");
-    r->ca_key_pem = SLICE_LIT("key");
+    r->bootstrap.ca_cert_pem = SLICE_LIT("cert");
+    r->bootstrap.ca_key_pem = SLICE_LIT("key");
     return r;
 }
 
@@ -346,10 +346,13 @@ static void ask_join(struct cluster *c, struct sim_node *at, const struct sim_no
 {
     struct request *r = request_new(kind);
     r->principal = SLICE_LIT("join");
-    r->node = row_of(n);
-    r->node.role = SLICE_LIT("observer");
-    r->lifetime_ms = 60000;
-    r->token = arena_copy(&r->arena, slice_str(n->token));
+    struct slice token = arena_copy(&r->arena, slice_str(n->token));
+    if (kind == REQUEST_JOIN_TOKEN) {
+        r->join_token = (struct request_join_token){row_of(n).id, token, .lifetime_ms = 60000};
+    } else {
+        r->join = (struct request_join){row_of(n), token};
+        r->join.node.role = SLICE_LIT("observer");
+    }
     ask(c, at, r, ASK_JOIN, n->at);
 }
 

@@ -14,8 +14,8 @@ enum { BALANCE_MS = 2000 };
 /* What the catalogue does not compare is given to it as it would like to see it. */
 static void soften(const struct view *v, const struct request *r)
 {
-    for (size_t i = 0; i < r->partitions_n; i++) {
-        struct request_partition *p = (struct request_partition *)(uintptr_t)&r->partition[i];
+    for (size_t i = 0; i < r->partitions.n; i++) {
+        struct request_partition *p = (struct request_partition *)(uintptr_t)&r->partitions.item[i];
         const struct view_topic *t = view_topic_by_id(v, &p->topic);
         if (!t || t->deleted || p->partition >= t->partitions_n)
             continue;
@@ -30,9 +30,11 @@ static void soften(const struct view *v, const struct request *r)
  * may be taken for one. */
 static bool looks_older(const struct view *v, const struct request *r)
 {
-    const struct view_node *known = view_node_by_id(v, r->node.id);
-    return r->kind == REQUEST_NODE_REGISTER && known && known->incarnation == r->node.incarnation &&
-           r->node.broker_epoch && r->node.broker_epoch < known->served_epoch;
+    const struct view_node *known = view_node_by_id(v, r->registration.node.id);
+    return r->kind == REQUEST_NODE_REGISTER && known &&
+           known->incarnation == r->registration.node.incarnation &&
+           r->registration.node.broker_epoch &&
+           r->registration.node.broker_epoch < known->served_epoch;
 }
 
 static bool older; /* the one that is decided now */

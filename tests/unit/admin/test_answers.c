@@ -51,21 +51,22 @@ static struct catalogue *make_cluster(void)
     struct err err;
     assert_int_equal(catalogue_open(&c, &err), 0);
     struct request *r = request_new(REQUEST_BOOTSTRAP);
-    r->governance_off = true;
+    r->bootstrap.governance_off = true;
     change(c, 1, r);
     for (int32_t id = 1; id <= 2; id++) {
         r = request_new(REQUEST_NODE_REGISTER);
-        r->node = (struct view_node){.id = id,
-                                     .kafka_host = SLICE_LIT("127.0.0.1"),
-                                     .kafka_port = 9092,
-                                     .role = id == 1 ? SLICE_LIT("voter") : SLICE_LIT("observer"),
-                                     .state = SLICE_LIT("active")};
+        r->registration.node =
+            (struct view_node){.id = id,
+                               .kafka_host = SLICE_LIT("127.0.0.1"),
+                               .kafka_port = 9092,
+                               .role = id == 1 ? SLICE_LIT("voter") : SLICE_LIT("observer"),
+                               .state = SLICE_LIT("active")};
         change(c, 1 + (uint64_t)id, r);
     }
     r = request_new(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("t");
-    r->partitions = 1;
-    r->replicas = 1;
+    r->topic.partitions = 1;
+    r->topic.replicas = 1;
     change(c, 4, r);
     return c;
 }

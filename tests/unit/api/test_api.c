@@ -78,12 +78,12 @@ static int setup(void **state)
     r = request_new(REQUEST_NODE_REGISTER);
     r->now_ms = w->now_ms;
     r->principal = SLICE_LIT("node");
-    r->node = (struct view_node){.id = 1,
-                                 .kafka_host = SLICE_LIT("127.0.0.1"),
-                                 .kafka_port = 9092,
-                                 .admin_url = SLICE_LIT("http://127.0.0.1:9192"),
-                                 .role = SLICE_LIT("voter"),
-                                 .state = SLICE_LIT("active")};
+    r->registration.node = (struct view_node){.id = 1,
+                                              .kafka_host = SLICE_LIT("127.0.0.1"),
+                                              .kafka_port = 9092,
+                                              .admin_url = SLICE_LIT("http://127.0.0.1:9192"),
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
     settle(w, r, &result);
     if (result.code)
         fail_msg("%s", result.message);

@@ -86,15 +86,15 @@ static void make_view(struct world *w)
     if (catalogue_open(&w->catalogue, &err))
         fail_msg("%s", err.msg);
     struct request *r = request_new(REQUEST_BOOTSTRAP);
-    r->governance_off = true;
+    r->bootstrap.governance_off = true;
     settle(w, r, 1);
     r = request_new(REQUEST_NODE_REGISTER);
-    r->node = nodes[0];
+    r->registration.node = nodes[0];
     settle(w, r, 2);
     r = request_new(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("shop.orders");
-    r->partitions = 2;
-    r->replicas = 1;
+    r->topic.partitions = 2;
+    r->topic.replicas = 1;
     settle(w, r, 3);
     w->view = catalogue_view(w->catalogue);
     struct view *v = (struct view *)(uintptr_t)w->view;

@@ -113,8 +113,8 @@ static void add_users(struct world *w, int from)
         k[i].user = slice_str(arena_printf(&r->arena, "n%04d", from + i));
         k[i].keys = (struct scram_keys){.hash = SCRAM_SHA_256, .iterations = 4096, .salt_n = 16};
     }
-    r->credential = k;
-    r->credentials_n = STEP;
+    r->credentials.item = k;
+    r->credentials.n = STEP;
     as_node(w, r);
 }
 
@@ -223,12 +223,12 @@ static struct world world_open(void)
     w.api = api_new(&config);
     as_node(&w, request_new(REQUEST_BOOTSTRAP));
     struct request *r = request_new(REQUEST_NODE_REGISTER);
-    r->node = (struct view_node){.id = 1,
-                                 .kafka_host = SLICE_LIT("127.0.0.1"),
-                                 .kafka_port = 9092,
-                                 .admin_url = SLICE_LIT("http://127.0.0.1:9192"),
-                                 .role = SLICE_LIT("voter"),
-                                 .state = SLICE_LIT("active")};
+    r->registration.node = (struct view_node){.id = 1,
+                                              .kafka_host = SLICE_LIT("127.0.0.1"),
+                                              .kafka_port = 9092,
+                                              .admin_url = SLICE_LIT("http://127.0.0.1:9192"),
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
     as_node(&w, r);
     as_node(&w, request_new(REQUEST_LEVEL));
     return w;

@@ -82,7 +82,7 @@ static struct world *open_guarded(void)
     world_apply(w, "[" GRANT("admins", "ada",
                              "\"role\":\"administrator\"") "," MAY("\"read\",\"write\"") "]");
     struct request *r = request_new(REQUEST_ACCESS);
-    r->enable = true;
+    r->access.enforce = true;
     struct result *out = world_request(w, r);
     assert_int_equal(out->code, ERR_OK);
     result_free(out);

@@ -398,7 +398,7 @@ static void test_deleted_topic(void **state)
     struct shop s = shop_open_seed(10);
     assert_int_equal(shop_send(&s, 0, "{\"id\":\"a\",\"total\":1}").error, 0);
     struct request *q = request_new(REQUEST_DELETE);
-    q->target_kind = DOCUMENT_TOPIC;
+    q->deletion.kind = DOCUMENT_TOPIC;
     q->name = SLICE_LIT(ORDERS);
     q->accept.item = arena_alloc(&q->arena, sizeof *q->accept.item);
     q->accept.item[0] = SLICE_LIT("loses-records");

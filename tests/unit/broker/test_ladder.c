@@ -127,9 +127,9 @@ static const char *try_apply(struct shop *s, const char *document)
     if (!d)
         return at;
     struct request *r = request_new(REQUEST_APPLY);
-    r->documents = mem_zalloc(r->documents_n = 1, sizeof *r->documents);
-    r->documents->document = d;
-    assert_int_equal(document_compile(d, &r->documents->schema, &errors), 0);
+    r->apply.documents = mem_zalloc(r->apply.documents_n = 1, sizeof *r->apply.documents);
+    r->apply.documents->document = d;
+    assert_int_equal(document_compile(d, &r->apply.documents->schema, &errors), 0);
     return outcome(s, r);
 }
 
@@ -139,10 +139,11 @@ static const char *about_topic(struct shop *s, enum request_kind kind, const cha
     struct request *r = request_new(kind);
     accepted = SLICE_LIT("loses-records");
     r->name = slice_str(name);
-    r->target_kind = DOCUMENT_TOPIC;
     r->accept = (struct name_list){&accepted, 1};
-    r->partitions = 7;
-    r->replicas = 1;
+    if (kind == REQUEST_DELETE)
+        r->deletion.kind = DOCUMENT_TOPIC;
+    else if (kind == REQUEST_TOPIC_CREATE || kind == REQUEST_PARTITIONS_ADD)
+        r->topic = (struct request_topic){.partitions = 7, .replicas = 1};
     return outcome(s, r);
 }
 

@@ -52,7 +52,7 @@ static void test_rights(void **state)
     world_apply(w, "[{\"kind\":\"Grant\",\"name\":\"all\",\"principals\":[\"anonymous\"],"
                    "\"role\":\"administrator\"}]");
     struct request *r = request_new(REQUEST_ACCESS);
-    r->enable = true;
+    r->access.enforce = true;
     struct result *out = world_request(w, r);
     assert_int_equal(out->code, ERR_OK);
     result_free(out);

@@ -38,15 +38,19 @@ static void add_node(struct world *w, int32_t id, struct slice listeners)
     static const enum request_kind steps[] = {REQUEST_NODE_REGISTER, REQUEST_NODE_UNFENCE};
     for (size_t i = 0; i < 2; i++) {
         struct request *r = request_new(steps[i]);
-        r->node = (struct view_node){.id = id,
-                                     .kafka_host = SLICE_LIT("plain.example"),
-                                     .kafka_port = 9092,
-                                     .role = SLICE_LIT("voter"),
-                                     .raft_id = (uint64_t)id,
-                                     .incarnation = (uint64_t)id,
-                                     .state = SLICE_LIT("active")};
-        r->name = listeners;
-        r->clean = true;
+        if (steps[i] == REQUEST_NODE_UNFENCE) {
+            r->node.id = id;
+        } else {
+            r->registration.node = (struct view_node){.id = id,
+                                                      .kafka_host = SLICE_LIT("plain.example"),
+                                                      .kafka_port = 9092,
+                                                      .role = SLICE_LIT("voter"),
+                                                      .raft_id = (uint64_t)id,
+                                                      .incarnation = (uint64_t)id,
+                                                      .state = SLICE_LIT("active"),
+                                                      .listeners = listeners};
+            r->registration.clean = true;
+        }
         struct result *result = world_request(w, r);
         assert_int_equal(result->code, ERR_OK);
         result_free(result);

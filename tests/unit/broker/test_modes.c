@@ -326,20 +326,24 @@ static void add_silent_node(struct shop *s)
         struct request *r = request_new(kinds[i]);
         r->principal = SLICE_LIT("test");
         r->now_ms = world_now_ms(s->w);
-        r->enable = true;
-        r->node = (struct view_node){.id = kinds[i] == REQUEST_NODE_DRAIN ? 1 : 2,
-                                     .kafka_host = SLICE_LIT("node2.example"),
-                                     .kafka_port = 9092,
-                                     .replica_host = SLICE_LIT("node2.example"),
-                                     .replica_port = 9392,
-                                     .admin_url = SLICE_LIT("http://node2.example:9192"),
-                                     .rack = SLICE_LIT(""),
-                                     .role = SLICE_LIT("voter"),
-                                     .state = SLICE_LIT("active"),
-                                     .raft_id = 2};
+        struct view_node node =
+            (struct view_node){.id = kinds[i] == REQUEST_NODE_DRAIN ? 1 : 2,
+                               .kafka_host = SLICE_LIT("node2.example"),
+                               .kafka_port = 9092,
+                               .replica_host = SLICE_LIT("node2.example"),
+                               .replica_port = 9392,
+                               .admin_url = SLICE_LIT("http://node2.example:9192"),
+                               .rack = SLICE_LIT(""),
+                               .role = SLICE_LIT("voter"),
+                               .state = SLICE_LIT("active"),
+                               .raft_id = 2};
         const struct view *view = world_view(s->w);
-        const struct view_node *known = view_node_by_id(view, r->node.id);
-        r->node.broker_epoch = known ? known->broker_epoch : 0;
+        const struct view_node *known = view_node_by_id(view, node.id);
+        node.broker_epoch = known ? known->broker_epoch : 0;
+        if (kinds[i] == REQUEST_NODE_REGISTER)
+            r->registration.node = node;
+        else
+            r->node = (struct request_node){node.id, node.broker_epoch, .drain = true};
         view_unref(view);
         struct result *out = world_request(s->w, r);
         assert_string_equal(out->message, "");

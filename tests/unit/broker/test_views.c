@@ -11,7 +11,7 @@ static void apply(struct shop *s, const char *documents)
 static void remove_topic(struct shop *s, const char *topic)
 {
     struct request *q = request_new(REQUEST_DELETE);
-    q->target_kind = DOCUMENT_TOPIC;
+    q->deletion.kind = DOCUMENT_TOPIC;
     q->name = slice_str(topic);
     q->accept.item = arena_alloc(&q->arena, sizeof *q->accept.item);
     q->accept.item[0] = SLICE_LIT("loses-records");
@@ -37,7 +37,7 @@ static void test_a_name_space_becomes_governed(void **state)
     /* The prefix is still off: its contract is not enforced. */
     assert_int_equal(client_produce_text(s.w, s.conn, "play.a", 0, "x").error, 0);
     struct request *q = request_new(REQUEST_DELETE);
-    q->target_kind = DOCUMENT_POLICY;
+    q->deletion.kind = DOCUMENT_POLICY;
     q->name = SLICE_LIT("play");
     struct result *out = world_request(s.w, q);
     if (out->code == ERR_OK) {

@@ -203,7 +203,7 @@ static enum err_code decide_one(struct trio *t, const struct request *r,
 {
     struct trio_part *p = &t->part[rp->partition];
     *reason = "";
-    if (rp->leader_epoch != p->leader_epoch || p->leader != r->node.id) {
+    if (rp->leader_epoch != p->leader_epoch || p->leader != r->partitions.sender_id) {
         *reason = "leader-epoch";
         return ERR_CONFLICT;
     }
@@ -225,9 +225,9 @@ static enum err_code decide_one(struct trio *t, const struct request *r,
 
 static void decide_damage_event(struct trio *t, const struct request *r)
 {
-    const struct request_partition *rp = r->partition;
-    t->damage_events[r->count]++;
-    if (r->count == DAMAGE_EVENT_HAND_OVER &&
+    const struct request_partition *rp = r->damage.partition;
+    t->damage_events[r->damage.event]++;
+    if (r->damage.event == DAMAGE_EVENT_HAND_OVER &&
         rp->leader_epoch == t->part[rp->partition].leader_epoch &&
         trio_in_isr(t, rp->partition, rp->replica[0]))
         trio_elect(t, rp->partition, rp->replica[0]);
@@ -246,14 +246,15 @@ static void decide(struct trio *t, int32_t node, struct request *r)
     } else {
         assert_int_equal(r->kind, REQUEST_PARTITION_ALTER);
         bool any = false;
-        out->partition = mem_zalloc(r->partitions_n, sizeof *out->partition);
-        out->partitions_n = r->partitions_n;
-        for (size_t i = 0; i < r->partitions_n; i++) {
+        out->type = RESULT_PARTITIONS;
+        out->partitions.item = mem_zalloc(r->partitions.n, sizeof *out->partitions.item);
+        out->partitions.n = r->partitions.n;
+        for (size_t i = 0; i < r->partitions.n; i++) {
             const char *reason;
-            struct result_partition *o = &out->partition[i];
-            o->code = decide_one(t, r, &r->partition[i], &reason);
+            struct result_partition *o = &out->partitions.item[i];
+            o->code = decide_one(t, r, &r->partitions.item[i], &reason);
             snprintf(o->reason, sizeof o->reason, "%s", reason);
-            o->partition_epoch = t->part[r->partition[i].partition].partition_epoch;
+            o->partition_epoch = t->part[r->partitions.item[i].partition].partition_epoch;
             any |= o->code == ERR_OK;
         }
         if (any) {
@@ -266,9 +267,9 @@ static void decide(struct trio *t, int32_t node, struct request *r)
     if (t->silent_alter) {
         out->code = ERR_UNAVAILABLE;
         out->changed = false;
-        mem_free(out->partition);
-        out->partition = NULL;
-        out->partitions_n = 0;
+        mem_free(out->partitions.item);
+        out->partitions.item = NULL;
+        out->partitions.n = 0;
     }
     push(t,
          (struct trio_item){

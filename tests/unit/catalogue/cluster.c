@@ -12,23 +12,30 @@
 struct request *cluster_about(struct world *w, enum request_kind kind, int32_t node)
 {
     struct request *r = world_request(w, kind);
-    r->node.id = node;
+    if (kind == REQUEST_NODE_REGISTER)
+        r->registration.node.id = node;
+    else if (kind == REQUEST_NODE_JOIN)
+        r->join.node.id = node;
+    else if (kind == REQUEST_JOIN_TOKEN)
+        r->join_token.node_id = node;
+    else
+        r->node.id = node;
     return r;
 }
 
 struct request *cluster_register(struct world *w, int32_t node, bool clean)
 {
     struct request *r = cluster_about(w, REQUEST_NODE_REGISTER, node);
-    r->node.kafka_host = request_text(r, "host");
-    r->node.kafka_port = 9092;
-    r->node.rack = slice_str(arena_printf(&r->arena, "r%d", node));
-    r->node.peer_address = request_text(r, "host:9094");
-    r->node.replica_host = request_text(r, "host");
-    r->node.replica_port = 9095;
-    r->node.incarnation = 100 + (uint64_t)node;
-    r->node.raft_id = 70 + (uint64_t)node;
-    memset(r->node.link_key, node, sizeof r->node.link_key);
-    r->clean = clean;
+    r->registration.node.kafka_host = request_text(r, "host");
+    r->registration.node.kafka_port = 9092;
+    r->registration.node.rack = slice_str(arena_printf(&r->arena, "r%d", node));
+    r->registration.node.peer_address = request_text(r, "host:9094");
+    r->registration.node.replica_host = request_text(r, "host");
+    r->registration.node.replica_port = 9095;
+    r->registration.node.incarnation = 100 + (uint64_t)node;
+    r->registration.node.raft_id = 70 + (uint64_t)node;
+    memset(r->registration.node.link_key, node, sizeof r->registration.node.link_key);
+    r->registration.clean = clean;
     return r;
 }
 
@@ -64,7 +71,7 @@ void cluster_open(struct world *w, int nodes)
 {
     world_open_empty(w);
     struct request *r = world_request(w, REQUEST_BOOTSTRAP);
-    r->governance_off = true;
+    r->bootstrap.governance_off = true;
     cluster_do(w, r, true);
     for (int32_t id = 1; id <= nodes; id++) {
         cluster_do(w, cluster_register(w, id, true), true);
@@ -77,14 +84,14 @@ void cluster_topic(struct world *w, const char *name, int32_t partitions, int32_
 {
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, name);
-    r->partitions = partitions;
-    r->replicas = replicas;
+    r->topic.partitions = partitions;
+    r->topic.replicas = replicas;
     if (min_insync) {
         struct view_config *c = arena_zalloc(&r->arena, 1, sizeof *c);
         c->name = request_text(r, "min.insync.replicas");
         c->value = slice_str(arena_printf(&r->arena, "%d", min_insync));
-        r->config = c;
-        r->config_n = 1;
+        r->topic.config = c;
+        r->topic.config_n = 1;
     }
     cluster_do(w, r, true);
 }
@@ -150,16 +157,16 @@ struct request *cluster_ask(struct world *w, enum request_kind kind, const char 
         p->leader_epoch = t->partition[number].leader_epoch;
         p->partition_epoch = t->partition[number].partition_epoch;
     }
-    r->partition = p;
-    r->partitions_n = 1;
+    r->partitions.item = p;
+    r->partitions.n = 1;
     return r;
 }
 
 struct request *cluster_alter(struct world *w, const char *topic, const char *isr)
 {
     struct request *r = cluster_ask(w, REQUEST_PARTITION_ALTER, topic, 0, isr);
-    r->node.id = cluster_partition(w, topic, 0)->leader;
-    r->node.broker_epoch = cluster_broker_epoch(w, r->node.id);
+    r->partitions.sender_id = cluster_partition(w, topic, 0)->leader;
+    r->partitions.sender_epoch = cluster_broker_epoch(w, r->partitions.sender_id);
     return r;
 }
 
@@ -168,10 +175,10 @@ void cluster_outcome(struct world *w, struct request *r, enum err_code code, con
     struct result out = world_do(w, r);
     if (out.code != ERR_OK)
         fail_msg("%d %s: %s", out.code, out.reason, out.message);
-    assert_int_equal(out.partitions_n, 1);
-    if (out.partition[0].code != code || strcmp(out.partition[0].reason, reason) != 0)
-        fail_msg("%d '%s', not %d '%s'", out.partition[0].code, out.partition[0].reason, code,
-                 reason);
+    assert_int_equal(out.partitions.n, 1);
+    if (out.partitions.item[0].code != code || strcmp(out.partitions.item[0].reason, reason) != 0)
+        fail_msg("%d '%s', not %d '%s'", out.partitions.item[0].code, out.partitions.item[0].reason,
+                 code, reason);
     result_free(&out);
 }
 

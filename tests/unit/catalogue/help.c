@@ -165,8 +165,8 @@ struct request *world_documents(struct world *w, const char *documents)
     struct err err = {0};
     if (json_parse(&doc, slice_str(documents), NULL, &err) != 0)
         fail_msg("the test's own JSON: %s in %s", err.msg, documents);
-    r->documents_n = doc.node[0].count;
-    r->documents = mem_zalloc(r->documents_n + 1, sizeof *r->documents);
+    r->apply.documents_n = doc.node[0].count;
+    r->apply.documents = mem_zalloc(r->apply.documents_n + 1, sizeof *r->apply.documents);
     size_t n = 0;
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         struct document_errors errors = {0};
@@ -175,7 +175,7 @@ struct request *world_documents(struct world *w, const char *documents)
             fail_msg("%s at %s: %s", errors.item[0].code, errors.item[0].pointer,
                      errors.item[0].detail);
         document_errors_free(&errors);
-        r->documents[n++].document = d;
+        r->apply.documents[n++].document = d;
     }
     json_free(&doc);
     return r;
@@ -211,13 +211,13 @@ void world_refused(struct world *w, const char *documents, const char *code, con
 void world_node(struct world *w, int32_t id)
 {
     struct request *r = world_request(w, REQUEST_NODE_REGISTER);
-    r->node = (struct view_node){.id = id,
-                                 .kafka_host = SLICE_LIT("localhost"),
-                                 .kafka_port = 9092,
-                                 .raft_id = 70 + (uint64_t)id,
-                                 .role = SLICE_LIT("voter"),
-                                 .state = SLICE_LIT("active")};
-    r->clean = true;
+    r->registration.node = (struct view_node){.id = id,
+                                              .kafka_host = SLICE_LIT("localhost"),
+                                              .kafka_port = 9092,
+                                              .raft_id = 70 + (uint64_t)id,
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
+    r->registration.clean = true;
     struct result out = world_do(w, r);
     assert_int_equal(out.code, ERR_OK);
     result_free(&out);
@@ -227,7 +227,7 @@ struct result world_delete(struct world *w, enum document_kind kind, const char 
                            const char *accept)
 {
     struct request *r = world_request(w, REQUEST_DELETE);
-    r->target_kind = kind;
+    r->deletion.kind = kind;
     r->name = request_text(r, name);
     if (accept) {
         r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);

@@ -70,8 +70,8 @@ static struct request *random_apply(struct world *w)
     struct request *r = world_documents(w, bytes_cstr(&b));
     bytes_free(&b);
     if (pick(w, 8) == 0) {
-        r->prune = true;
-        r->prune_scope = request_text(r, "shop");
+        r->apply.prune = true;
+        r->apply.prune_scope = request_text(r, "shop");
     }
     return r;
 }
@@ -83,14 +83,14 @@ static struct request *random_kafka(struct world *w)
                                               REQUEST_CONFIG_SET};
     struct request *r = world_request(w, kinds[pick(w, 5)]);
     r->name = request_text(r, topics[3]);
-    r->partitions = 1 + (int32_t)pick(w, 6);
-    r->replicas = 1;
+    r->topic.partitions = 1 + (int32_t)pick(w, 6);
+    r->topic.replicas = 1;
     struct view_config *config = arena_zalloc(&r->arena, 1, sizeof *config);
     config->name = request_text(r, "retention.bytes");
     if (pick(w, 3))
         config->value = request_text(r, pick(w, 2) ? "1000" : "-1");
-    r->config = config;
-    r->config_n = pick(w, 2);
+    r->topic.config = config;
+    r->topic.config_n = pick(w, 2);
     return r;
 }
 
@@ -158,15 +158,15 @@ struct request *random_request(struct world *w)
         return random_key(w);
     case 3:
         r = world_request(w, REQUEST_DELETE);
-        r->target_kind = (enum document_kind)pick(w, 4);
-        r->name = request_text(r, r->target_kind == DOCUMENT_TOPIC      ? topics[pick(w, 6)]
-                                  : r->target_kind == DOCUMENT_TEAM     ? teams[pick(w, 3)]
-                                  : r->target_kind == DOCUMENT_PRODUCER ? producers[pick(w, 2)]
-                                                                        : "off");
+        r->deletion.kind = (enum document_kind)pick(w, 4);
+        r->name = request_text(r, r->deletion.kind == DOCUMENT_TOPIC      ? topics[pick(w, 6)]
+                                  : r->deletion.kind == DOCUMENT_TEAM     ? teams[pick(w, 3)]
+                                  : r->deletion.kind == DOCUMENT_PRODUCER ? producers[pick(w, 2)]
+                                                                          : "off");
         break;
     case 4:
         r = world_request(w, REQUEST_PRODUCER_IDS);
-        r->count = 10;
+        r->producer_ids.count = 10;
         break;
     default:
         r = random_apply(w);

@@ -45,8 +45,8 @@ static void open_world(struct world *w, enum governance governance, uint64_t see
     catalogue_allow_level(w->a, NULL, 0);
     catalogue_allow_level(w->b, NULL, 0);
     struct request *r = world_request(w, REQUEST_BOOTSTRAP);
-    r->governance_off = governance != GOVERNANCE_ON;
-    r->governance_optional = governance == GOVERNANCE_OPTIONAL;
+    r->bootstrap.governance_off = governance != GOVERNANCE_ON;
+    r->bootstrap.governance_optional = governance == GOVERNANCE_OPTIONAL;
     must(w, r);
     world_node(w, 1);
 }
@@ -68,11 +68,14 @@ static struct request *named(struct world *w, enum request_kind kind, const char
     struct request *r = accepting(world_request(w, kind));
     struct view_config *config = arena_zalloc(&r->arena, 1, sizeof *config);
     r->name = request_text(r, name);
-    r->partitions = r->replicas = 1;
     if (setting)
         *config = (struct view_config){request_text(r, setting), request_text(r, value)};
-    r->config = config;
-    r->config_n = setting != NULL;
+    if (kind == REQUEST_GROUP_SETTINGS)
+        r->group = (struct request_group){.config = config, .config_n = 1};
+    else if (kind == REQUEST_TOPIC_CREATE || kind == REQUEST_CONFIG_SET)
+        r->topic = (struct request_topic){1, 1, .config = config, .config_n = setting != NULL};
+    else if (kind == REQUEST_DELETE)
+        r->deletion.kind = DOCUMENT_TOPIC;
     return r;
 }
 
@@ -103,8 +106,8 @@ static struct request *random_secret(struct world *w)
                                       .iterations = 4096,
                                       .salt_n = 16,
                                       .stored_key = {(uint8_t)pick(w, 256)}};
-        r->credential = k;
-        r->credentials_n = 1;
+        r->credentials.item = k;
+        r->credentials.n = 1;
         return r;
     }
     struct request *r =
@@ -112,9 +115,9 @@ static struct request *random_secret(struct world *w)
     struct view_config *config = arena_zalloc(&r->arena, 2, sizeof *config);
     config[0] = (struct view_config){SLICE_LIT(TOKEN_SET_PRINCIPAL), slice_str(name)};
     config[1] = (struct view_config){SLICE_LIT(TOKEN_SET_ROLE), SLICE_LIT("viewer")};
-    r->config = config;
-    r->config_n = 2;
-    r->token = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
+    r->token.config = config;
+    r->token.config_n = 2;
+    r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
     return r;
 }
 
@@ -135,12 +138,10 @@ static struct request *any_request(struct world *w)
     case 6:
         return named(w, REQUEST_GROUP_SETTINGS, "g", "consumer.session.timeout.ms", "7000");
     case 7:
-        r = named(w, pick(w, 2) ? REQUEST_DELETE : REQUEST_UNDELETE, "m", NULL, NULL);
-        r->target_kind = DOCUMENT_TOPIC;
-        return r;
+        return named(w, pick(w, 2) ? REQUEST_DELETE : REQUEST_UNDELETE, "m", NULL, NULL);
     case 8:
         r = accepting(world_request(w, REQUEST_ACCESS));
-        r->enable = pick(w, 2);
+        r->access.enforce = pick(w, 2);
         return r;
     default:
         return random_request(w);
@@ -162,9 +163,9 @@ static struct archive *archive_of(struct world *w)
 static struct request *step(struct world *w, enum restore_step what, struct slice units)
 {
     struct request *r = world_request(w, REQUEST_RESTORE);
-    r->count = (int32_t)what;
-    r->name = SLICE_LIT("backup");
-    r->units = arena_copy(&r->arena, units);
+    r->restore.step = what;
+    r->restore.backup_id = SLICE_LIT("backup");
+    r->restore.units = arena_copy(&r->arena, units);
     return r;
 }
 
@@ -182,7 +183,7 @@ static struct request *piece(struct world *w, enum archive_piece kind, struct sl
 static void begin(struct world *w, bool beside)
 {
     struct request *r = step(w, RESTORE_STEP_BEGIN, SLICE_NULL);
-    r->enable = !beside;
+    r->restore.exclusive = !beside;
     must(w, r);
 }
 
@@ -379,7 +380,7 @@ static void test_damaged_units_do_no_harm(void **state)
 static int64_t next_producer_id(struct world *w)
 {
     struct request *r = world_request(w, REQUEST_PRODUCER_IDS);
-    r->count = 1000;
+    r->producer_ids.count = 1000;
     struct result out = world_do(w, r);
     int64_t id = out.first_producer_id;
     result_free(&out);

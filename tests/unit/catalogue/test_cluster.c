@@ -185,7 +185,7 @@ static void propose(struct sim *s, struct part *p, int32_t leader)
     if (!leads(s, p, leader) || l->proposed.n)
         return;
     struct request *r = cluster_ask(&s->w, REQUEST_PARTITION_ALTER, p->topic, p->number, NULL);
-    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partition;
+    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partitions.item;
     int32_t *isr = (int32_t *)(uintptr_t)a->replica;
     uint64_t *epoch = (uint64_t *)(uintptr_t)a->broker_epoch;
     int n = 0;
@@ -202,13 +202,13 @@ static void propose(struct sim *s, struct part *p, int32_t leader)
     a->replicas_n = n;
     a->leader_epoch = l->leader_epoch;
     a->partition_epoch = l->partition_epoch;
-    r->node.id = leader;
-    r->node.broker_epoch = s->life[leader];
+    r->partitions.sender_id = leader;
+    r->partitions.sender_epoch = s->life[leader];
     l->proposed.n = n;
     memcpy(l->proposed.id, isr, (size_t)n * sizeof isr[0]);
     struct result out = world_do(&s->w, r);
     s->altered += out.changed;
-    if (out.partitions_n != 1 || out.partition[0].code != ERR_OK)
+    if (out.partitions.n != 1 || out.partitions.item[0].code != ERR_OK)
         l->proposed.n = 0; /* refused: nothing came of it */
     result_free(&out);
 }
@@ -226,11 +226,11 @@ static void crash(struct sim *s, int32_t node, bool disk_too)
 static void start(struct sim *s, int32_t node, bool clean)
 {
     struct request *r = cluster_register(&s->w, node, clean);
-    r->node.incarnation = s->incarnation[node];
-    r->node.raft_id = 1000 + s->incarnation[node];
+    r->registration.node.incarnation = s->incarnation[node];
+    r->registration.node.raft_id = 1000 + s->incarnation[node];
     struct result out = world_do(&s->w, r);
     if (out.code == ERR_OK)
-        s->life[node] = out.broker_epoch;
+        s->life[node] = out.node.broker_epoch;
     result_free(&out);
     for (size_t i = 0; i < TOPICS * PARTITIONS; i++) {
         struct replica *x = &s->part[i].at[node];
@@ -244,7 +244,7 @@ static void replace(struct sim *s, int32_t node)
     struct world *w = &s->w;
     struct request *r = cluster_about(w, REQUEST_JOIN_TOKEN, node);
     static const char text[] = "tok.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
-    r->token = request_text(r, text);
+    r->join_token.token = request_text(r, text);
     struct result out = world_do(w, r);
     bool given = out.code == ERR_OK;
     result_free(&out);
@@ -252,9 +252,9 @@ static void replace(struct sim *s, int32_t node)
         return; /* it serves, as far as the cluster knows */
     crash(s, node, true);
     r = cluster_about(w, REQUEST_NODE_JOIN, node);
-    r->token = request_text(r, text);
-    r->node.incarnation = s->incarnation[node] = ++s->next_incarnation;
-    r->node.raft_id = 1000 + s->incarnation[node];
+    r->join.token = request_text(r, text);
+    r->join.node.incarnation = s->incarnation[node] = ++s->next_incarnation;
+    r->join.node.raft_id = 1000 + s->incarnation[node];
     cluster_do(w, r, true);
     s->joined++;
 }
@@ -268,7 +268,7 @@ static void about_node(struct sim *s, int32_t node)
     if (kind == REQUEST_NODE_UNFENCE && !s->life[node])
         return; /* nobody asks for it */
     struct request *r = cluster_about(&s->w, kind, node);
-    r->enable = pick(s, 4) == 0;
+    r->node.drain = pick(s, 4) == 0;
     struct result out = world_do(&s->w, r);
     result_free(&out);
 }
@@ -294,11 +294,11 @@ static void reassign(struct sim *s, struct part *p)
 static void elect(struct sim *s, struct part *p)
 {
     struct request *r = cluster_ask(&s->w, REQUEST_ELECT, p->topic, p->number, NULL);
-    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partition;
+    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partitions.item;
     a->unclean = pick(s, 3) == 0;
     struct result out = world_do(&s->w, r);
     bool unclean = out.changed && strstr(s->w.audit_line, "elect-unclean");
-    int32_t leader = out.partitions_n ? out.partition[0].leader : -1;
+    int32_t leader = out.partitions.n ? out.partitions.item[0].leader : -1;
     result_free(&out);
     if (!unclean)
         return;
@@ -319,8 +319,8 @@ static void set_min_insync(struct sim *s, const char *topic)
     r->name = request_text(r, topic);
     c->name = request_text(r, "min.insync.replicas");
     c->value = slice_str(arena_printf(&r->arena, "%u", 1 + pick(s, 3)));
-    r->config = c;
-    r->config_n = 1;
+    r->topic.config = c;
+    r->topic.config_n = 1;
     struct result out = world_do(&s->w, r);
     result_free(&out);
 }

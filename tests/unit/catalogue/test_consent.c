@@ -88,7 +88,7 @@ static void test_second_person(void **state)
     struct world w;
     open(&w);
     struct result out = ask(&w, deletion(&w), "ann", NULL, 0);
-    assert_int_equal(out.first_producer_id, 1);
+    assert_int_equal(out.waiting_change, 1);
     assert_non_null(strstr(out.message, "writ change accept 1"));
     expect(out, ERR_OK, "");
     assert_true(lives(&w, "a.b"));
@@ -130,9 +130,9 @@ static void open_compacted(struct world *w)
     world_must(w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "a.plain");
-    r->partitions = r->replicas = 1;
-    r->config = config;
-    r->config_n = 2;
+    r->topic.partitions = r->topic.replicas = 1;
+    r->topic.config = config;
+    r->topic.config_n = 2;
     expect(world_do(w, r), ERR_OK, "");
     w->now_ms += 1000;
     world_report(w, "a.plain", 7);
@@ -144,9 +144,9 @@ static struct result set_plain(struct world *w, const char *name, const char *va
     struct view_config config = {slice_str(name), value ? slice_str(value) : SLICE_NULL};
     struct request *r = world_request(w, REQUEST_CONFIG_SET);
     r->name = request_text(r, "a.plain");
-    r->config = &config;
-    r->config_n = 1;
-    r->replace_configs = replaces;
+    r->topic.config = &config;
+    r->topic.config_n = 1;
+    r->topic.replace_configs = replaces;
     return world_do(w, r);
 }
 
@@ -206,19 +206,19 @@ static void test_kafka_is_told(void **state)
     world_must(&w, "[{\"kind\":\"Policy\",\"name\":\"o\",\"governance\":\"optional\"}]", true);
     struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "a.plain");
-    r->partitions = r->replicas = 1;
+    r->topic.partitions = r->topic.replicas = 1;
     expect(world_do(&w, r), ERR_OK, "");
     struct view_config keep[] = {{SLICE_LIT("retention.ms"), SLICE_LIT("1000")}};
     r = world_request(&w, REQUEST_CONFIG_SET);
     r->name = request_text(r, "a.plain");
-    r->config = keep;
-    r->config_n = 1;
+    r->topic.config = keep;
+    r->topic.config_n = 1;
     expect(world_do(&w, r), ERR_DENIED, "topic.governed");
     keep[0].value = SLICE_LIT("9000000000");
     r = world_request(&w, REQUEST_CONFIG_SET);
     r->name = request_text(r, "a.plain");
-    r->config = keep;
-    r->config_n = 1;
+    r->topic.config = keep;
+    r->topic.config_n = 1;
     expect(world_do(&w, r), ERR_OK, "");
     r = world_request(&w, REQUEST_TOPIC_DELETE);
     r->name = request_text(r, "a.plain");
@@ -240,9 +240,9 @@ static struct result acl_of_group(struct world *w, const char *group, bool gone)
                                    "{\"kind\":\"Grant\",\"name\":\"acl.g\",\"principals\":"
                                    "[\"app\"],\"operations\":[\"read\"],\"groups\":[\"%s\"]}",
                                    group));
-    r->target_kind = DOCUMENT_GRANT;
-    r->config = one;
-    r->config_n = 1;
+    r->grants.kind = DOCUMENT_GRANT;
+    r->grants.item = one;
+    r->grants.n = 1;
     r->owner_checked = true;
     r->principal = request_text(r, "ann");
     return world_do(w, r);
@@ -276,11 +276,11 @@ static void test_prune_names_what_is_refused(void **state)
                    "\"administrator\"}," MEMBERS("free.others", "bob") "]",
                    true);
         struct request *r = world_request(&w, REQUEST_ACCESS);
-        r->enable = true;
+        r->access.enforce = true;
         expect(world_do(&w, r), ERR_OK, "");
         r = by_owner(&w, "[" MEMBERS("u", "bob") "]");
-        r->prune = true;
-        r->prune_scope = SLICE_LIT("free");
+        r->apply.prune = true;
+        r->apply.prune_scope = SLICE_LIT("free");
         r->dry_run = dry;
         r->principal = request_text(r, "bob");
         r->caller = (struct caller){.via = CALLER_PLAIN, .principal = "bob"};
@@ -334,7 +334,7 @@ static void test_owners_agree(void **state)
     assert_non_null(strstr(bytes_cstr(&out.body), "opens free, a topic of the team t"));
     expect(out, ERR_OK, "");
     out = ask(&w, by_owner(&w, PRODUCER("\"free\"")), "bob", NULL, 0);
-    assert_int_equal(out.first_producer_id, 1);
+    assert_int_equal(out.waiting_change, 1);
     expect(out, ERR_OK, "");
     expect(ask(&w, by_owner(&w, PRODUCER("\"free\"")), "bob", "bob", 1), ERR_DENIED,
            "change.other-person");
@@ -343,11 +343,11 @@ static void test_owners_agree(void **state)
     /* Root's goes at once, and what is open already needs nobody. */
     world_must(&w, PRODUCER("\"free\",\"a.b\""), true);
     out = ask(&w, by_owner(&w, PRODUCER("\"a.b\"")), "bob", NULL, 0);
-    assert_int_equal(out.first_producer_id, 0);
+    assert_int_equal(out.waiting_change, 0);
     expect(out, ERR_OK, "");
     /* A beginning of names is everybody's who comes later. */
     out = ask(&w, by_owner(&w, PRODUCER("\"new.*\"")), "bob", NULL, 0);
-    assert_int_equal(out.first_producer_id, 2);
+    assert_int_equal(out.waiting_change, 2);
     expect(out, ERR_OK, "");
     expect(ask(&w, by_owner(&w, "[" BYTES_TOPIC("free", ",\"partitions\":2") "]"), "bob", NULL, 0),
            ERR_INVALID, "violations");
@@ -388,7 +388,7 @@ static void test_an_amended_grant_waits(void **state)
     world_must(&w, GRANT(READS("\"free\"")), true);
     for (int32_t i = 0; i < 2; i++) {
         struct result out = ask(&w, by_owner(&w, amended[i]), "bob", NULL, 0);
-        int64_t change = out.first_producer_id;
+        int64_t change = out.waiting_change;
         expect(out, ERR_OK, "");
         assert_int_equal(change, i + 1);
         expect(ask(&w, by_owner(&w, amended[i]), "bob", "bob", i + 1), ERR_DENIED,
@@ -416,16 +416,16 @@ static void test_members_are_no_administrators(void **state)
                "\"role\":\"administrator\"}]",
                true);
     struct request *r = world_request(&w, REQUEST_ACCESS);
-    r->owner_checked = r->enable = true;
+    r->owner_checked = r->access.enforce = true;
     expect(ask(&w, r, "bob", NULL, 0), ERR_INVALID, "violations");
     r = world_request(&w, REQUEST_DELETE);
-    r->target_kind = DOCUMENT_GRANT;
+    r->deletion.kind = DOCUMENT_GRANT;
     r->name = request_text(r, "admins");
     r->owner_checked = true;
     expect(ask(&w, r, "bob", NULL, 0), ERR_INVALID, "violations");
     /* A topic that is still to come is not bob's, unless he brings it. */
     struct result out = ask(&w, by_owner(&w, PRODUCER("\"later\"")), "bob", NULL, 0);
-    assert_int_equal(out.first_producer_id, 1);
+    assert_int_equal(out.waiting_change, 1);
     expect(out, ERR_OK, "");
     world_close(&w);
 }
@@ -458,7 +458,7 @@ static void test_ends_by_itself(void **state)
     expect(ask(&w, deletion(&w), "ann", NULL, 0), ERR_OK, "");
     expect(ask(&w, deletion(&w), "ann", NULL, 0), ERR_OK, "");
     struct request *r = world_request(&w, REQUEST_CHANGE_REFUSE);
-    r->count = 1;
+    r->change.id = 1;
     expect(world_do(&w, r), ERR_OK, "");
     assert_int_equal(waiting(&w), 1);
     w.now_ms += INT64_C(8) * 86400000;
@@ -490,9 +490,9 @@ static void test_independent_waits_for_all_nodes(void **state)
 static bool reserved_after(struct world *w, enum join_role setting)
 {
     struct request *r = world_request(w, REQUEST_JOIN_TOKEN);
-    r->token = slice_str(
+    r->join_token.token = slice_str(
         arena_printf(&r->arena, "id%d.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA", (int)w->index));
-    r->count = (int32_t)setting;
+    r->join_token.role = setting;
     expect(world_do(w, r), ERR_OK, "");
     const struct view *v = catalogue_view(w->b);
     bool reserved = view_joins_are_reserved(v);

@@ -342,7 +342,8 @@ static void test_condition_until_the_entry(void **state)
         struct request *q = world_documents(&w, "[" TEAM("u") "]"),
                        *other = documents ? world_documents(&w, "[" TEAM("v") "]")
                                           : world_request(&w, REQUEST_PRODUCER_IDS);
-        other->count = 1;
+        if (other->kind == REQUEST_PRODUCER_IDS)
+            other->producer_ids.count = 1;
         q->if_version = catalogue_version(w.a);
         struct bytes facts = {0}, between = {0};
         struct result out;
@@ -444,8 +445,8 @@ static void test_prune(void **state)
                true);
     world_report(&w, "s.b", 0);
     struct request *q = world_documents(&w, "[" BYTES_TOPIC("s.a", "") "]");
-    q->prune = true;
-    q->prune_scope = request_text(q, "s.");
+    q->apply.prune = true;
+    q->apply.prune_scope = request_text(q, "s.");
     struct result r = world_do(&w, q);
     assert_int_equal(r.code, ERR_OK);
     assert_true(body_has(&r, "\"deleted\":2,\"unchanged\":1"));
@@ -456,14 +457,14 @@ static void test_prune(void **state)
     view_unref(v);
     /* A team that something outside the scope still names stays. */
     q = world_documents(&w, "[]");
-    q->prune = true;
-    q->prune_scope = request_text(q, "t");
+    q->apply.prune = true;
+    q->apply.prune_scope = request_text(q, "t");
     r = world_do(&w, q);
     assert_string_equal(r.violations.item[0].code, "team.in-use");
     result_free(&r);
     /* A scope is a must. */
     q = world_documents(&w, "[]");
-    q->prune = true;
+    q->apply.prune = true;
     r = world_do(&w, q);
     assert_string_equal(r.reason, "scope.missing");
     result_free(&r);

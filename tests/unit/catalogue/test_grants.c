@@ -14,7 +14,7 @@
 static struct result switch_access(struct world *w, bool on, const char *accept)
 {
     struct request *r = world_request(w, REQUEST_ACCESS);
-    r->enable = on;
+    r->access.enforce = on;
     if (accept) {
         r->accept.item = arena_zalloc(&r->arena, 1, sizeof *r->accept.item);
         r->accept.item[r->accept.n++] = request_text(r, accept);
@@ -115,8 +115,8 @@ static void set_password(struct world *w, const char *user, enum caller_via via)
     k->user = request_text(r, user);
     k->keys = (struct scram_keys){
         .hash = SCRAM_SHA_256, .iterations = SCRAM_ITERATIONS_MIN, .salt = "salt", .salt_n = 4};
-    r->credential = k;
-    r->credentials_n = 1;
+    r->credentials.item = k;
+    r->credentials.n = 1;
     r->principal = request_text(r, "anonymous");
     r->caller.via = via;
     must(world_do(w, r), true);
@@ -128,9 +128,9 @@ static struct result ask_acl(struct world *w, const char *name, const char *text
     struct request *r = world_request(w, REQUEST_GRANTS);
     struct view_config *one = arena_zalloc(&r->arena, 1, sizeof *one);
     *one = (struct view_config){request_text(r, name), text ? request_text(r, text) : SLICE_NULL};
-    r->target_kind = DOCUMENT_GRANT;
-    r->config = one;
-    r->config_n = 1;
+    r->grants.kind = DOCUMENT_GRANT;
+    r->grants.item = one;
+    r->grants.n = 1;
     r->principal = request_text(r, "eve");
     r->caller.via = CALLER_LISTENER;
     return world_do(w, r);

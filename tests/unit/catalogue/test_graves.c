@@ -125,7 +125,7 @@ static void test_name_is_taken(void **state)
                true);
     struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "a.b");
-    r->partitions = r->replicas = 1;
+    r->topic.partitions = r->topic.replicas = 1;
     struct result out = world_do(&w, r);
     assert_non_null(strstr(out.message, "writ topic undelete a.b"));
     expect(out, ERR_CONFLICT, "topic.exists");

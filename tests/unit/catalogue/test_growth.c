@@ -41,8 +41,8 @@ static void set_user(struct world *w, uint64_t n, bool remove)
             .user = numbered(&r->arena, "u", n),
             .keys = {.hash = i ? SCRAM_SHA_512 : SCRAM_SHA_256, .iterations = 4096, .salt_n = 16},
             .remove = remove};
-    r->credential = k;
-    r->credentials_n = 2;
+    r->credentials.item = k;
+    r->credentials.n = 2;
     must(w, r);
 }
 
@@ -84,9 +84,9 @@ static void add_token(struct world *w, uint64_t n)
                                              {SLICE_LIT(TOKEN_SET_TOPICS), SLICE_LIT("a.*\nb")}};
     struct request *r = world_request(w, REQUEST_TOKEN_ADD);
     r->name = numbered(&r->arena, "t", n);
-    r->token = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
-    r->config = set;
-    r->config_n = sizeof set / sizeof *set;
+    r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
+    r->token.config = set;
+    r->token.config_n = sizeof set / sizeof *set;
     must(w, r);
 }
 
@@ -138,7 +138,7 @@ static void open_with_access(struct world *w)
                "\"administrator\"},{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"p0\",\"p1\"]}]",
                true);
     struct request *r = world_request(w, REQUEST_ACCESS);
-    r->enable = true;
+    r->access.enforce = true;
     must(w, r);
 }
 

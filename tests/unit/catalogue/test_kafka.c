@@ -15,8 +15,8 @@ static struct request *topic_request(struct world *w, enum request_kind kind, co
 {
     struct request *r = world_request(w, kind);
     r->name = request_text(r, name);
-    r->partitions = partitions;
-    r->replicas = 1;
+    r->topic.partitions = partitions;
+    r->topic.replicas = 1;
     return r;
 }
 
@@ -32,7 +32,7 @@ static void open_off(struct world *w)
 {
     world_open_empty(w);
     struct request *r = world_request(w, REQUEST_BOOTSTRAP);
-    r->governance_off = true;
+    r->bootstrap.governance_off = true;
     struct result out = world_do(w, r);
     result_free(&out);
     world_node(w, 1);
@@ -62,10 +62,10 @@ static void test_create(void **state)
     expect(&w, topic_request(&w, REQUEST_TOPIC_CREATE, "c", CATALOGUE_TOPIC_PARTITIONS_MAX + 1),
            ERR_INVALID, "partitions.invalid");
     struct request *r = topic_request(&w, REQUEST_TOPIC_CREATE, "c", 1);
-    r->replicas = 2;
+    r->topic.replicas = 2;
     expect(&w, r, ERR_INVALID, "replicas.too-many");
     r = topic_request(&w, REQUEST_TOPIC_CREATE, "c", 1);
-    r->replicas = 0;
+    r->topic.replicas = 0;
     expect(&w, r, ERR_INVALID, "replication.invalid");
     world_must(&w,
                "[{\"kind\":\"Policy\",\"name\":\"g\",\"prefix\":\"gov.\",\"governance\":\"on\"}]",
@@ -83,13 +83,13 @@ static void test_create(void **state)
 static void set_config(struct request *r, const char *name, const char *value)
 {
     struct view_config *list = arena_zalloc(&r->arena, 8, sizeof *list);
-    for (size_t i = 0; i < r->config_n; i++)
-        list[i] = r->config[i];
-    list[r->config_n].name = request_text(r, name);
+    for (size_t i = 0; i < r->topic.config_n; i++)
+        list[i] = r->topic.config[i];
+    list[r->topic.config_n].name = request_text(r, name);
     if (value)
-        list[r->config_n].value = request_text(r, value);
-    r->config_n++;
-    r->config = list;
+        list[r->topic.config_n].value = request_text(r, value);
+    r->topic.config_n++;
+    r->topic.config = list;
 }
 
 static int64_t retention(struct world *w)
@@ -145,7 +145,7 @@ static void test_configs(void **state)
     assert_int_equal(retention(&w), 604800000);
     r = topic_request(&w, REQUEST_CONFIG_SET, "c", 0);
     set_config(r, "retention.ms", "7");
-    r->replace_configs = true;
+    r->topic.replace_configs = true;
     expect(&w, r, ERR_OK, "");
     v = catalogue_view(w.a);
     t = view_topic_by_name(v, slice_str("c"));
@@ -214,7 +214,7 @@ static void test_groups_topic(void **state)
     set_config(r, "retention.ms", "1");
     expect(&w, r, ERR_DENIED, "topic.internal");
     r = topic_request(&w, REQUEST_DELETE, VIEW_GROUPS_TOPIC, 0);
-    r->target_kind = DOCUMENT_TOPIC;
+    r->deletion.kind = DOCUMENT_TOPIC;
     expect(&w, r, ERR_DENIED, "topic.internal");
     world_close(&w);
     open_off(&w);
@@ -316,8 +316,8 @@ static void test_producer_ids(void **state)
     int64_t next = 1;
     for (int i = 0; i < 20; i++) {
         struct request *r = world_request(&w, REQUEST_PRODUCER_IDS);
-        r->count = 1 + (int32_t)(world_random(&w) % 1000);
-        int32_t n = r->count;
+        r->producer_ids.count = 1 + (int32_t)(world_random(&w) % 1000);
+        int32_t n = r->producer_ids.count;
         struct result out = world_do(&w, r);
         assert_int_equal(out.code, ERR_OK);
         assert_int_equal(out.first_producer_id, next);

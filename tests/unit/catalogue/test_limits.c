@@ -163,7 +163,7 @@ static void test_tombstones(void **state)
     world_open_empty(&w);
     w.check = false;
     struct request *q = world_request(&w, REQUEST_BOOTSTRAP);
-    q->governance_off = true;
+    q->bootstrap.governance_off = true;
     struct result r = world_do(&w, q);
     result_free(&r);
     world_node(&w, 1);
@@ -172,7 +172,7 @@ static void test_tombstones(void **state)
         snprintf(name, sizeof name, "n%u", i / 2);
         q = world_request(&w, i % 2 ? REQUEST_TOPIC_DELETE : REQUEST_TOPIC_CREATE);
         q->name = request_text(q, name);
-        q->partitions = q->replicas = 1;
+        q->topic.partitions = q->topic.replicas = 1;
         r = world_do(&w, q);
         assert_int_equal(r.code, ERR_OK);
         result_free(&r);
@@ -197,7 +197,7 @@ static void test_idempotency_table(void **state)
         char key[16];
         snprintf(key, sizeof key, "k%u", i);
         struct request *q = world_request(&w, REQUEST_PRODUCER_IDS);
-        q->count = 1;
+        q->producer_ids.count = 1;
         q->idempotency_key = request_text(q, key);
         struct result r = world_do(&w, q);
         if (i == 0 || i == 10)
@@ -206,7 +206,7 @@ static void test_idempotency_table(void **state)
     }
     for (int i = 0; i < 2; i++) {
         struct request *q = world_request(&w, REQUEST_PRODUCER_IDS);
-        q->count = 1;
+        q->producer_ids.count = 1;
         q->idempotency_key = request_text(q, i ? "k10" : "k0");
         struct result r = world_do(&w, q);
         /* The oldest is forgotten: it gives a new id. */
@@ -214,7 +214,7 @@ static void test_idempotency_table(void **state)
         result_free(&r);
     }
     struct request *q = world_request(&w, REQUEST_PRODUCER_IDS);
-    q->count = 1;
+    q->producer_ids.count = 1;
     char longest[CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES + 2];
     memset(longest, 'k', sizeof longest);
     longest[sizeof longest - 1] = 0;

@@ -34,8 +34,8 @@ static void test_register(void **state)
     struct world w;
     cluster_open(&w, 0);
     struct result out = world_do(&w, cluster_register(&w, 2, true));
-    assert_int_equal(out.node_id, 2);
-    assert_int_equal(out.broker_epoch, 1);
+    assert_int_equal(out.node.id, 2);
+    assert_int_equal(out.node.broker_epoch, 1);
     result_free(&out);
     state_is(&w, 2, "fenced");
     struct view_node n = node_of(&w, 2);
@@ -52,14 +52,14 @@ static void test_register(void **state)
     state_is(&w, 2, "fenced");
 
     struct request *r = cluster_register(&w, 2, true);
-    r->node.incarnation = 999;
+    r->registration.node.incarnation = 999;
     cluster_refused(&w, r, ERR_CONFLICT, "node.other-folder");
     r = cluster_register(&w, 2, true);
-    r->node.kafka_port = 70000;
+    r->registration.node.kafka_port = 70000;
     cluster_refused(&w, r, ERR_INVALID, "node.invalid");
     /* It asks to serve at once, but it is not alone any more. */
     r = cluster_register(&w, 3, true);
-    r->node.state = request_text(r, "active");
+    r->registration.node.state = request_text(r, "active");
     cluster_do(&w, r, true);
     state_is(&w, 3, "fenced");
     world_close(&w);
@@ -72,7 +72,7 @@ static void test_sole(void **state)
     cluster_open(&w, 0);
     for (int i = 0; i < 2; i++) {
         struct request *r = cluster_register(&w, 1, true);
-        r->node.state = request_text(r, "active");
+        r->registration.node.state = request_text(r, "active");
         cluster_do(&w, r, true);
         state_is(&w, 1, "active");
         if (i == 0)
@@ -180,8 +180,8 @@ static void test_min_insync_lowered(void **state)
         c->name = request_text(r, "min.insync.replicas");
         if (values[i])
             c->value = request_text(r, values[i]);
-        r->config = c;
-        r->config_n = 1;
+        r->topic.config = c;
+        r->topic.config_n = 1;
         cluster_do(&w, r, true);
         cluster_is(&w, "t", then[i]);
     }
@@ -218,7 +218,7 @@ static void test_an_older_folder_is_a_lost_one(void **state)
     uint64_t backup = cluster_broker_epoch(&w, 3);
     for (int start = 0; start < 2; start++) { /* the first one ends before it has served */
         struct request *own = cluster_register(&w, 3, true);
-        own->node.broker_epoch = backup;
+        own->registration.node.broker_epoch = backup;
         cluster_do(&w, own, true);
         cluster_is(&w, "t", "leader -1 isr 3 replicas 3,2");
     }
@@ -226,12 +226,12 @@ static void test_an_older_folder_is_a_lost_one(void **state)
     cluster_is(&w, "t", "leader 3 isr 3 replicas 3,2");
     /* It comes late, from the process before: what that one knew was true of its folder. */
     struct request *late = cluster_register(&w, 3, true);
-    late->node.broker_epoch = late->node.served_epoch = backup;
+    late->registration.node.broker_epoch = late->registration.node.served_epoch = backup;
     cluster_refused(&w, late, ERR_CONFLICT, "node.behind");
     cluster_is(&w, "t", "leader 3 isr 3 replicas 3,2");
     struct request *older = cluster_register(&w, 3, true);
-    older->node.broker_epoch = backup;
-    older->node.served_epoch = cluster_broker_epoch(&w, 3);
+    older->registration.node.broker_epoch = backup;
+    older->registration.node.served_epoch = cluster_broker_epoch(&w, 3);
     cluster_do(&w, older, true);
     cluster_unfence(&w, 3);
     cluster_is(&w, "t", "leader -1 isr - replicas 3,2");
@@ -285,7 +285,7 @@ static void test_drain_and_remove(void **state)
     cluster_topic(&w, "t", 1, 2, 0);
     cluster_place(&w, "t", "3,1");
     struct request *r = cluster_about(&w, REQUEST_NODE_DRAIN, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     state_is(&w, 3, "draining");
     cluster_is(&w, "t", "leader 1 isr 3,1 replicas 3,1");
@@ -301,7 +301,7 @@ static void test_drain_and_remove(void **state)
     cluster_refused(&w, cluster_about(&w, REQUEST_NODE_REMOVE, 3), ERR_CONFLICT,
                     "node.holds-replicas");
     r = cluster_about(&w, REQUEST_NODE_REMOVE, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     assert_true(node_of(&w, 3).removing);
     cluster_place(&w, "t", "1,2");
@@ -321,7 +321,7 @@ static void refused_with(struct world *w, enum request_kind kind, int32_t node, 
                          const char *text)
 {
     struct request *r = cluster_about(w, kind, node);
-    r->enable = true;
+    r->node.drain = true;
     struct result out = world_do(w, r);
     assert_string_equal(out.reason, reason);
     assert_int_equal(out.code, ERR_CONFLICT);
@@ -344,7 +344,7 @@ static void test_drain_without_room(void **state)
     cluster_do(&w, cluster_register(&w, 4, true), true); /* fenced: it may come back */
     for (int i = 0; i < 2; i++) {
         struct request *r = cluster_about(&w, REQUEST_NODE_REMOVE, 3);
-        r->enable = true;
+        r->node.drain = true;
         cluster_do(&w, r, true);
         assert_non_null(strstr(w.audit_line, "node.remove"));
         assert_true(node_of(&w, 3).removing && node_of(&w, 3).draining);
@@ -373,7 +373,7 @@ static void test_the_last_voter_stays(void **state)
     state_is(&w, 1, "active");
     /* An observer that holds nothing goes at once. */
     struct request *r = cluster_about(&w, REQUEST_NODE_REMOVE, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     state_is(&w, 3, "gone");
     assert_non_null(strstr(w.audit_line, "node.remove"));
@@ -397,7 +397,7 @@ static void test_role(void **state)
     assert_int_equal(node_of(&w, 1).raft_id, 5);
     /* A restart does not make it a voter again. */
     r = cluster_register(&w, 1, true);
-    r->node.role = request_text(r, "voter");
+    r->registration.node.role = request_text(r, "voter");
     cluster_do(&w, r, true);
     assert_true(slice_eq_str(node_of(&w, 1).role, "observer"));
     world_close(&w);
@@ -421,8 +421,8 @@ static struct slice token(struct request *r, const char *id, uint8_t fill)
 static struct request *token_request(struct world *w, const char *id, int32_t node)
 {
     struct request *r = cluster_about(w, REQUEST_JOIN_TOKEN, node);
-    r->token = token(r, id, 7);
-    r->lifetime_ms = 60000;
+    r->join_token.token = token(r, id, 7);
+    r->join_token.lifetime_ms = 60000;
     return r;
 }
 
@@ -430,11 +430,11 @@ static struct request *join_request(struct world *w, const char *id, int32_t nod
                                     uint64_t incarnation)
 {
     struct request *r = cluster_about(w, REQUEST_NODE_JOIN, node);
-    r->token = token(r, id, 7);
-    r->node.incarnation = incarnation;
-    r->node.raft_id = 9000 + incarnation;
-    r->node.peer_address = request_text(r, "new:9094");
-    memset(r->node.link_key, 0x55, sizeof r->node.link_key);
+    r->join.token = token(r, id, 7);
+    r->join.node.incarnation = incarnation;
+    r->join.node.raft_id = 9000 + incarnation;
+    r->join.node.peer_address = request_text(r, "new:9094");
+    memset(r->join.node.link_key, 0x55, sizeof r->join.node.link_key);
     return r;
 }
 
@@ -452,13 +452,13 @@ static void test_an_emptied_folder_does_not_lead(void **state)
     cluster_do(&w, token_request(&w, "again", 3), true);
     cluster_do(&w, join_request(&w, "again", 3, 555), true);
     struct request *r = cluster_register(&w, 3, true);
-    r->node.incarnation = 555;
+    r->registration.node.incarnation = 555;
     cluster_do(&w, r, true);
     for (int32_t id = 1; id <= 3; id++)
         cluster_unfence(&w, id);
     cluster_is(&w, "t", "leader -1 isr - replicas 3,1,2");
     r = cluster_ask(&w, REQUEST_ELECT, "t", 0, NULL);
-    ((struct request_partition *)(uintptr_t)r->partition)->unclean = true;
+    ((struct request_partition *)(uintptr_t)r->partitions.item)->unclean = true;
     cluster_outcome(&w, r, ERR_OK, "");
     cluster_is(&w, "t", "leader 1 isr 1 replicas 3,1,2");
     world_close(&w);
@@ -471,11 +471,11 @@ static void test_tokens(void **state)
     cluster_open(&w, 2);
     struct result out = world_do(&w, token_request(&w, "aaa", 0));
     assert_int_equal(out.code, ERR_OK);
-    assert_int_equal(out.node_id, 3);
+    assert_int_equal(out.node.id, 3);
     assert_non_null(strstr(bytes_cstr(&out.body), "\"node\":3"));
     result_free(&out);
     out = world_do(&w, token_request(&w, "bbb", 0)); /* the first number is spoken for */
-    assert_int_equal(out.node_id, 4);
+    assert_int_equal(out.node.id, 4);
     result_free(&out);
     uint8_t secret[32];
     int32_t id;
@@ -491,7 +491,7 @@ static void test_tokens(void **state)
     catalogue_join_tokens(w.b, w.now_ms, &open);
     assert_non_null(strstr(bytes_cstr(&open), "{\"id\":\"ddd\",\"node\":5,"));
     r = token_request(&w, "ddd", 0);
-    r->name = request_text(r, "ddd");
+    r->join_token.revoke = request_text(r, "ddd");
     cluster_do(&w, r, true);
     bytes_clear(&open);
     catalogue_join_tokens(w.b, w.now_ms, &open);
@@ -499,47 +499,47 @@ static void test_tokens(void **state)
     bytes_free(&open);
     cluster_refused(&w, join_request(&w, "ddd", 0, 500), ERR_DENIED, "token.unknown");
     r = token_request(&w, "ddd", 0);
-    r->name = request_text(r, "ddd");
+    r->join_token.revoke = request_text(r, "ddd");
     cluster_refused(&w, r, ERR_NOT_FOUND, "token.unknown");
 
     cluster_refused(&w, token_request(&w, "ccc", 2), ERR_CONFLICT, "node.in-use");
     r = token_request(&w, "ccc", 0);
-    r->lifetime_ms = 8 * 24 * 3600 * 1000;
+    r->join_token.lifetime_ms = 8 * 24 * 3600 * 1000;
     cluster_refused(&w, r, ERR_INVALID, "token.invalid");
     r = token_request(&w, "ccc", 0);
-    r->token = request_text(r, "ccc.AAAA");
+    r->join_token.token = request_text(r, "ccc.AAAA");
     cluster_refused(&w, r, ERR_INVALID, "token.invalid");
 
     r = join_request(&w, "aaa", 0, 500);
-    r->token = token(r, "aaa", 8);
+    r->join.token = token(r, "aaa", 8);
     cluster_refused(&w, r, ERR_DENIED, "token.wrong");
     cluster_refused(&w, join_request(&w, "aaa", 2, 500), ERR_CONFLICT, "token.other-node");
     out = world_do(&w, join_request(&w, "aaa", 0, 500));
     assert_int_equal(out.code, ERR_OK);
-    assert_int_equal(out.node_id, 3);
+    assert_int_equal(out.node.id, 3);
     result_free(&out);
     state_is(&w, 3, "joining");
     assert_true(node_of(&w, 3).fenced && slice_eq_str(node_of(&w, 3).role, "observer"));
     /* Its answer was lost and it asks again: the same. */
     out = world_do(&w, join_request(&w, "aaa", 0, 500));
-    assert_true(out.code == ERR_OK && !out.changed && out.node_id == 3);
+    assert_true(out.code == ERR_OK && !out.changed && out.node.id == 3);
     result_free(&out);
     /* Or its process ended before it kept its key: the new one counts. */
     r = join_request(&w, "aaa", 0, 500);
-    memset(r->node.link_key, 7, sizeof r->node.link_key);
+    memset(r->join.node.link_key, 7, sizeof r->join.node.link_key);
     out = world_do(&w, r);
-    assert_true(out.code == ERR_OK && out.changed && out.node_id == 3);
+    assert_true(out.code == ERR_OK && out.changed && out.node.id == 3);
     result_free(&out);
     assert_int_equal(node_of(&w, 3).link_key[0], 7);
     /* That folder is lost, too, before the node has registered: the token is still good. */
     out = world_do(&w, join_request(&w, "aaa", 0, 501));
-    assert_true(out.code == ERR_OK && out.changed && out.node_id == 3);
+    assert_true(out.code == ERR_OK && out.changed && out.node.id == 3);
     result_free(&out);
     assert_int_equal(node_of(&w, 3).incarnation, 501);
     cluster_refused(&w, cluster_about(&w, REQUEST_NODE_UNFENCE, 3), ERR_CONFLICT, "node.joining");
     /* The other token is too old. */
     r = cluster_register(&w, 3, true);
-    r->node.incarnation = 501;
+    r->registration.node.incarnation = 501;
     cluster_do(&w, r, true);
     cluster_refused(&w, join_request(&w, "aaa", 0, 502), ERR_DENIED, "token.unknown");
     w.now_ms += 120000;
@@ -561,8 +561,8 @@ static void open_awaiting(struct world *w)
                                   .raft_id = 71 + (uint64_t)i,
                                   .peer_address = request_text(r, "host:9094"),
                                   .link_key = {1}};
-    r->voter = n;
-    r->voters_n = 3;
+    r->bootstrap.voter = n;
+    r->bootstrap.voters_n = 3;
     cluster_do(w, r, true);
     for (int32_t id = 1; id <= 2; id++) {
         cluster_do(w, cluster_register(w, id, true), true);
@@ -582,10 +582,10 @@ static void test_an_awaited_voter(void **state)
     assert_true(slice_eq_str(n.role, "voter") && n.raft_id == 73 && view_node_is_awaited(&n));
     state_is(&w, 3, "joining");
     struct result out = world_do(&w, token_request(&w, "aaa", 0));
-    assert_int_equal(out.node_id, 4);
+    assert_int_equal(out.node.id, 4);
     result_free(&out);
     struct request *r = cluster_about(&w, REQUEST_NODE_REMOVE, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     assert_true(node_of(&w, 3).removing);
     r = cluster_about(&w, REQUEST_NODE_ROLE, 3); /* Raft has let it go */
@@ -621,7 +621,7 @@ static void test_remove_joining(void **state)
     cluster_do(&w, join_request(&w, "aaa", 0, 500), true);
     state_is(&w, 3, "joining");
     struct request *r = cluster_about(&w, REQUEST_NODE_REMOVE, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     state_is(&w, 3, "gone");
     cluster_refused(&w, join_request(&w, "aaa", 0, 501), ERR_DENIED, "token.unknown");
@@ -643,7 +643,7 @@ static void test_replace(void **state)
     cluster_refused(&w, join_request(&w, "aaa", 2, 500), ERR_CONFLICT, "node.in-use");
     cluster_fence(&w, 2);
     struct request *r = join_request(&w, "aaa", 2, 500);
-    r->node.raft_id = 73;
+    r->join.node.raft_id = 73;
     cluster_refused(&w, r, ERR_CONFLICT, "raft-id.used");
     cluster_do(&w, join_request(&w, "aaa", 2, 500), true);
     cluster_is(&w, "t", "leader 1 isr 1,3 replicas 1,2,3");
@@ -664,12 +664,12 @@ static void test_authority(void **state)
     world_open_empty(&w);
     assert_false(catalogue_authority(w.a, &cert, &key));
     struct request *r = world_request(&w, REQUEST_BOOTSTRAP);
-    r->name = request_text(r, "short");
+    r->bootstrap.cluster_id = request_text(r, "short");
     cluster_refused(&w, r, ERR_INVALID, "bootstrap.invalid");
     r = world_request(&w, REQUEST_BOOTSTRAP);
-    r->name = request_text(r, "ABCDEFGHIJKLMNOPQRSTUV");
-    r->ca_cert_pem = request_text(r, "CERT");
-    r->ca_key_pem = request_text(r, "KEY");
+    r->bootstrap.cluster_id = request_text(r, "ABCDEFGHIJKLMNOPQRSTUV");
+    r->bootstrap.ca_cert_pem = request_text(r, "CERT");
+    r->bootstrap.ca_key_pem = request_text(r, "KEY");
     cluster_do(&w, r, true);
     assert_true(catalogue_authority(w.b, &cert, &key));
     assert_string_equal(bytes_cstr(&cert), "CERT");
@@ -717,10 +717,10 @@ static void all_node_events(struct world *w)
     int32_t leader = cluster_partition(w, "m.a", 0)->leader;
     cluster_do(w, cluster_about(w, REQUEST_NODE_DEMOTE, leader), true);
     struct request *r = world_request(w, REQUEST_PRODUCER_IDS);
-    r->count = 1;
+    r->producer_ids.count = 1;
     cluster_do(w, r, true);
     r = world_request(w, REQUEST_GROUPS_TOPIC);
-    r->partitions = 1;
+    r->topic.partitions = 1;
     cluster_do(w, r, true);
     assert_true(catalogue_version(w->a) > before + 6);
 }

@@ -14,7 +14,7 @@
 
 static struct request_partition *one(struct request *r)
 {
-    return (struct request_partition *)(uintptr_t)&r->partition[0];
+    return (struct request_partition *)(uintptr_t)&r->partitions.item[0];
 }
 
 static void open_three(struct world *w, int32_t min_insync)
@@ -33,9 +33,9 @@ static void test_alter(void **state)
     int32_t epoch = cluster_partition(&w, "t", 0)->partition_epoch;
     int32_t leader_epoch = cluster_partition(&w, "t", 0)->leader_epoch;
     struct result out = world_do(&w, cluster_alter(&w, "t", "1,2"));
-    assert_int_equal(out.partition[0].partition_epoch, epoch + 1);
-    assert_int_equal(out.partition[0].leader_epoch, leader_epoch);
-    assert_int_equal(out.partition[0].leader, 1);
+    assert_int_equal(out.partitions.item[0].partition_epoch, epoch + 1);
+    assert_int_equal(out.partitions.item[0].leader_epoch, leader_epoch);
+    assert_int_equal(out.partitions.item[0].leader, 1);
     assert_non_null(strstr(w.audit_line, "\"isr\":[1,2]"));
     assert_non_null(strstr(w.audit_line, "partition.alter-isr"));
     result_free(&out);
@@ -44,8 +44,8 @@ static void test_alter(void **state)
     cluster_is(&w, "t", "leader 1 isr 1,2,3 replicas 1,2,3");
     /* The same again: nothing to write. */
     out = world_do(&w, cluster_alter(&w, "t", "1,2,3"));
-    assert_true(out.code == ERR_OK && !out.changed && out.partitions_n == 1);
-    assert_int_equal(out.partition[0].partition_epoch, epoch + 2);
+    assert_true(out.code == ERR_OK && !out.changed && out.partitions.n == 1);
+    assert_int_equal(out.partitions.item[0].partition_epoch, epoch + 2);
     result_free(&out);
     world_close(&w);
 }
@@ -67,8 +67,8 @@ static void test_alter_refused(void **state)
     cluster_outcome(&w, r, ERR_CONFLICT, "leader-epoch");
     /* Who does not lead. */
     r = cluster_alter(&w, "t", "1,2,3");
-    r->node.id = 2;
-    r->node.broker_epoch = cluster_broker_epoch(&w, 2);
+    r->partitions.sender_id = 2;
+    r->partitions.sender_epoch = cluster_broker_epoch(&w, 2);
     cluster_outcome(&w, r, ERR_CONFLICT, "leader-epoch");
     cluster_outcome(&w, cluster_alter(&w, "t", "2,3"), ERR_INVALID, "replicas.invalid");
     cluster_outcome(&w, cluster_alter(&w, "t", "1,4"), ERR_INVALID, "replicas.invalid");
@@ -76,11 +76,12 @@ static void test_alter_refused(void **state)
     cluster_outcome(&w, cluster_alter(&w, "t", NULL), ERR_INVALID, "replicas.invalid");
     /* The sender's life is over. */
     r = cluster_alter(&w, "t", "1,2,3");
-    r->node.broker_epoch++;
+    r->partitions.sender_epoch++;
     cluster_refused(&w, r, ERR_CONFLICT, "broker-epoch");
     cluster_is(&w, "t", "leader 1 isr 1,2 replicas 1,2,3");
     r = cluster_ask(&w, REQUEST_PARTITION_ALTER, "t", 7, "1");
-    r->node = (struct view_node){.id = 1, .broker_epoch = 1};
+    r->partitions.sender_id = 1;
+    r->partitions.sender_epoch = 1;
     cluster_outcome(&w, r, ERR_NOT_FOUND, "partition.unknown");
     world_close(&w);
 }
@@ -129,17 +130,18 @@ static void test_alter_many(void **state)
                                              .replicas_n = 1,
                                              .broker_epoch = epochs};
     }
-    r->partition = list;
-    r->partitions_n = 6;
-    r->node = (struct view_node){.id = 1, .broker_epoch = 1};
+    r->partitions.item = list;
+    r->partitions.n = 6;
+    r->partitions.sender_id = 1;
+    r->partitions.sender_epoch = 1;
     struct result out = world_do(&w, r);
     assert_int_equal(out.code, ERR_OK);
-    assert_int_equal(out.partitions_n, 6);
+    assert_int_equal(out.partitions.n, 6);
     assert_int_equal(catalogue_version(w.a), version + 1);
     int done = 0;
     for (int32_t i = 0; i < 6; i++) {
         bool led = cluster_partition(&w, "t", i)->leader == 1;
-        assert_int_equal(out.partition[i].code, led ? ERR_OK : ERR_CONFLICT);
+        assert_int_equal(out.partitions.item[i].code, led ? ERR_OK : ERR_CONFLICT);
         assert_int_equal(cluster_partition(&w, "t", i)->isr_n, led ? 1 : 2);
         done += led;
     }
@@ -147,12 +149,12 @@ static void test_alter_many(void **state)
     result_free(&out);
     r = cluster_alter(&w, "t", "1,2");
     list = arena_zalloc(&r->arena, 2, sizeof *list);
-    list[0] = list[1] = r->partition[0];
-    r->partition = list;
-    r->partitions_n = 2;
+    list[0] = list[1] = r->partitions.item[0];
+    r->partitions.item = list;
+    r->partitions.n = 2;
     cluster_refused(&w, r, ERR_INVALID, "partitions.twice");
     r = cluster_alter(&w, "t", "1,2");
-    r->partitions_n = CATALOGUE_REQUEST_PARTITIONS_MAX + 1;
+    r->partitions.n = CATALOGUE_REQUEST_PARTITIONS_MAX + 1;
     cluster_refused(&w, r, ERR_LIMIT, "partitions.too-many");
     world_close(&w);
 }
@@ -271,7 +273,7 @@ static void test_reassign_refused(void **state)
         cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "t", 0, bad[i]), ERR_INVALID,
                         "replicas.invalid");
     struct request *r = cluster_about(&w, REQUEST_NODE_DRAIN, 4);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "t", 0, "1,2,4"), ERR_INVALID,
                     "draining");
@@ -403,7 +405,7 @@ static void test_racks(void **state)
     static const char *const racks[] = {"", "a", "a", "a", "a", "b", "c"};
     for (int32_t id = 1; id <= 6; id++) {
         struct request *r = cluster_register(&w, id, true);
-        r->node.rack = request_text(r, racks[id]);
+        r->registration.node.rack = request_text(r, racks[id]);
         cluster_do(&w, r, true);
         cluster_unfence(&w, id);
     }
@@ -424,8 +426,8 @@ static void test_too_many(void **state)
     cluster_open(&w, 3);
     struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "t");
-    r->partitions = 1;
-    r->replicas = 4;
+    r->topic.partitions = 1;
+    r->topic.replicas = 4;
     cluster_refused(&w, r, ERR_INVALID, "replicas.too-many");
     /* A node that is away for a moment does not make it impossible: it is filled later. */
     cluster_fence(&w, 2);
@@ -437,20 +439,20 @@ static void test_too_many(void **state)
     }
     r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "u");
-    r->partitions = 1;
-    r->replicas = 2;
+    r->topic.partitions = 1;
+    r->topic.replicas = 2;
     struct view_config *c = arena_zalloc(&r->arena, 1, sizeof *c);
     c->name = request_text(r, "min.insync.replicas");
     c->value = request_text(r, "3");
-    r->config = c;
-    r->config_n = 1;
+    r->topic.config = c;
+    r->topic.config_n = 1;
     cluster_refused(&w, r, ERR_INVALID, "config.invalid");
     cluster_fence(&w, 1);
     cluster_fence(&w, 3);
     r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = request_text(r, "u");
-    r->partitions = 1;
-    r->replicas = 1;
+    r->topic.partitions = 1;
+    r->topic.replicas = 1;
     cluster_refused(&w, r, ERR_INVALID, "replicas.too-many");
     world_must(&w, "[" TEAM("t") "]", true);
     world_refused(&w, "[" BYTES_TOPIC("c", ",\"replicas\":4") "]", "replicas.too-many",
@@ -539,7 +541,7 @@ static void test_groups_topic(void **state)
         if (nodes > 1)
             cluster_fence(&w, 2);
         struct request *r = world_request(&w, REQUEST_GROUPS_TOPIC);
-        r->partitions = 2;
+        r->topic.partitions = 2;
         cluster_do(&w, r, true);
         const struct view *v = catalogue_view(w.a);
         const struct view_topic *t = view_topic_by_name(v, slice_str(VIEW_GROUPS_TOPIC));
@@ -558,7 +560,7 @@ static void test_groups_topic_grows(void **state)
     struct world w;
     cluster_open(&w, 1);
     struct request *r = world_request(&w, REQUEST_GROUPS_TOPIC);
-    r->partitions = 1;
+    r->topic.partitions = 1;
     cluster_do(&w, r, true);
     for (int32_t n = 2; n <= 3; n++) {
         cluster_do(&w, cluster_register(&w, n, true), true);
@@ -598,8 +600,8 @@ static void place(struct request *r, int32_t from, const char *text)
         }
         at += *at == '/';
     }
-    r->partition = p;
-    r->partitions_n = n;
+    r->topic.assignment = p;
+    r->topic.assignments_n = n;
 }
 
 static struct request *create_placed(struct world *w, const char *name, int32_t partitions,
@@ -607,9 +609,9 @@ static struct request *create_placed(struct world *w, const char *name, int32_t 
 {
     struct request *r = world_request(w, REQUEST_TOPIC_CREATE);
     r->name = slice_str(name);
-    r->partitions = partitions;
+    r->topic.partitions = partitions;
     place(r, 0, text);
-    r->replicas = r->partition[0].replicas_n;
+    r->topic.replicas = r->topic.assignment[0].replicas_n;
     return r;
 }
 
@@ -635,7 +637,7 @@ static void test_placed_by_hand(void **state)
     replicas_are(&w, "p", 1, 4, "4,2");
     struct request *r = world_request(&w, REQUEST_PARTITIONS_ADD);
     r->name = SLICE_LIT("p");
-    r->partitions = 4;
+    r->topic.partitions = 4;
     place(r, 2, "2,3/1,4");
     cluster_do(&w, r, true);
     replicas_are(&w, "p", 2, 2, "2,3");
@@ -651,11 +653,11 @@ static void test_placed_by_hand(void **state)
                         ERR_INVALID, "assignment.invalid");
     r = world_request(&w, REQUEST_PARTITIONS_ADD); /* as many replicas as the topic has */
     r->name = SLICE_LIT("p");
-    r->partitions = 5;
+    r->topic.partitions = 5;
     place(r, 4, "1,2,4");
     cluster_refused(&w, r, ERR_INVALID, "assignment.invalid");
     r = cluster_about(&w, REQUEST_NODE_DRAIN, 4);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&w, r, true);
     cluster_refused(&w, create_placed(&w, "x", 1, "1,4"), ERR_INVALID, "assignment.invalid");
     world_close(&w);

@@ -77,14 +77,14 @@ static void test_comes_back_with_a_backup(void **state)
     world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("a", "") "]", true);
     for (int restores = 0; restores <= 1; restores++) {
         struct request *r = world_request(&w, REQUEST_RESTORE);
-        r->name = request_text(r, "b-1");
-        r->count = restores;
+        r->restore.backup_id = request_text(r, "b-1");
+        r->restore.step = restores ? RESTORE_STEP_BEGIN : RESTORE_STEP_END;
         struct result out = world_do(&w, r);
         assert_int_equal(out.code, ERR_OK);
         result_free(&out);
         r = world_request(&w, REQUEST_TOPIC_CREATE);
         r->name = request_text(r, "a.quarantine");
-        r->partitions = r->replicas = 1;
+        r->topic.partitions = r->topic.replicas = 1;
         out = world_do(&w, r);
         assert_int_equal(out.code, restores ? ERR_OK : ERR_DENIED);
         result_free(&out);

@@ -55,7 +55,7 @@ static void recover(struct world *w, const struct recovery *r)
 static int64_t next_producer_id(struct world *w)
 {
     struct request *r = world_request(w, REQUEST_PRODUCER_IDS);
-    r->count = 1;
+    r->producer_ids.count = 1;
     struct result result = world_do(w, r);
     int64_t id = result.first_producer_id;
     result_free(&result);

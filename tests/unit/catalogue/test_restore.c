@@ -12,10 +12,10 @@ static const char *restore(struct world *w, const char *backup, bool alone, bool
 {
     static char reason[48];
     struct request *r = world_request(w, REQUEST_RESTORE);
-    r->count = backup != NULL;
-    r->enable = alone;
+    r->restore.step = backup ? RESTORE_STEP_BEGIN : RESTORE_STEP_END;
+    r->restore.exclusive = alone;
     if (backup)
-        r->name = request_text(r, backup);
+        r->restore.backup_id = request_text(r, backup);
     struct result result = world_do(w, r);
     assert_int_equal(result.changed, changed);
     memcpy(reason, result.reason, sizeof reason);

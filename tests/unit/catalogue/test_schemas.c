@@ -203,9 +203,10 @@ static void test_prepared(void **state)
     struct request *r =
         world_documents(&w, "[" TEAM("t") "," JSON_TOPIC("a", "{\"required\":[\"x\"]}", "") "]");
     struct document_errors errors = {0};
-    assert_int_equal(document_compile(r->documents[1].document, &r->documents[1].schema, &errors),
-                     0);
-    struct schema *s = schema_ref(r->documents[1].schema);
+    assert_int_equal(
+        document_compile(r->apply.documents[1].document, &r->apply.documents[1].schema, &errors),
+        0);
+    struct schema *s = schema_ref(r->apply.documents[1].schema);
     request_prepare(r);
     struct result out = world_do(&w, r);
     assert_int_equal(out.code, ERR_OK);
@@ -321,8 +322,9 @@ static void test_warnings(void **state)
     struct request *r =
         world_documents(&w, "[" TEAM("t") "," JSON_TOPIC("a", "{\"requried\":[\"x\"]}", "") "]");
     struct document_errors errors = {0};
-    assert_int_equal(document_compile(r->documents[1].document, &r->documents[1].schema, &errors),
-                     0);
+    assert_int_equal(
+        document_compile(r->apply.documents[1].document, &r->apply.documents[1].schema, &errors),
+        0);
     struct result out = world_do(&w, r);
     assert_int_equal(out.code, ERR_OK);
     const char *body = bytes_cstr(&out.body);
@@ -362,8 +364,9 @@ static void test_readers(void **state)
     for (size_t i = 0; i < sizeof tries / sizeof *tries; i++) {
         struct request *r = world_documents(&w, tries[i].documents);
         struct document_errors errors = {0};
-        assert_int_equal(
-            document_compile(r->documents[0].document, &r->documents[0].schema, &errors), 0);
+        assert_int_equal(document_compile(r->apply.documents[0].document,
+                                          &r->apply.documents[0].schema, &errors),
+                         0);
         struct result out = world_do(&w, r);
         assert_int_equal(out.code, ERR_OK);
         const char *body = bytes_cstr(&out.body);

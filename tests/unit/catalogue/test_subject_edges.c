@@ -83,13 +83,13 @@ static void test_contract_moved(void **state)
     for (int i = 0; i < 2; i++) {
         struct request *r =
             world_documents(&w, "[" JSON_TOPIC("a", "{\"minProperties\":2}", "") "]");
-        r->made_of = 1;
+        r->apply.made_of = 1;
         if (i == 0)
             contracts(&w,
                       "[" JSON_TOPIC("a", "{\"minProperties\":%d}", ",\"description\":\"new\"") "]",
                       1, 0);
         else
-            r->made_of = 2;
+            r->apply.made_of = 2;
         must(&w, r, i ? NULL : "subject.moved");
     }
     world_close(&w);
@@ -138,7 +138,7 @@ static void test_late_key(void **state)
     change(&w, SUBJECT_REGISTER, "a-value");
     struct request *r = world_request(&w, REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("a");
-    r->partitions = r->replicas = 1;
+    r->topic.partitions = r->topic.replicas = 1;
     must(&w, r, NULL);
     w.now_ms += INT64_C(24) * 3600 * 1000;
     change(&w, SUBJECT_REGISTER, "a-key");

@@ -306,11 +306,12 @@ static void test_older_nodes(void **state)
 static void contract(struct world *w, const char *documents)
 {
     struct request *r = world_documents(w, documents);
-    for (size_t i = 0; i < r->documents_n; i++) {
+    for (size_t i = 0; i < r->apply.documents_n; i++) {
         struct document_errors errors = {0};
-        if (r->documents[i].document->kind == DOCUMENT_TOPIC)
-            assert_int_equal(
-                document_compile(r->documents[i].document, &r->documents[i].schema, &errors), 0);
+        if (r->apply.documents[i].document->kind == DOCUMENT_TOPIC)
+            assert_int_equal(document_compile(r->apply.documents[i].document,
+                                              &r->apply.documents[i].schema, &errors),
+                             0);
     }
     must(w, r, NULL, NULL);
 }
@@ -548,7 +549,7 @@ static void test_proposals(void **state)
     /* Accepted by name, with whatever else the contract gets; or because it is what was proposed.
      */
     r = world_documents(&w, "[" JSON_TOPIC("a", "{\"minProperties\":33}", "") "]");
-    r->proposal = 3;
+    r->apply.proposal = 3;
     must(&w, r, NULL, NULL);
     assert_int_equal(proposals(&w), CATALOGUE_TOPIC_PROPOSALS_MAX - 2);
     assert_non_null(strstr(w.audit_line, "\"proposal\":3"));

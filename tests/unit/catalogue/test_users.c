@@ -16,8 +16,8 @@ static struct request *ask(struct world *w, const char *user, enum scram_hash ha
     k->keys = (struct scram_keys){.hash = hash, .iterations = 4096, .salt_n = 3};
     memset(k->keys.stored_key, seed, scram_key_bytes(hash));
     memset(k->keys.server_key, seed + 1, scram_key_bytes(hash));
-    r->credential = k;
-    r->credentials_n = 1;
+    r->credentials.item = k;
+    r->credentials.n = 1;
     return r;
 }
 
@@ -81,7 +81,7 @@ static void test_refused(void **state)
     for (size_t i = 0; i < 4; i++)
         done(world_do(&w, ask(&w, names[i], SCRAM_SHA_256, 1)), false, "user.invalid");
     struct request *r = ask(&w, "ann", SCRAM_SHA_256, 1);
-    ((struct request_credential *)(uintptr_t)r->credential)->keys.iterations = 4095;
+    ((struct request_credential *)(uintptr_t)r->credentials.item)->keys.iterations = 4095;
     done(world_do(&w, r), false, "iterations.invalid");
     int32_t older = 7;
     catalogue_allow_access(w.a, &older, 1);
@@ -100,9 +100,10 @@ static void test_forwarded(void **state)
     struct request *r = ask(&w, "ann", SCRAM_SHA_512, 9);
     request_encode(r, &text);
     assert_int_equal(request_decode(bytes_slice(&text), &back, NULL), 0);
-    assert_int_equal(back->credentials_n, 1);
-    assert_true(slice_eq_str(back->credential->user, "ann"));
-    assert_memory_equal(&back->credential->keys, &r->credential->keys, sizeof r->credential->keys);
+    assert_int_equal(back->credentials.n, 1);
+    assert_true(slice_eq_str(back->credentials.item->user, "ann"));
+    assert_memory_equal(&back->credentials.item->keys, &r->credentials.item->keys,
+                        sizeof r->credentials.item->keys);
     request_free(back);
     for (size_t n = 0; n < text.n; n++)
         assert_int_not_equal(request_decode(slice_of(text.p, n), &back, NULL), 0);

@@ -256,8 +256,8 @@ static void ask_topic(struct node *n, const char *name, struct asked *a)
     *a = (struct asked){0};
     r->principal = SLICE_LIT("test");
     r->name = arena_copy(&r->arena, slice_str(name));
-    r->partitions = 3;
-    r->replicas = NODES;
+    r->topic.partitions = 3;
+    r->topic.replicas = NODES;
     control_ask(n->control, r, on_result, a);
 }
 
@@ -317,10 +317,10 @@ static struct request *large_folder(size_t topics)
                      i);
     bytes_add_str(&text, "]");
     assert_int_equal(json_parse(&doc, bytes_slice(&text), NULL, NULL), 0);
-    r->documents = mem_zalloc(topics + 1, sizeof *r->documents);
+    r->apply.documents = mem_zalloc(topics + 1, sizeof *r->apply.documents);
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
-        r->documents[r->documents_n].document = document_parse(&doc, i, &errors);
-        assert_non_null(r->documents[r->documents_n++].document);
+        r->apply.documents[r->apply.documents_n].document = document_parse(&doc, i, &errors);
+        assert_non_null(r->apply.documents[r->apply.documents_n++].document);
     }
     json_free(&doc);
     bytes_free(&text);
@@ -333,7 +333,7 @@ static void drain(struct node *n, bool enable)
     struct asked a = {0};
     struct request *r = request_of(REQUEST_NODE_DRAIN);
     r->node.id = NODES;
-    r->enable = enable;
+    r->node.drain = enable;
     control_ask(n->control, r, on_result, &a);
     wait_done(&a);
     assert_int_equal(a.result.code, ERR_OK);
@@ -380,7 +380,7 @@ static void test_large_beside_others(void **state)
                 continue;
             }
             r = request_of(REQUEST_PRODUCER_IDS);
-            r->count = 1;
+            r->producer_ids.count = 1;
             control_ask(n->control, r, on_result, &other[i]);
         }
         if (!drained)
@@ -436,13 +436,13 @@ static void test_waits_for_all(void **state)
     (void)state;
     struct request *r = request_of(REQUEST_TOPIC_CREATE);
     r->name = SLICE_LIT("held");
-    r->partitions = 3;
-    r->replicas = NODES;
+    r->topic.partitions = 3;
+    r->topic.replicas = NODES;
     ask_beside_slow(r);
     for (int begins = 1; begins >= 0; begins--) { /* leaders take a backup's records by it */
         r = request_of(REQUEST_RESTORE);
-        r->name = SLICE_LIT("backup");
-        r->count = begins;
+        r->restore.backup_id = SLICE_LIT("backup");
+        r->restore.step = begins;
         ask_beside_slow(r);
     }
 }

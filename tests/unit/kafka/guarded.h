@@ -40,7 +40,7 @@ static inline void change(struct world *w, struct request *r)
 static inline void switch_access(struct world *w, bool on)
 {
     struct request *r = request_new(REQUEST_ACCESS);
-    r->enable = on;
+    r->access.enforce = on;
     change(w, r);
 }
 
@@ -98,9 +98,10 @@ static inline struct caller add_token(struct world *w, const char *name, const c
     set[1] = (struct view_config){SLICE_LIT(TOKEN_SET_ROLE), slice_str(role)};
     set[2] = (struct view_config){SLICE_LIT(TOKEN_SET_TOPICS), slice_str(topics)};
     r->name = slice_str(name);
-    r->config = set;
-    r->config_n = 3;
-    r->token = arena_copy(&r->arena, slice_of(c.credential.sha256, sizeof c.credential.sha256));
+    r->token.config = set;
+    r->token.config_n = 3;
+    r->token.digest =
+        arena_copy(&r->arena, slice_of(c.credential.sha256, sizeof c.credential.sha256));
     change(w, r);
     return c;
 }

@@ -151,7 +151,7 @@ static struct request *create(const char *topic)
 {
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = slice_str(topic);
-    r->partitions = r->replicas = 1;
+    r->topic.partitions = r->topic.replicas = 1;
     return r;
 }
 
@@ -194,10 +194,10 @@ static struct member *make_member(bool awaits_another)
                                    .lease_ms = 1000,
                                    .bootstrap = request_new(REQUEST_BOOTSTRAP)};
     config.bootstrap->principal = SLICE_LIT("node");
-    config.bootstrap->governance_off = true;
-    config.bootstrap->voter =
+    config.bootstrap->bootstrap.governance_off = true;
+    config.bootstrap->bootstrap.voter =
         memcpy(arena_alloc(&config.bootstrap->arena, sizeof voter), voter, sizeof voter);
-    config.bootstrap->voters_n = awaits_another ? 2 : 0;
+    config.bootstrap->bootstrap.voters_n = awaits_another ? 2 : 0;
     return member_new(&config);
 }
 
@@ -249,7 +249,7 @@ static void test_leadership_goes_while_a_report_is_awaited(void **state)
     ask(create("orders"), 1);
     is_answered(1, ERR_OK, "");
     struct request *r = request_new(REQUEST_DELETE);
-    r->target_kind = DOCUMENT_TOPIC;
+    r->deletion.kind = DOCUMENT_TOPIC;
     r->name = SLICE_LIT("orders");
     ask(r, 2);
     assert_true(report);
@@ -291,7 +291,7 @@ static void test_an_image_comes_while_an_entry_is_applied(void **state)
     struct request *r = create("wide");
     struct bytes image = {0};
     struct err err;
-    r->partitions = 1000;
+    r->topic.partitions = 1000;
     raft = HOLDS;
     ask(r, 1);
     deliver(member, last_index);
@@ -404,8 +404,8 @@ static void registers_other(void)
     struct request *r = request_new(REQUEST_NODE_REGISTER);
     struct bytes body = {0};
     r->principal = SLICE_LIT("node");
-    r->clean = true;
-    r->node = row_of(2);
+    r->registration.clean = true;
+    r->registration.node = row_of(2);
     request_encode(r, &body);
     happens(&(struct member_event){
         .kind = MEMBER_ON_CALL, .node = 2, .call = MEMBER_REQUEST, .body = bytes_slice(&body)});

@@ -99,7 +99,8 @@ static struct request *next_of(struct stage *s, int64_t now_ms, enum request_kin
     struct request *r = controller_next(s->c, now_ms);
     assert_non_null(r);
     assert_int_equal(r->kind, kind);
-    assert_int_equal(r->node.id, node);
+    if (kind != REQUEST_ELECT && kind != REQUEST_REASSIGN)
+        assert_int_equal(r->node.id, node);
     return r;
 }
 
@@ -372,7 +373,7 @@ static void test_leaders_go_back_to_their_preferred_replica(void **state)
     struct request *r = controller_next(s.c, 4000);
     assert_non_null(r);
     assert_int_equal(r->kind, REQUEST_ELECT);
-    assert_int_equal(r->partitions_n, 1);
+    assert_int_equal(r->partitions.n, 1);
     request_free(r);
     controller_free(s.c);
 }
@@ -432,7 +433,7 @@ static void test_a_refused_move_is_not_asked_in_a_circle(void **state)
     struct request *r = controller_next(s.c, 1200);
     assert_non_null(r);
     assert_int_equal(r->kind, REQUEST_REASSIGN);
-    assert_int_equal(r->partition[0].replica[1], 3);
+    assert_int_equal(r->partitions.item[0].replica[1], 3);
     struct result result = {.request_id = r->id, .code = ERR_OK};
     controller_asked(s.c, &result, 1200);
     request_free(r);
@@ -466,8 +467,8 @@ static void test_moves_are_told_as_jobs(void **state)
 
 static bool admits(const struct stage *s, int32_t node, bool clean)
 {
-    struct request r = {
-        .kind = REQUEST_NODE_REGISTER, .node = {.id = node, .broker_epoch = 7}, .clean = clean};
+    struct request r = {.kind = REQUEST_NODE_REGISTER,
+                        .registration = {{.id = node, .broker_epoch = 7}, clean}};
     return controller_admits(s->c, &r);
 }
 

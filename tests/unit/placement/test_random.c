@@ -88,7 +88,8 @@ static void start(struct sim *s, int32_t id, bool clean)
     struct process *p = &s->at[id];
     struct result out = world_do(&s->w, cluster_register(&s->w, id, clean));
     assert_int_equal(out.code, ERR_OK);
-    *p = (struct process){.up = true, .broker_epoch = out.broker_epoch, .version = out.version};
+    *p =
+        (struct process){.up = true, .broker_epoch = out.node.broker_epoch, .version = out.version};
     result_free(&out);
     show(s);
 }
@@ -155,7 +156,7 @@ static void catch_up(struct sim *s)
         if (p->leader < 0 || p->isr_n == p->replicas_n)
             continue;
         struct request *r = cluster_ask(&s->w, REQUEST_PARTITION_ALTER, "t", k, NULL);
-        struct request_partition *a = (struct request_partition *)(uintptr_t)r->partition;
+        struct request_partition *a = (struct request_partition *)(uintptr_t)r->partitions.item;
         for (int32_t i = 0; i < p->replicas_n; i++) {
             const struct view_node *n = view_node_by_id(v, p->replicas[i]);
             if (n->fenced)
@@ -163,8 +164,8 @@ static void catch_up(struct sim *s)
             ((int32_t *)(uintptr_t)a->replica)[a->replicas_n] = n->id;
             ((uint64_t *)(uintptr_t)a->broker_epoch)[a->replicas_n++] = n->broker_epoch;
         }
-        r->node.id = p->leader;
-        r->node.broker_epoch = cluster_broker_epoch(&s->w, p->leader);
+        r->partitions.sender_id = p->leader;
+        r->partitions.sender_epoch = cluster_broker_epoch(&s->w, p->leader);
         struct result out = world_do(&s->w, r);
         s->moved += out.changed;
         result_free(&out);
@@ -307,7 +308,7 @@ static void elect_unclean(struct sim *s)
             continue;
         assert_true(cluster_partition(&s->w, "t", k)->isr_n == 0);
         struct request *r = cluster_ask(&s->w, REQUEST_ELECT, "t", k, NULL);
-        ((struct request_partition *)(uintptr_t)r->partition)->unclean = true;
+        ((struct request_partition *)(uintptr_t)r->partitions.item)->unclean = true;
         cluster_outcome(&s->w, r, ERR_OK, "");
     }
     show(s);
@@ -366,7 +367,7 @@ static void run(uint64_t seed, int64_t ms)
     elect_unclean(s);
     /* One node is drained; when all is done nothing more is asked. */
     struct request *r = cluster_about(&s->w, REQUEST_NODE_DRAIN, 2);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&s->w, r, true);
     show(s);
     run_for(s, 15000);

@@ -96,7 +96,7 @@ static void catch_up(struct stage *s, struct slice topic, int32_t k)
     if (p->isr_n == p->replicas_n || p->leader < 0)
         return;
     struct request *r = cluster_ask(&s->w, REQUEST_PARTITION_ALTER, name, k, NULL);
-    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partition;
+    struct request_partition *a = (struct request_partition *)(uintptr_t)r->partitions.item;
     for (int32_t i = 0; i < p->replicas_n; i++) {
         const struct view_node *n = view_node_by_id(view_of(s), p->replicas[i]);
         if (n->fenced)
@@ -104,8 +104,8 @@ static void catch_up(struct stage *s, struct slice topic, int32_t k)
         ((int32_t *)(uintptr_t)a->replica)[a->replicas_n] = n->id;
         ((uint64_t *)(uintptr_t)a->broker_epoch)[a->replicas_n++] = n->broker_epoch;
     }
-    r->node.id = p->leader;
-    r->node.broker_epoch = cluster_broker_epoch(&s->w, p->leader);
+    r->partitions.sender_id = p->leader;
+    r->partitions.sender_epoch = cluster_broker_epoch(&s->w, p->leader);
     struct result out = world_do(&s->w, r);
     result_free(&out);
 }
@@ -124,13 +124,13 @@ static void drive(struct stage *s)
     struct request *r;
     for (int i = 0; (r = controller_next(s->c, s->now_ms)); i++) {
         assert_true(i < 20);
-        s->moves += r->kind == REQUEST_REASSIGN ? (int)r->partitions_n : 0;
+        s->moves += r->kind == REQUEST_REASSIGN ? (int)r->partitions.n : 0;
         uint64_t id = r->id;
         r->principal = SLICE_LIT("controller");
         struct result out = world_do(&s->w, r);
-        for (size_t k = 0; k < out.partitions_n; k++)
-            if (out.partition[k].code)
-                fail_msg("a move is refused: %s", out.partition[k].reason);
+        for (size_t k = 0; out.type == RESULT_PARTITIONS && k < out.partitions.n; k++)
+            if (out.partitions.item[k].code)
+                fail_msg("a move is refused: %s", out.partitions.item[k].reason);
         out.request_id = id;
         controller_view(s->c, view_of(s), s->now_ms);
         controller_asked(s->c, &out, s->now_ms);
@@ -266,7 +266,7 @@ static void test_a_drained_node_is_filled_again(void **state)
     open_stage(&s, 4, REBALANCE);
     cluster_topic(&s.w, "a", 8, 3, 0);
     struct request *r = cluster_about(&s.w, REQUEST_NODE_DRAIN, 2);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&s.w, r, true);
     run_for(&s, 30000);
     assert_int_equal(count(&s, 2, false), 0);
@@ -281,7 +281,7 @@ static void test_a_drained_node_is_filled_again(void **state)
 static void join_rack(struct stage *s, int32_t id, const char *rack)
 {
     struct request *r = cluster_register(&s->w, id, true);
-    r->node.rack = request_text(r, rack);
+    r->registration.node.rack = request_text(r, rack);
     cluster_do(&s->w, r, true);
     cluster_unfence(&s->w, id);
 }
@@ -337,7 +337,7 @@ static void test_small_differences_stay(void **state)
 static void groups_topic(struct stage *s, int32_t partitions)
 {
     struct request *r = world_request(&s->w, REQUEST_GROUPS_TOPIC);
-    r->partitions = partitions;
+    r->topic.partitions = partitions;
     cluster_do(&s->w, r, true);
 }
 
@@ -377,7 +377,7 @@ static void test_internal_topics_shrink_with_the_cluster(void **state)
     run_for(&s, 2000);
     assert_int_equal(count(&s, 3, false), 4);
     struct request *r = cluster_about(&s.w, REQUEST_NODE_DRAIN, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&s.w, r, true);
     run_for(&s, 10000);
     assert_true(job_of(&s, "drain-3")->ended);
@@ -385,7 +385,7 @@ static void test_internal_topics_shrink_with_the_cluster(void **state)
         assert_int_equal(cluster_partition(&s.w, VIEW_GROUPS_TOPIC, k)->replicas_n, 2);
     /* Its records are to be on two nodes: one more cannot go. */
     r = cluster_about(&s.w, REQUEST_NODE_DRAIN, 2);
-    r->enable = true;
+    r->node.drain = true;
     cluster_refused(&s.w, r, ERR_CONFLICT, "node.nowhere");
     cluster_do(&s.w, cluster_about(&s.w, REQUEST_NODE_DRAIN, 3), true);
     run_for(&s, 10000);
@@ -405,7 +405,7 @@ static void test_a_stuck_drain_says_why(void **state)
     s.silent[4] = true;
     run_for(&s, 2000); /* it is down, but it might take over */
     struct request *r = cluster_about(&s.w, REQUEST_NODE_DRAIN, 3);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&s.w, r, true);
     run_for(&s, 3000);
     const struct controller_job *j = job_of(&s, "drain-3");
@@ -424,14 +424,14 @@ static void test_a_stuck_drain_says_why(void **state)
 static void set_drained(struct stage *s, int32_t node, bool drained)
 {
     struct request *r = cluster_about(&s->w, REQUEST_NODE_DRAIN, node);
-    r->enable = drained;
+    r->node.drain = drained;
     cluster_do(&s->w, r, true);
 }
 
 static void remove_node(struct stage *s, int32_t node)
 {
     struct request *r = cluster_about(&s->w, REQUEST_NODE_REMOVE, node);
-    r->enable = true;
+    r->node.drain = true;
     cluster_do(&s->w, r, true);
 }
 

@@ -69,12 +69,12 @@ static int setup(void **state)
     assert_int_equal(catalogue_open(&w->catalogue, NULL), 0);
     must(w, request_new(REQUEST_BOOTSTRAP));
     struct request *r = request_new(REQUEST_NODE_REGISTER);
-    r->node = (struct view_node){.id = 1,
-                                 .kafka_host = SLICE_LIT("127.0.0.1"),
-                                 .kafka_port = 9092,
-                                 .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
-                                 .role = SLICE_LIT("voter"),
-                                 .state = SLICE_LIT("active")};
+    r->registration.node = (struct view_node){.id = 1,
+                                              .kafka_host = SLICE_LIT("127.0.0.1"),
+                                              .kafka_port = 9092,
+                                              .admin_url = SLICE_LIT("http://127.0.0.1:8080"),
+                                              .role = SLICE_LIT("voter"),
+                                              .state = SLICE_LIT("active")};
     must(w, r);
     catalogue_allow_subjects(w->catalogue, true);
     w->api = api_new(&config);

@@ -25,14 +25,14 @@ static void read_request(struct slice in)
     bytes_free(&c);
 }
 
-static void read_result(struct slice in)
+static void read_result(enum request_kind kind, struct slice in)
 {
     struct result *r, *again;
     struct bytes b = {0}, c = {0};
-    if (result_decode(in, &r, NULL) != 0)
+    if (result_decode(kind, in, &r, NULL) != 0)
         return;
     result_encode(r, &b);
-    int rc = result_decode(bytes_slice(&b), &again, NULL);
+    int rc = result_decode(kind, bytes_slice(&b), &again, NULL);
     ASSERT(rc == 0);
     result_encode(again, &c);
     ASSERT(slice_eq(bytes_slice(&b), bytes_slice(&c)));
@@ -50,7 +50,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct heartbeat h;
     struct heartbeat_answer a;
     read_request(in);
-    read_result(in);
+    read_result(REQUEST_APPLY, in);
+    read_result(REQUEST_PRODUCER_IDS, in);
+    read_result(REQUEST_NODE_JOIN, in);
+    read_result(REQUEST_ELECT, in);
     heartbeat_decode(in, &h);
     heartbeat_answer_decode(in, &a);
     return 0;

@@ -1,0 +1,216 @@
+/* The payloads of catalogue requests. requests.def says which kind uses which payload. Unless noted
+ * otherwise, slices and arrays are owned by the request's arena. */
+#ifndef CATALOGUE_REQUEST_PAYLOADS_H
+#define CATALOGUE_REQUEST_PAYLOADS_H
+
+#include "catalogue/config.h"
+#include "catalogue/joins.h"
+#include "catalogue/secrets.h"
+#include "catalogue/subjects.h"
+#include "catalogue/users.h"
+#include "catalogue/view.h"
+#include "policy/contract.h"
+
+/* ---- Documents ---- */
+
+/* A document, with what the API worker has prepared for it on its own thread. */
+struct request_document {
+    struct document *document;         /* owned */
+    struct schema *schema;             /* owned reference to a Topic's value schema, or NULL */
+    struct request_prepared *prepared; /* owned; set by request_prepare, or NULL */
+    const char *denied;                /* why the caller may not change it; NULL: the caller may */
+};
+
+struct request_apply {
+    struct request_document *documents; /* owned */
+    size_t documents_n;
+    /* If not 0, the only document is this version of a contract with another schema. If the
+     * contract has changed since, the result is "subject.moved" and the API call starts again. */
+    uint64_t made_of;
+    int32_t proposal;    /* the proposal that this accepts and removes; 0: none */
+    bool keeps_versions; /* with made_of: the versions that are accepted now stay accepted */
+    bool prune;          /* deletes what starts with prune_scope and is not among the documents */
+    struct slice prune_scope;
+};
+
+struct request_deletion {
+    enum document_kind kind;
+};
+
+struct request_grants {
+    enum document_kind kind;        /* DOCUMENT_GRANT or DOCUMENT_QUOTA */
+    const struct view_config *item; /* each document's name and JSON; a NULL value deletes it */
+    size_t n;
+};
+
+struct request_change {
+    int32_t id;
+};
+
+/* ---- Topics and partitions ---- */
+
+/* A partition to change, or the assignment of a new one. */
+struct request_partition {
+    struct topic_id topic;
+    int32_t partition;
+    int32_t leader_epoch;         /* ALTER: must be the current one */
+    int32_t partition_epoch;      /* ALTER: compare-and-set */
+    const int32_t *replica;       /* ALTER: the new ISR; REASSIGN: the target; else the replicas */
+    int32_t replicas_n;           /* REASSIGN: 0 cancels */
+    const uint64_t *broker_epoch; /* ALTER: of each member of the new ISR */
+    bool unclean;                 /* ELECT: the operator accepts the loss; audited */
+};
+
+struct request_topic {
+    int32_t partitions; /* the new total */
+    int32_t replicas;
+    const struct view_config *config; /* a NULL value resets the setting */
+    size_t config_n;
+    bool replace_configs; /* settings that are not named are reset */
+    /* The replicas of each new partition, with the preferred leader first. If there are none, the
+     * catalogue places the partitions. */
+    const struct request_partition *assignment;
+    size_t assignments_n;
+};
+
+struct request_partitions {
+    const struct request_partition *item;
+    size_t n;
+    int32_t sender_id;     /* ALTER: the leader */
+    uint64_t sender_epoch; /* ALTER: the leader's broker epoch */
+};
+
+struct request_cut {
+    const int64_t *offset; /* the new start of each of the first n partitions */
+    int32_t n;
+};
+
+enum damage_event {
+    DAMAGE_EVENT_FOUND,
+    DAMAGE_EVENT_REPAIRED,
+    DAMAGE_EVENT_LOST,
+    DAMAGE_EVENT_SKIPPED,
+    DAMAGE_EVENT_HAND_OVER, /* the other node becomes leader; the other events are only audited */
+    DAMAGE_EVENTS
+};
+
+struct request_damage {
+    enum damage_event event;
+    int32_t node_id;
+    const struct request_partition *partition; /* its `replica` is the other node, if any */
+    size_t partitions_n;                       /* must be 1 */
+    const struct view_config *value;           /* "offsets" and "file" */
+    size_t values_n;
+};
+
+/* ---- Clients ---- */
+
+struct request_producer_ids {
+    int32_t count;
+};
+
+/* The fields have the same meaning as in struct request_topic. */
+struct request_group {
+    const struct view_config *config;
+    size_t config_n;
+    bool replace_configs;
+};
+
+struct request_audit {
+    const struct view_config *value;
+    size_t values_n;
+};
+
+/* ---- Nodes ---- */
+
+struct request_bootstrap {
+    struct slice cluster_id; /* empty: derived from request.random */
+    bool governance_off;
+    bool governance_optional; /* with governance_off: contracts still apply. Not forwarded. */
+    bool await_restore;       /* clients are locked out until a backup has been restored */
+    struct slice ca_cert_pem, ca_key_pem;
+    /* The first voters (id, raft_id, peer_address and link_key). Each gets a row at once, so that
+     * one that has not started yet is counted, and can be removed or replaced. */
+    const struct view_node *voter;
+    size_t voters_n;
+};
+
+struct request_registration {
+    /* A node in the state "active" serves at once if it is the only one; any other is fenced until
+     * NODE_UNFENCE. broker_epoch is the last one that its data directory records (0: none). If the
+     * node has served in a later epoch, the directory is an old copy and is treated as not clean.
+     * served_epoch is taken from the sender's view; if it has changed since and the directory
+     * appears to be old, the request is stale and is rejected. */
+    struct view_node node;
+    bool clean; /* its journal is intact; otherwise the node leaves every ISR and ELR */
+};
+
+/* A request about a node that is in the catalogue. */
+struct request_node {
+    int32_t id;
+    uint64_t broker_epoch; /* must be the node's current one; 0: any */
+    /* NODE_DRAIN: starts the drain instead of ending it. NODE_REMOVE: if the node holds replicas or
+     * votes, it is drained first and the controller removes it later. */
+    bool drain;
+    struct slice role; /* NODE_ROLE */
+    uint64_t raft_id;  /* NODE_ROLE; 0: unchanged */
+};
+
+struct request_join_token {
+    int32_t node_id;     /* unused, or of a node whose data directory was emptied; 0: the next */
+    struct slice token;  /* "<id>.<32 secret bytes in base64url>" */
+    int64_t lifetime_ms; /* 0: an hour */
+    enum join_role role;
+    struct slice revoke; /* if set, the token with this ID is revoked instead */
+};
+
+struct request_join {
+    struct view_node node;
+    struct slice token; /* as in struct request_join_token */
+};
+
+enum restore_step {
+    RESTORE_STEP_END,
+    RESTORE_STEP_BEGIN,
+    RESTORE_STEP_UNITS,
+    RESTORE_STEP_SAVED, /* a complete backup of this cluster has just finished */
+};
+
+struct request_restore {
+    enum restore_step step;
+    struct slice backup_id; /* BEGIN */
+    bool exclusive;         /* BEGIN, and a dry run of UNITS: clients are locked out */
+    struct slice units;     /* UNITS: a JSON array (saved.h) */
+};
+
+/* ---- Permissions and secrets ---- */
+
+struct request_access {
+    bool enforce;
+};
+
+struct request_credentials {
+    const struct request_credential *item;
+    size_t n;
+};
+
+struct request_token {
+    struct slice digest;              /* SHA-256 of the secret */
+    int64_t lifetime_ms;              /* 0: unlimited */
+    const struct view_config *config; /* what the token permits (tokens.h) */
+    size_t config_n;
+};
+
+struct request_admin_token {
+    /* The secret of the next token, followed by the SHA-256 of the current one. If empty, the
+     * previous token is revoked now. */
+    struct slice secrets;
+    int64_t keep_ms; /* how long the current token stays valid */
+};
+
+struct request_authority {
+    enum authority_step step;               /* must be the next one */
+    struct slice cert_pem, key_pem, digest; /* of the new authority, in the first step */
+};
+
+#endif
