@@ -61,10 +61,6 @@ struct request *api_request_new(struct api_ctx *x, enum request_kind kind)
 void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending *p)
 {
     ASSERT(p->on_result);
-    if (request_as_apply(r)->documents_n && api_must_ask_nodes(x, r)) {
-        api_pending_free(p);
-        return;
-    }
     request_prepare(r); /* here, on the worker, rather than on the control thread */
     x->outcome->next = API_CATALOGUE;
     x->outcome->caller = x->caller;

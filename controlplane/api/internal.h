@@ -13,8 +13,6 @@ enum {
     API_PAGE_DEFAULT = 100,
     API_PAGE_MAX = 1000,
     API_DOCUMENTS_MAX = 30000,
-    API_KNOWN_MS = 60000,  /* what nodes know is asked anew after this; a call with thousands of
-                            * documents is prepared twice in less */
     API_PROBLEMS_MAX = 64, /* of one validated payload */
     API_PARTS_MAX = 128,   /* nodes that one call asks */
     API_PART_TIMEOUT_MS = 3000,
@@ -29,8 +27,7 @@ enum {
 
 struct api {
     struct api_config config;
-    char ca_digest[48];    /* the last part of join tokens; "" before it is known */
-    int64_t nodes_know_ms; /* when every node was last found to know all (features.c) */
+    char ca_digest[48]; /* the last part of join tokens; "" before it is known */
     struct api_authorities authorities;
     int64_t nodes_ready_ms; /* when all were found ready for the next step (rotate.c) */
     struct schema_scratch *schema_scratch;
@@ -213,15 +210,6 @@ void api_pass_on(struct api_ctx *x);
 /* ---- change.c ---- */
 struct request *api_request_new(struct api_ctx *x, enum request_kind kind);
 void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending *p);
-
-/* ---- features.c ---- */
-/* Would an older program stumble over what the request writes, and is it not certain that there is
- * none in the cluster? Then the nodes are asked, the request is freed, and the call begins again.
- */
-bool api_must_ask_nodes(struct api_ctx *x, struct request *r);
-/* ---- change.c ---- */
-/* What this program can read that the first release could not, for /healthz. */
-void api_put_knowledge(struct json_writer *w);
 
 /* ---- gather.c: questions to several nodes ---- */
 /* scope=node in the query: this node is asked for itself alone. */

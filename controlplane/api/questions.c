@@ -259,6 +259,17 @@ void api_readyz(struct api_ctx *x)
     ask_one(x, on_ready_reply);
 }
 
+/* For controllers of release 0.2.0, which ask for these instead of using the cluster level. */
+static void put_feature_words(struct json_writer *w)
+{
+    json_name(w, "knows");
+    json_begin_array(w);
+    for (enum feature f = 0; f < FEATURES; f++)
+        if (feature_row(f)->word)
+            json_put_cstr(w, feature_row(f)->word);
+    json_end_array(w);
+}
+
 void api_healthz(struct api_ctx *x)
 {
     struct json_writer w;
@@ -271,7 +282,7 @@ void api_healthz(struct api_ctx *x)
     json_name(&w, "version");
     json_put_cstr(&w, writ_version);
     json_member_cstr(&w, "build", writ_build);
-    api_put_knowledge(&w);
+    put_feature_words(&w);
     api_put_authorities(x, &w);
     json_end_object(&w);
 }

@@ -155,7 +155,7 @@ static void put_value(const struct view *v, const struct adoption *of, const str
     const struct view_version *value = adoption_version(v, of->settings->name, false);
     json_name(w, "value");
     json_begin_object(w);
-    if (of->settings->cleanup == CLEANUP_DELETE && v->level >= VIEW_LEVEL_THIRD)
+    if (of->settings->cleanup == CLEANUP_DELETE && view_allows(v, FEATURE_TOMBSTONES))
         json_member_cstr(w, "tombstones", "allow");
     if (value) {
         int32_t level = view_subject_level(v, value->subject->context, value->subject->name);

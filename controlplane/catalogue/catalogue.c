@@ -99,22 +99,12 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r)
     return false;
 }
 
-void catalogue_allow_subjects(struct catalogue *c, bool every_node)
-{
-    c->rows.later_allowed = every_node;
-}
-
 static void older_nodes_set(struct older_nodes *older, const int32_t *id, size_t n)
 {
     older->n = n < CATALOGUE_NODES_MAX ? n : CATALOGUE_NODES_MAX;
     if (older->n)
         memcpy(older->id, id, older->n * sizeof *id);
     older->known = true;
-}
-
-void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n)
-{
-    older_nodes_set(&c->without_access, older, n);
 }
 
 void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const int32_t *behind,
@@ -127,6 +117,12 @@ void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
 {
     catalogue_allow_levels_to(c, VIEW_LEVEL_LAST, behind, n);
+}
+
+bool catalogue_supports(const struct catalogue *c, enum feature feature)
+{
+    const struct older_nodes *behind = &c->below_level[feature_row(feature)->level];
+    return view_allows(cat_view(c), feature) || (behind->known && !behind->n);
 }
 
 bool catalogue_has_subjects(const struct catalogue *c)

@@ -30,19 +30,16 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r);
  * only where nobody else can. Copied; more than CATALOGUE_NODES_MAX are ignored. */
 void catalogue_set_unfit(struct catalogue *c, const int32_t *node, size_t n);
 
-/* Can every node take the registry's tables? Nodes of the first release end over them, so nothing
- * is written there before; once they are in the state, all can. */
-void catalogue_allow_subjects(struct catalogue *c, bool every_node);
 bool catalogue_has_subjects(const struct catalogue *c);
-/* The same for the tables of who may do what, and the switch: the nodes that cannot take them, at
- * most CATALOGUE_NODES_MAX. Before the first call none can. */
-void catalogue_allow_access(struct catalogue *c, const int32_t *older, size_t n);
-/* Likewise the nodes that are not known to have this level. They count for the lower levels too,
- * until a later call says otherwise. */
+/* Records the nodes that are not known to support this level, at most CATALOGUE_NODES_MAX. They
+ * count for the lower levels too, until a later call says otherwise. Before the first call, no node
+ * is known to support any level. */
 void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const int32_t *behind,
                                size_t n);
 /* The same for VIEW_LEVEL_LAST. */
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n);
+/* Has the cluster reached the feature's level, or could it be raised to that level now? */
+bool catalogue_supports(const struct catalogue *c, enum feature feature);
 /* The controller's node id for the views to come (-1 unknown): not part of the state. */
 void catalogue_set_controller(struct catalogue *c, int32_t node_id);
 

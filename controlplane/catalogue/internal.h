@@ -214,7 +214,6 @@ struct catalogue {
     struct arena report_arena;
     int32_t unfit[CATALOGUE_NODES_MAX]; /* catalogue_set_unfit */
     size_t unfit_n;
-    struct older_nodes without_access;                   /* catalogue_allow_access */
     struct older_nodes below_level[VIEW_LEVEL_LAST + 1]; /* catalogue_allow_levels_to */
     int32_t controller;
     struct view_full *view, *making; /* making: what build_ahead has so far; or NULL */

@@ -237,7 +237,6 @@ struct rows {
     uint64_t written;       /* and deleted */
     bool later;             /* the tables from TABLE_LATER on are there */
     bool newer;             /* so are those from TABLE_NEWER on */
-    bool later_allowed;     /* every node can take them (catalogue_allow_subjects) */
     sqlite3_stmt *versions; /* of one subject */
 };
 

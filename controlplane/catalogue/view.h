@@ -6,6 +6,7 @@
 
 #include "base/map.h"
 #include "base/slice.h"
+#include "catalogue/features.h"
 #include "catalogue/secrets.h"
 #include "policy/access.h"
 #include "policy/contract.h"
@@ -177,16 +178,6 @@ enum view_restore {
     RESTORE_NONE,
     RESTORE_ALONE,  /* into an empty cluster: clients are kept out until it has ended */
     RESTORE_BESIDE, /* new topics beside others, which clients go on using */
-};
-
-/* What every node of the cluster can do. The controller raises it when all have said so. */
-enum view_level {
-    VIEW_LEVEL_FIRST,
-    /* Transactions, compaction, the new protocol of groups, retries, records stored once. */
-    VIEW_LEVEL_ONCE,
-    /* Whatever release 0.3.0 stores or sends and 0.2.0 cannot handle. */
-    VIEW_LEVEL_THIRD,
-    VIEW_LEVEL_LAST = VIEW_LEVEL_THIRD, /* of this program */
 };
 
 /* What was set for one consumer group, by Kafka's requests. */

@@ -64,8 +64,6 @@ static int64_t replicas_needed(const struct archive *a)
 
 static int trial_begin(struct trial *t, enum governance governance, int64_t nodes, struct err *err)
 {
-    catalogue_allow_subjects(t->c, true);
-    catalogue_allow_access(t->c, NULL, 0);
     catalogue_allow_level(t->c, NULL, 0);
     struct request *r = trial_request(t, REQUEST_BOOTSTRAP);
     r->bootstrap.governance_off = governance != GOVERNANCE_ON;

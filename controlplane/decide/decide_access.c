@@ -2,6 +2,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "decide/decide_level.h"
 #include "decide/plan_caller.h"
 
 #include <stdlib.h>
@@ -266,7 +267,8 @@ void decide_access(struct plan *p)
     bool found = meta_get(p->c, meta_name(row_key), &now),
          on = found && now.cell[META_NUMBER].i != 0;
     p->action = p->r->access.enforce ? "access.on" : "access.off";
-    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce || !plan_all_newer(p))
+    if (!plan_owner(p, -1, SLICE_NULL) || on == p->r->access.enforce ||
+        !plan_needs(p, FEATURE_ACCESS))
         return;
     if (p->r->access.enforce) {
         guard(p);

@@ -197,7 +197,7 @@ void adoption_at_registration(struct plan *p)
 
 void adoption_check_policy(struct plan *p, int index, const struct policy *policy)
 {
-    if (!plan_needs_level(p, VIEW_LEVEL_THIRD, "\"adopt\" in a policy"))
+    if (!plan_needs(p, FEATURE_ADOPTION))
         return;
     if (!plan_has(p, DOCUMENT_TEAM, policy->adopt.team))
         plan_violation(p, index, "reference.team-unknown", "/adopt/team",

@@ -5,7 +5,6 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
-#include "policy/limits.h"
 
 static void index_documents(struct plan *p)
 {
@@ -79,18 +78,6 @@ static uint64_t version_of(struct plan *p, const struct document *d)
     return v ? v->version : 0;
 }
 
-static bool has_long_principal(const struct document *d)
-{
-    const struct name_list *list = d->kind == DOCUMENT_TEAM       ? &d->team.members
-                                   : d->kind == DOCUMENT_PRODUCER ? &d->producer.principals
-                                   : d->kind == DOCUMENT_GRANT    ? &d->grant.principals
-                                                                  : NULL;
-    for (size_t i = 0; list && i < list->n; i++)
-        if (list->item[i].n > POLICY_SHORT_PRINCIPAL_MAX)
-            return true;
-    return d->kind == DOCUMENT_QUOTA && d->quota.principal.n > POLICY_SHORT_PRINCIPAL_MAX;
-}
-
 static bool limits_hold(struct plan *p)
 {
     const struct request *r = p->r;
@@ -110,8 +97,7 @@ static bool limits_hold(struct plan *p)
         return false;
     }
     for (size_t i = 0; i < p->apply->documents_n; i++)
-        if (has_long_principal(p->apply->documents[i].document) &&
-            !plan_needs_level(p, VIEW_LEVEL_THIRD, "a principal of more than 120 bytes"))
+        if (!plan_allows_document(p, &p->apply->documents[i]))
             return false;
     uint64_t version =
         p->apply->documents_n == 1 ? version_of(p, p->apply->documents[0].document) : 0;

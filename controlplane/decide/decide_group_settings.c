@@ -69,7 +69,7 @@ void decide_group_settings(struct plan *p)
         if (!change(p, &r->group.config[i], &g))
             return;
     if (number_of(&g) == number_of(&was) || !settings_ok(p, &g, number_of(&was) == 0) ||
-        !plan_needs_level(p, VIEW_LEVEL_ONCE, "a setting of a group"))
+        !plan_needs(p, FEATURE_GROUP_SETTINGS))
         return;
     p->target = slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->name)));
     for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++)

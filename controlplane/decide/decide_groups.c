@@ -1,13 +1,14 @@
 /* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
  * so that every node's audit log records who deleted them. */
 #include "decide/decide_groups.h"
+#include "decide/decide_level.h"
 
 void decide_groups_deleted(struct plan *p)
 {
     const struct request *r = p->r;
     struct row now;
     p->action = "group.delete";
-    if (!r->audit.values_n || !plan_all_newer(p))
+    if (!r->audit.values_n || !plan_needs(p, FEATURE_ACCESS))
         return;
     for (size_t i = 0; i < r->audit.values_n; i++) {
         struct json_writer w;
@@ -40,7 +41,7 @@ void decide_audited(struct plan *p)
     struct json_writer w;
     struct row now;
     p->action = action;
-    if (!plan_all_newer(p))
+    if (!plan_needs(p, FEATURE_ACCESS))
         return;
     p->target = arena_copy(&p->arena, r->name);
     bytes_add_str(&p->detail, ",\"values\":");

@@ -12,11 +12,26 @@ static enum view_level highest_common_level(const struct catalogue *c)
     return level;
 }
 
+static bool none_older(struct plan *p, const struct older_nodes *older, const char *what)
+{
+    const char *which = "";
+    if (older->known && !older->n)
+        return true;
+    for (size_t i = 0; i < older->n; i++)
+        which = arena_printf(&p->arena, "%s%s%d", which,
+                             i ? ", " : " this is not confirmed for node ", older->id[i]);
+    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
+                "%s needs every node at this release or a later one;%s: upgrade, start or remove "
+                "it (writ node remove)",
+                what, which);
+    return false;
+}
+
 bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
 {
     if (p->v->level >= level || p->raised_to >= level)
         return true;
-    if (!plan_none_older(p, &p->c->below_level[level], what))
+    if (!none_older(p, &p->c->below_level[level], what))
         return false;
     p->raised_to = highest_common_level(p->c);
     struct row row = meta_row(META_KEY_LEVEL, p->raised_to, SLICE_LIT(""));
@@ -24,12 +39,15 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
     return true;
 }
 
+bool plan_needs(struct plan *p, enum feature feature)
+{
+    return plan_needs_level(p, feature_row(feature)->level, feature_row(feature)->description);
+}
+
 bool plan_takes_protobuf(struct plan *p, struct slice text)
 {
-    return p->v->level >= VIEW_LEVEL_THIRD || !schema_files_are_newer(text) ||
-           plan_needs_level(
-               p, VIEW_LEVEL_THIRD,
-               "a Protobuf schema with an edition or with options such as debug_redact");
+    return view_allows(p->v, FEATURE_PROTOBUF_EDITIONS) || !schema_files_are_newer(text) ||
+           plan_needs(p, FEATURE_PROTOBUF_EDITIONS);
 }
 
 /* Requested by a broker that needs VIEW_LEVEL_ONCE, and by the controller when a higher level is

@@ -121,7 +121,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         return;
     plan_owner(p, index, SLICE_NULL);
     if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
-        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"deletion.approval: independent\"");
+        (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
@@ -156,7 +156,7 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
     if (why)
         plan_impact(p, "host.unmatched", d->kind, d->name, -1,
                     "the host %.*s can match no client: %s", SLICE_FMT(host), why);
-    else if (is_range && p->v->level < VIEW_LEVEL_THIRD)
+    else if (is_range && !view_allows(p->v, FEATURE_HOST_RANGES))
         plan_impact(p, "host.unmatched", d->kind, d->name, -1,
                     "the range %.*s matches no client on nodes that run a release before 0.3.0",
                     SLICE_FMT(host));

@@ -130,7 +130,7 @@ static void add_units(struct plan *p)
         return;
     }
     /* A saved contract may use any feature of this release. */
-    if (!has_room(p) || !plan_needs_level(p, VIEW_LEVEL_LAST, "a restore"))
+    if (!has_room(p) || !plan_needs(p, FEATURE_RESTORE_UNITS))
         return;
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], be64_get(p->r->random));

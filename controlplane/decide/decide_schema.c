@@ -186,7 +186,8 @@ static const char *old_name(const struct change *of)
 /* Is the older schema accepted regardless of its version? Mirrors view_topic_takes. */
 static bool is_still_accepted(const struct change *of, const struct schema *older)
 {
-    return (of->p->v->level >= VIEW_LEVEL_THIRD && schema_interchangeable(older, of->now)) ||
+    return (view_allows(of->p->v, FEATURE_INTERCHANGEABLE_SCHEMAS) &&
+            schema_interchangeable(older, of->now)) ||
            (of->k->value.accept == ACCEPT_RESOLVABLE && schema_resolves(of->now, older));
 }
 
@@ -428,7 +429,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     if (old && !old->contract)
         old = NULL;
     if (d->topic.value.accept == ACCEPT_RESOLVABLE)
-        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.accept: resolvable\"");
+        (void)plan_needs(p, FEATURE_RESOLVABLE);
     if (old)
         plan_producers(p, old->contract, &d->topic);
     if (now)

@@ -2,6 +2,7 @@
  * authority. Both are stored in `meta`, which every release replicates. The old secret stays
  * valid alongside the new one for a while, so that no one is locked out. */
 #include "catalogue/secrets.h"
+#include "decide/decide_level.h"
 #include "decide/plan.h"
 
 enum {
@@ -28,7 +29,7 @@ void decide_admin_token(struct plan *p)
     bool found = meta_get(p->c, token_row, &now);
     p->action = r->admin_token.secrets.n ? "token.rotate" : "token.end-old";
     p->target = SLICE_LIT("Token/admin");
-    if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
+    if (!plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_ACCESS))
         return;
     if (r->admin_token.keep_ms < 0 ||
         r->admin_token.keep_ms > TOKEN_KEEP_MAX_DAYS * INT64_C(86400000) ||
@@ -98,7 +99,7 @@ void decide_authority(struct plan *p)
     int64_t step = found ? next.cell[META_NUMBER].i : 0;
     p->action = "authority.rotate";
     p->target = SLICE_LIT("Cluster/authority");
-    if (!plan_owner(p, -1, SLICE_NULL) || !plan_all_newer(p))
+    if (!plan_owner(p, -1, SLICE_NULL) || !plan_needs(p, FEATURE_ACCESS))
         return;
     if ((int)p->r->authority.step != (int)step + 1) {
         outcome_set(p->out, ERR_CONFLICT, "authority.moved",

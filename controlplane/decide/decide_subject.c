@@ -167,12 +167,8 @@ static void set_mode(struct plan *p)
 
 static bool is_ready(struct plan *p)
 {
-    if (!p->c->rows.later && !p->c->rows.later_allowed) {
-        outcome_set(p->out, ERR_CONFLICT, "nodes.older",
-                    "the schema registry needs every node at this release or a later one: upgrade "
-                    "or start the others, or remove them (writ node remove)");
+    if (!catalogue_has_subjects(p->c) && !plan_needs(p, FEATURE_REGISTRY))
         return false;
-    }
     if (p->r->subject->change == SUBJECT_ADOPT ||
         (!catalogue_subjects_due(p->c) && registry_is_on(p)))
         return true;
@@ -255,8 +251,7 @@ void decide_subject(struct plan *p)
     bool named = r->change <= SUBJECT_MODE;
     if (!is_ready(p) || (named && !may_change(p)))
         return;
-    if (r->lenient &&
-        !plan_needs_level(p, VIEW_LEVEL_THIRD, "an Avro schema with an invalid name or default"))
+    if (r->lenient && !plan_needs(p, FEATURE_LENIENT_AVRO))
         return;
     p->schema_context = r->context;
     p->action = changes[r->change].action;

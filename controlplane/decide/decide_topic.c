@@ -363,7 +363,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
         (void)plan_takes_protobuf(p, d->topic.key.schema_text);
     if (d->topic.value.tombstones != TOMBSTONES_UNSET)
-        (void)plan_needs_level(p, VIEW_LEVEL_THIRD, "\"value.tombstones\"");
+        (void)plan_needs(p, FEATURE_TOMBSTONES);
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);

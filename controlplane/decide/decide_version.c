@@ -23,7 +23,7 @@ static bool has_contracts(const struct view *v)
 
 bool catalogue_subjects_due(struct catalogue *c)
 {
-    return c->rows.later_allowed && !c->applying &&
+    return catalogue_supports(c, FEATURE_REGISTRY) && !c->applying &&
            meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
 }
 
@@ -35,7 +35,7 @@ bool registry_is_on(struct plan *p)
         return true;
     if (meta_get(p->c, meta_name(row_key), &now))
         return p->registry_on = true;
-    if (!p->c->rows.later_allowed || has_contracts(p->v))
+    if (!catalogue_supports(p->c, FEATURE_REGISTRY) || has_contracts(p->v))
         return false;
     struct row row = meta_row(row_key, REGISTRY_COMPLETE, SLICE_LIT(""));
     facts_put(&p->facts, &row, 0);

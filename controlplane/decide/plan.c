@@ -1,3 +1,4 @@
+#include "decide/decide_level.h"
 #include "decide/plan_waiting.h"
 
 #include "base/check.h"
@@ -613,26 +614,6 @@ static void encode(struct plan *p, struct bytes *entry)
     bytes_free(&outcomes);
 }
 
-bool plan_none_older(struct plan *p, const struct older_nodes *older, const char *what)
-{
-    const char *which = "";
-    if (older->known && !older->n)
-        return true;
-    for (size_t i = 0; i < older->n; i++)
-        which = arena_printf(&p->arena, "%s%s%d", which,
-                             i ? ", " : " this is not confirmed for node ", older->id[i]);
-    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
-                "%s needs every node at this release or a later one;%s: upgrade, start or remove "
-                "it (writ node remove)",
-                what, which);
-    return false;
-}
-
-bool plan_all_newer(struct plan *p)
-{
-    return p->c->rows.newer || plan_none_older(p, &p->c->without_access, "this");
-}
-
 void plan_finish(struct plan *p, struct bytes *entry)
 {
     struct result *out = p->out;
@@ -652,7 +633,7 @@ void plan_finish(struct plan *p, struct bytes *entry)
         final_body(p, false);
         return;
     }
-    if (p->facts.version >= FACTS_VERSION_NEWER && !plan_all_newer(p))
+    if (p->facts.version >= FACTS_VERSION_NEWER && !plan_needs(p, FEATURE_ACCESS))
         return;
     if (!nodes_stand(p)) {
         outcome_set(out, ERR_CONFLICT, "state.moved", "the set of nodes changed: try again");

@@ -117,11 +117,6 @@ void plan_tell_opened(struct plan *p, const struct contract *k);
 struct slice plan_unchecked(const struct plan *p);
 /* By the teams as they are, not as the request would have them. */
 bool plan_is_member(const struct plan *p, struct slice team, struct slice principal);
-/* False: there are some, or it is not known yet, and `what` is refused with their names. */
-bool plan_none_older(struct plan *p, const struct older_nodes *older, const char *what);
-/* What older nodes would end over, or not enforce: false, with their names, while there are some.
- */
-bool plan_all_newer(struct plan *p);
 /* If-Match and If-None-Match of a request about one resource; version 0: it does not exist. */
 bool plan_condition(struct plan *p, uint64_t version);
 

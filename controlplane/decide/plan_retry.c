@@ -175,7 +175,7 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
 {
     const struct view_topic *old = view_topic_live(p->v, k->name), *t;
     size_t before = old && old->contract ? old->contract->retry.n : 0, at = 0;
-    if (k->retry.n > 0 && before == 0 && !plan_needs_level(p, VIEW_LEVEL_ONCE, "\"retry\""))
+    if (k->retry.n > 0 && before == 0 && !plan_needs(p, FEATURE_RETRY))
         return;
     while ((t = next_named(p, k->name, false, &at))) {
         struct ladder_name l;

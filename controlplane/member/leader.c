@@ -132,9 +132,6 @@ static void fill(const struct member *m, struct heartbeat *h)
         .applied_index = m->digest_index,
         .enforced_version = lease_enforced(m),
         .ready = m->data_runs,
-        .parts = true,
-        .subjects = true,
-        .access = true,
         .level = VIEW_LEVEL_LAST,
         .stopping = m->leaving,
         .leaderships = (uint32_t)view_load_of(m->view, who_self(m)).led,
@@ -304,7 +301,6 @@ static void adopt(struct member *m)
     if (l->adopting || !m->controller || member_is_applying(m) || m->now.boot_ms < l->adopt_ms)
         return;
     l->adopt_ms = m->now.boot_ms + ADOPT_LOOK_MS;
-    catalogue_allow_subjects(m->catalogue, controller_all_take_subjects(m->controller));
     if (!catalogue_subjects_due(m->catalogue))
         return;
     struct request *r = request_new(REQUEST_SUBJECT);

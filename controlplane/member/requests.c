@@ -53,6 +53,14 @@ static void move_one(struct member *m, struct ask *a)
 
 /* ---- The outcome ---- */
 
+/* The part size for a change that is committed in parts; 0: some node does not support parts. */
+static size_t part_bytes(const struct member *m)
+{
+    bool all = catalogue_had_parts(m->catalogue) ||
+               catalogue_supports(m->catalogue, FEATURE_STAGED_CHANGES);
+    return all ? CATALOGUE_PART_BYTES : 0;
+}
+
 /* If the change was too large for one entry or for the first release's image, names the older
  * nodes that prevent it. */
 static void name_older(struct member *m, struct result *r)
@@ -60,9 +68,9 @@ static void name_older(struct member *m, struct result *r)
     int32_t node[MEMBER_NODES_MAX];
     char list[200] = "";
     bool large = !strcmp(r->reason, "entry.too-large") || !strcmp(r->reason, "catalogue.full");
-    size_t n = large && m->controller
-                   ? controller_older(m->controller, !catalogue_had_parts(m->catalogue), node,
-                                      MEMBER_NODES_MAX)
+    const struct feature_row *staging = feature_row(FEATURE_STAGED_CHANGES);
+    size_t n = large && m->controller && !part_bytes(m)
+                   ? controller_below_level(m->controller, staging->level, node, MEMBER_NODES_MAX)
                    : 0;
     for (size_t i = 0, at = 0; i < n && i < MEMBER_NODES_MAX && at < sizeof list - 16; i++)
         at += (size_t)snprintf(list + at, sizeof list - at, "%s%d", i ? ", " : "", node[i]);
@@ -71,10 +79,10 @@ static void name_older(struct member *m, struct result *r)
     r->code = ERR_CONFLICT;
     snprintf(r->reason, sizeof r->reason, "nodes.older");
     snprintf(r->message, sizeof r->message,
-             "a change this large needs every node at this release or a later one; this is not "
+             "%s needs every node at this release or a later one; this is not "
              "confirmed for node %s. Upgrade, start or remove it (writ node remove), then apply "
              "this again; or apply it in parts",
-             list);
+             staging->description, list);
 }
 
 /* Completes the request, or queues it to be decided again against the current state. */
@@ -161,14 +169,6 @@ static bool may_lose_records(const struct request *r)
     return r->kind == REQUEST_CUT || r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
 }
 
-/* The part size for a change that is committed in parts; 0: some node does not support parts. */
-static size_t part_bytes(const struct member *m)
-{
-    bool silent = !catalogue_had_parts(m->catalogue);
-    bool all = m->controller && controller_older(m->controller, silent, NULL, 0) == 0;
-    return all ? CATALOGUE_PART_BYTES : 0;
-}
-
 static void propose(struct member *m)
 {
     struct member_effect *e = do_put(m, MEMBER_DO_PROPOSE);
@@ -183,15 +183,11 @@ static void set_facts(struct member *m, const struct report *report)
     size_t n = m->controller ? controller_unfit(m->controller, unfit, MEMBER_NODES_MAX) : 0;
     catalogue_set_unfit(m->catalogue, unfit, n);
     if (m->controller) {
-        n = controller_without_access(m->controller, unfit, MEMBER_NODES_MAX);
-        catalogue_allow_access(m->catalogue, unfit, n);
         for (enum view_level level = VIEW_LEVEL_LAST; level > VIEW_LEVEL_FIRST; level--) {
             n = controller_below_level(m->controller, level, unfit, MEMBER_NODES_MAX);
             catalogue_allow_levels_to(m->catalogue, level, unfit, n);
         }
     }
-    catalogue_allow_subjects(m->catalogue,
-                             m->controller && controller_all_take_subjects(m->controller));
     catalogue_set_report(m->catalogue, report);
 }
 

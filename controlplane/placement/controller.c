@@ -159,61 +159,17 @@ size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap)
     return n;
 }
 
-size_t controller_older(const struct controller *c, bool silent, int32_t *out, size_t cap)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < c->view->nodes_n; i++) {
-        const struct view_node *node = &c->view->node[i];
-        const struct member *m = controller_member_of(c, node->id);
-        if (view_node_is_gone(node) || (m && m->heard_ms >= 0 ? m->parts : !silent))
-            continue;
-        if (n < cap)
-            out[n] = node->id;
-        n++;
-    }
-    return n;
-}
-
-/* The nodes that are not gone and have not been heard to say so. */
-static size_t nodes_without(const struct controller *c, bool (*has)(const struct member *m),
-                            enum view_level level, int32_t *out, size_t cap)
+size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
+                              size_t cap)
 {
     size_t n = 0;
     for (size_t i = 0; i < c->view->nodes_n && n < cap; i++) {
         const struct view_node *node = &c->view->node[i];
         const struct member *m = controller_member_of(c, node->id);
-        if (!view_node_is_gone(node) &&
-            !(m && m->heard_ms >= 0 && (!has || has(m)) && m->level >= (uint32_t)level))
+        if (!view_node_is_gone(node) && !(m && m->heard_ms >= 0 && m->level >= (uint32_t)level))
             out[n++] = node->id;
     }
     return n;
-}
-
-static bool has_subjects(const struct member *m)
-{
-    return m->subjects;
-}
-
-static bool has_access(const struct member *m)
-{
-    return m->access;
-}
-
-bool controller_all_take_subjects(const struct controller *c)
-{
-    int32_t first;
-    return c->view->nodes_n > 0 && nodes_without(c, has_subjects, VIEW_LEVEL_FIRST, &first, 1) == 0;
-}
-
-size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap)
-{
-    return nodes_without(c, has_access, VIEW_LEVEL_FIRST, out, cap);
-}
-
-size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
-                              size_t cap)
-{
-    return nodes_without(c, NULL, level, out, cap);
 }
 
 static void note_fit(struct controller *c, struct member *m)
@@ -311,9 +267,6 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->ready = h->ready && h->level >= (uint32_t)c->view->level;
     m->level = h->level;
     m->stopping = h->stopping;
-    m->parts = h->parts;
-    m->subjects = h->subjects;
-    m->access = h->access;
     note_health(c, m, h);
     note_digest(c, m, h);
     memcpy(m->digest, h->digest, sizeof m->digest);

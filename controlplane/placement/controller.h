@@ -80,14 +80,7 @@ struct controller_job {
 size_t controller_jobs(const struct controller *c, struct controller_job *out, size_t cap);
 /* The slow and full nodes, for catalogue_set_unfit. Returns how many. */
 size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap);
-/* The nodes that do not take changes in parts (heartbeat.h); silent: also those that this
- * controller has not heard. Returns how many there are. */
-size_t controller_older(const struct controller *c, bool silent, int32_t *out, size_t cap);
-/* Has this controller heard of every node that it takes the tables of the schema registry? */
-bool controller_all_take_subjects(const struct controller *c);
-/* The nodes that do not take the tables of who may do what, or have not been heard; how many. */
-size_t controller_without_access(const struct controller *c, int32_t *out, size_t cap);
-/* Likewise those that are not known to have this level. */
+/* The nodes that have not reported support for this level. Returns how many. */
 size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
                               size_t cap);
 /* No partition has a replica on it any more. */

@@ -15,10 +15,9 @@ enum {
     FENCED = 2,
     /* The highest bits of `leaderships`, which nobody decides by: the first release refuses a
      * heartbeat with a flag that it does not know. */
-    PARTS_SHIFT = 31,
-    SUBJECTS_SHIFT = 30,
-    ACCESS_SHIFT = 29,
-    ONCE_SHIFT = 28,  /* level 1 or higher, as release 0.2.0 reads it */
+    /* From level 1 on, bits 28 to 31 are all set. Release 0.2.0 reads bit 28 as the level, and the
+     * others as support for permissions, the registry and staged changes. */
+    ONCE_SHIFT = 28,
     LEVEL_SHIFT = 24, /* four bits: the number of further levels */
     LEVEL_MASK = 15,
     CLOCK_FRESH_MS = 1000, /* an older answer says nothing of the clocks */
@@ -42,7 +41,7 @@ static uint64_t take64(struct cursor *c)
 
 static uint32_t level_bits(uint32_t level)
 {
-    return level ? UINT32_C(1) << ONCE_SHIFT | (level - 1) << LEVEL_SHIFT : 0;
+    return level ? UINT32_C(15) << ONCE_SHIFT | (level - 1) << LEVEL_SHIFT : 0;
 }
 
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
@@ -59,9 +58,7 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add(out, h->digest, sizeof h->digest);
     bytes_add_be32(out, h->data_age_ms);
     bytes_add_be32(out, h->disk_age_ms);
-    bytes_add_be32(out, h->leaderships | (uint32_t)h->parts << PARTS_SHIFT |
-                            (uint32_t)h->subjects << SUBJECTS_SHIFT |
-                            (uint32_t)h->access << ACCESS_SHIFT | level_bits(h->level));
+    bytes_add_be32(out, h->leaderships | level_bits(h->level));
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
 }
@@ -85,9 +82,6 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->data_age_ms = take32(&c);
     out->disk_age_ms = take32(&c);
     out->leaderships = take32(&c);
-    out->parts = out->leaderships >> PARTS_SHIFT;
-    out->subjects = out->leaderships >> SUBJECTS_SHIFT & 1;
-    out->access = out->leaderships >> ACCESS_SHIFT & 1;
     if (out->leaderships >> ONCE_SHIFT & 1) {
         out->level = 1 + (out->leaderships >> LEVEL_SHIFT & LEVEL_MASK);
         out->leaderships &= (UINT32_C(1) << LEVEL_SHIFT) - 1;

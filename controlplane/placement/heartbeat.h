@@ -22,9 +22,6 @@ struct heartbeat {
     bool ready;             /* may serve: wants to be unfenced */
     bool stopping;          /* orderly stop: move its leaderships, do not fence it for silence */
     uint32_t leaderships;   /* it still leads so many partitions */
-    bool parts;             /* it takes changes in parts, and large images (catalogue/facts.h) */
-    bool subjects;          /* it takes the tables of the schema registry */
-    bool access;            /* and those of who may do what, and enforces that */
     uint32_t level;         /* the highest cluster level that it supports (enum view_level) */
 };
 

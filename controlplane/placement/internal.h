@@ -36,9 +36,6 @@ struct member {
     uint8_t digest[32];
     bool digest_differs;
     bool ready, stopping;
-    bool parts;     /* it takes changes in parts */
-    bool subjects;  /* and the registry's tables */
-    bool access;    /* and those of who may do what */
     uint32_t level; /* the highest cluster level that it supports */
     unsigned unfit_beats;
     bool slow, full; /* either: unfit to lead. Until banned_until_ms, which moves on with it */

@@ -48,7 +48,7 @@ void cleaner_free(struct cleaner *c)
 
 static bool is_compacted(const struct broker *b, const struct view_topic *t)
 {
-    return t->compaction.on && b->view->level >= VIEW_LEVEL_ONCE;
+    return t->compaction.on && view_allows(b->view, FEATURE_COMPACTION);
 }
 
 /* At startup, signatures and record IDs are reloaded from the log, so records are not compacted

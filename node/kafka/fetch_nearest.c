@@ -60,8 +60,9 @@ static int32_t nearest_follower(const struct broker *b, const struct fetch_part 
 {
     const struct wire_fetch_request *req = part->row->request;
     const struct partition *p = part->partition;
-    if (b->view->level < VIEW_LEVEL_ONCE || start_told(p) < 0 || part->offset < p->start_wish ||
-        part->offset > p->high_watermark || does_not_go(b, part->row->conn) ||
+    if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || start_told(p) < 0 ||
+        part->offset < p->start_wish || part->offset > p->high_watermark ||
+        does_not_go(b, part->row->conn) ||
         stands_in(view_node_by_id(b->view, b->config.node_id), req->rack_id))
         return -1;
     for (int32_t i = 0; i < p->view->replicas_n; i++) {
@@ -92,7 +93,8 @@ void fetch_begin_following(struct broker *b, struct fetch_part *part, const stru
     const struct wire_fetch_request *req = part->row->request;
     const struct view_partition *v = &t->view->partition[index];
     struct partition *p = t->partition[index];
-    if (b->view->level < VIEW_LEVEL_ONCE || v->leader < 0 || v->leader == b->config.node_id)
+    if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || v->leader < 0 ||
+        v->leader == b->config.node_id)
         return;
     if (p && p->role == ROLE_FOLLOWER) {
         part->partition = p;

@@ -48,7 +48,7 @@ static int16_t alter_check_group(const struct broker *b, struct request_row *row
                                  const char **message)
 {
     int16_t refused = access_refused_text(b, row, ACCESS_ALTER_CONFIGS, ACCESS_GROUP, id, message);
-    if (refused || b->view->level >= VIEW_LEVEL_ONCE)
+    if (refused || view_allows(b->view, FEATURE_GROUP_SETTINGS))
         return refused;
     *message = "group settings are available once every node of the cluster has been upgraded";
     return WIRE_E_INVALID_REQUEST;

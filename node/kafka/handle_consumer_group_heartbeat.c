@@ -32,7 +32,7 @@ static int16_t beat_refused(struct broker *b, struct request_row *row, const cha
     for (int32_t i = 0; !error && i < req->subscribed_topic_names_n; i++)
         error = access_refused_text(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC,
                                     req->subscribed_topic_names[i], why);
-    if (error || b->view->level >= VIEW_LEVEL_ONCE)
+    if (error || view_allows(b->view, FEATURE_CONSUMER_PROTOCOL))
         return error;
     /* An older node that took over the group would assign its partitions a second time. */
     *why = "the consumer group protocol is available once every node of the cluster has been "

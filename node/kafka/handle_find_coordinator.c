@@ -52,7 +52,7 @@ static struct found find_transaction(const struct broker *b, const struct reques
     if (!groups_id_valid(key, false))
         return (struct found){WIRE_E_INVALID_REQUEST, "a transactional id has 1 to 1024 bytes",
                               nowhere};
-    if (b->view->level >= VIEW_LEVEL_ONCE)
+    if (view_allows(b->view, FEATURE_TRANSACTIONS))
         return find_group(b, alive, key);
     if (row->work)
         return (struct found){WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, row->work, nowhere};
@@ -153,7 +153,7 @@ static void find_raised(struct broker *b, struct request_row *row, uint32_t part
                         const struct result *r)
 {
     (void)part;
-    if (b->view->level >= VIEW_LEVEL_ONCE) {
+    if (view_allows(b->view, FEATURE_TRANSACTIONS)) {
         find_make_topic(b, row);
         return;
     }
@@ -172,7 +172,7 @@ static void find_raised(struct broker *b, struct request_row *row, uint32_t part
 static void find_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_find_coordinator_request *req = row->request;
-    bool early = req->key_type == KEY_TRANSACTION && b->view->level < VIEW_LEVEL_ONCE;
+    bool early = req->key_type == KEY_TRANSACTION && !view_allows(b->view, FEATURE_TRANSACTIONS);
     bool may =
         (req->key_type == KEY_GROUP || req->key_type == KEY_TRANSACTION) && find_may_any(b, row);
     if (may && !early)

@@ -4,7 +4,7 @@
 
 int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)
 {
-    if (b->view->level < VIEW_LEVEL_ONCE) /* respond as an older node would */
+    if (!view_allows(b->view, FEATURE_TRANSACTIONS)) /* respond as an older node would */
         return WIRE_E_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
     if (refused)
@@ -24,7 +24,7 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .producer_id = producer_id,
                               .epoch = epoch,
                               .now = txn_now(b)};
-    if (b->view->level >= VIEW_LEVEL_ONCE)
+    if (view_allows(b->view, FEATURE_TRANSACTIONS))
         return error ? error : transactions_find(b, id, c);
     /* Another node, whose view already has the level, may have directed the client here. */
     struct coordinator *found;

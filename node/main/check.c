@@ -55,7 +55,6 @@ static void begin(struct judge *j)
     struct err err = {0};
     *j = (struct judge){.api = api_new(&config), .now_ms = clock_now_ms()};
     ASSERT(catalogue_open(&j->catalogue, &err) == 0);
-    catalogue_allow_access(j->catalogue, NULL, 0);
     catalogue_allow_level(j->catalogue, NULL, 0);
     begin_request(j, request_new(REQUEST_BOOTSTRAP));
     begin_request(j, request_new(REQUEST_LEVEL));
@@ -204,7 +203,6 @@ static void put_history(struct judge *j, struct api_response *r)
     struct check_history history;
     struct bytes body = {0};
     if (check_history_open(&history, j->against)) {
-        catalogue_allow_subjects(j->catalogue, true);
         /* A stand-in takes the place of the subject's latest version. */
         j->before.n--;
         bytes_add_str(&j->before, ",\"accept\":[\"breaks-schema\"]}");

@@ -27,7 +27,7 @@ static bool accepts_principal(struct node *n, const struct tlsproxy_client *g)
     if (g->principal.n <= CALLER_NAME_MAX)
         return true;
     const struct view *v = admin_view(n->admin);
-    bool accepted = v && v->level >= VIEW_LEVEL_THIRD;
+    bool accepted = v && view_allows(v, FEATURE_LONG_PRINCIPALS);
     if (v)
         view_unref(v);
     if (accepted)

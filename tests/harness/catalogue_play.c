@@ -46,7 +46,6 @@ void play_catalogue_open(struct world *w)
     bool changed;
     if (catalogue_open(&w->catalogue, &err))
         fail_msg("catalogue: %s", err.msg);
-    catalogue_allow_access(w->catalogue, NULL, 0);
     catalogue_set_controller(w->catalogue, 1);
     catalogue_allow_level(w->catalogue, &(int32_t){2}, w->options.older_node);
     struct request *r = request_new(REQUEST_BOOTSTRAP);

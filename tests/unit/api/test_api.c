@@ -22,7 +22,6 @@ struct world {
     uint64_t index;
     int64_t now_ms;
     uint64_t random;
-    const char *knows; /* what every node says on /healthz; NULL: nobody answers */
 };
 
 /* The last answer. */
@@ -118,29 +117,14 @@ static void take(struct answer *a, struct api_response *r)
         fail_msg("the answer is not JSON: %s: %s", err.msg, a->text);
 }
 
-/* The nodes answer what they know, and the call begins again. In other tests nobody answers:
- * test_cluster.c has nodes that do. */
+/* No other node responds here; test_cluster.c has nodes that do. */
 static void gather(struct world *w, struct api_outcome *out)
 {
-    struct api_field field[API_PASSED_FIELDS];
-    struct api_call call;
     struct bytes again = {0};
-    for (size_t i = 0; i < out->parts_n && w->knows; i++) {
-        out->part[i].status = 200;
-        bytes_add_str(&out->part[i].body, w->knows);
-    }
     const struct view *view = catalogue_view(w->catalogue);
     api_gathered(w->api, view, out->pending, &out->response, &again);
-    if (again.n) {
-        assert_true(api_call_decode(bytes_slice(&again), &call, field));
-        call.now_ms = w->now_ms += 15000; /* thousands of documents take their time */
-        call.controller = 1;
-        fill_random(w, call.random, sizeof call.random);
-        api_call(w->api, view, &call, out);
-        assert_int_equal(out->next, API_CATALOGUE);
-    }
+    assert_int_equal(again.n, 0);
     view_unref(view);
-    bytes_free(&again);
 }
 
 /* "If-Match: x" style extra fields are given as name, value pairs ended by NULL. */
@@ -510,61 +494,87 @@ static void test_openapi(void **state)
     mem_free(a);
 }
 
-/* An older program would end over the word: it waits until every node has said that it knows it. */
-static void test_optional_waits_for_all_nodes(void **state)
+#define POLICY(more) "{\"documents\":[{\"kind\":\"Policy\",\"name\":\"p\"," more "}]}"
+#define CONTRACT(value, more)                                                                      \
+    "{\"documents\":[{\"kind\":\"Team\",\"name\":\"t\"},{\"kind\":\"Topic\",\"name\":\"a\","       \
+    "\"team\":\"t\",\"type\":\"a.v1\",\"value\":{" value "}" more "}]}"
+#define ANY_JSON "\"format\":\"json\",\"schema\":true"
+#define PROTOBUF "\"format\":\"protobuf\",\"schema\":\"syntax = \\\"proto3\\\"; message M {}\""
+
+/* A use of each feature that release 0.2.0 has a word for, in the order of its /healthz. */
+static const struct {
+    const char *word, *request;
+} uses[] = {
+    {"governance.optional", POLICY("\"prefix\":\"x.\",\"governance\":\"optional\"")},
+    {"schema.metaschema",
+     CONTRACT(
+         "\"format\":\"json\",\"schema\":{\"$ref\":\"http://json-schema.org/draft-07/schema#\"}",
+         "")},
+    {"format.avro", CONTRACT("\"format\":\"avro\",\"schema\":{\"type\":\"long\"}", "")},
+    {"format.msgpack", POLICY("\"formats\":[\"msgpack\"]")},
+    {"format.protobuf", CONTRACT(PROTOBUF, "")},
+    {"mode.shadow", CONTRACT(ANY_JSON, ",\"mode\":\"shadow\"")},
+    {"mode.quarantine", CONTRACT(ANY_JSON, ",\"mode\":\"quarantine\"")},
+    {"key.schema", CONTRACT(ANY_JSON, ",\"key\":{\"format\":\"json\",\"schema\":true}")},
+    {"compatibility", CONTRACT(ANY_JSON ",\"compatibility\":\"FULL\"", "")},
+    {"value.framing", CONTRACT(ANY_JSON ",\"framing\":\"confluent\"", "")},
+    {"value.unknown_fields", CONTRACT(PROTOBUF ",\"unknown_fields\":\"accept\"", "")},
+    {"policy.proposals", POLICY("\"proposals\":\"review\"")},
+    {"policy.deletion", POLICY("\"deletion\":{\"grace\":\"1d\"}")},
+};
+enum { USES_N = sizeof uses / sizeof *uses };
+
+static void plan_all_uses(struct world *w, struct answer *a, int status, const char *text)
 {
+    for (size_t i = 0; i < USES_N; i++) {
+        call(w, a, "POST", "/v1/plan", uses[i].request);
+        expect(a, status, text);
+    }
+}
+
+static void test_a_new_feature_does_not_hold_back_older_ones(void **state)
+{
+    static const char newer[] = CONTRACT(ANY_JSON ",\"tombstones\":\"allow\"", "");
     struct world *w = *state;
     struct answer *a = MEM_NEW(struct answer);
-    static const char policy[] = "{\"prefix\":\"shop.\",\"governance\":\"optional\"}";
-    static const char set[] = "{\"documents\":[{\"kind\":\"Policy\",\"name\":\"p\","
-                              "\"prefix\":\"shop.\",\"governance\":\"optional\"}]}";
-    call(w, a, "PUT", "/v1/policies/p", policy);
-    expect(a, 409, "nodes.older");
-    expect(a, 409, "1 (does not respond)");
-    w->knows =
-        "{\"alive\":true,\"node\":1,\"version\":\"0.1.0\"}"; /* as the first release says it */
-    call(w, a, "POST", "/v1/apply", set);
-    expect(a, 409, "not confirmed for node 1. ");
-    call(w, a, "POST", "/v1/plan", set);
-    expect(a, 409, "nodes.older");
+    const int32_t node = 2;
+    catalogue_allow_level(w->catalogue, &node, 1); /* it runs 0.1.0 */
+    plan_all_uses(w, a, 409, "not confirmed for node 2");
+    call(w, a, "POST", "/v1/apply", uses[0].request);
+    expect(a, 409, "\\\"governance: optional\\\" needs every node");
     call(w, a, "GET", "/v1/policies/p", "");
     expect(a, 404, NULL);
 
-    call(w, a, "GET", "/healthz", "");
-    char *own = strdup(a->text);
-    w->knows = own;
-    call(w, a, "POST", "/v1/apply", set);
+    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0); /* it runs 0.2.0 */
+    plan_all_uses(w, a, 200, "\"violations\":[]");
+    call(w, a, "POST", "/v1/apply", newer);
+    expect(a, 409, "\\\"value.tombstones\\\" needs every node");
+    call(w, a, "POST", "/v1/apply", uses[0].request);
     expect(a, 200, "\"created\":1");
-    w->knows = NULL;
-    w->now_ms += 3600000;
-    call(w, a, "PUT", "/v1/policies/p", policy); /* it is there already: nobody is asked */
-    expect(a, 200, "\"optional\"");
-    free(own);
+
+    catalogue_allow_level(w->catalogue, &node, 1); /* it is down, but the level has been raised */
+    plan_all_uses(w, a, 200, "\"violations\":[]");
+    call(w, a, "POST", "/v1/apply", newer);
+    expect(a, 409, "nodes.older");
+
+    catalogue_allow_level(w->catalogue, NULL, 0);
+    call(w, a, "POST", "/v1/apply", newer);
+    expect(a, 200, "\"created\":2");
     json_free(&a->doc);
     mem_free(a);
 }
 
-/* The first release refuses such a schema, and ends when it stands in the catalogue. */
-static void test_metaschema_waits_for_all_nodes(void **state)
+/* A controller of release 0.2.0 requires all of these words from every node. */
+static void test_healthz_lists_the_words_of_0_2_0(void **state)
 {
-    struct world *w = *state;
     struct answer *a = MEM_NEW(struct answer);
-    static const char set[] =
-        "{\"documents\":[{\"kind\":\"Team\",\"name\":\"t\"},{\"kind\":\"Topic\",\"name\":"
-        "\"shop.schemas\",\"team\":\"t\",\"type\":\"shop.schema.v1\",\"value\":{\"format\":"
-        "\"json\",\"schema\":{\"$ref\":\"http://json-schema.org/draft-07/schema#\"}}}]}";
-    w->knows = "{\"alive\":true,\"node\":1,\"version\":\"0.1.0\"}";
-    call(w, a, "POST", "/v1/apply", set);
-    expect(a, 409, "a schema that refers to a metaschema of JSON Schema needs every node");
-    call(w, a, "GET", "/v1/topics/shop.schemas", "");
-    expect(a, 404, NULL);
-
-    call(w, a, "GET", "/healthz", "");
-    char *own = strdup(a->text);
-    w->knows = own;
-    call(w, a, "POST", "/v1/apply", set);
-    expect(a, 200, "\"created\":2");
-    free(own);
+    struct bytes words = {0};
+    for (size_t i = 0; i < USES_N; i++)
+        bytes_printf(&words, "%s\"%s\"", i ? "," : "\"knows\":[", uses[i].word);
+    bytes_add_str(&words, "]");
+    call(*state, a, "GET", "/healthz", "");
+    expect(a, 200, bytes_cstr(&words));
+    bytes_free(&words);
     json_free(&a->doc);
     mem_free(a);
 }
@@ -584,18 +594,15 @@ static void test_avro_waits_for_all_nodes(void **state)
         "\"schema\":{"
         "\"type\":\"record\",\"name\":\"Count\",\"fields\":[{\"name\":\"n\",\"type\":\"int\"}]},"
         "\"examples\":[{\"n\":1}]}}]}";
-    w->knows = "{\"knows\":[\"governance.optional\",\"schema.metaschema\"]}";
+    catalogue_allow_level(w->catalogue, &(int32_t){2}, 1);
     call(w, a, "POST", "/v1/apply", set);
     expect(a, 409, "\\\"format: avro\\\" needs every node");
     call(w, a, "PUT", "/v1/policies/p", "{\"formats\":[\"avro\"]}");
     expect(a, 409, "\\\"format: avro\\\" needs every node");
 
-    call(w, a, "GET", "/healthz", "");
-    char *own = strdup(a->text);
-    w->knows = own;
+    catalogue_allow_level(w->catalogue, NULL, 0);
     call(w, a, "POST", "/v1/apply", set);
     expect(a, 200, "\"created\":3");
-    free(own);
 
     call(w, a, "POST", "/v1/topics/shop.counts/explain", "{\"value_base64\":\"VA==\"}");
     expect(a, 200, "\"value\":{\"n\":42},\"accepted\":true");
@@ -622,8 +629,8 @@ int main(void)
         API_TEST(test_explain),
         API_TEST(test_validate),
         API_TEST(test_openapi),
-        API_TEST(test_optional_waits_for_all_nodes),
-        API_TEST(test_metaschema_waits_for_all_nodes),
+        API_TEST(test_a_new_feature_does_not_hold_back_older_ones),
+        API_TEST(test_healthz_lists_the_words_of_0_2_0),
         API_TEST(test_avro_waits_for_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

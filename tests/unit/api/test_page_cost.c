@@ -218,8 +218,6 @@ static struct world world_open(void)
     SHA256((const uint8_t *)"token", 5, config.token_sha256);
     assert_int_equal(catalogue_open(&w.catalogue, &err), 0);
     catalogue_allow_level(w.catalogue, NULL, 0);
-    catalogue_allow_access(w.catalogue, NULL, 0);
-    catalogue_allow_subjects(w.catalogue, true);
     w.api = api_new(&config);
     as_node(&w, request_new(REQUEST_BOOTSTRAP));
     struct request *r = request_new(REQUEST_NODE_REGISTER);

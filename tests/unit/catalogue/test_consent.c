@@ -72,8 +72,8 @@ static size_t waiting(struct world *w)
 static void open(struct world *w)
 {
     world_open(w);
-    catalogue_allow_access(w->a, NULL, 0);
-    catalogue_allow_access(w->b, NULL, 0);
+    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
     world_must(w,
                "[" MEMBERS("t", "ann") "," MEMBERS("u", "bob") "," APPROVAL "," BYTES_TOPIC(
                    "a.b", "") "," BYTES_TOPIC("free", "") "]",

@@ -184,8 +184,8 @@ static void test_older_nodes(void **state)
     struct world w;
     int32_t older = 7;
     world_open(&w);
-    catalogue_allow_access(w.a, &older, 1);
-    catalogue_allow_access(w.b, &older, 1);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, &older, 1);
+    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, &older, 1);
     struct result r = world_apply(&w, "[" ADMIN "]");
     assert_string_equal(r.reason, "nodes.older");
     assert_non_null(strstr(r.message, "node 7"));
@@ -193,8 +193,8 @@ static void test_older_nodes(void **state)
     r = switch_access(&w, true, "no-administrator");
     assert_string_equal(r.reason, "nodes.older");
     result_free(&r);
-    catalogue_allow_access(w.a, NULL, 0);
-    catalogue_allow_access(w.b, NULL, 0);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_allow_levels_to(w.b, VIEW_LEVEL_ONCE, NULL, 0);
     world_must(&w, "[" ADMIN "]", true);
     world_close(&w);
 }

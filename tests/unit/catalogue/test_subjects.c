@@ -275,10 +275,10 @@ static void test_older_nodes(void **state)
     (void)state;
     struct world w;
     world_open(&w);
-    catalogue_allow_subjects(w.a, false);
+    catalogue_allow_level(w.a, &(int32_t){2}, 1);
     must(&w, schema(&w, "a", "true"), "nodes.older", NULL);
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_subjects(w.a, true);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
     struct bytes before = {0}, after = {0};
     catalogue_snapshot(w.a, &before);
     must_register(&w, "a", "true", 1, 1);
@@ -464,8 +464,8 @@ static void test_adoption(void **state)
     struct world w;
     char doc[300];
     world_open(&w);
-    catalogue_allow_subjects(w.a, false);
-    catalogue_allow_subjects(w.b, false);
+    catalogue_allow_level(w.a, &(int32_t){2}, 1);
+    catalogue_allow_level(w.b, &(int32_t){2}, 1);
     contract(&w, "[" TEAM("t") "]");
     w.check = false;
     for (int i = 0; i < 60; i++)
@@ -476,7 +476,7 @@ static void test_adoption(void **state)
         }
     w.check = true;
     assert_false(catalogue_has_subjects(w.a));
-    catalogue_allow_subjects(w.a, true);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
     assert_true(catalogue_subjects_due(w.a));
     must(&w, schema(&w, "x", "true"), "registry.starting", NULL);
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":false");

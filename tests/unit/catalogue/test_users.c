@@ -31,8 +31,8 @@ static void done(struct result r, bool changed, const char *reason)
 static void open_newest(struct world *w)
 {
     world_open(w);
-    catalogue_allow_access(w->a, NULL, 0);
-    catalogue_allow_access(w->b, NULL, 0);
+    catalogue_allow_levels_to(w->a, VIEW_LEVEL_ONCE, NULL, 0);
+    catalogue_allow_levels_to(w->b, VIEW_LEVEL_ONCE, NULL, 0);
 }
 
 static void test_changes(void **state)
@@ -84,7 +84,7 @@ static void test_refused(void **state)
     ((struct request_credential *)(uintptr_t)r->credentials.item)->keys.iterations = 4095;
     done(world_do(&w, r), false, "iterations.invalid");
     int32_t older = 7;
-    catalogue_allow_access(w.a, &older, 1);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, &older, 1);
     done(world_do(&w, ask(&w, "ann", SCRAM_SHA_256, 1)), false, "nodes.older");
     world_close(&w);
 }

@@ -1,4 +1,5 @@
 /* Heartbeats as bytes: back as they were, and nothing that is damaged. */
+#include "catalogue/features.h"
 #include "placement/heartbeat.h"
 
 #include <setjmp.h>
@@ -61,6 +62,19 @@ static void test_heartbeat(void **state)
         check(&h);
 }
 
+/* Release 0.2.0 reads four separate flags where later releases read a level. */
+static void test_flags_of_0_2_0(void **state)
+{
+    (void)state;
+    struct heartbeat h = example();
+    for (h.level = 0; h.level <= VIEW_LEVEL_LAST; h.level++) {
+        struct bytes b = {0};
+        heartbeat_encode(&h, &b);
+        assert_int_equal(b.p[b.n - 8] >> 4, h.level ? 15 : 0);
+        bytes_free(&b);
+    }
+}
+
 static void test_answer(void **state)
 {
     (void)state;
@@ -101,6 +115,7 @@ static void test_clock(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_heartbeat),
+                                       cmocka_unit_test(test_flags_of_0_2_0),
                                        cmocka_unit_test(test_answer), cmocka_unit_test(test_clock)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,7 +76,7 @@ static int setup(void **state)
                                               .role = SLICE_LIT("voter"),
                                               .state = SLICE_LIT("active")};
     must(w, r);
-    catalogue_allow_subjects(w->catalogue, true);
+    catalogue_allow_levels_to(w->catalogue, VIEW_LEVEL_ONCE, NULL, 0);
     w->api = api_new(&config);
     *state = w;
     return 0;

@@ -1,0 +1,38 @@
+/* The feature gate for rolling upgrades. Anything that an older node could not read or would handle
+ * differently is a row of features.def, and waits until the cluster has reached the row's level. */
+#ifndef CATALOGUE_FEATURES_H
+#define CATALOGUE_FEATURES_H
+
+#include <stdbool.h>
+
+/* The controller raises the cluster level when all nodes have reported that they support it. */
+enum view_level {
+    VIEW_LEVEL_FIRST, /* release 0.1.0 */
+    VIEW_LEVEL_ONCE,  /* release 0.2.0 */
+    VIEW_LEVEL_THIRD, /* release 0.3.0 */
+    VIEW_LEVEL_LAST = VIEW_LEVEL_THIRD,
+};
+
+enum feature {
+#define FEATURE(name, level, word, description) FEATURE_##name,
+#include "catalogue/features.def"
+#undef FEATURE
+    FEATURES
+};
+
+struct feature_row {
+    enum view_level level;
+    const char *word; /* may be NULL */
+    const char *description;
+};
+
+const struct feature_row *feature_row(enum feature feature);
+/* FEATURES if no feature has this word. */
+enum feature feature_of_word(const char *word);
+
+struct view;
+
+/* Has the cluster reached the feature's level? Decisions use plan_needs instead. */
+bool view_allows(const struct view *v, enum feature feature);
+
+#endif
