@@ -73,11 +73,4 @@ enum archive_piece {
 /* Replaces *body with the next request. Each may be repeated. */
 enum archive_piece archive_next(struct archive *a, struct bytes *body);
 
-/* Restores the selection into an empty catalogue in memory, with this setting of governance and
- * enough nodes. Calls `tell` with the response to each piece. *out is the resulting view, for
- * view_unref. Fails if a request is rejected. */
-int archive_try(struct archive *a, const struct archive_selection *s, enum governance governance,
-                void (*tell)(void *arg, struct slice response), void *arg, const struct view **out,
-                struct err *err);
-
 #endif

@@ -3,10 +3,11 @@
  *   decide(request) -> facts + result     on the controller, over what it has applied
  *   apply(facts)    -> new state          on every node, in Raft's order
  *
- * Facts are rows with the version each expects; a fact that does not fit makes the whole entry a
- * no-op with its result (docs/decisions/0004). Pure: no file, no clock, no randomness of its own.
- * The relational schema, catalogue/schema.sql.h, is the documentation of the model. One owner
- * thread; the views that it publishes may be used by any. */
+ * This module applies; controlplane/decide decides. Facts are rows with the version each expects; a
+ * fact that does not fit makes the whole entry a no-op with its result (docs/decisions/0004). Pure:
+ * no file, no clock, no randomness of its own. The relational schema, catalogue/schema.sql.h, is
+ * the documentation of the model. One owner thread; the views that it publishes may be used by any.
+ */
 #ifndef CATALOGUE_CATALOGUE_H
 #define CATALOGUE_CATALOGUE_H
 
@@ -62,7 +63,7 @@ bool catalogue_apply_more(struct catalogue *c, size_t work, struct result *out,
 bool catalogue_is_applying(const struct catalogue *c);
 
 /* The change of which the log has brought parts but not the end; 0: none. A controller that is not
- * at work on it gives it up, by the entry of catalogue_drop. */
+ * at work on it gives it up, by the entry of decide_drop_staged. */
 uint64_t catalogue_staged(const struct catalogue *c);
 /* Was there a change when every node could take parts? Then no older one is silent. */
 bool catalogue_had_parts(struct catalogue *c);

@@ -11,13 +11,10 @@
 
 struct catalogue;
 struct part_groups;
-struct plan;
 
 struct part_groups *part_groups_make(struct catalogue *c);
 struct part_groups *part_groups_ref(struct part_groups *p); /* NULL is allowed, here and below */
 void part_groups_unref(struct part_groups *p);
 const struct view_group *part_groups_list(const struct part_groups *p, size_t *n);
-
-void decide_group_settings(struct plan *p);
 
 #endif

@@ -1,4 +1,4 @@
-/* Named tokens in the catalogue: their part of a view, and the decision functions. Internal. */
+/* Named tokens in the catalogue: their part of a view. Internal. */
 #ifndef CATALOGUE_PART_TOKENS_H
 #define CATALOGUE_PART_TOKENS_H
 
@@ -6,7 +6,6 @@
 
 struct catalogue;
 struct part_tokens;
-struct plan;
 struct touched_keys;
 
 /* Reads only the rows of these names; with old NULL, all rows. */
@@ -15,8 +14,5 @@ struct part_tokens *part_tokens_change(struct catalogue *c, const struct part_to
 struct part_tokens *part_tokens_ref(struct part_tokens *p); /* NULL is allowed, here and below */
 void part_tokens_unref(struct part_tokens *p);
 const struct view_token *part_tokens_list(const struct part_tokens *p, size_t *n);
-
-void decide_token_add(struct plan *p);
-void decide_token_revoke(struct plan *p);
 
 #endif

@@ -33,13 +33,7 @@ struct view_secrets {
 enum { SECRETS_BYTES = 32 };
 
 struct catalogue;
-struct plan;
 
 void secrets_view(struct catalogue *c, struct view_secrets *out);
-/* Returns true if no rotation of the authority is in progress; otherwise reports that in the
- * result. */
-bool authority_stands(struct plan *p);
-void decide_admin_token(struct plan *p);
-void decide_authority(struct plan *p);
 
 #endif

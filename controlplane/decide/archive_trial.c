@@ -1,9 +1,10 @@
 /* A trial restore into an in-memory catalogue. It uses the same requests, decided and applied by
  * the same code, as a restore into a cluster. */
-#include "catalogue/archive_units.h"
-#include "decide/decide.h"
+#include "decide/archive_trial.h"
 
 #include "base/codec.h"
+#include "catalogue/archive_units.h"
+#include "decide/decide.h"
 #include "decide/decide_restore.h"
 
 struct trial {
@@ -28,12 +29,12 @@ static int trial_do(struct trial *t, struct request *r, struct bytes *response, 
 {
     struct bytes entry = {0};
     struct result result;
-    struct decision *d = catalogue_decide_begin(t->c, r, CATALOGUE_PART_BYTES, &result);
-    while (catalogue_decide_more(d, SIZE_MAX))
+    struct decision *d = decision_begin(t->c, r, CATALOGUE_PART_BYTES, &result);
+    while (decision_more(d, SIZE_MAX))
         ;
-    while (catalogue_decide_entry(d, &entry))
+    while (decision_entry(d, &entry))
         catalogue_apply(t->c, ++t->index, bytes_slice(&entry), NULL, NULL, NULL);
-    catalogue_decide_end(d);
+    decision_end(d);
     if (entry.n) {
         result_free(&result);
         catalogue_apply(t->c, ++t->index, bytes_slice(&entry), NULL, &result, NULL);

@@ -4,9 +4,6 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/group_settings.h"
-#include "catalogue/part_tokens.h"
-#include "catalogue/secrets.h"
 #include "decide/decide_cut.h"
 #include "decide/decide_damage.h"
 #include "decide/decide_groups.h"
@@ -118,8 +115,8 @@ struct decision {
     size_t part;
 };
 
-struct decision *catalogue_decide_begin(struct catalogue *c, const struct request *r,
-                                        size_t part_bytes, struct result *out)
+struct decision *decision_begin(struct catalogue *c, const struct request *r, size_t part_bytes,
+                                struct result *out)
 {
     struct decision *d = MEM_NEW(struct decision);
     *out = (struct result){
@@ -131,7 +128,7 @@ struct decision *catalogue_decide_begin(struct catalogue *c, const struct reques
     return d;
 }
 
-bool catalogue_decide_more(struct decision *d, size_t work)
+bool decision_more(struct decision *d, size_t work)
 {
     struct plan *p = &d->p;
     if (d->decided)
@@ -153,16 +150,16 @@ bool catalogue_decide_more(struct decision *d, size_t work)
     return false;
 }
 
-bool catalogue_decide_staged(const struct decision *d)
+bool decision_staged(const struct decision *d)
 {
     return d->p.staged && d->last.n;
 }
 
-bool catalogue_decide_entry(struct decision *d, struct bytes *entry)
+bool decision_entry(struct decision *d, struct bytes *entry)
 {
     struct plan *p = &d->p;
     bytes_clear(entry);
-    if (catalogue_decide_staged(d) && d->part < p->facts.cuts_n) {
+    if (decision_staged(d) && d->part < p->facts.cuts_n) {
         facts_encode_part(p->staged, d->part++, &p->facts, entry);
         return true;
     }
@@ -172,7 +169,7 @@ bool catalogue_decide_entry(struct decision *d, struct bytes *entry)
     return false;
 }
 
-void catalogue_decide_end(struct decision *d)
+void decision_end(struct decision *d)
 {
     if (!d)
         return;
@@ -181,17 +178,17 @@ void catalogue_decide_end(struct decision *d)
     mem_free(d);
 }
 
-void catalogue_drop(uint64_t staged, struct bytes *entry)
+void decide_drop_staged(uint64_t staged, struct bytes *entry)
 {
     facts_encode_drop(staged, entry);
 }
 
-void catalogue_decide(struct catalogue *c, const struct request *r, struct bytes *facts,
-                      struct result *out)
+void decide_request(struct catalogue *c, const struct request *r, struct bytes *facts,
+                    struct result *out)
 {
-    struct decision *d = catalogue_decide_begin(c, r, 0, out);
-    while (catalogue_decide_more(d, SIZE_MAX))
+    struct decision *d = decision_begin(c, r, 0, out);
+    while (decision_more(d, SIZE_MAX))
         ;
-    catalogue_decide_entry(d, facts);
-    catalogue_decide_end(d);
+    decision_entry(d, facts);
+    decision_end(d);
 }

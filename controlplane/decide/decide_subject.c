@@ -169,8 +169,7 @@ static bool is_ready(struct plan *p)
 {
     if (!catalogue_has_subjects(p->c) && !plan_needs(p, FEATURE_REGISTRY))
         return false;
-    if (p->r->subject->change == SUBJECT_ADOPT ||
-        (!catalogue_subjects_due(p->c) && registry_is_on(p)))
+    if (p->r->subject->change == SUBJECT_ADOPT || (!decide_subjects_due(p->c) && registry_is_on(p)))
         return true;
     outcome_set(p->out, ERR_UNAVAILABLE, "registry.starting",
                 "the contracts' schemas are being added to the registry: try again");

@@ -50,7 +50,7 @@ static bool token_ok(struct plan *p)
     const struct request *r = p->r;
     enum access_role role;
     char why[128];
-    if (!catalogue_name_ok(r->name, why) || r->name.n > CALLER_TOKEN_MAX)
+    if (!plan_name_ok(r->name, why) || r->name.n > CALLER_TOKEN_MAX)
         return refuse(p, "a token's name has 1 to 63 of the characters A-Z a-z 0-9 . _ -");
     if (!caller_name_ok(setting(r, TOKEN_SET_PRINCIPAL)))
         return refuse(p, "the token's principal is not a valid name");

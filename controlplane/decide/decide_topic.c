@@ -34,7 +34,7 @@ static void check_references(struct plan *p, int index, const struct contract *k
 static void check_name(struct plan *p, int index, struct slice name)
 {
     char why[128];
-    if (!catalogue_name_ok(name, why)) {
+    if (!plan_name_ok(name, why)) {
         plan_violation(p, index, "name.invalid", "/name", "%s", why);
         return;
     }

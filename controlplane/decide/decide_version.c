@@ -21,7 +21,7 @@ static bool has_contracts(const struct view *v)
     return false;
 }
 
-bool catalogue_subjects_due(struct catalogue *c)
+bool decide_subjects_due(struct catalogue *c)
 {
     return catalogue_supports(c, FEATURE_REGISTRY) && !c->applying &&
            meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));

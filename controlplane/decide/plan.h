@@ -168,7 +168,7 @@ bool node_get(struct plan *p, int32_t id, struct row *out);
 void node_target(struct plan *p, int32_t id);
 bool node_ok(struct plan *p, const struct view_node *n);
 void node_addresses(struct row *r, const struct view_node *n);
-/* request.node takes this number over. */
+/* The joining node takes this ID. */
 void node_joins(struct plan *p, int32_t id);
 /* A first voter that has not started yet: its row, with no incarnation and no broker epoch. */
 void node_awaited(struct plan *p, const struct view_node *n);
@@ -177,6 +177,14 @@ size_t tokens_sweep(struct plan *p, int32_t node);
 void decide_bootstrap(struct plan *p);
 void decide_subject(struct plan *p);
 void decide_credentials(struct plan *p);
+void decide_group_settings(struct plan *p);
+void decide_token_add(struct plan *p);
+void decide_token_revoke(struct plan *p);
+void decide_admin_token(struct plan *p);
+void decide_authority(struct plan *p);
+/* Returns true if no rotation of the authority is in progress; otherwise reports that in the
+ * result. */
+bool authority_stands(struct plan *p);
 
 /* decide_version.c: the number of a contract's schema; what the registry has of it. part: its text.
  */
@@ -212,7 +220,7 @@ void plan_producer_delete(struct plan *p, const struct view_document *d);
 void plan_document_delete(struct plan *p, int index, const struct view_document *d);
 
 /* Shared by the contract's and Kafka's ways to a topic. */
-bool catalogue_name_ok(struct slice name, char why[128]);
+bool plan_name_ok(struct slice name, char why[128]);
 /* The topic is the cluster's own: false, and the result says so. */
 bool topic_not_internal(struct plan *p, struct slice name);
 /* Name of a living topic that differs from `name` only in '.' and '_', or NULL slice. */

@@ -225,7 +225,7 @@ static bool name_is_free(struct plan *p, struct slice name)
     if (!name.p)
         outcome_set(p->out, ERR_INVALID, "name.invalid",
                     "the group's name is too long: its retry topic names would exceed 249 bytes");
-    else if (!catalogue_name_ok(name, why))
+    else if (!plan_name_ok(name, why))
         outcome_set(p->out, ERR_INVALID, "name.invalid", "%s", why);
     else if (soft_delete_says(p, other))
         outcome_set(p->out, ERR_DENIED, "topic.governed", "%s", soft_delete_says(p, other));

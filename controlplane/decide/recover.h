@@ -50,7 +50,7 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
 /* Decides and applies the recovery, as entries that follow the last one applied. `request`
  * supplies the principal, reason and time. The audit record is appended to *audit_line.
  * Afterwards the catalogue may be used only to write a snapshot. */
-int catalogue_recover(struct catalogue *c, const struct recovery *r, struct request *request,
+int recover_catalogue(struct catalogue *c, const struct recovery *r, struct request *request,
                       struct bytes *audit_line, struct err *err);
 
 #endif

@@ -331,7 +331,7 @@ bool restore_tombstone(struct restoring *x, struct row *r)
     struct topic_id id;
     char why[128];
     if (r->cell[DELETED_ID].b.n != TOPIC_ID_BYTES || r->cell[DELETED_VERSION].i < 0 ||
-        r->cell[DELETED_VERSION].i > INT32_MAX || !catalogue_name_ok(r->cell[DELETED_NAME].b, why))
+        r->cell[DELETED_VERSION].i > INT32_MAX || !plan_name_ok(r->cell[DELETED_NAME].b, why))
         return false;
     memcpy(id.bytes, r->cell[DELETED_ID].b.p, sizeof id.bytes);
     if (x->fresh && !restoring_has(x, r) && !view_topic_by_id(x->p->v, &id))

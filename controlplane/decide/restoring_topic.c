@@ -335,8 +335,8 @@ bool restore_topic(struct restoring *x, struct row *r)
     struct row now = *r;
     int64_t least = 0;
     char invalid[128];
-    if (!catalogue_name_ok(t.name, invalid) || x->added[TABLE_META] ||
-        r->cell[TOPIC_VERSION].i < 1 || r->cell[TOPIC_VERSION].i > INT32_MAX ||
+    if (!plan_name_ok(t.name, invalid) || x->added[TABLE_META] || r->cell[TOPIC_VERSION].i < 1 ||
+        r->cell[TOPIC_VERSION].i > INT32_MAX ||
         !read_count(x, "partitions", CATALOGUE_TOPIC_PARTITIONS_MAX, &t.partitions) ||
         !read_count(x, "replicas", CATALOGUE_REPLICAS_MAX, &t.replicas))
         return false;

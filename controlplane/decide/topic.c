@@ -31,7 +31,7 @@ static bool name_reserved(struct slice name)
     return true;
 }
 
-bool catalogue_name_ok(struct slice name, char why[128])
+bool plan_name_ok(struct slice name, char why[128])
 {
     if (name.n == 0 || name.n > 249) {
         snprintf(why, 128, "a topic name must have 1 to 249 characters, not %zu", name.n);

@@ -23,7 +23,7 @@ enum large_decision_state large_decision_state(const struct member *m)
 
 static void end_decision(struct slow *s)
 {
-    catalogue_decide_end(s->decision);
+    decision_end(s->decision);
     s->decision = NULL;
 }
 
@@ -49,7 +49,7 @@ struct ask *large_decision_take(struct member *m, struct bytes *entry)
 static void send_next(struct member *m)
 {
     struct slow *s = m->slow;
-    if (!catalogue_decide_entry(s->decision, &s->entry)) {
+    if (!decision_entry(s->decision, &s->entry)) {
         end_decision(s);
         s->state = s->entry.n ? SLOW_WAITS : SLOW_ENDED;
         return;
@@ -62,7 +62,7 @@ static void send_next(struct member *m)
 
 void large_decision_piece(struct member *m)
 {
-    if (!catalogue_decide_more(m->slow->decision, MEMBER_PIECE))
+    if (!decision_more(m->slow->decision, MEMBER_PIECE))
         send_next(m);
 }
 
@@ -86,9 +86,9 @@ bool large_decision_proposed(struct member *m, const struct member_event *ev)
 
 bool large_decision_begin(struct member *m, struct ask *a, struct decision *d, struct bytes *entry)
 {
-    if (!catalogue_decide_more(d, MEMBER_PIECE) && !catalogue_decide_staged(d)) {
-        catalogue_decide_entry(d, entry);
-        catalogue_decide_end(d);
+    if (!decision_more(d, MEMBER_PIECE) && !decision_staged(d)) {
+        decision_entry(d, entry);
+        decision_end(d);
         return false;
     }
     m->slow = MEM_NEW(struct slow);
@@ -103,5 +103,5 @@ void large_decision_drop_parts(struct member *m)
         return;
     struct member_effect *e = do_put(m, MEMBER_DO_PROPOSE);
     m->dropping = e->id = who_next_id(m);
-    catalogue_drop(staged, &e->body);
+    decide_drop_staged(staged, &e->body);
 }

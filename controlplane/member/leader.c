@@ -301,7 +301,7 @@ static void adopt(struct member *m)
     if (l->adopting || !m->controller || member_is_applying(m) || m->now.boot_ms < l->adopt_ms)
         return;
     l->adopt_ms = m->now.boot_ms + ADOPT_LOOK_MS;
-    if (!catalogue_subjects_due(m->catalogue))
+    if (!decide_subjects_due(m->catalogue))
         return;
     struct request *r = request_new(REQUEST_SUBJECT);
     r->principal = SLICE_LIT("controller");
@@ -317,7 +317,7 @@ void leader_adopted(struct member *m, const struct result *r)
     if (r->code == ERR_OK)
         m->leader->adopt_ms = 0; /* there may be more */
     if (r->code == ERR_OK && m->controller && !member_is_applying(m) &&
-        !catalogue_subjects_due(m->catalogue))
+        !decide_subjects_due(m->catalogue))
         log_event(LOG_INFO, "main", "the schemas of all contracts are in the schema registry",
                   LOG_I("subjects", view_subjects_n(m->view)));
 }

@@ -209,8 +209,7 @@ static void decide(struct member *m, const struct report *report)
         return;
     }
     set_facts(m, report);
-    struct decision *d =
-        catalogue_decide_begin(m->catalogue, a->request, part_bytes(m), &a->result);
+    struct decision *d = decision_begin(m->catalogue, a->request, part_bytes(m), &a->result);
     bool slow = large_decision_begin(m, a, d, &m->facts);
     catalogue_set_report(m->catalogue, NULL);
     if (slow)

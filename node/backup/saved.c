@@ -1,6 +1,7 @@
 #include "backup/saved.h"
 
 #include "base/mem.h"
+#include "decide/archive_trial.h"
 
 enum { MISSING_TOLD_MAX = 20 };
 

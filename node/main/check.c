@@ -28,7 +28,7 @@ struct judge {
 static void decide(struct judge *j, struct request *r, struct result *out)
 {
     struct bytes facts = {0};
-    catalogue_decide(j->catalogue, r, &facts, out);
+    decide_request(j->catalogue, r, &facts, out);
     if (facts.n > 0) {
         struct bytes line = {0};
         result_free(out);

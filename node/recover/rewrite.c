@@ -30,7 +30,7 @@ static int decide(struct remains *r, const struct recovery *plan, const char *re
     request->reason = reason ? slice_str(reason) : SLICE_NULL;
     request->now_ms = thread_wall_ms();
     randombytes_buf(request->random, sizeof request->random);
-    int rc = catalogue_recover(r->catalogue, plan, request, &r->audit, err);
+    int rc = recover_catalogue(r->catalogue, plan, request, &r->audit, err);
     if (!rc && r->audit.p[r->audit.n - 1] != '\n')
         bytes_add_u8(&r->audit, '\n');
     request_free(request);

@@ -112,7 +112,7 @@ static const struct view *make_view(struct catalogue **c)
                                                       .raft_id = 1};
         }
         facts.n = 0;
-        catalogue_decide(*c, q, &facts, &r);
+        decide_request(*c, q, &facts, &r);
         if (facts.n)
             catalogue_apply(*c, i + 1, bytes_slice(&facts), q, &r, &audit);
         if (r.code != ERR_OK) {

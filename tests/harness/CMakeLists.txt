@@ -15,7 +15,7 @@ add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_cl
 target_sources(cluster_sim PRIVATE cluster_consumer.c cluster_invariants.c)
 writ_link(cluster_sim USES harness kafka broker member placement replica decide catalogue policy sign LIBS libsodium)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
-        replica_leader_propose replica_leader_raise_start catalogue_decide_begin catalogue_decide_entry controller_enforced
+        replica_leader_propose replica_leader_raise_start decision_begin decision_entry controller_enforced
         lease_end_ms requests_leadership lease_enforced ask_in_force feed_restored
         controller_new group_shard_load group_shard_committed rebuild_replicated rebuild_producers rebuild_truncated rebuild_start_moved
         quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset plog_truncate

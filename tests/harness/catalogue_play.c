@@ -22,7 +22,7 @@ static struct result *play_now(struct world *w, struct request *r, bool *changed
     struct result *out = MEM_NEW(struct result);
     play_random(w, r);
     uint64_t before = catalogue_version(w->catalogue);
-    catalogue_decide(w->catalogue, r, &facts, out);
+    decide_request(w->catalogue, r, &facts, out);
     if (facts.n) {
         result_free(out);
         memset(out, 0, sizeof *out);

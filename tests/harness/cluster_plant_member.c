@@ -39,7 +39,7 @@ static bool looks_older(const struct view *v, const struct request *r)
 
 static bool older; /* the one that is decided now */
 
-WRAPPED(struct decision *, catalogue_decide_begin, struct catalogue *c, const struct request *r,
+WRAPPED(struct decision *, decision_begin, struct catalogue *c, const struct request *r,
         size_t part_bytes, struct result *out)
 {
     const struct view *v = catalogue_view(c);
@@ -53,12 +53,12 @@ WRAPPED(struct decision *, catalogue_decide_begin, struct catalogue *c, const st
     }
     older = looks_older(v, r);
     view_unref(v);
-    return __real_catalogue_decide_begin(c, r, in_parts ? 1u + r->random[41] : part_bytes, out);
+    return __real_decision_begin(c, r, in_parts ? 1u + r->random[41] : part_bytes, out);
 }
 
-WRAPPED(bool, catalogue_decide_entry, struct decision *d, struct bytes *entry)
+WRAPPED(bool, decision_entry, struct decision *d, struct bytes *entry)
 {
-    bool more = __real_catalogue_decide_entry(d, entry);
+    bool more = __real_decision_entry(d, entry);
     ASSERT(!older || !entry->n);
     return more;
 }

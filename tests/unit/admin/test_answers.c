@@ -31,7 +31,7 @@ static void change(struct catalogue *c, uint64_t index, struct request *r)
     r->now_ms = 1790000000000;
     r->principal = SLICE_LIT("node");
     memset(r->random, (int)index, sizeof r->random);
-    catalogue_decide(c, r, &facts, &result);
+    decide_request(c, r, &facts, &result);
     if (result.code)
         fail_msg("%s", result.message);
     result_free(&result);

@@ -43,7 +43,7 @@ static void fill_random(struct world *w, uint8_t *p, size_t n)
 static void settle(struct world *w, const struct request *r, struct result *result)
 {
     struct bytes facts = {0}, audit = {0};
-    catalogue_decide(w->catalogue, r, &facts, result);
+    decide_request(w->catalogue, r, &facts, result);
     if (facts.n) {
         result_free(result);
         memset(result, 0, sizeof *result);

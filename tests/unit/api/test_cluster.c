@@ -68,7 +68,7 @@ static void settle(struct world *w, struct request *r, uint64_t index)
     r->now_ms = 1790000000000;
     r->principal = SLICE_LIT("test");
     memset(r->random, (int)index, sizeof r->random);
-    catalogue_decide(w->catalogue, r, &facts, &result);
+    decide_request(w->catalogue, r, &facts, &result);
     if (result.code)
         fail_msg("%s", result.message);
     result_free(&result);

@@ -48,7 +48,7 @@ struct world {
 static void settle(struct world *w, struct request *r, struct result *result)
 {
     struct bytes facts = {0}, audit = {0};
-    catalogue_decide(w->catalogue, r, &facts, result);
+    decide_request(w->catalogue, r, &facts, result);
     if (facts.n) {
         result_free(result);
         *result = (struct result){0};

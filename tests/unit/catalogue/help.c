@@ -90,7 +90,7 @@ static void check_report(struct world *w, const struct request *r, struct slice 
     bool documents = r->kind == REQUEST_APPLY || r->kind == REQUEST_DELETE;
     if (!documents || w->part_bytes || catalogue_wants_report(w->a, r))
         return;
-    catalogue_decide(w->b, r, &other, &out);
+    decide_request(w->b, r, &other, &out);
     assert_true(slice_eq(facts, bytes_slice(&other)));
     result_free(&out);
     bytes_free(&other);
@@ -100,10 +100,10 @@ static void check_report(struct world *w, const struct request *r, struct slice 
 static void decide(struct world *w, const struct request *r, struct bytes *facts,
                    struct result *out)
 {
-    struct decision *d = catalogue_decide_begin(w->a, r, w->part_bytes, out);
-    while (catalogue_decide_more(d, w->part_bytes ? 2 : SIZE_MAX))
+    struct decision *d = decision_begin(w->a, r, w->part_bytes, out);
+    while (decision_more(d, w->part_bytes ? 2 : SIZE_MAX))
         ;
-    while (catalogue_decide_entry(d, facts)) {
+    while (decision_entry(d, facts)) {
         struct result part;
         keep(w, bytes_slice(facts));
         apply_both(w, bytes_slice(facts), r, &part);
@@ -112,7 +112,7 @@ static void decide(struct world *w, const struct request *r, struct bytes *facts
         assert_true(catalogue_staged(w->a) && catalogue_staged(w->a) == catalogue_staged(w->b));
         result_free(&part);
     }
-    catalogue_decide_end(d);
+    decision_end(d);
 }
 
 struct result world_do(struct world *w, struct request *r)

@@ -20,7 +20,7 @@ static void run(struct world *w, struct request *r)
 {
     struct result out = world_do(w, r);
     result_free(&out);
-    while (catalogue_subjects_due(w->a)) { /* as the controller does */
+    while (decide_subjects_due(w->a)) { /* as the controller does */
         r = world_request(w, REQUEST_SUBJECT);
         r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
         r->subject->change = SUBJECT_ADOPT;

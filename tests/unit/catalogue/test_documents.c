@@ -347,9 +347,9 @@ static void test_condition_until_the_entry(void **state)
         q->if_version = catalogue_version(w.a);
         struct bytes facts = {0}, between = {0};
         struct result out;
-        catalogue_decide(w.a, q, &facts, &out);
+        decide_request(w.a, q, &facts, &out);
         result_free(&out);
-        catalogue_decide(w.a, other, &between, &out);
+        decide_request(w.a, other, &between, &out);
         result_free(&out);
         catalogue_apply(w.a, 100, bytes_slice(&between), other, &out, NULL);
         assert_int_equal(out.code, ERR_OK);
@@ -538,7 +538,7 @@ static void test_moved(void **state)
     struct bytes facts[2] = {{0}, {0}};
     struct result out;
     for (int i = 0; i < 2; i++) {
-        catalogue_decide(w.a, q[i], &facts[i], &out);
+        decide_request(w.a, q[i], &facts[i], &out);
         assert_int_equal(out.code, ERR_OK);
         assert_true(facts[i].n > 0);
         result_free(&out);

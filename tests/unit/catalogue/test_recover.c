@@ -39,7 +39,7 @@ static void recover(struct world *w, const struct recovery *r)
 {
     struct bytes line = {0}, image = {0};
     struct request *request = world_request(w, REQUEST_RECOVER);
-    assert_int_equal(catalogue_recover(w->a, r, request, &line, NULL), 0);
+    assert_int_equal(recover_catalogue(w->a, r, request, &line, NULL), 0);
     assert_non_null(strstr(bytes_cstr(&line), "cluster.recover"));
     catalogue_snapshot(w->a, &image);
     assert_int_equal(catalogue_restore(w->a, bytes_slice(&image), NULL), 0);

@@ -28,13 +28,13 @@ static struct parts cut(struct world *w, struct request *r, size_t part_bytes)
 {
     struct parts p = {0};
     struct result out;
-    struct decision *d = catalogue_decide_begin(w->a, r, part_bytes, &out);
-    while (catalogue_decide_more(d, 1)) {
+    struct decision *d = decision_begin(w->a, r, part_bytes, &out);
+    while (decision_more(d, 1)) {
     }
     assert_int_equal(out.code, ERR_OK);
-    while (catalogue_decide_entry(d, &p.entry[p.n++]))
+    while (decision_entry(d, &p.entry[p.n++]))
         assert_true(p.n < PARTS_MAX);
-    catalogue_decide_end(d);
+    decision_end(d);
     result_free(&out);
     return p;
 }
@@ -136,7 +136,7 @@ static void test_given_up(void **state)
     struct parts p = cut(&w, r, 300), q = cut(&w, other, 300);
     catalogue_snapshot(w.a, &image_before);
     take_parts(&w, w.a, &p, 0, p.n - 1);
-    catalogue_drop(catalogue_staged(w.a), &drop);
+    decide_drop_staged(catalogue_staged(w.a), &drop);
     take_parts(&w, w.a, &(struct parts){.entry = {drop}, .n = 1}, 0, 1);
     assert_int_equal(catalogue_staged(w.a), 0);
     catalogue_snapshot(w.a, &image);
@@ -175,7 +175,7 @@ static void test_nodes_move(void **state)
     struct result out;
     struct bytes facts = {0};
     fence->node.id = 1;
-    catalogue_decide(w.a, fence, &facts, &out);
+    decide_request(w.a, fence, &facts, &out);
     result_free(&out);
     out = apply(&w, w.a, &facts);
     assert_true(out.changed);
@@ -266,20 +266,20 @@ static void test_pause(void **state)
     struct request *r = many(&w);
     struct watch decide = {.what = "decided", .from = cpu_ms()}, cutting = {.what = "cut"},
                  applying = {.what = "applied"};
-    struct decision *d = catalogue_decide_begin(w.a, r, CATALOGUE_PART_BYTES, &out);
+    struct decision *d = decision_begin(w.a, r, CATALOGUE_PART_BYTES, &out);
     lap(&decide);
-    while (catalogue_decide_more(d, STEP))
+    while (decision_more(d, STEP))
         lap(&decide);
     lap(&decide);
     assert_int_equal(out.code, ERR_OK);
     for (bool more = true; more;) {
         cutting.from = cpu_ms();
-        more = catalogue_decide_entry(d, &entry);
+        more = decision_entry(d, &entry);
         lap(&cutting);
         assert_true(entry.n > 0 && entry.n < CATALOGUE_ENTRY_MAX_BYTES);
         watch_apply(w.a, &entry, &applying);
     }
-    catalogue_decide_end(d);
+    decision_end(d);
     const struct view *v = catalogue_view(w.a);
     assert_int_equal(v->topics_n, MANY);
     view_unref(v);

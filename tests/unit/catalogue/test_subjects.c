@@ -477,14 +477,14 @@ static void test_adoption(void **state)
     w.check = true;
     assert_false(catalogue_has_subjects(w.a));
     catalogue_allow_levels_to(w.a, VIEW_LEVEL_ONCE, NULL, 0);
-    assert_true(catalogue_subjects_due(w.a));
+    assert_true(decide_subjects_due(w.a));
     must(&w, schema(&w, "x", "true"), "registry.starting", NULL);
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":false");
     /* Meanwhile contracts change: before their turn, and after it. */
     contract(&w, "[" JSON_TOPIC("t1", "{\"minProperties\":2}", "") "]");
     contract(&w, "[" JSON_TOPIC("t9", "{\"minProperties\":2}", "") "]");
     must(&w, ask(&w, SUBJECT_ADOPT, ""), NULL, "\"complete\":true");
-    assert_false(catalogue_subjects_due(w.a));
+    assert_false(decide_subjects_due(w.a));
     expect(&w, "t0-value", "1=1 2=2 3=1");
     expect(&w, "t1-value", "1=1 2=2 3=3");
     expect(&w, "t9-value", "1=1 2=2 3=10 4=3");

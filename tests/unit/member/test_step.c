@@ -345,11 +345,11 @@ static void test_parts_that_cannot_be_dropped_yet(void **state)
     struct result out = {0};
     struct bytes part = {0};
     r->principal = SLICE_LIT("olga");
-    struct decision *d = catalogue_decide_begin(member_catalogue(member), r, 1, &out);
-    while (catalogue_decide_more(d, SIZE_MAX))
+    struct decision *d = decision_begin(member_catalogue(member), r, 1, &out);
+    while (decision_more(d, SIZE_MAX))
         ;
-    assert_true(catalogue_decide_entry(d, &part));
-    catalogue_decide_end(d);
+    assert_true(decision_entry(d, &part));
+    decision_end(d);
     result_free(&out);
     request_free(r);
     raft = REFUSES;

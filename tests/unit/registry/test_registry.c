@@ -41,7 +41,7 @@ static void settle(struct world *w, struct request *r, struct result *result)
     memset(r->random, ++w->random, sizeof r->random);
     if (!r->principal.p)
         r->principal = SLICE_LIT("node");
-    catalogue_decide(w->catalogue, r, &facts, result);
+    decide_request(w->catalogue, r, &facts, result);
     if (facts.n) {
         result_free(result);
         memset(result, 0, sizeof *result);
