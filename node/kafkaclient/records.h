@@ -5,6 +5,7 @@
 #define KAFKACLIENT_RECORDS_H
 
 #include "kafkaclient/kafka.h"
+#include "wire/aborted.h"
 #include "wire/batch.h"
 
 enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* per response, unless a single batch is larger */
@@ -19,16 +20,6 @@ int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_
 int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                             const struct wire_fetch_response_partition **got, struct err *err);
 
-/* The aborted transactions, each kept until its marker has been passed. Initialize to zero. */
-struct records_aborted {
-    struct wire_fetch_response_aborted_transaction *item; /* owned */
-    int32_t n;
-};
-void records_aborted_take(struct records_aborted *a,
-                          const struct wire_fetch_response_partition *got);
-/* Is the batch a marker or part of an aborted transaction? Call it for each batch, in order. */
-bool records_are_void(struct records_aborted *a, const struct wire_batch *b);
-void records_aborted_free(struct records_aborted *a);
 /* Is an open transaction holding back the records from `offset` on? */
 bool records_are_undecided(const struct wire_fetch_response_partition *got, int64_t offset);
 
