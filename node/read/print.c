@@ -1,22 +1,9 @@
 #include "read/print.h"
 
 #include "base/codec.h"
-#include "base/mem.h"
+#include "events/signer.h"
 
 enum { SHOWN_MAX_BYTES = 16 << 10 }; /* per value, in human-readable output */
-
-static struct sign_record take_record(struct printer *p, const struct reader_record *r)
-{
-    struct wire_header_iter it;
-    struct wire_record_header h;
-    size_t n = 0;
-    wire_header_iter_init(&it, &r->wire);
-    while (wire_header_next(&it, &h)) {
-        MEM_ROOM(p->header, n, p->headers_cap, 16);
-        p->header[n++] = (struct sign_header){h.key, h.value};
-    }
-    return (struct sign_record){p->origin, r->wire.key, r->wire.value, p->header, n};
-}
 
 /* ---- human-readable output ---- */
 
@@ -106,18 +93,20 @@ static void add_short(struct bytes *out, enum shown kind, struct slice s)
 
 static void add_signer(struct printer *p, const struct sign_record *r)
 {
-    switch (signers_check(&p->signers, r)) {
+    struct signer signer;
+    signer_check(r, sources_find_key, &p->sources, &signer);
+    switch (signer.state) {
     case SIGNER_NONE:
         break;
     case SIGNER_VALID:
-        bytes_printf(&p->line, "  signed by %s", p->signers.kid);
+        bytes_printf(&p->line, "  signed by %s", signer.kid);
         break;
     case SIGNER_INVALID:
-        bytes_printf(&p->line, "  SIGNATURE DOES NOT HOLD%s%s", p->signers.kid[0] ? ": " : "",
-                     p->signers.kid);
+        bytes_printf(&p->line, "  SIGNATURE DOES NOT HOLD%s%s", signer.kid[0] ? ": " : "",
+                     signer.kid);
         break;
     case SIGNER_UNKNOWN:
-        bytes_printf(&p->line, "  signed by %s, which is not known", p->signers.kid);
+        bytes_printf(&p->line, "  signed by %s, which is not known", signer.kid);
         break;
     }
 }
@@ -155,42 +144,10 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
 
 /* ---- machine-readable output ---- */
 
-/* Writes the member "name", or "name_base64" if the value is neither JSON nor text. */
-static void put_shown(struct json_writer *w, const char *name, enum shown kind, struct slice s)
-{
-    char other[32];
-    struct bytes text = {0};
-    if (kind != SHOWN_BINARY) {
-        json_name(w, name);
-        if (kind == SHOWN_NULL)
-            json_put_null(w);
-        else if (kind == SHOWN_JSON)
-            json_put_raw(w, s);
-        else
-            json_put_string(w, s);
-        return;
-    }
-    (void)snprintf(other, sizeof other, "%s_base64", name);
-    json_name(w, other);
-    base64_add(&text, s);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
-}
-
-static void put_signer(struct printer *p, const struct sign_record *r, struct json_writer *w)
-{
-    static const char *const words[] = {
-        [SIGNER_VALID] = "valid", [SIGNER_INVALID] = "invalid", [SIGNER_UNKNOWN] = "unknown-key"};
-    enum signer_state state = signers_check(&p->signers, r);
-    if (state == SIGNER_NONE)
-        return;
-    json_member_text(w, "signed_by", slice_str(p->signers.kid));
-    json_member_cstr(w, "signature", words[state]);
-}
-
 static void add_json(struct printer *p, const struct reader_record *r, const struct sign_record *s)
 {
     struct json_writer w;
+    struct signer signer;
     char time[TIME_TEXT_SIZE];
     struct slice text = SLICE_NULL;
     time_text(r->time_ms, time);
@@ -201,21 +158,12 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
     json_member_int(&w, "offset", r->offset);
     json_member_cstr(&w, "time", time);
     enum shown kind = values_show(&p->values, &p->values.key, s, &text);
-    put_shown(&w, "key", kind, text);
-    json_name(&w, "headers");
-    json_begin_array(&w);
-    for (size_t i = 0; i < s->headers_n; i++) {
-        struct slice value = s->headers[i].value;
-        json_begin_object(&w);
-        json_name(&w, "name");
-        json_put_string(&w, s->headers[i].name);
-        put_shown(&w, "value", values_kind(value), value);
-        json_end_object(&w);
-    }
-    json_end_array(&w);
-    put_signer(p, s, &w);
+    values_put(&w, "key", kind, text);
+    values_put_headers(&w, s);
+    signer_check(s, sources_find_key, &p->sources, &signer);
+    signer_put(&w, signer.state, signer.kid);
     kind = values_show(&p->values, &p->values.value, s, &text);
-    put_shown(&w, "value", kind, text);
+    values_put(&w, "value", kind, text);
     if (kind == SHOWN_NULL)
         json_member_bool(&w, "tombstone", true);
     json_end_object(&w);
@@ -223,7 +171,7 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
 
 void printer_record(struct printer *p, const struct reader_record *r)
 {
-    struct sign_record s = take_record(p, r);
+    struct sign_record s = values_record(&p->values, p->origin, &r->wire);
     bytes_clear(&p->line);
     if (p->c->format == CLI_TABLE) {
         add_for_people(p, r, &s);
@@ -251,7 +199,7 @@ bool printer_has_key(struct printer *p, const struct reader_record *r, struct sl
         return false;
     if (slice_eq(r->wire.key, key))
         return true;
-    struct sign_record s = take_record(p, r);
+    struct sign_record s = values_record(&p->values, p->origin, &r->wire);
     struct slice text = SLICE_NULL;
     enum shown kind = values_show(&p->values, &p->values.key, &s, &text);
     if (kind == SHOWN_JSON) {
@@ -272,8 +220,6 @@ bool printer_has_key(struct printer *p, const struct reader_record *r, struct sl
 
 void printer_free(struct printer *p)
 {
-    values_close(&p->values);
-    signers_free(&p->signers);
-    mem_free(p->header);
+    sources_close(&p->sources, &p->values);
     bytes_free(&p->line);
 }

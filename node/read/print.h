@@ -3,17 +3,14 @@
 #define READ_PRINT_H
 
 #include "kafkaclient/reader.h"
-#include "read/signer.h"
-#include "read/value.h"
+#include "read/sources.h"
 
 struct printer {
     const struct cli *c;
     struct slice topic;
     struct slice origin; /* topic of the contract and signatures, e.g. a quarantine's source */
     struct values values;
-    struct signers signers;
-    struct sign_header *header; /* headers of the current record */
-    size_t headers_cap;
+    struct sources sources;
     struct bytes line;
 };
 

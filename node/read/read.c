@@ -273,12 +273,11 @@ int read_run(struct cli *c)
 {
     struct look l = {.c = c, .p = {.c = c, .topic = slice_str(c->argument[0])}};
     uint64_t shown = 0;
-    l.p.signers.c = c;
     int rc = take_options(&l);
     if (rc != 0)
         return rc;
     l.p.origin = origin_of(c, c->argument[0]);
-    rc = values_open(&l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
+    rc = sources_open(&l.p.sources, &l.p.values, c, l.p.origin, l.p.origin.n < l.p.topic.n);
     l.p.values.readable = cli_is_readable(c);
     if (rc == 0)
         rc = kafka_open(&l.k, cli_nodes(c));

@@ -47,6 +47,7 @@ ROOMS = {
                               "log", "txn", "admit", "replica", "timer", "quota", "group"]),
     "kafka": ("node", True, ["base", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
                              "quota", "group", "broker"]),
+    "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer"]),
     "threads": ("node", False, ["base"]),
     "disk": ("node", False, ["base", "address", "log", "broker", "threads"]),
     "net": ("node", False, ["base", "address", "wire", "log", "broker", "threads", "disk"]),
@@ -58,7 +59,7 @@ ROOMS = {
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "catalogue", "decide", "os", "apiclient", "documents"]),
-    "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "kafkaclient", "os", "apiclient"]),
+    "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
     "identity": ("node", False, ["base", "link", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",
                                 "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity"]),
@@ -120,6 +121,7 @@ ROOM_CALLS = {
     "wire": r"(in|de)flate\w* crc32 snappy_\w+ LZ4\w+ ZSTD_\w+ XXH\w+",
     "log": r"strerror",  # the words for an errno that a disk operation returned
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
+    "events": r"crypto_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 

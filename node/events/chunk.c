@@ -1,0 +1,145 @@
+#include "events/chunk.h"
+
+#include "base/mem.h"
+#include "events/read_limits.h"
+#include "wire/aborted.h"
+
+enum {
+    BATCH_PLAIN_MAX_BYTES = 128 << 20,
+    SCRATCH_KEPT_BYTES = 4 << 20,
+};
+
+struct builder {
+    struct chunk *chunk;
+    size_t cap, max_bytes;
+    struct chunk_scratch *scratch;
+};
+
+static bool is_full(const struct builder *b)
+{
+    return b->chunk->n == CHUNK_RECORDS_MAX || b->chunk->arena.used_bytes > b->max_bytes;
+}
+
+static struct slice moved(struct slice s, struct slice from, struct slice to)
+{
+    return s.p == NULL ? s : slice_of(to.p + (s.p - from.p), s.n);
+}
+
+static void add_record(struct builder *b, const struct wire_batch *batch, struct wire_record r)
+{
+    struct chunk *c = b->chunk;
+    struct slice copy = arena_copy(&c->arena, r.bytes);
+    bool stamped = (batch->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0;
+    r.key = moved(r.key, r.bytes, copy);
+    r.value = moved(r.value, r.bytes, copy);
+    r.headers = moved(r.headers, r.bytes, copy);
+    r.bytes = copy;
+    MEM_ROOM(c->record, c->n, b->cap, 1);
+    c->record[c->n++] = (struct chunk_record){
+        .offset = wire_record_offset(batch, &r),
+        .time_ms = stamped ? batch->max_timestamp : wire_record_timestamp(batch, &r),
+        .epoch = batch->partition_leader_epoch,
+        .wire = r,
+    };
+    c->next = (struct position){wire_record_offset(batch, &r) + 1, batch->partition_leader_epoch};
+}
+
+/* Returns 0 at the end of the batch, 1 if the chunk is full before it, or an error. */
+static int add_batch(struct builder *b, const struct wire_batch *batch)
+{
+    struct chunk_scratch *s = b->scratch;
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct slice plain;
+    struct err err;
+    if (s->codec == NULL && wire_batch_codec(batch) != WIRE_CODEC_NONE)
+        s->codec = wire_codec_scratch_new();
+    int rc = wire_batch_records(batch, BATCH_PLAIN_MAX_BYTES, s->codec, &s->plain, &plain, &err);
+    if (rc != 0)
+        return rc;
+    wire_record_iter_init(&it, plain, batch, false);
+    while ((rc = wire_record_next(&it, &r, &err)) == 1 && !is_full(b))
+        if (wire_record_offset(batch, &r) >= b->chunk->next.offset)
+            add_record(b, batch, r);
+    return rc;
+}
+
+static void add_batches(struct builder *b, const struct wire_fetch_response_partition *got)
+{
+    struct chunk *c = b->chunk;
+    struct records_aborted aborted = {0};
+    struct slice rest = got->records;
+    struct wire_batch batch;
+    struct err err;
+    records_aborted_take(&aborted, got);
+    while (!is_full(b) && !c->unreadable && wire_batch_parse(rest, &batch, &err) == 0) {
+        rest = slice_of(rest.p + batch.bytes.n, rest.n - batch.bytes.n);
+        bool is_void = records_are_void(&aborted, &batch) || batch.records_count == 0;
+        int64_t last = wire_batch_last_offset(&batch);
+        if (last < c->next.offset || last >= POSITION_MAX)
+            continue;
+        int rc = is_void ? 0 : add_batch(b, &batch);
+        if (rc == 1 || (rc < 0 && c->next.offset > c->from.offset))
+            break; /* the rest is left to the next chunk */
+        c->unreadable = rc < 0;
+        c->next = (struct position){last + 1, batch.partition_leader_epoch};
+    }
+    records_aborted_free(&aborted);
+}
+
+struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct position from,
+                        size_t max_bytes, struct chunk_scratch *scratch)
+{
+    struct chunk *c = MEM_NEW(struct chunk);
+    struct builder b = {.chunk = c, .max_bytes = max_bytes, .scratch = scratch};
+    c->from = c->next = from;
+    c->partition = got->partition_index;
+    arena_init(&c->arena, 0);
+    add_batches(&b, got);
+    if (scratch->plain.cap > SCRATCH_KEPT_BYTES)
+        bytes_free(&scratch->plain);
+    c->is_last = c->next.offset >= got->last_stable_offset;
+    if (c->next.offset > from.offset)
+        return c;
+    chunk_free(c);
+    return NULL;
+}
+
+void chunk_free(struct chunk *c)
+{
+    arena_free(&c->arena);
+    mem_free(c->record);
+    mem_free(c);
+}
+
+void chunk_scratch_free(struct chunk_scratch *s)
+{
+    wire_codec_scratch_free(s->codec);
+    bytes_free(&s->plain);
+}
+
+size_t chunk_bytes(const struct chunk *c)
+{
+    return sizeof *c + c->n * sizeof *c->record + c->arena.used_bytes;
+}
+
+size_t chunk_search(const struct chunk *c, int64_t offset)
+{
+    size_t low = 0, high = c->n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (c->record[middle].offset < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool chunk_continues(const struct chunk *c, struct position at)
+{
+    if (at.offset < c->from.offset || at.offset >= c->next.offset)
+        return false;
+    size_t i = chunk_search(c, at.offset);
+    return at.epoch < 0 || at.epoch == (i > 0 ? c->record[i - 1].epoch : c->from.epoch);
+}

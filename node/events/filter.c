@@ -1,0 +1,256 @@
+#include "events/filter.h"
+
+#include "base/codec.h"
+#include "events/read_limits.h"
+
+/* ---- parsing ---- */
+
+bool filter_is_parameter(struct slice name)
+{
+    return slice_eq_str(name, "key") || slice_eq_str(name, "key_base64") ||
+           slice_eq_str(name, "header") || slice_eq_str(name, "where") ||
+           slice_eq_str(name, "fields");
+}
+
+/* Splits at the first separator. *after is SLICE_NULL if there is none. */
+static struct slice split(struct slice s, char separator, struct slice *after)
+{
+    const uint8_t *at = slice_find(s, separator);
+    *after = at != NULL ? slice_of(at + 1, (size_t)(slice_end(s) - at - 1)) : SLICE_NULL;
+    return at != NULL ? slice_of(s.p, (size_t)(at - s.p)) : s;
+}
+
+static bool is_pointer(struct slice s)
+{
+    size_t depth = 0;
+    for (size_t i = 0; i < s.n; i++) {
+        depth += s.p[i] == '/';
+        if (s.p[i] == '~' && (i + 1 == s.n || (s.p[i + 1] != '0' && s.p[i + 1] != '1')))
+            return false;
+    }
+    return (s.n == 0 || s.p[0] == '/') && depth <= FILTER_DEPTH_MAX;
+}
+
+static void keep_json(struct filter_term *t, struct arena *a)
+{
+    struct json_doc doc = {0};
+    if (json_parse(&doc, t->value, NULL, NULL) == 0 && json_type(&doc, 0) != JSON_STRING) {
+        size_t size = doc.n * sizeof *doc.node;
+        t->json = (struct json_doc){.text = t->value, .node = arena_alloc(a, size), .n = doc.n};
+        memcpy(t->json.node, doc.node, size);
+    }
+    json_free(&doc);
+}
+
+static int add_term(struct filter *f, struct filter_term term, struct arena *a, struct err *err)
+{
+    if (f->n == FILTER_TERMS_MAX)
+        return err_set(err, ERR_LIMIT, "a filter has at most %d conditions and fields",
+                       FILTER_TERMS_MAX);
+    if ((term.kind == FILTER_WHERE || term.kind == FILTER_FIELD) && !is_pointer(term.name))
+        return err_set(err, ERR_INVALID,
+                       "\"%.*s\" is not a JSON Pointer of at most %d levels, such as /customer/id",
+                       SLICE_FMT(term.name), FILTER_DEPTH_MAX);
+    struct filter_term *t = arena_alloc(a, sizeof *t);
+    *t = term;
+    if (t->kind == FILTER_KEY || t->kind == FILTER_WHERE)
+        keep_json(t, a);
+    t->next = f->first;
+    f->first = t;
+    f->n++;
+    f->has_fields |= t->kind == FILTER_FIELD;
+    return 0;
+}
+
+static int add_fields(struct filter *f, struct slice list, struct arena *a, struct err *err)
+{
+    int rc = 0;
+    while (rc == 0 && list.p != NULL) {
+        struct slice name = split(list, ',', &list);
+        if (name.n == 0)
+            return err_set(err, ERR_INVALID, "fields must be a list such as /id,/customer/name");
+        if (name.p[0] != '/')
+            name = slice_str(arena_printf(a, "/%.*s", SLICE_FMT(name)));
+        rc = add_term(f, (struct filter_term){.kind = FILTER_FIELD, .name = name}, a, err);
+    }
+    return rc;
+}
+
+static int add_key_bytes(struct filter *f, struct slice text, struct arena *a, struct err *err)
+{
+    struct bytes key = {0};
+    bool ok = base64_get(text, &key);
+    struct filter_term t = {.kind = FILTER_KEY_BYTES, .value = arena_copy(a, bytes_slice(&key))};
+    bytes_free(&key);
+    return ok ? add_term(f, t, a, err)
+              : err_set(err, ERR_INVALID, "key_base64 must be base64 with padding");
+}
+
+int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
+               struct err *err)
+{
+    struct filter_term t = {.kind = FILTER_KEY};
+    f->bytes += value.n;
+    if (f->bytes > FILTER_MAX_BYTES)
+        return err_set(err, ERR_LIMIT, "a filter has at most %d bytes", FILTER_MAX_BYTES);
+    t.value = value = value.n > 0 ? arena_copy(a, value) : SLICE_LIT("");
+    if (slice_eq_str(name, "fields"))
+        return add_fields(f, value, a, err);
+    if (slice_eq_str(name, "key_base64"))
+        return add_key_bytes(f, value, a, err);
+    if (slice_eq_str(name, "header")) {
+        const uint8_t *colon = slice_find(value, ':'), *equals = slice_find(value, '=');
+        t.kind = FILTER_HEADER;
+        t.name = split(value, colon != NULL && (!equals || colon < equals) ? ':' : '=', &t.value);
+        if (t.name.n == 0)
+            return err_set(err, ERR_INVALID, "header must be NAME or NAME=VALUE");
+    } else if (slice_eq_str(name, "where")) {
+        t.kind = FILTER_WHERE;
+        t.name = split(value, '=', &t.value);
+        if (t.value.p == NULL)
+            return err_set(err, ERR_INVALID, "where must be POINTER=VALUE, such as /status=paid");
+    } else if (!slice_eq_str(name, "key")) {
+        return err_set(err, ERR_INVALID, "\"%.*s\" is not a filter", SLICE_FMT(name));
+    }
+    return add_term(f, t, a, err);
+}
+
+/* ---- matching ---- */
+
+/* A string is compared with the term's text alone. Otherwise a ticket for the customer "x", with
+ * the quotes as part of the name, would also show the records of the customer x. */
+static bool equals(const struct filter_term *t, const struct json_doc *doc, uint32_t node)
+{
+    if (node == JSON_NONE)
+        return false;
+    if (json_type(doc, node) == JSON_STRING)
+        return json_string_is(doc, node, t->value);
+    return t->json.n > 0 && json_equal(doc, node, &t->json, 0);
+}
+
+static bool has_key(const struct filter_term *t, struct item_ref r)
+{
+    struct json_doc *doc = &r.decoder->values.doc;
+    struct slice key = r.record->wire.key, text;
+    if (key.p == NULL)
+        return false;
+    if (t->kind == FILTER_KEY_BYTES || item_key(r, &text) != SHOWN_JSON)
+        return slice_eq(key, t->value);
+    return json_parse(doc, text, &values_limits, NULL) == 0 && equals(t, doc, 0);
+}
+
+static bool has_header(const struct filter_term *t, const struct wire_record *r)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, r);
+    while (wire_header_next(&it, &h))
+        if (slice_eq(h.key, t->name) &&
+            (t->value.p == NULL || (h.value.p != NULL && slice_eq(h.value, t->value))))
+            return true;
+    return false;
+}
+
+bool filter_matches(const struct filter *f, struct item_ref r)
+{
+    bool needs_key = false, found_key = false;
+    for (const struct filter_term *t = f->first; t != NULL; t = t->next) {
+        if (t->kind == FILTER_KEY || t->kind == FILTER_KEY_BYTES) {
+            needs_key = true;
+            found_key = found_key || has_key(t, r);
+        } else if (t->kind == FILTER_HEADER && !has_header(t, &r.record->wire)) {
+            return false;
+        }
+    }
+    if (needs_key && !found_key)
+        return false;
+    for (const struct filter_term *t = f->first; t != NULL; t = t->next) {
+        if (t->kind != FILTER_WHERE)
+            continue;
+        const struct json_doc *doc = item_value(r);
+        if (doc == NULL || !equals(t, doc, json_at(doc, 0, t->name)))
+            return false;
+    }
+    return true;
+}
+
+/* ---- projection ---- */
+
+/* The nodes that the fields name. The nodes of a subtree are adjacent, so an index tells whether a
+ * node is inside another. */
+struct selection {
+    const struct json_doc *doc;
+    uint32_t node[FILTER_TERMS_MAX];
+    size_t n;
+};
+
+static bool selects_within(const struct selection *s, uint32_t from, uint32_t to)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (s->node[i] >= from && s->node[i] < to)
+            return true;
+    return false;
+}
+
+static struct slice text_of(const struct json_doc *doc, uint32_t node)
+{
+    struct slice s = json_raw(doc, node);
+    return json_type(doc, node) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
+}
+
+/* The recursion is at most FILTER_DEPTH_MAX deep. */
+static void project(const struct selection *s, uint32_t node, struct bytes *out)
+{
+    const struct json_doc *doc = s->doc;
+    bool is_object = json_type(doc, node) == JSON_OBJECT, any = false;
+    if (selects_within(s, node, node + 1)) {
+        bytes_add_slice(out, text_of(doc, node));
+        return;
+    }
+    bytes_add_u8(out, is_object ? '{' : '[');
+    for (uint32_t at = node + 1; at < doc->node[node].next;) {
+        uint32_t value = at + is_object, next = doc->node[value].next;
+        if (selects_within(s, value, next)) {
+            bytes_add_str(out, any ? "," : "");
+            if (is_object) {
+                bytes_add_slice(out, text_of(doc, at));
+                bytes_add_u8(out, ':');
+            }
+            project(s, value, out);
+            any = true;
+        }
+        at = next;
+    }
+    bytes_add_u8(out, is_object ? '}' : ']');
+}
+
+void filter_project(const struct filter *f, const struct json_doc *value, struct bytes *out)
+{
+    struct selection s = {.doc = value};
+    if (value == NULL ||
+        (json_type(value, 0) != JSON_OBJECT && json_type(value, 0) != JSON_ARRAY)) {
+        bytes_add_str(out, "null");
+        return;
+    }
+    for (const struct filter_term *t = f->first; t != NULL; t = t->next)
+        if (t->kind == FILTER_FIELD)
+            s.node[s.n++] = json_at(value, 0, t->name);
+    project(&s, 0, out);
+}
+
+static bool returns(const struct filter *f, struct slice pointer)
+{
+    for (const struct filter_term *t = f->first; t != NULL; t = t->next)
+        if (t->kind == FILTER_FIELD && slice_starts(pointer, t->name) &&
+            (pointer.n == t->name.n || pointer.p[t->name.n] == '/'))
+            return true;
+    return false;
+}
+
+bool filter_is_within(const struct filter *f, const struct filter *bound)
+{
+    for (const struct filter_term *t = f->first; t != NULL && bound->has_fields; t = t->next)
+        if ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) && !returns(bound, t->name))
+            return false;
+    return true;
+}

@@ -1,0 +1,39 @@
+/* A filter selects records and parts of their values. It is a list of terms, each the name and the
+ * value of a query parameter:
+ *
+ *   key=TEXT, key_base64=BYTES   the record has one of these keys
+ *   header=NAME, header=NAME=TEXT, where=/POINTER=TEXT   all of these hold
+ *   fields=/A,/B/C               only these parts of the value are returned */
+#ifndef EVENTS_FILTER_H
+#define EVENTS_FILTER_H
+
+#include "events/item.h"
+
+enum filter_kind { FILTER_KEY, FILTER_KEY_BYTES, FILTER_HEADER, FILTER_WHERE, FILTER_FIELD };
+
+struct filter_term {
+    struct filter_term *next;
+    enum filter_kind kind;
+    struct slice name;    /* a header's name, or a JSON Pointer */
+    struct slice value;   /* SLICE_NULL: the header may have any value */
+    struct json_doc json; /* the value, if it is JSON but not a string; else n is 0 */
+};
+
+/* Zero-initialize it. Its memory is in the arena that filter_add is given. */
+struct filter {
+    struct filter_term *first;
+    size_t n, bytes;
+    bool has_fields;
+};
+
+bool filter_is_parameter(struct slice name);
+/* 0, ERR_INVALID or ERR_LIMIT. */
+int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
+               struct err *err);
+bool filter_matches(const struct filter *f, struct item_ref r);
+/* Appends the parts of the value that `fields` names, as JSON. */
+void filter_project(const struct filter *f, const struct json_doc *value, struct bytes *out);
+/* Whether `f` neither returns nor tests a part of the value that `bound` does not return. */
+bool filter_is_within(const struct filter *f, const struct filter *bound);
+
+#endif

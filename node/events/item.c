@@ -1,0 +1,131 @@
+#include "events/item.h"
+
+#include "base/codec.h"
+
+struct item_part {
+    bool known;
+    enum shown kind;
+    struct slice text;
+};
+
+struct item {
+    struct item_part key, value;
+    const char *kid; /* NULL: the signature has not been checked */
+    enum signer_state signer;
+    struct json_doc *doc; /* of a value that is JSON; NULL: not parsed */
+    struct slice json;    /* of the whole record; empty: not written */
+};
+
+void item_decoder_free(struct item_decoder *d)
+{
+    values_free(&d->values);
+    bytes_free(&d->text);
+}
+
+static struct item *item_of(struct item_ref r)
+{
+    if (r.record->item == NULL)
+        r.record->item = arena_zalloc(&r.chunk->arena, 1, sizeof(struct item));
+    return r.record->item;
+}
+
+static struct sign_record record_of(struct item_ref r)
+{
+    return values_record(&r.decoder->values, r.decoder->origin, &r.record->wire);
+}
+
+static const struct item_part *decode(struct item_ref r, bool is_key)
+{
+    struct values *v = &r.decoder->values;
+    struct item_part *part = is_key ? &item_of(r)->key : &item_of(r)->value;
+    if (part->known)
+        return part;
+    struct sign_record record = record_of(r);
+    struct slice stored = is_key ? record.key : record.value;
+    part->kind = values_show(v, is_key ? &v->key : &v->value, &record, &part->text);
+    part->text = part->kind != SHOWN_JSON || slice_eq(part->text, stored)
+                     ? stored
+                     : arena_copy(&r.chunk->arena, part->text);
+    part->known = true;
+    r.decoder->decoded += !is_key;
+    return part;
+}
+
+enum shown item_key(struct item_ref r, struct slice *out)
+{
+    const struct item_part *key = decode(r, true);
+    *out = key->text;
+    return key->kind;
+}
+
+const struct json_doc *item_value(struct item_ref r)
+{
+    const struct item_part *value = decode(r, false);
+    struct json_doc *parsed = &r.decoder->values.doc;
+    struct item *item = item_of(r);
+    if (item->doc != NULL || value->kind != SHOWN_JSON ||
+        json_parse(parsed, value->text, &values_limits, NULL) != 0)
+        return item->doc;
+    size_t size = parsed->n * sizeof *parsed->node;
+    item->doc = arena_alloc(&r.chunk->arena, sizeof *item->doc);
+    *item->doc = (struct json_doc){
+        .text = value->text, .node = arena_alloc(&r.chunk->arena, size), .n = parsed->n};
+    memcpy(item->doc->node, parsed->node, size);
+    return item->doc;
+}
+
+static struct slice write_item(struct item_ref r, struct item_part key, struct item_part value)
+{
+    struct item_decoder *d = r.decoder;
+    struct item *item = item_of(r);
+    struct sign_record record = record_of(r);
+    struct json_writer w;
+    char time[TIME_TEXT_SIZE];
+    if (item->kid == NULL) {
+        struct signer signer;
+        signer_check(&record, d->find_key, d->values.arg, &signer);
+        item->signer = signer.state;
+        item->kid = signer.kid[0] ? arena_strdup(&r.chunk->arena, slice_str(signer.kid)) : "";
+    }
+    time_text(r.record->time_ms, time);
+    bytes_clear(&d->text);
+    json_writer_init(&w, &d->text);
+    json_begin_object(&w);
+    json_member_text(&w, "topic", d->topic);
+    json_member_int(&w, "partition", r.chunk->partition);
+    json_member_int(&w, "offset", r.record->offset);
+    json_member_cstr(&w, "time", time);
+    values_put(&w, "key", key.kind, key.text);
+    values_put_headers(&w, &record);
+    signer_put(&w, item->signer, item->kid);
+    values_put(&w, "value", value.kind, value.text);
+    if (record.value.p == NULL)
+        json_member_bool(&w, "tombstone", true);
+    json_end_object(&w);
+    return bytes_slice(&d->text);
+}
+
+struct slice item_json(struct item_ref r)
+{
+    struct item *item = item_of(r);
+    if (item->json.n == 0)
+        item->json =
+            arena_copy(&r.chunk->arena, write_item(r, *decode(r, true), *decode(r, false)));
+    return item->json;
+}
+
+static struct item_part as_bytes(struct slice s)
+{
+    return (struct item_part){.kind = s.p == NULL ? SHOWN_NULL : SHOWN_BINARY, .text = s};
+}
+
+struct slice item_json_raw(struct item_ref r)
+{
+    return write_item(r, as_bytes(r.record->wire.key), as_bytes(r.record->wire.value));
+}
+
+struct slice item_json_with(struct item_ref r, struct slice value_json)
+{
+    return write_item(r, *decode(r, true),
+                      (struct item_part){.kind = SHOWN_JSON, .text = value_json});
+}

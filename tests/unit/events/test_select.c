@@ -1,0 +1,195 @@
+/* The JSON form of records, filters, and tickets. */
+#include "events/ticket.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define ORDER                                                                                      \
+    "{\"id\": 9007199254740993, \"price\": 1.10, \"customer\": {\"id\": \"c1\", \"card\": "        \
+    "\"x\"}, "                                                                                     \
+    "\"a/b\": true, \"lines\": [{\"n\": 1, \"m\": 2}, {\"n\": 3}]}"
+
+static struct item_decoder decoder;
+static struct arena arena;
+static struct item_ref order, tombstone, binary;
+
+static struct schema *no_schema(void *arg, const struct frame_name *name)
+{
+    (void)arg;
+    (void)name;
+    return NULL;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    struct wire_record_header headers[] = {{SLICE_LIT("region"), SLICE_LIT("eu=1")},
+                                           {SLICE_LIT("raw"), SLICE_LIT("\xff")},
+                                           {SLICE_LIT("none"), SLICE_NULL}};
+    struct wire_fetch_response_partition got = wire_fetch_response_partition_default;
+    struct chunk_scratch scratch = {0};
+    struct wire_batch_builder b;
+    struct bytes batch = {0};
+    wire_batch_builder_init(&b, WIRE_CODEC_ZSTD);
+    wire_batch_builder_add(&b, 0, SLICE_LIT("k1"), SLICE_LIT(ORDER), headers, 1);
+    wire_batch_builder_add(&b, 1, SLICE_LIT(""), SLICE_NULL, NULL, 0);
+    wire_batch_builder_add(&b, 2, SLICE_LIT("\x01"), SLICE_LIT("\xfe"), headers + 1, 2);
+    assert_int_equal(wire_batch_builder_finish(&b, &batch, NULL), 0);
+    got.records = bytes_slice(&batch);
+    struct chunk *c = chunk_new(&got, (struct position){0, -1}, 1 << 20, &scratch);
+    order = (struct item_ref){&decoder, c, &c->record[0]};
+    tombstone = (struct item_ref){&decoder, c, &c->record[1]};
+    binary = (struct item_ref){&decoder, c, &c->record[2]};
+    decoder.topic = decoder.origin = SLICE_LIT("t");
+    values_init(&decoder.values, no_schema, NULL);
+    wire_batch_builder_free(&b);
+    bytes_free(&batch);
+    chunk_scratch_free(&scratch);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    chunk_free(order.chunk);
+    item_decoder_free(&decoder);
+    arena_free(&arena);
+    return 0;
+}
+
+static struct filter filter(const char *name, const char *value)
+{
+    struct filter f = {0};
+    assert_int_equal(filter_add(&f, slice_str(name), slice_str(value), &arena, NULL), 0);
+    return f;
+}
+
+static bool matches(struct item_ref r, const char *name, const char *value)
+{
+    struct filter f = filter(name, value);
+    return filter_matches(&f, r);
+}
+
+static const char *projected(struct item_ref r, const char *fields)
+{
+    struct filter f = filter("fields", fields);
+    struct bytes out = {0};
+    filter_project(&f, item_value(r), &out);
+    const char *text = arena_strdup(&arena, bytes_slice(&out));
+    bytes_free(&out);
+    return text;
+}
+
+static void test_records_as_json(void **state)
+{
+    (void)state;
+    assert_string_equal(
+        arena_strdup(&arena, item_json(tombstone)),
+        "{\"topic\":\"t\",\"partition\":0,\"offset\":1,\"time\":\"1970-01-01T00:00:00.001Z\","
+        "\"key\":\"\",\"headers\":[],\"value\":null,\"tombstone\":true}");
+    assert_non_null(
+        strstr(arena_strdup(&arena, item_json(binary)),
+               "\"key_base64\":\"AQ==\",\"headers\":[{\"name\":\"raw\",\"value_base64\":\"/w==\"},"
+               "{\"name\":\"none\",\"value\":null}],\"value_base64\":\"/g==\"}"));
+    assert_non_null(strstr(arena_strdup(&arena, item_json(order)),
+                           "\"value\":{\"id\":9007199254740993,\"price\":1.10,"));
+    assert_non_null(strstr(arena_strdup(&arena, item_json_raw(order)), "\"key_base64\":\"azE=\""));
+    assert_ptr_equal(item_json(order).p, item_json(order).p);
+    assert_non_null(item_value(order));
+    assert_int_equal(decoder.decoded, 3);
+}
+
+static void test_conditions(void **state)
+{
+    (void)state;
+    assert_true(matches(order, "key", "k1") && !matches(order, "key", "k"));
+    assert_true(matches(tombstone, "key", "") && matches(binary, "key_base64", "AQ=="));
+    assert_true(matches(order, "header", "region") && matches(order, "header", "region=eu=1"));
+    assert_true(matches(order, "header", "region:eu=1") && !matches(order, "header", "region=eu"));
+    assert_true(matches(binary, "header", "none") && !matches(binary, "header", "none="));
+    assert_true(matches(order, "where", "/id=9007199254740993"));
+    assert_false(matches(order, "where", "/id=9007199254740992"));
+    assert_true(matches(order, "where", "/price=1.1") && matches(order, "where", "/a~1b=true"));
+    assert_true(matches(order, "where", "/customer/id=c1") &&
+                matches(order, "where", "/lines/1/n=3"));
+    assert_false(matches(order, "where", "/customer/id=\"c1\""));
+    assert_false(matches(order, "where", "/missing=null") ||
+                 matches(tombstone, "where", "/id=null"));
+    struct filter f = filter("key", "other");
+    assert_int_equal(filter_add(&f, SLICE_LIT("key"), SLICE_LIT("k1"), &arena, NULL), 0);
+    assert_true(filter_matches(&f, order));
+    assert_int_equal(filter_add(&f, SLICE_LIT("where"), SLICE_LIT("/id=1"), &arena, NULL), 0);
+    assert_false(filter_matches(&f, order));
+    assert_int_equal(filter_add(&f, SLICE_LIT("where"), SLICE_LIT("id=1"), &arena, NULL),
+                     ERR_INVALID);
+    assert_int_equal(filter_add(&f, SLICE_LIT("where"), SLICE_LIT("/id"), &arena, NULL),
+                     ERR_INVALID);
+}
+
+static void test_fields(void **state)
+{
+    (void)state;
+    assert_string_equal(projected(order, "/customer/id,price,/nothing"),
+                        "{\"price\":1.10,\"customer\":{\"id\":\"c1\"}}");
+    assert_string_equal(projected(order, "/lines/0/m,/customer,/customer/id"),
+                        "{\"customer\":{\"id\":\"c1\",\"card\":\"x\"},\"lines\":[{\"m\":2}]}");
+    assert_string_equal(projected(binary, "/id"), "null");
+    struct filter bound = filter("fields", "/customer/id,/lines");
+    struct filter inside = filter("where", "/lines/0/n=1"), parent = filter("fields", "/customer"),
+                  hidden = filter("where", "/customer/identity=x");
+    assert_true(filter_is_within(&inside, &bound));
+    assert_false(filter_is_within(&parent, &bound) || filter_is_within(&hidden, &bound));
+}
+
+static void test_a_ticket_cannot_be_changed(void **state)
+{
+    (void)state;
+    const uint8_t key[TICKET_KEY_BYTES] = {1}, other[TICKET_KEY_BYTES] = {2};
+    struct ticket_request request = {0};
+    struct ticket t = {.topic_id = {5}, .expires_ms = 77}, back;
+    struct caller minter = {0}, holder;
+    struct bytes text = {0};
+    assert_true(caller_enter(&minter, CALLER_PLAIN, SLICE_LIT("the backend")));
+    minter.credential.rev = 9;
+    assert_int_equal(ticket_request_parse(&request,
+                                          SLICE_LIT("{\"ttl\":60,\"where\":[\"/customer/id=c1\"]}"),
+                                          &arena, NULL),
+                     0);
+    assert_int_equal(request.ttl_ms, 60000);
+    ticket_seal(&t, bytes_slice(&request.terms), &minter, key, (uint8_t[TICKET_NONCE_BYTES]){3},
+                &text);
+    assert_true(ticket_open(bytes_slice(&text), key, &arena, &back, &holder));
+    assert_string_equal(holder.principal, "the backend");
+    assert_true(back.expires_ms == 77 && back.topic_id[0] == 5 && holder.credential.rev == 9);
+    assert_true(filter_matches(&back.filter, order) && !filter_matches(&back.filter, binary));
+    assert_false(ticket_open(bytes_slice(&text), other, &arena, &back, &holder));
+    for (size_t i = 0; i < text.n; i++) {
+        uint8_t was = text.p[i];
+        text.p[i] = was == 'A' ? 'Q' : 'A';
+        assert_false(ticket_open(bytes_slice(&text), key, &arena, &back, &holder));
+        text.p[i] = was;
+        assert_false(ticket_open(slice_of(text.p, i), key, &arena, &back, &holder));
+    }
+    const char *wrong[] = {"{\"keys\":\"a\"}", "{\"key\":null}", "{\"key\":[]}", "{\"ttl\":\"2h\"}",
+                           "[]"};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(ticket_request_parse(&request, slice_str(wrong[i]), &arena, NULL),
+                         ERR_INVALID);
+    bytes_free(&request.terms);
+    bytes_free(&text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_records_as_json),
+        cmocka_unit_test(test_conditions),
+        cmocka_unit_test(test_fields),
+        cmocka_unit_test(test_a_ticket_cannot_be_changed),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
