@@ -7,6 +7,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
+#include "catalogue/ticket_key.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -551,6 +552,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     }
     full->v.cluster_id = slice_str(full->cluster_id);
     secrets_view(c, &full->v.secrets);
+    full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
 }
 
 static bool touched_kind(const struct touched *t, bool topics)

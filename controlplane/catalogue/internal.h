@@ -133,6 +133,8 @@ struct view_full {
     struct view_load *load; /* owned */
     char cluster_id[24];
     bool joins_reserved; /* joins.h */
+    bool has_ticket_key;
+    uint8_t ticket_key[SECRETS_BYTES];
     /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */
     const struct view_document *recent[VIEW_RECENT_MAX];
     size_t recent_n;

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "catalogue/internal.h"
+#include "catalogue/ticket_key.h"
 
 #include <sodium.h>
 
@@ -30,6 +31,21 @@ void secrets_view(struct catalogue *c, struct view_secrets *out)
         out->authority_step = (int)r.cell[META_NUMBER].i;
     if (meta_get(c, SECRETS_NEXT_ID, &r) && r.cell[META_CONTENT].b.n < sizeof out->authority_next)
         memcpy(out->authority_next, r.cell[META_CONTENT].b.p, r.cell[META_CONTENT].b.n);
+}
+
+bool secrets_ticket_key(struct catalogue *c, uint8_t out[32])
+{
+    static const uint8_t purpose[crypto_auth_hmacsha256_KEYBYTES] = "tickets";
+    struct row r;
+    if (!meta_get(c, "ca_key", &r) || r.cell[META_CONTENT].b.n == 0)
+        return false;
+    crypto_auth_hmacsha256(out, r.cell[META_CONTENT].b.p, r.cell[META_CONTENT].b.n, purpose);
+    return true;
+}
+
+const uint8_t *view_ticket_key(const struct view *v)
+{
+    return full_of(v)->has_ticket_key ? full_of(v)->ticket_key : NULL;
 }
 
 bool catalogue_admin_secret(struct catalogue *c, uint8_t out[32])

@@ -1,0 +1,15 @@
+/* The key that seals the tickets of HTTP readers. It is derived from the key of the nodes'
+ * certificate authority, so all nodes have the same one, and it changes when that is rotated. */
+#ifndef CATALOGUE_TICKET_KEY_H
+#define CATALOGUE_TICKET_KEY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct catalogue;
+struct view;
+
+bool secrets_ticket_key(struct catalogue *c, uint8_t out[32]); /* false: there is no authority */
+const uint8_t *view_ticket_key(const struct view *v);          /* 32 bytes, or NULL */
+
+#endif
