@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "log/batch.h"
+#include "log/batch_reader.h"
 #include "log/damage.h"
 #include "log/format.h"
 #include "log/limits.h"
@@ -548,23 +549,6 @@ typedef bool (*log_header_visit)(void *arg, uint32_t position, const struct log_
 int log_headers_scan(struct store *s, const struct plog *p, const struct log_segment *g,
                      uint32_t from, int64_t offset, uint32_t to, log_header_visit visit, void *arg,
                      struct err *err);
-/* Reads whole batches, one after the other. */
-struct log_reader {
-    struct disk *disk;
-    const char *path;
-    uint64_t position, end;
-    int64_t offset; /* the base offset that must come next: it is not under the CRC */
-    int32_t epoch;  /* nor is the leader epoch: of batches below epoch_until */
-    int64_t epoch_until;
-    const struct log_epoch *epochs; /* not NULL: of all batches, in place of the two above */
-    uint32_t epochs_n;
-    bool cached;    /* fail instead of waiting for the device */
-    uint8_t *bytes; /* owned */
-    size_t cap, n;  /* n bytes from chunk_at on */
-    uint64_t chunk_at;
-};
-/* 1: the next batch, its CRC checked; 0: the end; <0: error. */
-int log_reader_next(struct log_reader *r, struct slice *batch, struct err *err);
 /* Visits the batches of a segment that begin in [from, to), whole and checked; `offset` is the base
  * offset that must stand at `from`. *end: where the one behind them begins. */
 typedef void (*log_batch_visit)(void *arg, uint32_t position, struct slice batch);
