@@ -224,6 +224,12 @@ static bool is_framework(struct slice client_id)
            slice_starts(client_id, SLICE_LIT("producer-flink"));
 }
 
+static bool is_streams(struct slice client_id)
+{
+    static const char part[] = "-StreamThread-";
+    return client_id.n && memmem(client_id.p, client_id.n, part, sizeof part - 1);
+}
+
 /* For a record that the response does not list, Java's producer reports a fixed text without the
  * verdict. Applications rely on that to send the record again. Frameworks never do, and show only
  * the error of the batch's first record: for them, the other records are listed without a message
@@ -281,6 +287,14 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
             arena_printf(a, "%zu records refused; the first: %.*s", n, SLICE_FMT(first));
     if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->row->header.client_id))
         name_neighbours(part, records_n);
+    if (neighbours && is_streams(part->row->header.client_id)) {
+        /* Without a list, Java gives all records the response's error and message. That error must
+         * not be the one that handlers skip. */
+        part->error_message = arena_printf(
+            a, "none of the %d records in this batch is stored: %.*s", records_n, SLICE_FMT(first));
+        part->record_errors_n = 0;
+        error = WIRE_E_POLICY_VIOLATION;
+    }
     produce_answer(b, part, error);
 }
 

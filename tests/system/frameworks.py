@@ -445,10 +445,12 @@ def test_neighbours() -> None:
         apply(n, contract("rows", record(ID), framing="none"))
         records = [(None, b"\2")] * 7 + [(None, b"")] + [(None, b"\2")] * 2
         # Java gives every listed record the type of an invalid one, which these clients may skip.
-        for client in ("app", "app-1f-StreamThread-1-producer", "flink-feeder"):
+        for client in ("app", "flink-feeder"):
             code, message, errors = produce(n, "rows", *records, client=client)
             assert code == INVALID_RECORD and errors == {7: message}, errors
         verdict = str(message)
+        code, message, errors = produce(n, "rows", *records, client="app-1f-StreamThread-1-producer")
+        assert code == 44 and not errors and verdict in str(message), (code, message)  # POLICY_VIOLATION
         for client in ("connector-producer-shop-0", "producer-flink-job-0-1"):
             code, message, errors = produce(n, "rows", *records, client=client)
             assert errors == {**dict.fromkeys(range(10)), 7: verdict}, errors
