@@ -8,6 +8,17 @@ foreach(room api registry)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${room}_components.inc CONTENT "${array}")
 endforeach()
 
+# Each file in events/ describes some routes of the gateway. They are embedded as one JSON array.
+file(GLOB fragments CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/events/*.json)
+set(array "'[',")
+foreach(fragment ${fragments})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${fragment})
+  file(READ ${fragment} hex HEX)
+  string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${hex}")
+  string(APPEND array "${bytes}',',")
+endforeach()
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/event_routes.inc CONTENT "${array}'{','}',']'")
+
 writ_room(NAME api PURE
   SOURCES adoptions.c api.c attempt.c routes.c openapi.c
           users.c topics.c topic_permissions.c visible.c waiting.c partitions.c compact.c cut.c damage.c elect.c groups.c document.c producers.c plan.c explain.c schemas.c tokens.c

@@ -172,6 +172,9 @@ void api_set_authorities(struct api *a, const struct api_authorities *authoritie
 
 /* Does the call show who it is from? */
 bool api_knows_caller(const struct api *a, const struct view *view, const struct api_call *call);
+/* Logs *c in if this value of an Authorization field has the admin token or a named token. */
+bool api_identify(const struct api *a, const struct view *view, struct slice authorization,
+                  int64_t now_ms, struct caller *c);
 void api_call(struct api *a, const struct view *view, const struct api_call *call,
               struct api_outcome *out);
 /* For a call that nobody will continue. */

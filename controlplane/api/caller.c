@@ -75,6 +75,15 @@ bool api_knows_caller(const struct api *a, const struct view *view, const struct
     return caller_has_entered(&c) || enter(&x, &c);
 }
 
+bool api_identify(const struct api *a, const struct view *view, struct slice authorization,
+                  int64_t now_ms, struct caller *c)
+{
+    struct api_field field = {SLICE_LIT("authorization"), authorization};
+    struct api_call call = {.field = &field, .fields_n = 1, .now_ms = now_ms};
+    struct api_ctx x = {.api = (struct api *)(uintptr_t)a, .view = view, .call = &call};
+    return enter(&x, c);
+}
+
 void api_authenticate(struct api_ctx *x)
 {
     x->caller = x->call->caller;

@@ -13,6 +13,11 @@ static const uint8_t registry_components[] = {
 #include "registry_components.inc"
 };
 
+/* An array of documents with `paths` and `components`, for the routes that the gateway serves. */
+static const uint8_t event_routes[] = {
+#include "event_routes.inc"
+};
+
 static void put_reference(struct api_ctx *x, struct json_writer *w, const char *kind,
                           const char *name)
 {
@@ -165,8 +170,48 @@ static void put_operation(struct api_ctx *x, struct json_writer *w, const struct
     json_end_object(w);
 }
 
+static uint32_t member(const struct json_doc *doc, uint32_t object, struct slice name)
+{
+    return object == JSON_NONE ? JSON_NONE : json_get_slice(doc, object, name);
+}
+
+static void put_members(struct json_writer *w, const struct json_doc *doc, uint32_t object)
+{
+    for (uint32_t k = object == JSON_NONE ? JSON_NONE : json_first(doc, object); k != JSON_NONE;) {
+        uint32_t value = json_sibling(doc, object, k);
+        json_name_slice(w, json_raw(doc, k));
+        json_put_raw(w, json_raw(doc, value));
+        k = json_sibling(doc, object, value);
+    }
+}
+
+/* Merges the operations that all fragments have for a path, unless an earlier one has it too. */
+static void put_event_path(struct json_writer *w, const struct json_doc *events, uint32_t fragment,
+                           struct slice path)
+{
+    uint32_t f = json_first(events, 0);
+    for (; f != fragment; f = json_sibling(events, 0, f))
+        if (member(events, json_get(events, f, "paths"), path) != JSON_NONE)
+            return;
+    json_name_slice(w, path);
+    json_begin_object(w);
+    for (; f != JSON_NONE; f = json_sibling(events, 0, f))
+        put_members(w, events, member(events, json_get(events, f, "paths"), path));
+    json_end_object(w);
+}
+
+static void put_event_paths(struct json_writer *w, const struct json_doc *events)
+{
+    for (uint32_t f = json_first(events, 0); f != JSON_NONE; f = json_sibling(events, 0, f)) {
+        uint32_t paths = json_get(events, f, "paths");
+        for (uint32_t k = paths == JSON_NONE ? JSON_NONE : json_first(events, paths);
+             k != JSON_NONE; k = json_sibling(events, paths, json_sibling(events, paths, k)))
+            put_event_path(w, events, f, json_raw(events, k));
+    }
+}
+
 static void put_paths(struct api_ctx *x, struct json_writer *w, const struct api_route *routes,
-                      size_t n)
+                      size_t n, const struct json_doc *events)
 {
     json_name(w, "paths");
     json_begin_object(w);
@@ -183,6 +228,7 @@ static void put_paths(struct api_ctx *x, struct json_writer *w, const struct api
                 put_operation(x, w, &routes[k]);
         json_end_object(w);
     }
+    put_event_paths(w, events);
     json_end_object(w);
 }
 
@@ -248,7 +294,7 @@ static void put_part(struct api_ctx *x, struct json_writer *w, const struct json
     }
 }
 
-static void put_components(struct api_ctx *x, struct json_writer *w)
+static void put_components(struct api_ctx *x, struct json_writer *w, const struct json_doc *events)
 {
     struct json_doc doc = {0}, registry = {0};
     int rc = json_parse(&doc, slice_of(components, sizeof components), NULL, NULL);
@@ -265,6 +311,9 @@ static void put_components(struct api_ctx *x, struct json_writer *w)
             put_documents(x, w);
         put_part(x, w, &doc, part);
         put_part(x, w, &registry, json_get_slice(&registry, 0, json_raw(&doc, i)));
+        for (uint32_t f = json_first(events, 0); f != JSON_NONE; f = json_sibling(events, 0, f))
+            put_members(w, events,
+                        member(events, json_get(events, f, "components"), json_raw(&doc, i)));
         json_end_object(w);
         i = json_sibling(&doc, 0, part);
     }
@@ -297,7 +346,9 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
     json_put_raw(
         &w,
         SLICE_LIT("[{\"name\":\"topics\",\"description\":\"Topics and their "
-                  "contracts\"},{\"name\":\"groups\",\"description\":\"Consumer groups and their "
+                  "contracts\"},{\"name\":\"events\",\"description\":\"Sending and reading "
+                  "records; also served by events "
+                  "listeners\"},{\"name\":\"groups\",\"description\":\"Consumer groups and their "
                   "lag\"},{\"name\":\"teams\",\"description\":\"Teams that own topics and "
                   "producers\"},{\"name\":\"producers\",\"description\":\"Applications that write, "
                   "and their keys\"},{\"name\":\"users\",\"description\":\"Users with "
@@ -313,7 +364,11 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
                   "writ restore\"},{\"name\":\"audit\",\"description\":\"The audit log and "
                   "rejections\"},{\"name\":\"node\",\"description\":\"The node that receives the "
                   "request\"}]"));
-    put_paths(x, &w, routes, n);
-    put_components(x, &w);
+    struct json_doc events = {0};
+    int rc = json_parse(&events, slice_of(event_routes, sizeof event_routes), NULL, NULL);
+    ASSERT(rc == 0);
+    put_paths(x, &w, routes, n, &events);
+    put_components(x, &w, &events);
+    json_free(&events);
     json_end_object(&w);
 }

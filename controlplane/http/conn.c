@@ -5,56 +5,21 @@
 #include "base/mem.h"
 
 #include <fcntl.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
     SEND_BUFFER_BYTES =
         128 << 10, /* else the kernel takes up to 4 MB for a client that never reads */
     LINGER_MS = 2000,
+    BODY_CREDIT_MAX_MS = 30000,
+    PATH_MAX_BYTES = 2048,
     LINGER_MAX_BYTES = 16 << 20,
 };
 
-static void start_input(struct http_conn *c);
-
-static const char *status_phrase(int status)
+static bool is_busy(const struct http_conn *c)
 {
-    static const struct {
-        int status;
-        const char *phrase;
-    } table[] = {
-        {200, "OK"},
-        {201, "Created"},
-        {202, "Accepted"},
-        {204, "No Content"},
-        {304, "Not Modified"},
-        {400, "Bad Request"},
-        {401, "Unauthorized"},
-        {403, "Forbidden"},
-        {404, "Not Found"},
-        {405, "Method Not Allowed"},
-        {406, "Not Acceptable"},
-        {408, "Request Timeout"},
-        {409, "Conflict"},
-        {411, "Length Required"},
-        {412, "Precondition Failed"},
-        {413, "Content Too Large"},
-        {415, "Unsupported Media Type"},
-        {417, "Expectation Failed"},
-        {422, "Unprocessable Content"},
-        {426, "Upgrade Required"},
-        {428, "Precondition Required"},
-        {429, "Too Many Requests"},
-        {431, "Request Header Fields Too Large"},
-        {500, "Internal Server Error"},
-        {501, "Not Implemented"},
-        {503, "Service Unavailable"},
-        {505, "HTTP Version Not Supported"},
-    };
-    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
-        if (table[i].status == status)
-            return table[i].phrase;
-    return "Status";
+    return c->state == HTTP_CONN_HANDLING || c->state == HTTP_CONN_WRITING ||
+           c->state == HTTP_CONN_STREAMING;
 }
 
 static void set_body_bytes(struct http_conn *c, size_t now_n)
@@ -74,8 +39,13 @@ static void on_closed(uv_handle_t *h)
 {
     struct http_conn *c = h->data;
     struct http_server *s = c->server;
+    if (c->stream.owner)
+        s->limits.streams->closed(c->stream.owner);
+    s->queued_bytes -= c->counted_bytes;
     drop_body(c);
     http_parse_reset(&c->parser);
+    bytes_free(&c->stream.queued);
+    bytes_free(&c->path);
     bytes_free(&c->pending);
     bytes_free(&c->out);
     mem_free(c);
@@ -97,6 +67,9 @@ void http_conn_close(struct http_conn *c)
     s->slot[c->slot] = NULL;
     s->free_slot[s->free_n++] = c->slot;
     s->conns_n--;
+    http_conn_unmark(c);
+    if (s->limits.streams)
+        s->limits.streams->counted(s->arg, -1);
     uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
@@ -142,16 +115,15 @@ static void linger(struct http_conn *c)
 
 /* ---- writing ---- */
 
-static void finish_write(struct http_conn *c)
+void http_conn_finish_response(struct http_conn *c)
 {
-    bytes_free(&c->out);
     if (c->close_after) {
         linger(c);
         return;
     }
     c->state = HTTP_CONN_IDLE;
     c->deadline_ms = uv_now(c->server->loop) + c->server->limits.idle_timeout_ms;
-    start_input(c);
+    http_conn_resume_input(c);
 }
 
 static void on_write(uv_write_t *req, int status)
@@ -163,12 +135,15 @@ static void on_write(uv_write_t *req, int status)
         http_conn_close(c);
         return;
     }
-    finish_write(c);
+    bytes_free(&c->out);
+    if (c->state == HTTP_CONN_STREAMING)
+        http_conn_mark(c);
+    else
+        http_conn_finish_response(c);
 }
 
-static void write_out(struct http_conn *c)
+void http_conn_send(struct http_conn *c)
 {
-    c->state = HTTP_CONN_WRITING;
     uv_buf_t buf = uv_buf_init((char *)c->out.p, (unsigned)c->out.n);
     int sent = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
     if (sent < 0 && sent != UV_EAGAIN) {
@@ -177,7 +152,7 @@ static void write_out(struct http_conn *c)
     }
     size_t done = sent > 0 ? (size_t)sent : 0;
     if (done == c->out.n) {
-        finish_write(c);
+        bytes_free(&c->out);
         return;
     }
     buf = uv_buf_init((char *)c->out.p + done, (unsigned)(c->out.n - done));
@@ -187,43 +162,22 @@ static void write_out(struct http_conn *c)
         http_conn_close(c);
 }
 
-/* RFC 9110, 6.6.1. The program never sets a locale, so the names are English. */
-static void add_date(struct bytes *out)
-{
-    char line[64];
-    struct tm utc;
-    time_t now = time(NULL);
-    if (gmtime_r(&now, &utc))
-        bytes_add(out, line, strftime(line, sizeof line, "Date: %a, %d %b %Y %T GMT\r\n", &utc));
-}
-
 void http_conn_answer(struct http_conn *c, struct http_response *r)
 {
     if (c->server->stopping || c->identifying)
         c->close_after = true;
     c->identifying = false;
     bool bodyless = r->status == 204 || r->status == 304;
-    bytes_printf(&c->out, "HTTP/1.1 %d %s\r\n", r->status, status_phrase(r->status));
-    add_date(&c->out);
-    if (r->content_type && !bodyless)
-        bytes_printf(&c->out, "Content-Type: %s\r\n", r->content_type);
-    for (size_t i = 0; i < r->fields_n; i++)
-        bytes_printf(&c->out, "%.*s: %.*s\r\n", SLICE_FMT(r->field[i].name),
-                     SLICE_FMT(r->field[i].value));
-    if (!bodyless)
-        bytes_printf(&c->out, "Content-Length: %zu\r\n", r->body.n);
-    bytes_add_str(&c->out, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n");
-    if (c->close_after)
-        bytes_add_str(&c->out, "Connection: close\r\n");
-    else if (c->parser.minor == 0)
-        bytes_add_str(&c->out, "Connection: keep-alive\r\n");
-    bytes_add_str(&c->out, "\r\n");
+    http_conn_put_head(c, r, (int64_t)r->body.n, &c->out);
     if (!bodyless && !c->head_method)
         bytes_add_slice(&c->out, bytes_slice(&r->body));
     bytes_free(&r->body);
     http_parse_reset(&c->parser);
     drop_body(c);
-    write_out(c);
+    c->state = HTTP_CONN_WRITING;
+    http_conn_send(c);
+    if (c->state == HTTP_CONN_WRITING && c->out.n == 0)
+        http_conn_finish_response(c);
 }
 
 int http_conn_take(struct http_conn *c, const char *protocol)
@@ -252,11 +206,15 @@ int http_conn_take(struct http_conn *c, const char *protocol)
 /* target: of the request, or NULL if its head is not complete and valid. */
 static void answer_error(struct http_conn *c, struct slice target, int status, const char *why)
 {
+    if (c->stream.owner) {
+        c->server->limits.streams->bad_body(c->stream.owner, status, why);
+        return;
+    }
     struct http_response r = {.status = status, .content_type = "application/problem+json"};
     bytes_printf(&r.body,
                  "{\"type\":\"about:blank\",\"title\":\"%s\",\"status\":%d,\"detail\":\"%s\","
                  "\"code\":\"http.refused\"}",
-                 status_phrase(status), status, why);
+                 http_status_phrase(status), status, why);
     if (target.p && c->server->limits.shape_error)
         c->server->limits.shape_error(target, &r);
     c->close_after = true;
@@ -265,33 +223,70 @@ static void answer_error(struct http_conn *c, struct slice target, int status, c
 
 /* ---- input ---- */
 
+/* Returns false if the path is not valid. */
+static bool describe(struct http_conn *c, struct http_request *out)
+{
+    size_t path_n, cap = c->parser.target.n + 4;
+    struct slice query;
+    cap = cap < PATH_MAX_BYTES ? cap : PATH_MAX_BYTES;
+    bytes_reserve(&c->path, cap);
+    if (!http_path_clean(c->parser.target, (char *)c->path.p, cap, &path_n, &query))
+        return false;
+    *out = (struct http_request){
+        .id = ((uint64_t)c->generation << 32) | c->slot,
+        .method = c->parser.method,
+        .path = slice_of(c->path.p, path_n),
+        .query = query,
+        .field = c->parser.field,
+        .fields_n = c->parser.fields_n,
+        .body = bytes_slice(&c->body),
+        .peer = slice_str(c->peer),
+        .principal = *c->principal ? slice_str(c->principal) : SLICE_NULL,
+        .received_ms = (int64_t)uv_now(c->server->loop),
+        .tag = c->tag,
+    };
+    return true;
+}
+
 /* Reading pauses until the handler responds. */
 static void hand_over(struct http_conn *c, http_handler handler, bool body_dropped)
 {
-    struct http_server *s = c->server;
-    size_t path_n;
-    struct slice query;
-    if (!http_path_clean(c->parser.target, c->path, sizeof c->path, &path_n, &query)) {
+    struct http_request req;
+    if (!describe(c, &req)) {
         answer_error(c, c->parser.target, 400, "the path is not valid");
         return;
     }
     c->state = HTTP_CONN_HANDLING;
     c->deadline_ms = UINT64_MAX;
+    req.body_dropped = body_dropped;
+    if (c->server->limits.streams) {
+        c->server->limits.streams->head(c->server->arg, c, &req);
+        return;
+    }
     set_reading(c, false);
-    struct http_request req = {
-        .id = ((uint64_t)c->generation << 32) | c->slot,
-        .method = c->parser.method,
-        .path = slice_of(c->path, path_n),
-        .query = query,
-        .field = c->parser.field,
-        .fields_n = c->parser.fields_n,
-        .body = bytes_slice(&c->body),
-        .body_dropped = body_dropped,
-        .peer = slice_str(c->peer),
-        .principal = *c->principal ? slice_str(c->principal) : SLICE_NULL,
-        .received_ms = (int64_t)uv_now(s->loop),
-    };
-    handler(s->arg, &req);
+    handler(c->server->arg, &req);
+}
+
+/* Moves the connection to another server if the request is for that one. `rest` follows the head.
+ */
+static bool transfer(struct http_conn *c, struct slice rest)
+{
+    struct http_server *s = c->server;
+    struct http_request req;
+    uv_os_fd_t fd;
+    if (!s->limits.is_foreign || !describe(c, &req) || !s->limits.is_foreign(s->arg, &req))
+        return false;
+    int own = uv_fileno((uv_handle_t *)&c->tcp, &fd) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (own < 0) {
+        answer_error(c, SLICE_NULL, 503, "the node has too many open files; try again");
+        return true;
+    }
+    struct http_client *client = http_client_new(own, c->tag, req.peer, req.principal);
+    bytes_add_slice(&client->input, bytes_slice(&c->parser.head));
+    bytes_add_slice(&client->input, rest);
+    http_conn_close(c);
+    s->limits.transfer(s->arg, client);
+    return true;
 }
 
 /* May it send a body of so many bytes? */
@@ -311,7 +306,7 @@ static void dispatch_without_body(struct http_conn *c)
     hand_over(c, c->server->handler, true);
 }
 
-static void begin_body(struct http_conn *c)
+void http_conn_begin_body(struct http_conn *c)
 {
     if (c->parser.has_length && !may_send(c, c->parser.length)) {
         dispatch_without_body(c);
@@ -332,9 +327,9 @@ void http_conn_read_body(struct http_conn *c, bool known)
 {
     c->identifying = false;
     c->known = known;
-    begin_body(c);
+    http_conn_begin_body(c);
     if (c->state == HTTP_CONN_BODY)
-        start_input(c);
+        http_conn_resume_input(c);
 }
 
 static void on_head(struct http_conn *c)
@@ -342,14 +337,17 @@ static void on_head(struct http_conn *c)
     const struct http_limits *l = &c->server->limits;
     c->close_after = !c->parser.keep_alive;
     c->head_method = slice_eq_str(c->parser.method, "HEAD");
+    c->is_get = slice_eq_str(c->parser.method, "GET");
     c->known = false;
     c->identifying = l->identify && (c->parser.chunked || c->parser.length > l->strange_body_bytes);
-    if (c->parser.has_length && c->parser.length > l->max_body_bytes)
+    if (l->streams)
+        hand_over(c, NULL, false);
+    else if (c->parser.has_length && c->parser.length > l->max_body_bytes)
         answer_error(c, c->parser.target, 413, "the body exceeds this server's size limit");
     else if (c->identifying)
         hand_over(c, l->identify, false);
     else
-        begin_body(c);
+        http_conn_begin_body(c);
 }
 
 static void add_body(struct http_conn *c)
@@ -374,12 +372,50 @@ static void add_body(struct http_conn *c)
     c->deadline_ms += c->parser.body.n * 1000 / l->body_min_bytes_per_s;
 }
 
+/* Each piece of a streamed body buys time, but only so much in advance. */
+static void pass_body(struct http_conn *c)
+{
+    const struct http_limits *l = &c->server->limits;
+    struct slice piece = c->parser.body;
+    if (piece.n > c->stream.body_left) {
+        answer_error(c, SLICE_NULL, 413, "the body exceeds the size limit of this route");
+        return;
+    }
+    uint64_t latest_ms = uv_now(c->server->loop) + BODY_CREDIT_MAX_MS;
+    c->stream.body_left -= piece.n;
+    c->deadline_ms += piece.n * 1000 / l->body_min_bytes_per_s;
+    c->deadline_ms = c->deadline_ms < latest_ms ? c->deadline_ms : latest_ms;
+    l->streams->body(c->stream.owner, piece, false);
+}
+
+static void end_body(struct http_conn *c)
+{
+    c->state = HTTP_CONN_HANDLING;
+    c->stream.reads_body = false;
+    c->stream.body_read = true;
+    c->server->limits.streams->body(c->stream.owner, SLICE_LIT(""), true);
+}
+
+/* Input that arrives while a request is being handled. A streaming server keeps reading until there
+ * is some, so that it notices when the client disconnects. */
+static void take_early_input(struct http_conn *c, struct slice in)
+{
+    const struct http_stream *st = &c->stream;
+    if (st->upgraded && !st->paused && !c->pending.n) {
+        if (st->owner && in.n)
+            c->server->limits.streams->body(st->owner, in, false);
+        return;
+    }
+    bytes_add_slice(&c->pending, in);
+    set_reading(c, c->server->limits.streams && !c->pending.n);
+}
+
 static void take_input(struct http_conn *c, struct slice in)
 {
+    bool streams = c->server->limits.streams != NULL;
     while (c->state != HTTP_CONN_CLOSED && c->state != HTTP_CONN_LINGER) {
-        if (c->state == HTTP_CONN_HANDLING || c->state == HTTP_CONN_WRITING) {
-            bytes_add_slice(&c->pending, in);
-            set_reading(c, false);
+        if (is_busy(c)) {
+            take_early_input(c, in);
             return;
         }
         size_t used;
@@ -393,13 +429,17 @@ static void take_input(struct http_conn *c, struct slice in)
         case HTTP_PARSE_NEED:
             return;
         case HTTP_PARSE_HEAD:
-            on_head(c);
+            if (!transfer(c, in))
+                on_head(c);
             break;
         case HTTP_PARSE_BODY:
-            add_body(c);
+            (streams ? pass_body : add_body)(c);
             break;
         case HTTP_PARSE_DONE:
-            hand_over(c, c->server->handler, false);
+            if (streams)
+                end_body(c);
+            else
+                hand_over(c, c->server->handler, false);
             break;
         case HTTP_PARSE_FAIL:
             answer_error(c, SLICE_NULL, c->parser.fail_status, c->parser.fail_reason);
@@ -410,15 +450,16 @@ static void take_input(struct http_conn *c, struct slice in)
 
 /* After an answer: first what was pipelined behind it, then the socket again. Called from within
  * take_input when the kernel takes an answer at once; the loop there goes on by itself. */
-static void start_input(struct http_conn *c)
+void http_conn_resume_input(struct http_conn *c)
 {
-    if (c->pending.n) {
+    if (c->pending.n || c->stream.reads_body) { /* the end of a body needs no further input */
         struct bytes waiting = c->pending;
         c->pending = (struct bytes){0};
-        take_input(c, bytes_slice(&waiting));
+        take_input(c, waiting.n ? bytes_slice(&waiting) : SLICE_LIT(""));
         bytes_free(&waiting);
     }
-    if (c->state == HTTP_CONN_IDLE || c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY)
+    if (c->state == HTTP_CONN_IDLE || c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY ||
+        (c->stream.upgraded && !c->pending.n))
         set_reading(c, true);
 }
 
@@ -428,8 +469,9 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n == 0)
         return;
     if (n < 0) {
-        /* A half-close while an answer is under way: it still wants the answer. */
-        if (n == UV_EOF && (c->state == HTTP_CONN_HANDLING || c->state == HTTP_CONN_WRITING)) {
+        /* A half-close while an answer is under way: it still wants the answer. A streamed
+         * GET may never end, so there it counts as a disconnection. */
+        if (n == UV_EOF && is_busy(c) && !(c->stream.owner && c->is_get)) {
             c->close_after = true;
             set_reading(c, false);
             return;
@@ -489,7 +531,7 @@ static bool enlist(struct http_conn *c, int rc)
 {
     struct http_server *s = c->server;
     if (!rc && s->free_n == 0)
-        log_limit("http", "connections to the admin listener",
+        log_limit("http", s->limits.max_connections_name,
                   "a new connection was closed because the node has too many",
                   LOG_I("most", s->limits.max_connections));
     if (rc || s->free_n == 0 || s->stopping) {
@@ -499,7 +541,10 @@ static bool enlist(struct http_conn *c, int rc)
     c->slot = s->free_slot[--s->free_n];
     s->slot[c->slot] = c;
     c->generation = ++s->next_generation;
-    s->conns_n++;
+    if (s->conns_n++ == 0)
+        http_server_start_sweep(s);
+    if (s->limits.streams)
+        s->limits.streams->counted(s->arg, 1);
     c->next = s->conns;
     if (s->conns)
         s->conns->prev = c;
@@ -518,32 +563,38 @@ static void begin(struct http_conn *c)
     set_reading(c, true);
 }
 
-void http_conn_accept(struct http_server *s, uv_stream_t *listener)
+void http_conn_accept(struct http_server *s, struct http_listener *listener)
 {
     struct http_conn *c = conn_new(s);
-    if (!enlist(c, uv_accept(listener, (uv_stream_t *)&c->tcp)))
+    if (!enlist(c, uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&c->tcp)))
         return;
+    c->tag = listener->tag;
     peer_text(c);
     uv_tcp_nodelay(&c->tcp, 1);
     begin(c);
 }
 
-void http_conn_adopt(struct http_server *s, int fd, struct slice peer, struct slice principal)
+void http_conn_adopt(struct http_server *s, struct http_client *client)
 {
     struct http_conn *c = conn_new(s);
-    int rc = uv_tcp_open(&c->tcp, fd); /* any stream socket */
-    if (rc)
-        close(fd);
-    if (!enlist(c, rc))
-        return;
-    snprintf(c->peer, sizeof c->peer, "%.*s", SLICE_FMT(peer));
-    snprintf(c->principal, sizeof c->principal, "%.*s", SLICE_FMT(principal));
-    begin(c);
+    int rc = uv_tcp_open(&c->tcp, client->fd); /* any stream socket */
+    if (!rc)
+        client->fd = -1;
+    if (enlist(c, rc)) {
+        memcpy(c->peer, client->peer, sizeof c->peer);
+        memcpy(c->principal, client->principal, sizeof c->principal);
+        c->tag = client->tag;
+        c->pending = client->input;
+        client->input = (struct bytes){0};
+        begin(c);
+        http_conn_resume_input(c);
+    }
+    http_client_free(client);
 }
 
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
 {
-    if (c->state == HTTP_CONN_WRITING) {
+    if (c->out.n > 0) {
         size_t left = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
         if (left != c->progress_left) {
             c->progress_left = left;
@@ -553,7 +604,7 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
             http_conn_close(c);
         return;
     }
-    if (c->state == HTTP_CONN_HANDLING || now_ms < c->deadline_ms)
+    if (is_busy(c) || now_ms < c->deadline_ms)
         return;
     if (c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY)
         answer_error(c, SLICE_NULL, 408, "the request arrived too slowly");

@@ -5,6 +5,9 @@
 
 #include "address/address.h"
 #include "http/parse.h"
+#include "http/stream.h"
+
+#include <sys/queue.h>
 
 enum http_conn_state {
     HTTP_CONN_IDLE, /* nothing of a request has come */
@@ -12,9 +15,21 @@ enum http_conn_state {
     HTTP_CONN_BODY,
     HTTP_CONN_HANDLING, /* the handler has it; reading is paused */
     HTTP_CONN_WRITING,
+    HTTP_CONN_STREAMING, /* the response has begun (stream.h) */
     HTTP_CONN_LINGER, /* half-closed: the rest is read and dropped, so that no RST eats the answer
                        */
     HTTP_CONN_CLOSED,
+};
+
+/* The current request and response of a server with http_limits.streams. */
+struct http_stream {
+    void *owner;
+    bool reads_body, paused, body_read;
+    uint64_t body_left; /* until the limit */
+    bool chunked, discards, upgraded, ended, wants_room;
+    uint64_t missing; /* of the declared length of the response */
+    struct bytes queued;
+    size_t chunk_at; /* in `queued`, of the data of the open chunk; 0: none is open */
 };
 
 struct http_conn {
@@ -35,17 +50,28 @@ struct http_conn {
     struct bytes out;     /* the response being written */
     char peer[64];
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
-    char path[2048];
+    struct bytes path;
+    unsigned tag;
+    bool is_get;
+    struct http_stream stream;
+    size_t counted_bytes; /* in http_server.queued_bytes */
+    bool marked;
+    TAILQ_ENTRY(http_conn) next_marked;
     uint64_t deadline_ms;
     uint64_t progress_ms;
     size_t progress_left;
     size_t lingered_bytes;
 };
 
+struct http_listener {
+    uv_tcp_t tcp;
+    unsigned tag;
+    struct http_listener *next;
+};
+
 struct http_server {
     uv_loop_t *loop;
-    uv_tcp_t listener[ADDRESSES_MAX];
-    size_t listeners_n;
+    struct http_listener *listeners;
     int port;
     uv_timer_t sweep;
     struct http_limits limits;
@@ -57,7 +83,9 @@ struct http_server {
     uint32_t free_n;
     uint32_t next_generation;
     unsigned conns_n;
-    size_t bodies_bytes;
+    size_t bodies_bytes, queued_bytes;
+    TAILQ_HEAD(, http_conn) marked; /* for http_server_flush */
+    size_t marked_n;
     bool stopping;
     uint64_t stop_deadline_ms;
     unsigned open_handles;
@@ -66,9 +94,8 @@ struct http_server {
     char read_buf[65536]; /* emptied before the read callback returns */
 };
 
-void http_conn_accept(struct http_server *s, uv_stream_t *listener);
-/* http_server_take */
-void http_conn_adopt(struct http_server *s, int fd, struct slice peer, struct slice principal);
+void http_conn_accept(struct http_server *s, struct http_listener *listener);
+void http_conn_adopt(struct http_server *s, struct http_client *client); /* takes it */
 void http_conn_answer(struct http_conn *c, struct http_response *r);
 void http_conn_read_body(struct http_conn *c, bool known);
 int http_conn_take(struct http_conn *c, const char *protocol); /* http_take */
@@ -76,5 +103,34 @@ void http_conn_close(struct http_conn *c);
 /* Called every sweep with the loop's time. */
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms);
 void http_server_handle_closed(struct http_server *s);
+void http_server_start_sweep(struct http_server *s);
+
+/* For stream.c. */
+void http_conn_begin_body(struct http_conn *c);
+void http_conn_resume_input(struct http_conn *c);
+void http_conn_send(struct http_conn *c); /* `out`, which is empty again when it has been sent */
+void http_conn_finish_response(struct http_conn *c);
+
+static inline void http_conn_mark(struct http_conn *c)
+{
+    if (c->marked || c->state == HTTP_CONN_CLOSED)
+        return;
+    c->marked = true;
+    c->server->marked_n++;
+    TAILQ_INSERT_TAIL(&c->server->marked, c, next_marked);
+}
+
+static inline void http_conn_unmark(struct http_conn *c)
+{
+    if (!c->marked)
+        return;
+    c->marked = false;
+    c->server->marked_n--;
+    TAILQ_REMOVE(&c->server->marked, c, next_marked);
+}
+
+/* response.c. A negative length is unknown. */
+void http_conn_put_head(const struct http_conn *c, const struct http_response *r, int64_t length,
+                        struct bytes *out);
 
 #endif

@@ -30,6 +30,7 @@ struct http_request {
     struct slice peer;      /* "127.0.0.1:5000" */
     struct slice principal; /* that the client's certificate stands for; SLICE_NULL: none */
     int64_t received_ms;
+    unsigned tag; /* of the listener, or of the http_client */
 };
 
 struct http_response {
@@ -40,7 +41,20 @@ struct http_response {
     size_t fields_n;
 };
 
+/* A connection on its way to a server, possibly from another one. */
+struct http_client {
+    int fd;
+    unsigned tag;
+    char peer[64];
+    char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
+    struct bytes input;                     /* read from the socket but not yet handled */
+};
+struct http_client *http_client_new(int fd, unsigned tag, struct slice peer,
+                                    struct slice principal);
+void http_client_free(struct http_client *client); /* closes the socket */
+
 struct http_server;
+struct http_stream_hooks;
 typedef void (*http_handler)(void *arg, const struct http_request *req);
 
 struct http_limits {
@@ -56,7 +70,14 @@ struct http_limits {
      */
     void (*shape_error)(struct slice target, struct http_response *r);
     size_t strange_body_bytes, strange_large_bytes;
+    /* If set, this replaces the handler and all of the above (stream.h). */
+    const struct http_stream_hooks *streams;
+    /* If is_foreign returns true for a request's head, the connection leaves this server with the
+     * request unread, and `transfer` takes it. May be NULL. */
+    bool (*is_foreign)(void *arg, const struct http_request *head);
+    void (*transfer)(void *arg, struct http_client *client);
     unsigned max_connections;
+    const char *max_connections_name; /* for the log; NULL: that of the admin listener */
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;
 };
 
@@ -69,6 +90,11 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
 /* Serves a connected socket, the server's from now on; on the loop's thread. Who is at its other
  * end is known already. */
 void http_server_take(struct http_server *s, int fd, struct slice peer, struct slice principal);
+/* The same for a client, which is taken. */
+void http_server_resume(struct http_server *s, struct http_client *client);
+/* Adds a listener, whose requests carry the tag. *got receives its port. */
+int http_server_listen(struct http_server *s, const char *address, int port, unsigned tag, int *got,
+                       struct err *err);
 int http_server_port(const struct http_server *s);
 void http_answer(struct http_server *s, uint64_t request_id, struct http_response *resp);
 /* The result of http_limits.identify. */
@@ -84,5 +110,6 @@ void http_server_stop(struct http_server *s, unsigned grace_ms, void (*done)(voi
 
 /* Value of a request field (lower-case name), or SLICE_NULL. */
 struct slice http_field_get(const struct http_request *req, const char *lower_name);
+const char *http_status_phrase(int status);
 
 #endif

@@ -5,8 +5,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-enum { SWEEP_MS = 100, BACKLOG = 512 };
+enum { SWEEP_MS = 100, BACKLOG = 4096 };
 
 void http_server_handle_closed(struct http_server *s)
 {
@@ -30,7 +31,7 @@ static void on_handle_closed(uv_handle_t *h)
 static void on_connection(uv_stream_t *listener, int status)
 {
     if (status == 0)
-        http_conn_accept(listener->data, listener);
+        http_conn_accept(listener->data, (struct http_listener *)listener);
 }
 
 static void on_sweep(uv_timer_t *timer)
@@ -47,6 +48,13 @@ static void on_sweep(uv_timer_t *timer)
     }
     if (s->stopping && !s->conns && !uv_is_closing((uv_handle_t *)&s->sweep))
         uv_close((uv_handle_t *)&s->sweep, on_handle_closed);
+    else if (!s->conns)
+        uv_timer_stop(timer);
+}
+
+void http_server_start_sweep(struct http_server *s)
+{
+    uv_timer_start(&s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
 }
 
 static int open_doors(const char *host, int port, struct address_doors *out, struct err *err)
@@ -60,29 +68,47 @@ static int open_doors(const char *host, int port, struct address_doors *out, str
 }
 
 /* Takes the descriptors; those that are left are closed after an error. */
-static int listen_at(struct http_server *s, struct address_doors *doors, struct err *err)
+static int listen_at(struct http_server *s, struct address_doors *doors, unsigned tag,
+                     struct err *err)
 {
-    int rc = 0;
-    s->port = doors->port;
+    int rc = 0, port = doors->port;
     while (doors->n && !rc) {
-        uv_tcp_t *listener = &s->listener[s->listeners_n++];
-        uv_tcp_init(s->loop, listener);
+        struct http_listener *l = MEM_NEW(struct http_listener);
+        *l = (struct http_listener){.tag = tag, .next = s->listeners};
+        s->listeners = l;
+        uv_tcp_init(s->loop, &l->tcp);
         s->open_handles++;
-        listener->data = s;
-        rc = uv_tcp_open(listener, doors->fd[doors->n - 1]);
+        l->tcp.data = s;
+        rc = uv_tcp_open(&l->tcp, doors->fd[doors->n - 1]);
         if (!rc) {
             doors->n--;
-            rc = uv_listen((uv_stream_t *)listener, BACKLOG, on_connection);
+            rc = uv_listen((uv_stream_t *)&l->tcp, BACKLOG, on_connection);
         }
     }
     address_close(doors);
-    return rc ? err_set(err, ERR_IO, "cannot listen at port %d: %s", s->port, uv_strerror(rc)) : 0;
+    return rc ? err_set(err, ERR_IO, "cannot listen at port %d: %s", port, uv_strerror(rc)) : 0;
+}
+
+int http_server_listen(struct http_server *s, const char *address, int port, unsigned tag, int *got,
+                       struct err *err)
+{
+    struct address_doors doors = {0};
+    int rc = open_doors(address, port, &doors, err);
+    *got = doors.port;
+    return rc ? rc : listen_at(s, &doors, tag, err);
+}
+
+static void on_listener_closed(uv_handle_t *h)
+{
+    struct http_server *s = h->data;
+    mem_free(h);
+    http_server_handle_closed(s);
 }
 
 static void close_listeners(struct http_server *s)
 {
-    for (size_t i = 0; i < s->listeners_n; i++)
-        uv_close((uv_handle_t *)&s->listener[i], on_handle_closed);
+    for (; s->listeners; s->listeners = s->listeners->next)
+        uv_close((uv_handle_t *)&s->listeners->tcp, on_listener_closed);
 }
 
 int http_server_start(struct http_server **out, uv_loop_t *loop, const char *address, int port,
@@ -97,7 +123,12 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
     struct http_server *s = MEM_NEW(struct http_server);
     s->loop = loop;
     s->limits = *limits;
-    s->limits.max_connections = address_doors_share(limits->max_connections);
+    if (!limits->streams) /* whose owner has divided the descriptors itself */
+        s->limits.max_connections = address_doors_share(limits->max_connections);
+    if (!limits->max_connections_name)
+        s->limits.max_connections_name = "connections to the admin listener";
+    TAILQ_INIT(&s->marked);
+    s->port = doors.port;
     s->handler = handler;
     s->arg = arg;
     s->slot = mem_zalloc(s->limits.max_connections, sizeof *s->slot);
@@ -107,20 +138,42 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
     uv_timer_init(loop, &s->sweep);
     s->open_handles = 1;
     s->sweep.data = s;
-    rc = listen_at(s, &doors, err);
+    rc = listen_at(s, &doors, 0, err);
     if (rc) {
         uv_close((uv_handle_t *)&s->sweep, on_handle_closed);
         close_listeners(s);
         return rc;
     }
-    uv_timer_start(&s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
     *out = s;
     return 0;
 }
 
 void http_server_take(struct http_server *s, int fd, struct slice peer, struct slice principal)
 {
-    http_conn_adopt(s, fd, peer, principal);
+    http_conn_adopt(s, http_client_new(fd, 0, peer, principal));
+}
+
+void http_server_resume(struct http_server *s, struct http_client *client)
+{
+    http_conn_adopt(s, client);
+}
+
+struct http_client *http_client_new(int fd, unsigned tag, struct slice peer, struct slice principal)
+{
+    struct http_client *client = MEM_NEW(struct http_client);
+    client->fd = fd;
+    client->tag = tag;
+    snprintf(client->peer, sizeof client->peer, "%.*s", SLICE_FMT(peer));
+    snprintf(client->principal, sizeof client->principal, "%.*s", SLICE_FMT(principal));
+    return client;
+}
+
+void http_client_free(struct http_client *client)
+{
+    if (client->fd >= 0)
+        close(client->fd);
+    bytes_free(&client->input);
+    mem_free(client);
 }
 
 int http_server_port(const struct http_server *s)
@@ -181,6 +234,7 @@ void http_server_stop(struct http_server *s, unsigned grace_ms, void (*done)(voi
     s->stopped_arg = arg;
     s->stop_deadline_ms = uv_now(s->loop) + grace_ms;
     close_listeners(s);
+    http_server_start_sweep(s);
     for (struct http_conn *c = s->conns, *next; c; c = next) {
         next = c->next;
         c->close_after = true;

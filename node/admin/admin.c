@@ -201,37 +201,35 @@ static void on_http_stopped(void *arg)
 
 _Static_assert((int)HTTP_PRINCIPAL_MAX == (int)CALLER_PRINCIPAL_MAX, "a principal is never cut");
 
-/* A connection that was accepted elsewhere and is being handed to this thread. */
-struct guest {
-    int fd;
-    char peer[ADDRESS_TEXT_BYTES];
-    char principal[CALLER_PRINCIPAL_MAX + 1];
-};
-
-void admin_take(struct admin *a, int fd, struct slice peer, struct slice principal)
+void admin_take(struct admin *a, struct http_client *client)
 {
-    struct guest *g = MEM_NEW(struct guest);
-    g->fd = fd;
-    copy_text(g->peer, sizeof g->peer, peer);
-    copy_text(g->principal, sizeof g->principal, principal);
-    inbox_send(&a->inbox, MESSAGE_GUEST, 0, g);
+    inbox_send(&a->inbox, MESSAGE_GUEST, 0, client);
 }
 
-static void receive_guest(struct admin *a, struct guest *g)
+static void receive_guest(struct admin *a, struct http_client *client)
 {
     if (a->http && !a->ended && !a->stopping)
-        http_server_take(a->http, g->fd, slice_str(g->peer), slice_str(g->principal));
+        http_server_resume(a->http, client);
     else
-        close(g->fd);
-    mem_free(g);
+        http_client_free(client);
 }
 
 /* A client of admin.sock counts as one on the loopback address. */
 static void on_local(void *arg, int fd)
 {
-    struct guest *g = MEM_NEW(struct guest);
-    *g = (struct guest){.fd = fd, .peer = "127.0.0.1:0"};
-    receive_guest(arg, g);
+    receive_guest(arg, http_client_new(fd, 0, SLICE_LIT("127.0.0.1:0"), SLICE_NULL));
+}
+
+static bool is_for_gateway(void *arg, const struct http_request *head)
+{
+    const struct admin *a = arg;
+    return a->config.hooks.is_event_route && a->config.hooks.is_event_route(head->path);
+}
+
+static void give_to_gateway(void *arg, struct http_client *client)
+{
+    const struct admin *a = arg;
+    a->config.hooks.serve_events(a->config.hooks.arg, client);
 }
 
 /* Sets the CA digest by which join tokens identify the cluster, and the trusted CAs. */
@@ -477,6 +475,8 @@ static int listen_http(struct admin *a, struct err *err)
                                  .max_bodies_bytes = BODIES_MAX_BYTES,
                                  .identify = on_head,
                                  .shape_error = shape_error,
+                                 .is_foreign = is_for_gateway,
+                                 .transfer = give_to_gateway,
                                  .strange_body_bytes = STRANGE_BODY_BYTES,
                                  .strange_large_bytes = STRANGE_LARGE_BYTES,
                                  .max_connections = CONNECTIONS_MAX,
@@ -520,7 +520,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
-    a->basic = basic_new();
+    a->passwords = passwords_new(&a->loop);
     set_authorities(a, config->ca_cert_pem, config->cert_pem);
     int rc = proxies_parse(config->trusted_proxies, &a->proxies, err);
     if (!rc)
@@ -585,7 +585,7 @@ void admin_free(struct admin *a)
     inbox_drain(&a->inbox);
     relay_close(a);
     inbox_end(&a->inbox);
-    basic_free(a->basic);
+    passwords_free(a->passwords);
     api_free(a->api);
     if (a->view)
         view_unref(a->view);

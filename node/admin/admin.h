@@ -14,6 +14,7 @@
 #include "threads/histogram.h"
 
 struct admin;
+struct http_client;
 
 /* Callbacks that report the node's state. They run on the API thread. */
 struct admin_hooks {
@@ -24,6 +25,9 @@ struct admin_hooks {
     void (*metrics)(void *arg, struct bytes *out);
     /* Checks for a bearer token from an external issuer, and sets *c to its owner. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
+    /* The gateway takes a connection whose next request is for one of its routes. */
+    bool (*is_event_route)(struct slice path);
+    void (*serve_events)(void *arg, struct http_client *client);
 };
 
 /* All pointers are borrowed for the lifetime of the API thread. */
@@ -45,9 +49,8 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
 void admin_set_control(struct admin *a, struct control *control);
 int admin_port(const struct admin *a);
 int admin_run(struct admin *a, struct err *err);
-/* Serves a connection that was accepted elsewhere. Callable from any thread. Takes ownership of
- * the socket and copies the strings. */
-void admin_take(struct admin *a, int fd, struct slice peer, struct slice principal);
+/* Serves a connection that was accepted elsewhere. Callable from any thread. Takes the client. */
+void admin_take(struct admin *a, struct http_client *client);
 /* Updates the node's certificate and trusted CAs. Callable from any thread; copies both. */
 void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem);
 /* Installs a view for later calls and takes over the reference. Callable from any thread. */

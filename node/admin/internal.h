@@ -5,6 +5,7 @@
 #include "admin/admin.h"
 
 #include "admin/ask.h"
+#include "admin/passwords.h"
 #include "admin/proxies.h"
 #include "admin/sock.h"
 #include "api/api.h"
@@ -59,7 +60,6 @@ struct flight {
     bool is_probe; /* health, readiness, metrics or status; see flight_work */
 };
 
-struct basic;
 struct worker;
 struct worker_job;
 
@@ -78,7 +78,7 @@ struct admin {
     pthread_mutex_t api_lock; /* held to change those settings, and in a probe's step */
     struct worker *worker;    /* NULL: not running */
     size_t waiting_bytes;     /* total body size of the worker's calls */
-    struct basic *basic;
+    struct passwords *passwords;
     pthread_mutex_t lock; /* protects view */
     const struct view *view;
     unsigned flights;
@@ -132,8 +132,6 @@ void flight_work(struct flight *f, worker_step *work, worker_step *done, void *a
 void flight_ask(struct flight *f);
 
 /* basic.c: users with passwords */
-struct basic *basic_new(void);
-void basic_free(struct basic *b);
 /* Sets the call's caller if its password is already known to be correct. Returns true if it has
  * taken over the flight: the call either continues after the password check or has been
  * rejected. */

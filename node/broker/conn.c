@@ -248,7 +248,8 @@ void conn_open(struct broker *b, const struct event *ev)
     c->peer = slice_of(mem_strndup((const char *)ev->peer.p, ev->peer.n), ev->peer.n);
     c->listener = who->listener;
     c->login_needed = who->login_needed;
-    c->by_api = who->caller != NULL;
+    c->by_gateway = who->by_gateway;
+    c->by_api = who->caller && !who->by_gateway;
     c->backs_up = who->backs_up;
     if (who->caller)
         c->caller = *who->caller;

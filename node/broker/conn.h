@@ -17,6 +17,7 @@ struct conn {
     int64_t expires_ms;   /* of that credential, as Unix time; 0: never */
     uint32_t listener;    /* as in broker_visitor.listener */
     bool login_needed;    /* only login requests are served until it logs in */
+    bool by_gateway;      /* on behalf of an HTTP client, or of the gateway itself */
     bool by_api;          /* handed over by the admin listener */
     bool backs_up;        /* as in broker_visitor */
     bool administers;     /* by_api, and an administrator in the current view */

@@ -30,8 +30,9 @@ struct broker_visitor {
     bool login_needed;      /* nothing is served before it has logged in */
     /* For a connection that the admin listener hands over: */
     const struct caller *caller; /* as authenticated there; NULL: another listener */
-    bool backs_up;               /* may read everything while it may operate the cluster */
-    bool beyond_limit;           /* exempt from max-connections */
+    bool by_gateway;   /* `caller` is an HTTP client of the gateway, and an ordinary client here */
+    bool backs_up;     /* may read everything while it may operate the cluster */
+    bool beyond_limit; /* exempt from max-connections */
 };
 
 #endif

@@ -520,7 +520,7 @@ void login_opened(struct broker *b, struct conn *c)
     /* The view cannot revoke an issuer's token, so it is validated again after login-lifetime. */
     if (c->caller.via == CALLER_OAUTH && b->config.login_session_ms)
         c->login_until_ms = b->now_ms + b->config.login_session_ms;
-    if (c->by_api)
+    if (c->by_api || c->by_gateway)
         (void)review(b, c);
     if (c->login_needed)
         deadlines_add(&b->logins->late, &c->login_by, b->now_ms + BROKER_LOGIN_MS);
@@ -557,7 +557,7 @@ void login_view_moved(struct broker *b)
     bool passwords_changed = id != b->credentials;
     b->credentials = id;
     while ((c = idmap_next(&b->conns, &at))) {
-        if (c->closing || !(c->by_api || passwords_changed) || review(b, c))
+        if (c->closing || !(c->by_api || c->by_gateway || passwords_changed) || review(b, c))
             continue;
         if (c->caller.credential.rev && view_caller_revoked(b->view, &c->caller))
             passwords++;

@@ -12,6 +12,9 @@
 #include "wire/error.h"
 #include "wire/message.h"
 
+/* The client ID that quotas and the rejection ledger see. */
+#define GATEWAY_CLIENT_ID "writ-http"
+
 struct exchange;
 struct gateway_call;
 

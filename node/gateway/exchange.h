@@ -29,6 +29,7 @@ struct gateway_route {
     const char *query;
     uint64_t max_body_bytes; /* a larger body gets 413 */
     bool streams_body;       /* the handler calls exchange_read_body */
+    const char *upgrade;     /* the route matches only if the Upgrade field has this value */
     /* Validates the ticket in ?ticket= or in the Authorization field, in place of a login, and sets
      * x->caller (keeping its address) and x->expires_ms. It returns false after it has finished the
      * exchange with a problem. NULL: the route accepts no tickets. */

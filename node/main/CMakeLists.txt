@@ -1,7 +1,7 @@
 writ_room(NAME main
-  SOURCES offline.c check.c check_history.c conf.c conf_file.c conf_keys.c conf_listener.c conf_text.c damage_status.c listeners.c init.c issuer.c log_file.c advertise.c serve.c
+  SOURCES offline.c check.c check_history.c conf.c conf_events.c conf_file.c conf_keys.c conf_listener.c conf_text.c damage_status.c events.c listeners.c init.c issuer.c log_file.c advertise.c serve.c
           check_references.c start.c status.c status_backup.c status_health.c status_waiting.c
-  USES recover tlsproxy admin oidc control auditstore identity runtime api address link decide catalogue policy audit cli base
+  USES gateway recover tlsproxy admin oidc control auditstore identity runtime api address link decide catalogue policy audit cli base
   LIBS yaml-0.1 libcrypto libsodium libuv)
 
 # The build's identifier is determined at every build, and only the program itself links it.
@@ -16,3 +16,6 @@ add_dependencies(build_id build_id_source)
 add_executable(writ main.c)
 target_link_libraries(writ PRIVATE build_id writ_main writ_cli)
 set_target_properties(writ PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+writ_document(docs/reference/configuration.md writ check-config --print markdown-node)
+writ_document(docs/reference/configuration-tuning.md writ check-config --print markdown-tuning)
+writ_document(deploy/writ.conf.sample writ check-config --print sample)

@@ -4,6 +4,7 @@
 #include "admin/proxies.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "main/conf_events.h"
 #include "main/conf_key.h"
 #include "main/conf_keys.h"
 #include "main/conf_listener.h"
@@ -393,6 +394,13 @@ static int check_listeners(const struct config *c, struct err *err)
                : rc;
 }
 
+static int check_events(const struct config *c, struct err *err)
+{
+    struct conf_events l[GATEWAY_LISTENERS_MAX];
+    size_t n;
+    return conf_events(c, l, &n, err);
+}
+
 static int check_oauth(const struct config *c, struct err *err)
 {
     struct conf_listener l[CONF_LISTENERS_MAX];
@@ -480,6 +488,7 @@ static const struct {
     {check_lease, "catalogue-lease liveness-timeout"},
     {check_kafka, "kafka-listen kafka-advertise"},
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
+    {check_events, "events-listen tls-certificate tls-key tls-client-ca"},
     {check_oauth, "oauth-issuer oauth-audience oauth-jwks listener"},
     {check_join_role, "join-role"},
     {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},

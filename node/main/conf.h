@@ -25,6 +25,8 @@ struct config {
     char certificate_principal[CONFIG_TEXT_MAX];
     char admin_tls[16], admin_certificates[16];
     char trusted_proxies[4 * CONFIG_TEXT_MAX]; /* admin/proxies.h */
+    char events_listen[4 * CONFIG_TEXT_MAX];   /* conf_events.h */
+    int64_t events_max_connections, events_max_streams;
     char join_role[16];
     bool metrics_login;
     char oauth_issuer[CONFIG_TEXT_MAX], oauth_jwks[CONFIG_TEXT_MAX];
@@ -86,9 +88,11 @@ void conf_warnings(const struct config *c, struct bytes *out);
 /* The wildcard address in any spelling: no other machine can connect to it. */
 bool conf_is_any_host(const char *host);
 
-void conf_help(struct bytes *out);     /* for --help */
-void conf_markdown(struct bytes *out); /* docs/reference/configuration.md */
-void conf_sample(struct bytes *out);   /* deploy/writ.conf.sample */
+void conf_help(struct bytes *out); /* for --help */
+/* docs/reference/configuration.md and configuration-tuning.md, or both as one text. */
+enum conf_page { CONF_PAGE_ALL, CONF_PAGE_NODE, CONF_PAGE_TUNING };
+void conf_markdown(enum conf_page page, struct bytes *out);
+void conf_sample(struct bytes *out); /* deploy/writ.conf.sample */
 /* One key with what it means, for a file that is written for somebody. */
 void conf_line(struct bytes *out, const char *key, const char *value);
 

@@ -125,6 +125,19 @@ KEY("replica-listen", replica_listen, ADDRESS, "", 0, 255, "10.0.0.1:9392",     
     "free port, or none if the node has no peer listener.")                                        \
 KEY("replica-advertise", replica_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9392",      \
     "Replication address advertised to other nodes. Empty: replica-listen.")                       \
+SECTION("Events over HTTP")                                                                        \
+KEY("events-listen", events_listen, LIST, "", 0, 1000,                                             \
+    "0.0.0.0:9492 tls=on origins=https://shop.example.com",                                        \
+    "A listener that serves only the routes for sending and reading records: HOST:PORT, "          \
+    "followed by any of tls=on, certificates=optional or required, anonymous=on (no login is "     \
+    "required), origins=URL,URL (web pages that may use it) and advertise=URL. Can be "            \
+    "repeated, or given as a list in the file. The admin listener also serves these routes.")      \
+KEY("events-max-connections", events_max_connections, NUMBER, "20000", 1, 1000000, NULL,           \
+    "Maximum number of HTTP connections that send or read records. Each needs a file "             \
+    "descriptor, or three with TLS. With fewer descriptors, the node lowers the limit.")           \
+KEY("events-max-streams", events_max_streams, NUMBER, "15000", 1, 1000000, NULL,                   \
+    "Maximum number of streams that one principal may have open on this node. A ticket counts "    \
+    "for the principal that created it.")                                                          \
 SECTION("The cluster")                                                                             \
 KEY("rack", rack, TEXT, "", 0, 255, "zone-a",                                                      \
     "The node's rack or zone. The replicas of a partition are spread across racks.")               \

@@ -63,12 +63,24 @@ void conf_help(struct bytes *out)
     }
 }
 
-void conf_markdown(struct bytes *out)
+/* The first section of the second page. */
+#define TUNING_SECTION "Topics"
+
+static void markdown_introduction(enum conf_page page, struct bytes *out)
 {
+    static const char *const word[] = {"markdown", "markdown-node", "markdown-tuning"};
+    bytes_printf(out,
+                 "<!-- Generated from node/main/conf_table.h by `writ check-config --print %s`. "
+                 "Do not edit. -->\n",
+                 word[page]);
+    if (page == CONF_PAGE_TUNING) {
+        bytes_add_str(out, "# Configuration: defaults, limits and disk\n"
+                           "[Configuration](configuration.md) describes the file and its syntax, "
+                           "and the settings for the node, its listeners and the cluster.\n");
+        return;
+    }
     bytes_add_str(
-        out, "<!-- Generated from node/main/conf_table.h by `writ check-config --print "
-             "markdown`. Do not edit. -->\n"
-             "# Configuration\n"
+        out, "# Configuration\n"
              "`writ serve --config FILE` reads a file of `key: value` lines (YAML); each key is "
              "also a flag (`--key value`), and flags take precedence. Unknown keys are rejected. "
              "`writ check-config FILE` validates a file. "
@@ -76,8 +88,22 @@ void conf_markdown(struct bytes *out)
              "all defaults.\n\n"
              "Sizes are in bytes or have a unit (`64KiB`, `1GiB`). Durations always have a unit "
              "(`500ms`, `30s`, `5m`, `7d`).\n");
+    if (page == CONF_PAGE_NODE)
+        bytes_add_str(out, "\nThe settings for topics, consumer groups, limits, the disk, the "
+                           "rejection ledger and stopping are on a [second "
+                           "page](configuration-tuning.md).\n");
+}
+
+void conf_markdown(enum conf_page page, struct bytes *out)
+{
+    enum conf_page current = CONF_PAGE_NODE;
+    markdown_introduction(page, out);
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];
+        if (k->section && strcmp(k->section, TUNING_SECTION) == 0)
+            current = CONF_PAGE_TUNING;
+        if (page != CONF_PAGE_ALL && page != current)
+            continue;
         if (k->section) {
             bytes_printf(out,
                          "\n"

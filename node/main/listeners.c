@@ -55,7 +55,15 @@ static void enter_admin(void *arg, const struct tlsproxy_client *g)
 {
     struct node *n = arg;
     if (accepts_principal(n, g))
-        admin_take(n->admin, g->fd, g->peer, g->principal);
+        admin_take(n->admin, http_client_new(g->fd, 0, g->peer, g->principal));
+}
+
+static void enter_events(void *arg, const struct tlsproxy_client *g)
+{
+    const struct events_listener *l = arg;
+    if (accepts_principal(l->node, g))
+        gateway_take(l->node->events_http.gateway,
+                     http_client_new(g->fd, l->tag, g->peer, g->principal));
 }
 
 bool doors_admin_is_plain(const struct node *n)
@@ -88,6 +96,26 @@ static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *
                                       .enter = enter_admin,
                                       .arg = n};
     address_split(c->admin_listen, host, &out->port);
+}
+
+static size_t add_events(struct node *n, struct tlsproxy_listener door[])
+{
+    struct events *e = &n->events_http;
+    size_t count = 0;
+    for (size_t i = 0; i < e->n; i++) {
+        e->listener[i] = (struct events_listener){.node = n, .tag = (unsigned)i + 1};
+        if (e->set[i].tls)
+            door[count++] =
+                (struct tlsproxy_listener){.host = e->set[i].host,
+                                           .port = e->set[i].port,
+                                           .whom = "events over HTTP",
+                                           .waits = true,
+                                           .certificates = wanted[e->set[i].certificates],
+                                           .lifetime_ms = n->config.login_lifetime_ms,
+                                           .enter = enter_events,
+                                           .arg = &e->listener[i]};
+    }
+    return count;
 }
 
 static size_t add_kafka(struct node *n, struct tlsproxy_listener door[], size_t of[])
@@ -125,14 +153,16 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
 {
     const struct config *c = &n->config;
     struct doors *d = n->doors;
-    struct tlsproxy_listener door[CONF_LISTENERS_MAX + 1];
+    struct tlsproxy_listener door[CONF_LISTENERS_MAX + 1 + GATEWAY_LISTENERS_MAX];
     size_t of[CONF_LISTENERS_MAX];
     char admin_host[256];
     bool admin = !doors_admin_is_plain(n);
     d->kafka_n = add_kafka(n, door, of);
     if (admin)
         add_admin(n, admin_host, &door[d->kafka_n]);
-    if (!d->kafka_n && !admin)
+    size_t first_events = d->kafka_n + admin;
+    d->tls_n = first_events + add_events(n, &door[first_events]);
+    if (!d->tls_n)
         return 0;
     struct tlsproxy_config front = {.certificate = c->tls_certificate,
                                     .key = c->tls_key,
@@ -141,11 +171,16 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
                                     .client_crl = c->tls_client_crl,
                                     .rules = c->certificate_principal,
                                     .door = door,
-                                    .doors_n = d->kafka_n + admin,
+                                    .doors_n = d->tls_n,
                                     .connections_max = config->max_connections};
+    if (d->tls_n > d->kafka_n)
+        front.connections_max += n->events_http.max_connections;
     int rc = tlsproxy_start(&d->front, &front, err);
     for (size_t i = 0; i < d->kafka_n && !rc; i++)
         d->port[of[i]] = tlsproxy_port(d->front, i);
+    for (size_t i = 0; i < n->events_http.n && !rc; i++)
+        if (n->events_http.set[i].tls)
+            n->events_http.listener[i].tls_port = tlsproxy_port(d->front, first_events++);
     if (admin && !rc) {
         d->admin_port = tlsproxy_port(d->front, d->kafka_n);
         d->certificate_path = absolute(c->tls_certificate);
@@ -155,8 +190,8 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
 
 void doors_let_in_admin(struct node *n)
 {
-    if (n->doors->admin_port)
-        tlsproxy_open(n->doors->front, n->doors->kafka_n);
+    for (size_t i = n->doors->kafka_n; i < n->doors->tls_n; i++)
+        tlsproxy_open(n->doors->front, i);
 }
 
 void doors_let_in(struct node *n)

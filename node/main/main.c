@@ -61,7 +61,11 @@ static int print_config(const char *what)
 {
     struct bytes text = {0};
     if (!strcmp(what, "markdown")) {
-        conf_markdown(&text);
+        conf_markdown(CONF_PAGE_ALL, &text);
+    } else if (!strcmp(what, "markdown-node")) {
+        conf_markdown(CONF_PAGE_NODE, &text);
+    } else if (!strcmp(what, "markdown-tuning")) {
+        conf_markdown(CONF_PAGE_TUNING, &text);
     } else if (!strcmp(what, "sample")) {
         conf_sample(&text);
     } else {

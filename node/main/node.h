@@ -8,6 +8,7 @@
 #include "disk/folder.h"
 #include "identity/identity.h"
 #include "main/conf.h"
+#include "main/events.h"
 #include "main/status_waiting.h"
 #include "runtime/runtime.h"
 
@@ -43,6 +44,7 @@ struct node {
     struct admin *admin;
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */
     struct doors *doors; /* owned */
+    struct events events_http;
     char kafka_host[256], kafka_address[300], admin_url[300], admin_local[300], peer_address[300];
     char replica_host[256], replica_address[300];
     int kafka_port, replica_port;

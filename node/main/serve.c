@@ -48,7 +48,10 @@ void node_fatal(const char *why)
  * messages may still point to it. */
 static void stop(struct node *n)
 {
+    struct gateway *gateway = n->events_http.gateway;
     doors_stop(n);
+    if (gateway)
+        gateway_stop(gateway, API_GRACE_MS);
     if (n->admin)
         admin_stop(n->admin, API_GRACE_MS);
     if (n->runtime)
@@ -62,6 +65,8 @@ static void stop(struct node *n)
     if (n->admin)
         admin_free(n->admin);
     doors_free(n); /* whose threads still bring guests */
+    if (gateway)
+        gateway_free(gateway);
     if (n->runtime)
         runtime_free(n->runtime);
     oidc_stop(n->oidc);
@@ -203,7 +208,7 @@ static int set_process(const struct config *c)
     mallopt(M_MMAP_THRESHOLD, MAP_BYTES);
     /* As many descriptors as the connections need, and some for files; what the system allows. */
     struct rlimit r;
-    rlim_t want = (rlim_t)c->max_connections * doors_descriptors(c) + 4096;
+    rlim_t want = (rlim_t)c->max_connections * doors_descriptors(c) + events_descriptors(c) + 4096;
     if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < want) {
         r.rlim_cur = r.rlim_max < want ? r.rlim_max : want;
         setrlimit(RLIMIT_NOFILE, &r);

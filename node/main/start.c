@@ -93,6 +93,7 @@ static void on_view(void *arg, const struct view *v)
 {
     struct node *n = arg;
     admin_set_view(n->admin, view_ref(v)); /* first: who is told of the change sees it */
+    gateway_set_view(n->events_http.gateway, view_ref(v));
     if (n->data_views)
         runtime_set_view(n->runtime, v);
     else
@@ -148,6 +149,7 @@ static void on_lease(void *arg, int64_t until_boot_ms)
 {
     struct node *n = arg;
     runtime_set_lease(n->runtime, until_boot_ms);
+    gateway_set_lease(n->events_http.gateway, until_boot_ms);
 }
 
 static void on_health(void *arg, uint32_t *data_age_ms, uint32_t *disk_age_ms, bool *full)
@@ -204,6 +206,7 @@ static void on_renewed(void *arg, const struct link_identity *id)
     struct node *n = arg;
     const struct runtime_tls tls = {id->ca_cert_pem, id->cert_pem, id->key_pem};
     runtime_renew(n->runtime, &tls);
+    gateway_renew(n->events_http.gateway, &tls);
     admin_renew(n->admin, id->ca_cert_pem, id->cert_pem);
 }
 
@@ -237,6 +240,12 @@ static void on_metrics(void *arg, struct bytes *out)
 static void on_bearer(void *arg, struct slice token, struct caller *c)
 {
     issuer_enter(arg, token, c);
+}
+
+static void on_events_client(void *arg, struct http_client *client)
+{
+    const struct node *n = arg;
+    gateway_take(n->events_http.gateway, client);
 }
 
 /* ---- Start ---- */
@@ -277,14 +286,16 @@ static unsigned judge_threads(const struct config *c)
 }
 
 /* Files come first: how many clients may connect beside them. */
-static uint32_t connections(const struct config *c)
+static uint32_t connections(struct node *n)
 {
+    const struct config *c = &n->config;
     struct rlimit r;
     uint32_t wanted = (uint32_t)c->max_connections;
     if (getrlimit(RLIMIT_NOFILE, &r) < 0)
-        return wanted;
+        r.rlim_cur = UINT32_MAX;
     uint32_t each = doors_descriptors(c);
-    struct descriptors share = descriptors_share(r.rlim_cur, wanted * each);
+    struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
+    share.clients = events_prepare(n, share.clients, wanted * each);
     descriptors_set_files(share.files);
     share.clients = share.clients < each ? 1 : share.clients / each;
     if (share.clients < wanted)
@@ -337,7 +348,7 @@ static int start_runtime(struct node *n, struct err *err)
         .replica_address = n->linked ? replica : NULL,
         .replica_port = replica_port,
         .replica_tls = c->cluster_tls ? &tls : NULL,
-        .max_connections = connections(c),
+        .max_connections = connections(n),
         .max_pending = (uint32_t)c->max_pending_requests,
         .frame_timeout_ms = (uint32_t)c->request_timeout_ms,
         .idle_timeout_ms = (uint32_t)c->idle_timeout_ms,
@@ -570,7 +581,9 @@ static int start_admin(struct node *n, struct err *err)
                                             .reasons = on_reasons,
                                             .note = on_note,
                                             .metrics = on_metrics,
-                                            .bearer = on_bearer}};
+                                            .bearer = on_bearer,
+                                            .is_event_route = gateway_serves,
+                                            .serve_events = on_events_client}};
     return admin_open(&n->admin, &config, err);
 }
 
@@ -596,6 +609,8 @@ int node_start(struct node *n, struct err *err)
     if (!rc)
         rc = start_runtime(n, err);
     if (!rc)
+        rc = events_open(n, err);
+    if (!rc)
         rc = start_admin(n, err);
     if (rc)
         return rc;
@@ -609,7 +624,10 @@ int node_start(struct node *n, struct err *err)
         return rc;
     admin_set_control(n->admin, n->control);
     admin_set_view(n->admin, control_view(n->control));
+    gateway_set_view(n->events_http.gateway, control_view(n->control));
     rc = control_run(n->control, err);
+    if (!rc)
+        rc = gateway_run(n->events_http.gateway, err);
     if (!rc)
         rc = admin_run(n->admin, err);
     if (!rc)

@@ -464,6 +464,7 @@ void status_write(struct node *n, struct bytes *out)
     json_member_known(&w, "controller", f.controller);
     json_member_cstr(&w, "kafka", n->kafka_address);
     doors_status(n, &w);
+    events_status(n, &w);
     json_member_cstr(&w, "admin", n->admin_url);
     json_member_cstr(&w, "admin_local", n->admin_local);
     json_name(&w, "peer");
@@ -652,6 +653,7 @@ void status_metrics(struct node *n, struct bytes *out)
     process_metrics(n, out);
     status_health_metrics(n, &f, out);
     doors_metrics(n, out);
+    gateway_metrics(n->events_http.gateway, out);
     gauge(out, "writ_catalogue_version", "Version of the catalogue.", (double)f.version);
     gauge(out, "writ_catalogue_enforced_version", "Version that every data thread enforces.",
           (double)f.enforced_version);

@@ -240,6 +240,19 @@ static void note_closed(struct net *n, uint64_t id)
     n->closed[n->closed_n++] = id;
 }
 
+void conn_become_client(struct conn *c, const struct caller *caller)
+{
+    struct net *n = c->net;
+    note_closed(n, c->id);
+    --*open_count(c);
+    c->kind = CONN_CLIENT;
+    c->node = PEER_CLIENT;
+    c->id = (++n->next_serial << SLOT_BITS) | (c->id & ((1u << SLOT_BITS) - 1));
+    ++*open_count(c);
+    conn_greet(c, slice_str(caller->address),
+               &(struct broker_visitor){.caller = caller, .by_gateway = true});
+}
+
 void conn_kill(struct conn *c, const char *why)
 {
     struct net *n = c->net;

@@ -46,6 +46,7 @@ struct conn {
     bool dirty;      /* on the net's list for the next turn */
     bool greeted;    /* the handler has been told of it */
     bool login;      /* it must log in first: its frames are small, and may be of any form */
+    bool requested;  /* REPLICA: its first frame has arrived */
     bool connecting; /* DIALLED: connect is under way */
     bool proving;    /* the TLS handshake is under way */
     bool again;      /* the next turn reads on: bytes have been taken from the socket already */
@@ -183,6 +184,8 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node);
 void conn_set_options(int fd, enum conn_kind kind);
 /* Tells the handler of it. */
 void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *visitor);
+/* Turns a connection of the replica listener into that of a client, with a new ID. */
+void conn_become_client(struct conn *c, const struct caller *caller);
 void conn_mark(struct conn *c); /* looked at in the next turn */
 void conn_arm(struct conn *c);  /* makes poll wait for what is wanted */
 void conn_push(struct conn *c, struct out_part part);

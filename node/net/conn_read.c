@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "broker/limits.h"
+#include "net/forward.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -13,6 +14,22 @@
 
 /* A request header has 8 bytes at least: api key, version, correlation id. */
 enum { FRAME_LEAST_BYTES = 8 };
+
+/* Another node's gateway has announced a caller. */
+static void serve_forwarded(struct conn *c, struct slice frame)
+{
+    struct caller caller;
+    if (!forward_read(frame, &caller)) {
+        conn_kill(c, "the forwarded caller is not valid");
+    } else if (c->net->stats.open >= c->net->config.max_connections) {
+        c->net->stats.refused++;
+        log_limit("runtime", "max-connections", "a connection of another node's gateway was closed",
+                  LOG_I("most", c->net->config.max_connections));
+        conn_kill(c, NULL);
+    } else {
+        conn_become_client(c, &caller);
+    }
+}
 
 static void deliver(struct conn *c, struct buf *frame)
 {
@@ -26,6 +43,13 @@ static void deliver(struct conn *c, struct buf *frame)
     }
     if (c->kind == CONN_DIALLED) {
         n->handler.response(n->handler.arg, c->node, frame);
+        return;
+    }
+    bool is_first = !c->requested;
+    c->requested = true;
+    if (c->kind == CONN_REPLICA && is_first && be16_get(frame->data) == FORWARD_API_KEY) {
+        serve_forwarded(c, buf_bytes(frame));
+        buf_unref(frame);
         return;
     }
     if (c->kind == CONN_CLIENT && !c->login) {

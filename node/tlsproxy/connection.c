@@ -240,7 +240,7 @@ static bool read_inner(struct passage *s)
             SSL_shutdown(s->ssl);
             return send_sealed(s);
         }
-        if (s->leaves)
+        if (s->leaves && w->now_ms - s->dismissed_ms < TLSPROXY_DISMISSAL_MAX_MS)
             s->deadline_ms = w->now_ms + TLSPROXY_DISMISSAL_MS;
         ERR_clear_error();
         bool ok = SSL_write_ex(s->ssl, w->plain, (size_t)got, &sealed) == 1;
@@ -437,6 +437,8 @@ static bool settle(struct passage *s)
 
 void passage_dismiss(struct passage *s)
 {
+    if (!s->leaves)
+        s->dismissed_ms = s->scratch->now_ms;
     s->leaves = true;
     if (s->state != PASSAGE_OPEN || s->inner_ended)
         return; /* it has a deadline already */

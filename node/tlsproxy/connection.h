@@ -69,6 +69,7 @@ struct passage {
     uint64_t began_ms, deadline_ms; /* deadline_ms: 0: none */
     uint64_t until_ms;              /* when the client must reconnect; 0: never */
     bool leaves;                    /* must reconnect: its input is no longer read */
+    uint64_t dismissed_ms;          /* since when */
     uint64_t edition;               /* version of the trust store that verified it */
     char peer[ADDRESS_TEXT_BYTES];
     char principal[MAPPING_NAME_MAX + 1]; /* "": none */

@@ -3,7 +3,7 @@
 #define TLSPROXY_LIMITS_H
 
 enum {
-    TLSPROXY_DOORS_MAX = 10,
+    TLSPROXY_DOORS_MAX = 13,
     TLSPROXY_CARRIERS_MAX = 16, /* data transfer threads, one per processor */
     TLSPROXY_BACKLOG = 4096,
     TLSPROXY_ACCEPTS_PER_TURN = 16, /* then pending handshakes get their turn */
@@ -21,9 +21,10 @@ enum {
     TLSPROXY_CHUNK_LEAST_BYTES = 16 << 10, /* initial read size; grows while all is sent */
     TLSPROXY_CHUNK_MOST_BYTES = 64 << 10,  /* maximum read size; unsent data is buffered */
     TLSPROXY_READS_PER_TURN = 4,
-    TLSPROXY_JUDGED_PER_TURN = 8, /* certificates revalidated */
-    TLSPROXY_DISMISSAL_MS = 1000, /* close a dismissed client after this long without output */
-    TLSPROXY_LINGER_MS = 2000,    /* time for the client to close after we have */
+    TLSPROXY_JUDGED_PER_TURN = 8,      /* certificates revalidated */
+    TLSPROXY_DISMISSAL_MS = 1000,      /* close a dismissed client after this long without output */
+    TLSPROXY_DISMISSAL_MAX_MS = 10000, /* and after this long even if output continues */
+    TLSPROXY_LINGER_MS = 2000,         /* time for the client to close after we have */
 
     TLSPROXY_DUE_MS = 14 * 86400 * 1000, /* renewal is due this long before expiry */
     TLSPROXY_WARN_EVERY_MS = 86400 * 1000,

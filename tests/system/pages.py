@@ -10,7 +10,8 @@ from node import BINARY, ROOT, Node, main, port_stem
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
 GENERATED = re.compile(r"<!-- generated[^>]*-->.*?<!-- end of generated -->", re.DOTALL)
-ALL_GENERATED = {"docs/reference/configuration.md", "docs/reference/kafka-protocol.md", "docs/reference/verdicts.md"}
+ALL_GENERATED = {"docs/reference/configuration.md", "docs/reference/configuration-tuning.md",
+                 "docs/reference/kafka-protocol.md", "docs/reference/verdicts.md"}
 NOT_SOURCES = {"build", "node_modules", "target", "venv"}
 INDEX = "docs/README.md"
 PAGE_BYTES_MAX = 16000

@@ -1,0 +1,319 @@
+/* The gateway thread: its start on first use, its loop, and its shutdown. */
+#include "admin/passwords.h"
+#include "api/api.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "gateway/internal.h"
+#include "net/tls.h"
+
+#include <inttypes.h>
+#include <openssl/crypto.h>
+#include <openssl/sha.h>
+#include <stdatomic.h>
+#include <sys/random.h>
+
+enum { MESSAGE_CLIENT, MESSAGE_VIEW, MESSAGE_STOP };
+enum { ROUNDS_PER_ITERATION = 4 };
+
+/* ---- Shutdown, on the thread ---- */
+
+static void on_drain_timeout(void *arg)
+{
+    (void)arg; /* is_drained sees that the timer has stopped */
+}
+
+static void on_http_stopped(void *arg)
+{
+    struct gateway *g = arg;
+    g->http = NULL;
+    g->phase = GATEWAY_DRAINING;
+    calls_stop(g);
+    gateway_timer_start(g, &g->drain_timer, GATEWAY_DRAIN_MS, on_drain_timeout, g);
+}
+
+static bool is_drained(const struct gateway *g)
+{
+    if (g->phase != GATEWAY_DRAINING || g->jobs_n > 0 || passwords_are_pending(g->passwords))
+        return false;
+    return (LIST_EMPTY(&g->requests) && !calls_are_pending(g)) ||
+           !gateway_timer_is_running(&g->drain_timer);
+}
+
+static void begin_stop(struct gateway *g, unsigned grace_ms)
+{
+    g->phase = GATEWAY_STOPPING;
+    http_server_stop(g->http, grace_ms, on_http_stopped, g);
+    gateway_interrupt_all(g, EXCHANGE_STOPPING);
+}
+
+/* ---- The loop ---- */
+
+static void on_alarm(uv_timer_t *timer)
+{
+    (void)timer; /* it only ends the wait for input */
+}
+
+/* Runs before the loop waits for input. Timers and output are handled here, so that everything one
+ * iteration produces for a socket goes out in one system call. */
+static void on_prepare(uv_prepare_t *prepare)
+{
+    struct gateway *g = prepare->data;
+    bool busy = true;
+    for (int round = 0; busy && round < ROUNDS_PER_ITERATION; round++) {
+        busy = gateway_fire_timers(g);
+        if (g->http && http_server_flush(g->http))
+            busy = true;
+    }
+    if (is_drained(g)) {
+        g->phase = GATEWAY_STOPPED;
+        uv_prepare_stop(prepare);
+        uv_stop(&g->loop);
+        return;
+    }
+    int64_t next_ms = busy ? 0 : deadlines_next_ms(&g->timers), now_ms = gateway_now_ms(g);
+    if (next_ms == INT64_MAX)
+        uv_timer_stop(&g->alarm);
+    else
+        uv_timer_start(&g->alarm, on_alarm, next_ms > now_ms ? (uint64_t)(next_ms - now_ms) : 0, 0);
+}
+
+static void receive(void *arg, const struct inbox_message *m)
+{
+    struct gateway *g = arg;
+    if (m->kind == MESSAGE_CLIENT && g->phase == GATEWAY_SERVING)
+        http_server_resume(g->http, m->p);
+    else if (m->kind == MESSAGE_CLIENT)
+        http_client_free(m->p);
+    else if (m->kind == MESSAGE_VIEW && g->phase != GATEWAY_STOPPED)
+        gateway_refresh_view(g);
+    else if (m->kind == MESSAGE_STOP)
+        begin_stop(g, (unsigned)m->id);
+}
+
+static bool is_for_admin(void *arg, const struct http_request *head)
+{
+    (void)arg;
+    return head->tag == 0 && !gateway_serves(head->path);
+}
+
+static void give_back(void *arg, struct http_client *client)
+{
+    struct gateway *g = arg;
+    g->config.give_back(g->config.arg, client);
+}
+
+static void open_loop(struct gateway *g)
+{
+    struct api_config api = {.token_required = true, .node_id = g->config.node_id};
+    struct http_limits limits = {.streams = &gateway_http_hooks,
+                                 .is_foreign = is_for_admin,
+                                 .transfer = give_back,
+                                 .max_connections = g->config.max_connections,
+                                 .max_connections_name = "events-max-connections",
+                                 .head_timeout_ms = GATEWAY_HEAD_TIMEOUT_MS,
+                                 .body_min_bytes_per_s = GATEWAY_BODY_MIN_BYTES_PER_S,
+                                 .idle_timeout_ms = GATEWAY_IDLE_TIMEOUT_MS,
+                                 .write_timeout_ms = GATEWAY_WRITE_TIMEOUT_MS};
+    inbox_init(&g->inbox, &g->loop, receive, g);
+    uv_timer_init(&g->loop, &g->alarm);
+    uv_prepare_init(&g->loop, &g->prepare);
+    g->prepare.data = g;
+    uv_prepare_start(&g->prepare, on_prepare);
+    SHA256((const uint8_t *)g->config.admin_token, strlen(g->config.admin_token), api.token_sha256);
+    g->api = api_new(&api);
+    g->passwords = passwords_new(&g->loop);
+    map_init(&g->streams, g->seed);
+    calls_open(g);
+    int rc = http_server_start(&g->http, &g->loop, NULL, 0, &limits, NULL, g, NULL);
+    ASSERT(rc == 0);
+    g->has_loop = true;
+}
+
+static int ensure_loop(struct gateway *g, struct err *err)
+{
+    if (g->has_loop)
+        return 0;
+    int rc = uv_loop_init(&g->loop);
+    if (rc)
+        return err_set(err, ERR_IO, "cannot create an event loop: %s", uv_strerror(rc));
+    open_loop(g);
+    return 0;
+}
+
+/* With the lock held. */
+static int ensure_thread(struct gateway *g, struct err *err)
+{
+    if (g->running)
+        return 0;
+    int rc = ensure_loop(g, err);
+    if (!rc)
+        rc = inbox_run(&g->inbox, &g->thread, "writ-gateway", err);
+    g->running = rc == 0;
+    return rc;
+}
+
+/* ---- Calls from other threads ---- */
+
+void gateway_take(struct gateway *g, struct http_client *client)
+{
+    struct err err;
+    pthread_mutex_lock(&g->lock);
+    if (g->may_run && ensure_thread(g, &err))
+        log_event(LOG_WARN, "gateway", "the gateway cannot start", LOG_T("why", err.msg));
+    if (g->may_run && g->running)
+        inbox_send(&g->inbox, MESSAGE_CLIENT, 0, client);
+    else
+        http_client_free(client);
+    pthread_mutex_unlock(&g->lock);
+}
+
+void gateway_set_view(struct gateway *g, const struct view *v)
+{
+    pthread_mutex_lock(&g->lock);
+    const struct view *old = g->newest_view;
+    g->newest_view = v;
+    atomic_store(&g->has_new_view, true);
+    if (g->may_run && g->running)
+        inbox_send(&g->inbox, MESSAGE_VIEW, 0, NULL);
+    pthread_mutex_unlock(&g->lock);
+    if (old)
+        view_unref(old);
+}
+
+void gateway_set_lease(struct gateway *g, int64_t until_boot_ms)
+{
+    atomic_store(&g->lease_until_ms, until_boot_ms);
+}
+
+static void forget_certificate(struct gateway *g)
+{
+    if (g->key_pem)
+        OPENSSL_cleanse(g->key_pem, strlen(g->key_pem));
+    mem_free(g->ca_cert_pem);
+    mem_free(g->cert_pem);
+    mem_free(g->key_pem);
+}
+
+void gateway_renew(struct gateway *g, const struct runtime_tls *tls)
+{
+    if (!g->config.tls)
+        return;
+    pthread_mutex_lock(&g->lock);
+    forget_certificate(g);
+    g->ca_cert_pem = mem_strdup(tls->ca_cert_pem);
+    g->cert_pem = mem_strdup(tls->cert_pem);
+    g->key_pem = mem_strdup(tls->key_pem);
+    g->tls_renewed = true;
+    pthread_mutex_unlock(&g->lock);
+}
+
+void gateway_metrics(const struct gateway *g, struct bytes *out)
+{
+    static const struct {
+        const char *name, *type, *help;
+    } metric[] = {
+#define METRIC(id, name, type, help) {name, type, help},
+#include "gateway/metrics.def"
+    };
+    for (size_t i = 0; i < GATEWAY_METRICS_N; i++)
+        bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s %" PRId64 "\n", metric[i].name,
+                     metric[i].help, metric[i].name, metric[i].type, metric[i].name,
+                     atomic_load(&g->metric[i]));
+}
+
+/* ---- Start and stop ---- */
+
+static int open_listener(struct gateway *g, size_t i, struct err *err)
+{
+    const struct gateway_listener *l = &g->config.listener[i];
+    int rc = ensure_loop(g, err);
+    if (!rc)
+        rc = http_server_listen(g->http, l->host, l->port, (unsigned)i + 1, &g->port[i], err);
+    return rc ? err_wrap(err, "events-listen") : 0;
+}
+
+int gateway_open(struct gateway **out, const struct gateway_config *config, struct err *err)
+{
+    struct gateway *g = MEM_NEW(struct gateway);
+    g->config = *config;
+    pthread_mutex_init(&g->lock, NULL);
+    ssize_t got = getrandom(&g->seed, sizeof g->seed, 0);
+    ASSERT(got == sizeof g->seed);
+    (void)caller_enter(&g->own_caller, CALLER_SOCKET, SLICE_LIT(GATEWAY_CLIENT_ID));
+    caller_set_address(&g->own_caller, SLICE_LIT("127.0.0.1:0"));
+    gateway_renew(g, config->tls);
+    int rc = proxies_parse(config->trusted_proxies, &g->proxies, err);
+    for (size_t i = 0; i < config->listeners_n && !rc; i++)
+        if (config->listener[i].host)
+            rc = open_listener(g, i, err);
+    if (rc) {
+        gateway_free(g);
+        return rc;
+    }
+    *out = g;
+    return 0;
+}
+
+int gateway_port(const struct gateway *g, size_t listener)
+{
+    return g->port[listener];
+}
+
+int gateway_run(struct gateway *g, struct err *err)
+{
+    pthread_mutex_lock(&g->lock);
+    ASSERT(g->newest_view);
+    g->may_run = true;
+    int rc = g->has_loop ? ensure_thread(g, err) : 0;
+    pthread_mutex_unlock(&g->lock);
+    return rc;
+}
+
+void gateway_stop(struct gateway *g, unsigned grace_ms)
+{
+    pthread_mutex_lock(&g->lock);
+    g->may_run = false;
+    bool running = g->running;
+    pthread_mutex_unlock(&g->lock);
+    if (!running)
+        return;
+    inbox_send(&g->inbox, MESSAGE_STOP, grace_ms, NULL);
+    pthread_join(g->thread, NULL);
+}
+
+static void close_loop(struct gateway *g)
+{
+    if (g->phase == GATEWAY_SERVING) { /* the thread never ran */
+        begin_stop(g, 0);
+        uv_run(&g->loop, UV_RUN_DEFAULT);
+    }
+    while (g->services_n > 0) {
+        struct open_service *s = &g->service[--g->services_n];
+        s->service->close(s->state);
+    }
+    calls_close(g);
+    uv_close((uv_handle_t *)&g->prepare, NULL);
+    uv_close((uv_handle_t *)&g->alarm, NULL);
+    inbox_drain(&g->inbox);
+    inbox_end(&g->inbox);
+    deadlines_free(&g->timers);
+    mem_free(g->service);
+    map_free(&g->streams);
+    passwords_free(g->passwords);
+    api_free(g->api);
+    tls_free(g->tls);
+}
+
+void gateway_free(struct gateway *g)
+{
+    if (g->has_loop)
+        close_loop(g);
+    if (g->view)
+        view_unref(g->view);
+    if (g->newest_view)
+        view_unref(g->newest_view);
+    forget_certificate(g);
+    pthread_mutex_destroy(&g->lock);
+    mem_free(g);
+}

@@ -1,0 +1,139 @@
+/* Authenticates a request by ticket, token, password or client certificate. A request with an
+ * invalid credential is rejected, never served as anonymous. */
+#include "admin/passwords.h"
+#include "api/api.h"
+#include "auditstore/refusals.h"
+#include "gateway/internal.h"
+#include "threads/thread.h"
+
+static void reject_login(struct exchange_state *r, const struct caller *claimed, int status,
+                         const char *code, const char *detail)
+{
+    struct gateway *g = r->x.gateway;
+    gateway_count(g, GATEWAY_LOGINS_FAILED, 1);
+    refusals_add(ledger_refusals(g->config.ledger),
+                 &(struct refusal){.time_ms = thread_time_ms(),
+                                   .principal = caller_principal(claimed),
+                                   .via = slice_str(caller_via_name(CALLER_LISTENER)),
+                                   .address = access_host(slice_str(r->x.caller.address)),
+                                   .action = SLICE_LIT("login"),
+                                   .code = slice_str(code),
+                                   .detail = slice_str(detail),
+                                   .correlation_id = r->x.request_id});
+    exchange_problem(&r->x, status, code, "%s", detail);
+}
+
+/* ---- Passwords ---- */
+
+static void check_password(void *arg);
+
+static void use_password(struct exchange_state *r, enum password_result result,
+                         const struct caller *claimed)
+{
+    struct gateway *g = r->x.gateway;
+    switch (result) {
+    case PASSWORD_ABSENT:
+        reject_login(r, &r->x.caller, 401, "token.wrong",
+                     "the credential in the Authorization field is unknown, expired or revoked");
+        break;
+    case PASSWORD_RIGHT:
+        r->x.caller = *claimed;
+        r->logged_in(r);
+        break;
+    case PASSWORD_PENDING:
+        r->checking = true;
+        break;
+    case PASSWORD_WRONG:
+        reject_login(r, claimed, 401, "password.wrong", PASSWORD_WRONG_TEXT);
+        break;
+    case PASSWORD_THROTTLED:
+        reject_login(r, claimed, 429, "password.often", PASSWORD_THROTTLED_TEXT);
+        break;
+    case PASSWORD_BUSY:
+        /* A client often opens many connections at once, and the first check serves them all. */
+        if (gateway_now_ms(g) - r->received_ms < GATEWAY_PASSWORD_WAIT_MS)
+            gateway_timer_start(g, &r->timer, GATEWAY_PASSWORD_POLL_MS, check_password, r);
+        else
+            exchange_problem(&r->x, 503, "busy", PASSWORD_BUSY_TEXT);
+        break;
+    }
+}
+
+static void on_password_checked(void *arg, bool right, const struct caller *claimed)
+{
+    struct exchange_state *r = arg;
+    r->checking = false;
+    if (r->conn)
+        use_password(r, right ? PASSWORD_RIGHT : PASSWORD_WRONG, claimed);
+    else
+        exchange_free(r);
+}
+
+static void check_password(void *arg)
+{
+    struct exchange_state *r = arg;
+    struct gateway *g = r->x.gateway;
+    struct caller claimed = r->x.caller;
+    enum password_result result =
+        passwords_check(g->passwords, g->view, exchange_field(&r->x, "authorization"), &claimed,
+                        on_password_checked, r);
+    use_password(r, result, &claimed);
+}
+
+/* ---- Tokens and tickets ---- */
+
+static struct slice bearer_of(struct slice authorization)
+{
+    struct slice scheme = SLICE_LIT("bearer ");
+    size_t from = scheme.n;
+    if (authorization.n <= from || !slice_eq_nocase(slice_of(authorization.p, from), scheme))
+        return SLICE_NULL;
+    while (from < authorization.n && authorization.p[from] == ' ')
+        from++;
+    return slice_of(authorization.p + from, authorization.n - from);
+}
+
+static bool log_in_by_token(struct exchange *x, struct slice authorization)
+{
+    struct gateway *g = x->gateway;
+    struct slice bearer = bearer_of(authorization);
+    if (api_identify(g->api, g->view, authorization, thread_time_ms(), &x->caller))
+        return true;
+    if (bearer.n)
+        g->config.bearer(g->config.arg, bearer, &x->caller);
+    return caller_has_entered(&x->caller);
+}
+
+static void redeem(struct exchange_state *r, struct slice ticket)
+{
+    r->has_ticket = true;
+    if (!r->x.route->redeem_ticket)
+        exchange_problem(&r->x, 401, "ticket.not-accepted", "this route does not accept tickets");
+    else if (r->x.route->redeem_ticket(&r->x, ticket))
+        r->logged_in(r);
+}
+
+void exchange_log_in(struct exchange_state *r, void (*next)(struct exchange_state *r))
+{
+    struct exchange *x = &r->x;
+    struct slice authorization = exchange_field(x, "authorization");
+    struct slice ticket = exchange_query(x, "ticket"), bearer = bearer_of(authorization);
+    r->logged_in = next;
+    if (!ticket.p && slice_starts(bearer, SLICE_LIT(GATEWAY_TICKET_PREFIX)))
+        ticket = bearer;
+    if (ticket.p) {
+        redeem(r, ticket);
+    } else if (authorization.n) {
+        if (log_in_by_token(x, authorization))
+            next(r);
+        else
+            check_password(r);
+    } else if (caller_enter(&x->caller, CALLER_CERTIFICATE, r->certificate) ||
+               (r->listener && r->listener->anonymous)) {
+        next(r);
+    } else {
+        exchange_problem(x, 401, "token.required",
+                         "this listener requires a login: send a token as \"Authorization: Bearer "
+                         "TOKEN\", a password or a client certificate");
+    }
+}

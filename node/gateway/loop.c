@@ -1,0 +1,150 @@
+#include "gateway/internal.h"
+
+#include "access/rules.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "catalogue/tokens.h"
+#include "threads/thread.h"
+
+#include <stdatomic.h>
+
+const struct view *gateway_view(const struct gateway *g)
+{
+    return g->view;
+}
+
+int32_t gateway_node_id(const struct gateway *g)
+{
+    return g->config.node_id;
+}
+
+int64_t gateway_now_ms(const struct gateway *g)
+{
+    return (int64_t)uv_now(&g->loop);
+}
+
+uint64_t gateway_seed(const struct gateway *g)
+{
+    return g->seed;
+}
+
+const struct caller *gateway_own_caller(const struct gateway *g)
+{
+    return &g->own_caller;
+}
+
+void gateway_count(struct gateway *g, enum gateway_metric metric, int64_t delta)
+{
+    atomic_fetch_add_explicit(&g->metric[metric], delta, memory_order_relaxed);
+}
+
+/* ---- Permissions ---- */
+
+static bool question_is_allowed(void *arg, struct access_need need, struct slice name)
+{
+    struct access_question q = *(const struct access_question *)arg;
+    q.need = need;
+    q.name = name;
+    return access_allows(&q);
+}
+
+bool gateway_allows(const struct gateway *g, const struct caller *c, struct access_need need,
+                    struct slice name)
+{
+    struct access_question q = {.principal = caller_principal(c),
+                                .host = access_host(slice_str(c->address)),
+                                .root = caller_is_root(c),
+                                .rules = g->view->access,
+                                .view = g->view};
+    if (c->via == CALLER_NAMED_TOKEN) {
+        const struct view_token *t = view_token_by_name(g->view, slice_str(c->token));
+        if (!t)
+            return false;
+        q.bounds = &t->bounds;
+    }
+    struct ladder_name retry;
+    if (need.resource == ACCESS_TOPIC && view_ladder_origin(g->view, name, &retry))
+        return view_ladder_allows(&retry, need, name, question_is_allowed, &q);
+    return question_is_allowed(&q, need, name);
+}
+
+bool gateway_lease_has_lapsed(const struct gateway *g)
+{
+    return g->config.lease_checked && g->view->access &&
+           thread_boot_ms() > atomic_load(&g->lease_until_ms);
+}
+
+/* ---- Timers ---- */
+
+void gateway_timer_start(struct gateway *g, struct gateway_timer *t, int64_t delay_ms,
+                         void (*fire)(void *arg), void *arg)
+{
+    deadlines_remove(&g->timers, &t->deadline);
+    t->fire = fire;
+    t->arg = arg;
+    deadlines_add(&g->timers, &t->deadline, gateway_now_ms(g) + (delay_ms > 0 ? delay_ms : 0));
+}
+
+void gateway_timer_stop(struct gateway *g, struct gateway_timer *t)
+{
+    deadlines_remove(&g->timers, &t->deadline);
+}
+
+bool gateway_fire_timers(struct gateway *g)
+{
+    int64_t now_ms = gateway_now_ms(g);
+    size_t fired = 0, most = g->timers.n;
+    struct deadline *d;
+    while (fired < most && (d = deadlines_pop(&g->timers, now_ms))) {
+        struct gateway_timer *t = (struct gateway_timer *)d;
+        fired++;
+        t->fire(t->arg);
+    }
+    return fired > 0;
+}
+
+/* ---- Background work ---- */
+
+struct job {
+    uv_work_t request;
+    struct gateway *gateway;
+    void (*work)(void *arg), (*done)(void *arg);
+    void *arg;
+};
+
+static void run_job(uv_work_t *request)
+{
+    struct job *j = request->data;
+    j->work(j->arg);
+}
+
+static void finish_job(uv_work_t *request, int status)
+{
+    struct job *j = request->data;
+    (void)status;
+    j->gateway->jobs_n--;
+    j->done(j->arg);
+    mem_free(j);
+}
+
+void gateway_work(struct gateway *g, void (*work)(void *arg), void (*done)(void *arg), void *arg)
+{
+    struct job *j = MEM_NEW(struct job);
+    *j = (struct job){.request.data = j, .gateway = g, .work = work, .done = done, .arg = arg};
+    g->jobs_n++;
+    int rc = uv_queue_work(&g->loop, &j->request, run_job, finish_job);
+    ASSERT(rc == 0);
+}
+
+/* ---- Services ---- */
+
+void *gateway_service(struct gateway *g, const struct gateway_service *service)
+{
+    for (size_t i = 0; i < g->services_n; i++)
+        if (g->service[i].service == service)
+            return g->service[i].state;
+    void *state = service->open(g); /* which may open others */
+    MEM_ROOM(g->service, g->services_n, g->services_cap, 8);
+    g->service[g->services_n++] = (struct open_service){service, state};
+    return state;
+}

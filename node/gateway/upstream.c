@@ -1,0 +1,413 @@
+#include "gateway/upstream.h"
+
+#include "address/address.h"
+#include "base/codec.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "gateway/internal.h"
+#include "net/forward.h"
+#include "net/tls.h"
+
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { READ_BYTES = 32 << 10, READS_PER_TURN = 16, OUT_KEPT_BYTES = 64 << 10 };
+
+enum upstream_state { STARTING, CONNECTING, HANDSHAKING, OPEN, CLOSED };
+
+/* A socket has its own allocation, because libuv frees handles later and an upstream may try
+ * several addresses. */
+struct socket {
+    uv_poll_t poll;
+    int fd;
+};
+
+struct upstream {
+    struct gateway *gateway;
+    const struct upstream_handler *handler;
+    void *arg;
+    struct caller caller;
+    int32_t node;
+    enum upstream_state state;
+    unsigned holds; /* callbacks in progress, which delay freeing */
+    struct gateway_timer timer;
+
+    char host[256];
+    int port;
+    struct address_search *search;
+    int64_t search_until_ms;
+    struct addresses *addresses;
+    size_t tried;
+
+    struct socket *socket;
+    int events;
+    struct tls_session *tls;
+    struct bytes out;
+    size_t out_at;
+    uint8_t length[4];
+    size_t length_n;
+    struct buf *frame; /* being received */
+};
+
+static void connect_next(struct upstream *u, const char *why);
+static void on_ready(uv_poll_t *poll, int status, int events);
+
+static void on_socket_closed(uv_handle_t *handle)
+{
+    mem_free(handle);
+}
+
+static void drop_socket(struct upstream *u)
+{
+    tls_session_free(u->tls);
+    u->tls = NULL;
+    if (!u->socket)
+        return;
+    uv_close((uv_handle_t *)&u->socket->poll, on_socket_closed);
+    close(u->socket->fd);
+    u->socket = NULL;
+    u->events = 0;
+}
+
+static void release(struct upstream *u)
+{
+    if (u->state == CLOSED && u->holds == 0)
+        mem_free(u);
+}
+
+void upstream_close(struct upstream *u)
+{
+    gateway_timer_stop(u->gateway, &u->timer);
+    gateway_count(u->gateway, GATEWAY_BROKER_CONNECTIONS, -1);
+    if (u->search)
+        address_search_drop(u->search);
+    drop_socket(u);
+    mem_free(u->addresses);
+    bytes_free(&u->out);
+    buf_unref(u->frame);
+    u->state = CLOSED;
+    release(u);
+}
+
+static void fail(struct upstream *u, const char *why)
+{
+    log_event(LOG_DEBUG, "gateway", "connection to a broker ended", LOG_I("peer", u->node),
+              LOG_T("why", why));
+    u->handler->failed(u->arg, why);
+}
+
+static void wait_for(struct upstream *u, int events)
+{
+    if (events != u->events)
+        uv_poll_start(&u->socket->poll, events, on_ready);
+    u->events = events;
+}
+
+/* Takes the descriptor. */
+static bool use_socket(struct upstream *u, int fd)
+{
+    struct socket *s = MEM_NEW(struct socket);
+    if (uv_poll_init(&u->gateway->loop, &s->poll, fd)) {
+        close(fd);
+        mem_free(s);
+        return false;
+    }
+    s->poll.data = u;
+    s->fd = fd;
+    u->socket = s;
+    return true;
+}
+
+/* ---- Sending and receiving ---- */
+
+static ssize_t send_some(struct upstream *u)
+{
+    const uint8_t *p = u->out.p + u->out_at;
+    size_t n = u->out.n - u->out_at;
+    if (!u->tls)
+        return send(u->socket->fd, p, n, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (u->tls->retry)
+        return tls_send(u->tls, u->tls->retry, u->tls->retry_n);
+    n = n < TLS_RECORD_BYTES ? n : TLS_RECORD_BYTES;
+    memcpy(u->tls->stage, p, n); /* a retry needs the same address, and `out` may move */
+    return tls_send(u->tls, u->tls->stage, n);
+}
+
+static void flush(struct upstream *u)
+{
+    while (u->out_at < u->out.n) {
+        ssize_t sent = send_some(u);
+        if (sent < 0 && (errno == EAGAIN || errno == EINTR))
+            break;
+        if (sent <= 0) {
+            fail(u, "the connection was closed");
+            return;
+        }
+        u->out_at += (size_t)sent;
+    }
+    if (u->out_at > 0 && u->out_at >= u->out.n / 2) {
+        memmove(u->out.p, u->out.p + u->out_at, u->out.n - u->out_at);
+        u->out.n -= u->out_at;
+        u->out_at = 0;
+    }
+    if (u->out.n == 0 && u->out.cap > OUT_KEPT_BYTES)
+        bytes_free(&u->out);
+    wait_for(u, UV_READABLE | (u->out.n ? UV_WRITABLE : 0));
+}
+
+static void on_flush(void *arg)
+{
+    flush(arg);
+}
+
+void upstream_send(struct upstream *u, struct slice bytes)
+{
+    bytes_add_slice(&u->out, bytes);
+    if (u->state == OPEN && !gateway_timer_is_running(&u->timer))
+        gateway_timer_start(u->gateway, &u->timer, 0, on_flush, u);
+}
+
+static void deliver_if_complete(struct upstream *u)
+{
+    struct buf *frame = u->frame;
+    if (frame->n < be32_get(u->length))
+        return;
+    u->frame = NULL;
+    u->length_n = 0;
+    u->handler->frame(u->arg, frame);
+    buf_unref(frame);
+}
+
+static void consume(struct upstream *u, struct slice in)
+{
+    while (in.n && u->state == OPEN) {
+        if (!u->frame) {
+            u->length[u->length_n++] = *in.p;
+            in = slice_of(in.p + 1, in.n - 1);
+            if (u->length_n < sizeof u->length)
+                continue;
+            if (be32_get(u->length) > GATEWAY_FRAME_MAX_BYTES) {
+                fail(u, "the response is too large");
+                return;
+            }
+            u->frame = buf_new(be32_get(u->length));
+        }
+        size_t missing = be32_get(u->length) - u->frame->n, n = in.n < missing ? in.n : missing;
+        memcpy(u->frame->data + u->frame->n, in.p, n);
+        u->frame->n += n;
+        in = slice_of(in.p + n, in.n - n);
+        deliver_if_complete(u);
+    }
+}
+
+static void receive(struct upstream *u)
+{
+    uint8_t buffer[READ_BYTES];
+    /* OpenSSL may hold input of which poll knows nothing, so TLS is read until it has none. */
+    for (int i = 0; u->state == OPEN && (i < READS_PER_TURN || (u->tls && !u->tls->drained)); i++) {
+        size_t missing = u->frame ? be32_get(u->length) - u->frame->n : 0;
+        bool direct = missing >= sizeof buffer;
+        struct iovec to = {direct ? u->frame->data + u->frame->n : buffer,
+                           direct ? missing : sizeof buffer};
+        ssize_t got = u->tls ? tls_receive(u->tls, &to, 1)
+                             : recv(u->socket->fd, to.iov_base, to.iov_len, MSG_DONTWAIT);
+        if (got < 0 && (errno == EAGAIN || errno == EINTR))
+            return;
+        if (got <= 0) {
+            fail(u, "the connection was closed");
+            return;
+        }
+        bool drained = u->tls ? u->tls->drained : (size_t)got < to.iov_len;
+        if (direct) {
+            u->frame->n += (size_t)got;
+            deliver_if_complete(u);
+        } else {
+            consume(u, slice_of(buffer, (size_t)got));
+        }
+        if (drained)
+            return;
+    }
+}
+
+/* ---- Connecting ---- */
+
+static void established(struct upstream *u)
+{
+    u->state = OPEN;
+    gateway_timer_start(u->gateway, &u->timer, 0, on_flush, u);
+    u->handler->opened(u->arg);
+}
+
+static void shake_hands(struct upstream *u)
+{
+    if (tls_handshake(u->tls) == 0)
+        established(u);
+    else if (errno == EAGAIN)
+        wait_for(u, u->tls->write_wants_read ? UV_READABLE : UV_WRITABLE);
+    else
+        connect_next(u, "the TLS handshake failed");
+}
+
+/* The node's current certificate. Returns false if it cannot be used. */
+static bool load_tls(struct gateway *g)
+{
+    struct err err;
+    int rc = 0;
+    pthread_mutex_lock(&g->lock);
+    if (g->cert_pem && !g->tls)
+        rc = tls_new(&g->tls, g->ca_cert_pem, g->cert_pem, g->key_pem, g->config.node_id, &err);
+    else if (g->cert_pem && g->tls_renewed)
+        rc = tls_renew(g->tls, g->ca_cert_pem, g->cert_pem, g->key_pem, g->config.node_id, &err);
+    g->tls_renewed = false;
+    pthread_mutex_unlock(&g->lock);
+    return rc == 0 || g->tls;
+}
+
+static void connected(struct upstream *u)
+{
+    int error = 0;
+    socklen_t n = sizeof error;
+    if (getsockopt(u->socket->fd, SOL_SOCKET, SO_ERROR, &error, &n) < 0 || error) {
+        connect_next(u, "the connection was refused");
+    } else if (!load_tls(u->gateway)) {
+        fail(u, "this node's certificate is not valid");
+    } else if (u->gateway->tls) {
+        u->state = HANDSHAKING;
+        u->tls = tls_connect(u->gateway->tls, u->socket->fd, u->node);
+        shake_hands(u);
+    } else {
+        established(u);
+    }
+}
+
+static void on_ready(uv_poll_t *poll, int status, int events)
+{
+    struct upstream *u = poll->data;
+    u->holds++;
+    if (u->state == CONNECTING) {
+        connected(u);
+    } else if (u->state == HANDSHAKING && status == 0) {
+        shake_hands(u);
+    } else if (status < 0) {
+        fail(u, "the connection was closed");
+    } else {
+        if (events & UV_READABLE)
+            receive(u);
+        if (u->state == OPEN && (events & UV_WRITABLE))
+            flush(u);
+    }
+    u->holds--;
+    release(u);
+}
+
+static void on_dial_timeout(void *arg)
+{
+    connect_next(arg, "the connection attempt timed out");
+}
+
+static bool connect_to(struct upstream *u, const struct address *a)
+{
+    int on = 1, fd = socket(a->at.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    if (connect(fd, (const struct sockaddr *)&a->at, a->size) < 0 && errno != EINPROGRESS) {
+        close(fd);
+        return false;
+    }
+    return use_socket(u, fd);
+}
+
+static void connect_next(struct upstream *u, const char *why)
+{
+    drop_socket(u);
+    while (u->tried < u->addresses->n) {
+        if (!connect_to(u, &u->addresses->v[u->tried++]))
+            continue;
+        u->state = CONNECTING;
+        wait_for(u, UV_WRITABLE);
+        gateway_timer_start(u->gateway, &u->timer, GATEWAY_DIAL_TIMEOUT_MS, on_dial_timeout, u);
+        return;
+    }
+    fail(u, why);
+}
+
+static void on_search_ended(void *arg)
+{
+    (void)arg; /* poll_search notices it */
+}
+
+static void poll_search(void *arg)
+{
+    struct upstream *u = arg;
+    struct err err;
+    bool ended = address_search_ended(u->search);
+    if (!ended && gateway_now_ms(u->gateway) < u->search_until_ms) {
+        gateway_timer_start(u->gateway, &u->timer, GATEWAY_BACKOFF_MIN_MS, poll_search, u);
+        return;
+    }
+    if (!ended)
+        address_search_drop(u->search);
+    /* While the resolver is down, the last known addresses are used. */
+    if ((!ended || address_search_take(u->search, u->addresses, &err)) &&
+        !address_recall(u->host, u->port, u->addresses))
+        u->addresses->n = 0;
+    u->search = NULL;
+    connect_next(u, "its host name cannot be resolved");
+}
+
+static void start_remote(void *arg)
+{
+    struct upstream *u = arg;
+    u->addresses = MEM_NEW(struct addresses);
+    if (address_number(u->host, u->port, u->addresses)) {
+        connect_next(u, "the connection was refused");
+        return;
+    }
+    u->search = address_search_start(u->host, u->port, on_search_ended, NULL);
+    u->search_until_ms = gateway_now_ms(u->gateway) + GATEWAY_DIAL_TIMEOUT_MS;
+    if (u->search)
+        poll_search(u);
+    else
+        fail(u, "its host name cannot be resolved");
+}
+
+static void start_local(void *arg)
+{
+    struct upstream *u = arg;
+    int pair[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0) {
+        fail(u, "the node has too many open files");
+        return;
+    }
+    if (!use_socket(u, pair[0])) {
+        close(pair[1]);
+        fail(u, "the node has too many open files");
+        return;
+    }
+    runtime_take_client(u->gateway->config.runtime, pair[1], slice_str(u->caller.address),
+                        &(struct broker_visitor){.caller = &u->caller, .by_gateway = true});
+    established(u);
+}
+
+struct upstream *upstream_open(struct gateway *g, int32_t node, const struct caller *caller,
+                               const struct upstream_handler *handler, void *arg)
+{
+    struct upstream *u = MEM_NEW(struct upstream);
+    *u = (struct upstream){
+        .gateway = g, .handler = handler, .arg = arg, .caller = *caller, .node = node};
+    gateway_count(g, GATEWAY_BROKER_CONNECTIONS, 1);
+    if (node == g->config.node_id) {
+        gateway_timer_start(g, &u->timer, 0, start_local, u);
+        return u;
+    }
+    const struct view_node *n = view_node_by_id(g->view, node);
+    (void)snprintf(u->host, sizeof u->host, "%.*s", SLICE_FMT(n->replica_host));
+    u->port = n->replica_port;
+    forward_write(caller, &u->out);
+    gateway_timer_start(g, &u->timer, 0, start_remote, u);
+    return u;
+}

@@ -1,0 +1,127 @@
+#include "main/events.h"
+
+#include "address/address.h"
+#include "admin/admin.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "main/issuer.h"
+#include "main/node.h"
+
+#include <stdio.h>
+
+enum { CONNECTIONS_LEAST = 32 };
+
+/* TLS takes a socket and both ends of a socket pair. */
+static unsigned descriptors_each(const struct config *c)
+{
+    return strstr(c->events_listen, " tls=on") || strcmp(c->admin_tls, "off") != 0 ? 3 : 1;
+}
+
+uint64_t events_descriptors(const struct config *c)
+{
+    return (uint64_t)c->events_max_connections * descriptors_each(c) + 2ULL * GATEWAY_UPSTREAMS_MAX;
+}
+
+uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants)
+{
+    const struct config *c = &n->config;
+    struct events *e = &n->events_http;
+    int rc = conf_events(c, e->set, &e->n, NULL);
+    ASSERT(rc == 0); /* checked with the configuration */
+    /* Kafka clients come first, but an events listener is guaranteed a quarter. */
+    uint64_t wanted = events_descriptors(c), reserved = e->n ? available / 4 : 0;
+    uint64_t rest = available - (reserved < wanted ? reserved : wanted);
+    uint32_t kafka = rest < kafka_wants ? (uint32_t)rest : kafka_wants;
+    e->max_connections = (uint32_t)c->events_max_connections;
+    if (available - kafka >= wanted)
+        return kafka;
+    /* The gateway opens one connection to a broker for every eight of its own. */
+    uint64_t possible = (available - kafka) * 8 / (descriptors_each(c) * 8 + 1);
+    possible = possible > CONNECTIONS_LEAST ? possible : CONNECTIONS_LEAST;
+    if (possible >= e->max_connections)
+        return kafka;
+    e->max_connections = (uint32_t)possible;
+    if (e->n)
+        log_event(LOG_WARN, "main", "the process may open too few files for events-max-connections",
+                  LOG_I("events_max_connections", c->events_max_connections),
+                  LOG_I("accepted", possible),
+                  LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n)"));
+    return kafka;
+}
+
+static void on_bearer(void *arg, struct slice token, struct caller *c)
+{
+    issuer_enter(arg, token, c);
+}
+
+static void on_give_back(void *arg, struct http_client *client)
+{
+    const struct node *n = arg;
+    admin_take(n->admin, client);
+}
+
+/* A wildcard listener is advertised with the host at which Kafka clients reach the node. */
+static void set_url(struct node *n, size_t i)
+{
+    struct events *e = &n->events_http;
+    const struct conf_events *set = &e->set[i];
+    char address[280];
+    address_join(conf_is_any_host(set->host) ? n->kafka_host : set->host,
+                 set->tls ? e->listener[i].tls_port : gateway_port(e->gateway, i), address,
+                 sizeof address);
+    if (*set->advertise)
+        (void)snprintf(e->listener[i].url, sizeof e->listener[i].url, "%s", set->advertise);
+    else
+        (void)snprintf(e->listener[i].url, sizeof e->listener[i].url, "%s://%s",
+                       set->tls ? "https" : "http", address);
+}
+
+int events_open(struct node *n, struct err *err)
+{
+    const struct config *c = &n->config;
+    const struct link_identity *id = &n->bundle->identity;
+    struct events *e = &n->events_http;
+    struct runtime_tls tls = {id->ca_cert_pem, id->cert_pem, id->key_pem};
+    struct gateway_config config = {.node_id = n->folder.node_id,
+                                    .runtime = n->runtime,
+                                    .ledger = n->ledger,
+                                    .admin_token = n->folder.token,
+                                    .trusted_proxies = c->trusted_proxies,
+                                    .tls = c->cluster_tls ? &tls : NULL,
+                                    .lease_checked = n->linked,
+                                    .login_lifetime_ms = c->login_lifetime_ms,
+                                    .listeners_n = e->n,
+                                    .max_connections = e->max_connections,
+                                    .max_streams_per_principal = (uint32_t)c->events_max_streams,
+                                    .arg = n,
+                                    .bearer = on_bearer,
+                                    .give_back = on_give_back};
+    for (size_t i = 0; i < e->n; i++) {
+        const struct conf_events *set = &e->set[i];
+        config.listener[i] = (struct gateway_listener){.host = set->tls ? NULL : set->host,
+                                                       .port = set->port,
+                                                       .anonymous = set->anonymous,
+                                                       .origins = set->origins};
+    }
+    int rc = gateway_open(&e->gateway, &config, err);
+    for (size_t i = 0; i < e->n && !rc; i++)
+        set_url(n, i);
+    return rc;
+}
+
+void events_status(const struct node *n, struct json_writer *w)
+{
+    const struct events *e = &n->events_http;
+    if (!e->n)
+        return;
+    json_member_cstr(w, "events", e->listener[0].url);
+    json_name(w, "events_listeners");
+    json_begin_array(w);
+    for (size_t i = 0; i < e->n; i++) {
+        json_begin_object(w);
+        json_member_cstr(w, "url", e->listener[i].url);
+        json_member_bool(w, "anonymous", e->set[i].anonymous);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}

@@ -1,0 +1,34 @@
+/* Connects the gateway, which serves events over HTTP, to the rest of the node. */
+#ifndef MAIN_EVENTS_H
+#define MAIN_EVENTS_H
+
+#include "base/json.h"
+#include "gateway/gateway.h"
+#include "main/conf_events.h"
+
+struct node;
+
+struct events_listener {
+    struct node *node;
+    unsigned tag; /* http_client.tag */
+    int tls_port; /* set by listeners.c */
+    char url[300];
+};
+
+struct events {
+    struct gateway *gateway;
+    struct conf_events set[GATEWAY_LISTENERS_MAX];
+    struct events_listener listener[GATEWAY_LISTENERS_MAX];
+    size_t n;
+    uint32_t max_connections;
+};
+
+/* The file descriptors that events-max-connections needs. */
+uint64_t events_descriptors(const struct config *c);
+/* Reads the settings and takes the gateway's part of the descriptors that Kafka clients would
+ * otherwise have. Returns how many remain for those. */
+uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants);
+int events_open(struct node *n, struct err *err); /* after the runtime and the TLS listeners */
+void events_status(const struct node *n, struct json_writer *w);
+
+#endif
