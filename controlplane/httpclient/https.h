@@ -1,11 +1,11 @@
-/* A small blocking HTTP/1.1 client for third-party servers, over TLS or plain TCP. It reuses one
- * connection, buffers complete bodies and enforces timeouts. Redirects are returned to the
+/* Blocking requests to one third-party server, through outgoing.h. Redirects are returned to the
  * caller and never followed. */
 #ifndef HTTPCLIENT_HTTPS_H
 #define HTTPCLIENT_HTTPS_H
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "httpclient/outgoing.h"
 
 #include <stdbool.h>
 
@@ -20,10 +20,12 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
 void https_patience(struct https *h, int call_ms, int step_ms);
 /* Sets a callback that is polled five times a second while a call waits; true aborts the call. */
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
+/* Signs all requests for S3. The credentials are borrowed. */
+void https_sign(struct https *h, const struct outgoing_s3 *s3);
 void https_free(struct https *h);               /* NULL is allowed */
-const char *https_host(const struct https *h);  /* as in the Host header */
+const char *https_host(const struct https *h);  /* for messages */
 const char *https_etag(const struct https *h);  /* of the last response; "": it had none */
-int https_retry_after_s(const struct https *h); /* of the last response; 0: none in seconds */
+int https_retry_after_s(const struct https *h); /* of the last response; 0: none */
 
 /* fields: header lines, each ending in CRLF. The response body replaces *answer.
  * ERR_UNAVAILABLE: no complete response, although the server may have executed the request.

@@ -389,3 +389,17 @@ void keyfile_trust(X509_STORE *store, const struct keyfile *f)
         (void)X509_STORE_add_crl(store, sk_X509_CRL_value(f->lists, i));
     ERR_clear_error();
 }
+
+int keyfile_trust_path(X509_STORE *store, const char *path, struct err *err)
+{
+    struct keyfile authorities = {0};
+    if (path == NULL || *path == '\0')
+        return X509_STORE_set_default_paths(store) == 1
+                   ? 0
+                   : err_set(err, ERR_IO, "the system's certificate authorities cannot be read");
+    int rc = keyfile_read(path, KEYFILE_CERTIFICATES, NULL, &authorities, err);
+    if (rc == 0)
+        keyfile_trust(store, &authorities);
+    keyfile_free(&authorities);
+    return rc != 0 ? err_wrap(err, "%s contains no CA certificates", path) : 0;
+}

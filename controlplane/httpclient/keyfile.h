@@ -40,5 +40,7 @@ int keyfile_present(SSL_CTX *ctx, STACK_OF(X509) * certificates, EVP_PKEY *key, 
  * is a trust anchor (RFC 5280, 6.1.1). Below an issuer that is in the file, the whole chain is
  * validated, so that the issuer can still revoke it. */
 void keyfile_trust(X509_STORE *store, const struct keyfile *f);
+/* The same for the file at `path`. NULL or "": the system's CAs, or those of SSL_CERT_FILE. */
+int keyfile_trust_path(X509_STORE *store, const char *path, struct err *err);
 
 #endif

@@ -25,7 +25,8 @@ static bool take_line(struct slice *in, struct slice *line)
     return true;
 }
 
-/* Parses the number at the start of the text, saturating if it is huge. False: no digit. */
+/* Parses the number at the start of the text, saturating if it is huge. False if there is no
+ * digit, or if other characters follow it without a separator. */
 static bool read_number(struct slice text, int base, uint64_t *out)
 {
     size_t i = 0;
@@ -33,7 +34,7 @@ static bool read_number(struct slice text, int base, uint64_t *out)
     for (; i < text.n && hex_digit(text.p[i]) >= 0 && hex_digit(text.p[i]) < base; i++)
         if (*out <= UINT32_MAX)
             *out = *out * (uint64_t)base + (uint64_t)hex_digit(text.p[i]);
-    return i > 0;
+    return i > 0 && (i == text.n || slice_find(SLICE_LIT(" \t;,"), (char)text.p[i]) != NULL);
 }
 
 static bool is_field(struct slice line, const char *name, struct slice *value)

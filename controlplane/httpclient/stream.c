@@ -124,23 +124,13 @@ static bool again(struct stream *s, int rc, int64_t deadline_ms)
 
 static int trust(SSL_CTX *ctx, const struct stream_to *to, struct err *err)
 {
-    const char *path = to->authorities;
     struct keyfile authorities = {0};
     struct err ignored;
     if (to->more_authorities != NULL && *to->more_authorities != '\0' &&
         keyfile_read(to->more_authorities, KEYFILE_CERTIFICATES, NULL, &authorities, &ignored) == 0)
         keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
     keyfile_free(&authorities);
-    if (path == NULL || *path == '\0')
-        return SSL_CTX_set_default_verify_paths(ctx) == 1
-                   ? 0
-                   : err_set(err, ERR_IO, "the system's certificate authorities cannot be read: %s",
-                             reason());
-    int rc = keyfile_read(path, KEYFILE_CERTIFICATES, NULL, &authorities, err);
-    if (rc == 0)
-        keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
-    keyfile_free(&authorities);
-    return rc != 0 ? err_wrap(err, "%s contains no CA certificates", path) : 0;
+    return keyfile_trust_path(SSL_CTX_get_cert_store(ctx), to->authorities, err);
 }
 
 static int present(SSL_CTX *ctx, const struct stream_to *to, struct err *err)

@@ -45,21 +45,21 @@ install(DIRECTORY docs/ DESTINATION ${docs} COMPONENT server
 install(DIRECTORY deploy/samples/contracts deploy/samples/frameworks DESTINATION ${docs}/examples COMPONENT server)
 
 # The packages' program: all libraries linked in but libc and OpenSSL, whose repairs come from the
-# system. From the same objects; `deploy/package` makes it. cJSON has no static library in Debian:
-# deploy/package builds one from Debian's source package.
+# system. From the same objects; `deploy/package` makes it. deploy/static-libraries builds cJSON and
+# libcurl for it.
 get_property(rooms GLOBAL PROPERTY WRIT_ROOMS)
-add_executable(writ_portable EXCLUDE_FROM_ALL node/main/main.c)
-target_include_directories(writ_portable PRIVATE governance controlplane node)
+add_executable(writ_portable EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c)
+target_include_directories(writ_portable PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
 foreach(room IN LISTS rooms)
   add_dependencies(writ_portable ${room})
   list(APPEND linked $<TARGET_FILE:${room}>)
 endforeach()
 target_link_libraries(
   writ_portable PRIVATE build_id
-  -L${CMAKE_SOURCE_DIR}/build/libcjson -L${CMAKE_SOURCE_DIR}/build/libraft/lib
+  -L${CMAKE_SOURCE_DIR}/build/libcjson -L${CMAKE_SOURCE_DIR}/build/libcurl -L${CMAKE_SOURCE_DIR}/build/libraft/lib
   -static-libgcc -Wl,-z,relro,-z,now,--gc-sections
   -Wl,--start-group ${linked}
   -l:libraft.a -l:libuv_a.a -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
-  -l:libsqlite3.a -l:libcjson.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
+  -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
   -l:libprotobuf.a -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
   -Wl,--end-group ssl crypto m)

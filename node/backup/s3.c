@@ -1,14 +1,11 @@
 #include "backup/s3.h"
 
-#include "backup/sigv4.h"
 #include "base/codec.h"
 #include "os/clock.h"
 
 #include <openssl/evp.h>
-#include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 enum {
     AWAY_MAX_MS = 120000,
@@ -70,38 +67,38 @@ static int rejection(struct s3 *s, const char *name, struct bytes *response, str
         return err_set(err, code,
                        "s3://%s: the store responded with %d %s: set AWS_REGION to the bucket's "
                        "region, which may not be %s: %s",
-                       s->name, s->status, s->code, s->region, message);
+                       s->name, s->status, s->code, s->credentials.region, message);
     return err_set(err, code, "s3://%s/%s: the store responded with %d %s: %s", s->name, name,
                    s->status, s->code, message);
 }
 
-static void add_headers(const struct s3 *s, const struct s3_request *r, const char *path,
-                        struct bytes *out)
+static void add_headers(const struct s3_request *r, struct bytes *out)
 {
     const uint8_t *body = r->body.p != NULL ? r->body.p : (const uint8_t *)"";
-    struct bytes sha = {0}, md5 = {0};
     uint8_t digest[EVP_MAX_MD_SIZE];
     unsigned n = 0;
-    SHA256(body, r->body.n, digest);
-    hex_add(&sha, slice_of(digest, SHA256_DIGEST_LENGTH));
     /* Buckets with object lock require a checksum, and MD5 is the one that every store supports. */
-    if (strcmp(r->method, "PUT") == 0 && EVP_Digest(body, r->body.n, digest, &n, EVP_md5(), NULL))
-        base64_add(&md5, slice_of(digest, n));
-    struct sigv4 signature = {.access_key = s->access_key,
-                              .secret_key = s->secret_key,
-                              .session_token = s->session_token,
-                              .region = s->region,
-                              .method = r->method,
-                              .host = https_host(s->https),
-                              .path = path,
-                              .payload = bytes_cstr(&sha),
-                              .content_md5 = md5.n > 0 ? bytes_cstr(&md5) : NULL,
-                              .time_s = time(NULL)};
-    sigv4_sign(&signature, out);
+    if (strcmp(r->method, "PUT") == 0 && EVP_Digest(body, r->body.n, digest, &n, EVP_md5(), NULL)) {
+        bytes_add_str(out, "Content-MD5: ");
+        base64_add(out, slice_of(digest, n));
+        bytes_add_str(out, "\r\n");
+    }
     if (r->condition != NULL)
         bytes_printf(out, "%s\r\n", r->condition);
-    bytes_free(&sha);
-    bytes_free(&md5);
+}
+
+/* S3 signs the path with everything percent-encoded except for unreserved characters and '/'. */
+static void add_path(struct bytes *out, const char *path)
+{
+    for (; *path != '\0'; path++) {
+        unsigned char c = (unsigned char)*path;
+        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                     strchr("-._~/", c) != NULL;
+        if (plain)
+            bytes_add_u8(out, c);
+        else
+            bytes_printf(out, "%%%02X", c);
+    }
 }
 
 static int call_once(struct s3 *s, const struct s3_request *r, struct bytes *response,
@@ -110,9 +107,9 @@ static int call_once(struct s3 *s, const struct s3_request *r, struct bytes *res
     struct bytes path = {0}, headers = {0};
     s->status = 0;
     s->code[0] = '\0';
-    sigv4_path(&path, s->before);
-    sigv4_path(&path, r->name);
-    add_headers(s, r, bytes_cstr(&path), &headers);
+    add_path(&path, s->before);
+    add_path(&path, r->name);
+    add_headers(r, &headers);
     int rc = https_call(s->https, r->method, bytes_cstr(&path), bytes_slice(&headers), r->body,
                         r->most > ERROR_MAX_BYTES ? r->most : ERROR_MAX_BYTES, &s->status, response,
                         err);
@@ -168,7 +165,7 @@ static int use_amazon(struct s3 *s, const char *bucket, struct err *err)
     bool dots = strchr(bucket, '.') != NULL; /* no certificate is valid for such a host name */
     char url[400];
     (void)snprintf(url, sizeof url, "https://%.63s%ss3.%.60s.amazonaws.com", dots ? "" : bucket,
-                   dots ? "" : ".", s->region);
+                   dots ? "" : ".", s->credentials.region);
     (void)snprintf(s->before, sizeof s->before, "%s%s/", dots ? "/" : "",
                    dots ? s->name : s->name + strlen(bucket));
     return https_new(url, NULL, &s->https, err);
@@ -180,24 +177,27 @@ int s3_open(struct s3 *s, const char *where, struct err *err)
     size_t bucket_n = strcspn(where, "/"), n = strlen(where);
     *s = (struct s3){0};
     arena_init(&s->arena, 0);
-    s->access_key = variable(s, "AWS_ACCESS_KEY_ID", NULL);
-    s->secret_key = variable(s, "AWS_SECRET_ACCESS_KEY", NULL);
-    s->session_token = variable(s, "AWS_SESSION_TOKEN", NULL);
-    s->region = variable(s, "AWS_REGION", "AWS_DEFAULT_REGION");
+    s->credentials.access_key = variable(s, "AWS_ACCESS_KEY_ID", NULL);
+    s->credentials.secret_key = variable(s, "AWS_SECRET_ACCESS_KEY", NULL);
+    s->credentials.session_token = variable(s, "AWS_SESSION_TOKEN", NULL);
+    s->credentials.region = variable(s, "AWS_REGION", "AWS_DEFAULT_REGION");
     while (n > bucket_n && where[n - 1] == '/')
         n--;
     if (bucket_n == 0 || bucket_n >= sizeof bucket || n >= sizeof s->name)
         return err_set(err, ERR_INVALID, "s3://%s is not s3://BUCKET or s3://BUCKET/PREFIX", where);
     (void)snprintf(bucket, sizeof bucket, "%.*s", (int)bucket_n, where);
     (void)snprintf(s->name, sizeof s->name, "%.*s", (int)n, where);
-    if (s->region == NULL)
-        s->region = "us-east-1";
-    if (s->access_key == NULL || s->secret_key == NULL)
+    if (s->credentials.region == NULL)
+        s->credentials.region = "us-east-1";
+    if (s->credentials.access_key == NULL || s->credentials.secret_key == NULL)
         return err_set(
             err, ERR_INVALID,
             "s3:// needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment");
     const char *url = variable(s, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-    return url != NULL ? use_endpoint(s, url, err) : use_amazon(s, bucket, err);
+    int rc = url != NULL ? use_endpoint(s, url, err) : use_amazon(s, bucket, err);
+    if (rc == 0)
+        https_sign(s->https, &s->credentials);
+    return rc;
 }
 
 void s3_close(struct s3 *s)

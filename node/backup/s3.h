@@ -10,13 +10,13 @@ enum { S3_NAME_BYTES = 1100, S3_PATH_BYTES = 2200 };
 
 struct s3 {
     struct https *https;
-    const char *access_key, *secret_key, *session_token, *region; /* from the environment */
-    struct arena arena;                                           /* owns these strings */
-    bool away;                  /* retries ran out; try the next request only once */
-    char name[S3_NAME_BYTES];   /* "bucket/prefix", for messages */
-    char before[S3_PATH_BYTES]; /* what precedes each object's name in the path */
-    int status;                 /* of the last response; 0: there was none */
-    char code[64];              /* its <Code>, if it was an error */
+    struct outgoing_s3 credentials; /* from the environment */
+    struct arena arena;             /* owns their strings */
+    bool away;                      /* retries ran out; try the next request only once */
+    char name[S3_NAME_BYTES];       /* "bucket/prefix", for messages */
+    char before[S3_PATH_BYTES];     /* what precedes each object's name in the path */
+    int status;                     /* of the last response; 0: there was none */
+    char code[64];                  /* its <Code>, if it was an error */
 };
 
 struct s3_request {

@@ -1,7 +1,6 @@
 #include "oidc/source.h"
 
 #include "base/json.h"
-#include "base/version.h"
 #include "httpclient/https.h"
 #include "httpclient/keyfile.h"
 #include "httpclient/url.h"
@@ -111,8 +110,7 @@ static int get(const struct source *s, const char *url, const char *accept, stru
     rc = https_new(server, s->authorities, &h, err);
     if (rc)
         return rc;
-    bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\nUser-Agent: writ/%s\r\n",
-                 accept, writ_version);
+    bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\n", accept);
     if (*s->token_file)
         rc = add_token(s->token_file, &fields, err);
     https_patience(h, CALL_MS, STEP_MS);

@@ -26,7 +26,7 @@ ROOMS = {
     "link": ("controlplane", False, ["base", "address"]),
     "http": ("controlplane", False, ["base", "address"]),
     "os": ("controlplane", False, ["base"]),
-    "httpclient": ("controlplane", False, ["base"]),
+    "httpclient": ("controlplane", False, ["base", "os"]),
     "apiclient": ("controlplane", False, ["base", "os", "httpclient"]),
     "generate": ("controlplane", True, ["base"]),
     "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue"]),

@@ -71,7 +71,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return (403, "AccessDenied") if self.command == "GET" and self.path not in self.server.objects else (200, "")
 
     def serve(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         failure = self.server.before(self)
         with self.server.lock:
             status, code = failure or self.carry_out(body)
