@@ -38,7 +38,7 @@ mount_system() {
 # make_root SUITE NAME PACKAGES: in $roots/NAME, a minimal Debian with these packages besides. It is kept.
 roots=${XDG_CACHE_HOME:-$HOME/.cache}/writ/roots
 make_root() {
-    [ ! -e "$roots/$2/.whole" ] || return 0
+    [ ! -e "$roots/$2/.whole" ] || [ "$(cat "$roots/$2/.whole")" != "$3" ] || return 0
     echo "== debootstrap $1"
     rm -rf "${roots:?}/$2"
     mkdir -p "$roots/$2"
@@ -50,5 +50,5 @@ make_root() {
         rm -f /mnt/root/var/cache/apt/archives/*.deb
         cp -a /mnt/root/. "$2"' sh "$1" "$roots/$2" "$3" >"$roots/$2.log" 2>&1 ||
         { tail -n 8 "$roots/$2.log"; exit 1; }
-    touch "$roots/$2/.whole"
+    echo "$3" >"$roots/$2/.whole"
 }
