@@ -12,11 +12,12 @@ set(quick_cases # exceptions to the above
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
-set(confluent_cases # need confluent-kafka from PyPI
-    "^new_groups[.]" "^pages_application[.]")
+set(confluent_cases # need confluent-kafka or httpx-sse from PyPI
+    "^events_read_clients[.]" "^new_groups[.]" "^pages_application[.]")
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)")
 set(soak_cases # too long for the gate
+    "^events_read_browser[.]"
     "^alarms[.](consumers|limits|clocks|faults|cluster)")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole
 
@@ -36,7 +37,7 @@ function(add_case file case)
   set(name system_${file}.${case})
   set(command ${WRIT_PYTHON})
   if(confluent)
-    set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 && exec $0/venv/bin/python $2 $3"
+    set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 httpx==0.29.0 httpx-sse==0.4.3 && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
   endif()
   add_test(NAME ${name} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =test_${case})

@@ -1,0 +1,125 @@
+/* GET /v1/topics/{topic}/records: a page of records, or a stream if the client accepts one. */
+#include "gateway/read_sse.h"
+
+struct page {
+    struct exchange *exchange;
+    struct subscription *subscription;
+    struct bytes body, gaps;
+    struct slice first_cursor; /* of a page that goes backward */
+    size_t items_n;
+};
+
+static void on_started(void *arg)
+{
+    struct page *p = arg;
+    bytes_add_str(&p->body, "{\"items\":[");
+    if (subscription_query(p->subscription)->order == ORDER_NEWEST)
+        p->first_cursor =
+            arena_copy(&p->exchange->arena, subscription_forward_cursor(p->subscription));
+}
+
+static void add_record(void *arg, struct slice json)
+{
+    struct page *p = arg;
+    if (p->items_n++ > 0)
+        bytes_add_u8(&p->body, ',');
+    bytes_add_slice(&p->body, json);
+}
+
+static void add_gap(void *arg, const char *name, struct slice json)
+{
+    struct page *p = arg;
+    (void)name; /* a page has no other events */
+    bytes_add_u8(&p->gaps, p->gaps.n == 0 ? '[' : ',');
+    bytes_add_slice(&p->gaps, json);
+}
+
+static bool is_writable(void *arg)
+{
+    (void)arg;
+    return true;
+}
+
+static void finish_body(struct page *p)
+{
+    struct json_writer w = {.out = &p->body, .depth = 1, .need_comma = true};
+    bytes_add_u8(&p->body, ']');
+    json_member_text(&w, "next", subscription_cursor(p->subscription));
+    if (p->first_cursor.n > 0)
+        json_member_text(&w, "newer", p->first_cursor);
+    subscription_put_progress(p->subscription, &w);
+    if (p->gaps.n > 0) {
+        bytes_add_u8(&p->gaps, ']');
+        json_name(&w, "gaps");
+        json_put_raw(&w, bytes_slice(&p->gaps));
+    }
+    json_end_object(&w);
+    bytes_add_u8(&p->body, '\n');
+}
+
+static void on_ended(void *arg, const struct read_problem *problem)
+{
+    struct page *p = arg;
+    if (problem == NULL)
+        finish_body(p);
+    struct bytes body = p->body;
+    subscription_close(p->subscription);
+    bytes_free(&p->gaps);
+    if (problem != NULL) {
+        bytes_free(&body);
+        read_problem_respond(p->exchange, problem);
+        return;
+    }
+    exchange_add_field(p->exchange, "Cache-Control", "no-store");
+    exchange_respond(p->exchange, 200, "application/json", &body);
+}
+
+static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
+{
+    struct read_problem problem;
+    read_problem_interrupted(&problem, why);
+    on_ended(x->state, &problem);
+}
+
+static bool accepts_stream(const struct exchange *x)
+{
+    const struct slice type = SLICE_LIT("text/event-stream"), list = exchange_field(x, "accept");
+    for (size_t i = 0; i + type.n <= list.n; i++)
+        if (slice_eq_nocase(slice_of(list.p + i, type.n), type))
+            return true;
+    return false;
+}
+
+static void get_records(struct exchange *x)
+{
+    static const struct subscription_sink sink = {.paged = true,
+                                                  .started = on_started,
+                                                  .record = add_record,
+                                                  .event = add_gap,
+                                                  .is_writable = is_writable,
+                                                  .ended = on_ended};
+    const struct ticket *ticket = x->state;
+    struct read_problem problem;
+    if (accepts_stream(x)) {
+        read_sse_serve(x, ticket);
+        return;
+    }
+    struct page *p = arena_zalloc(&x->arena, 1, sizeof *p);
+    p->exchange = x;
+    p->subscription = subscription_open(x, ticket, &sink, p, &problem);
+    if (p->subscription == NULL) {
+        read_problem_respond(x, &problem);
+        return;
+    }
+    x->state = p;
+    x->on_interrupt = on_interrupt;
+}
+
+const struct gateway_route gateway_read_routes[] = {
+    {.method = "GET",
+     .path = "/v1/topics/{topic}/records",
+     .handle = get_records,
+     .query = READ_QUERY_NAMES,
+     .redeem_ticket = subscription_redeem_ticket},
+    {0},
+};

@@ -1,0 +1,21 @@
+/* The fetch quotas of HTTP readers. The brokers cannot charge them, because readers share fetches.
+ */
+#ifndef GATEWAY_READ_QUOTA_H
+#define GATEWAY_READ_QUOTA_H
+
+#include "gateway/loop.h"
+#include "quota/quota.h"
+
+struct read_quotas {
+    struct quota_book *book;
+    size_t rules_n;
+    uint64_t newest; /* the version of the latest rule */
+};
+
+void read_quotas_init(struct read_quotas *q, struct gateway *g);
+void read_quotas_update(struct read_quotas *q, struct gateway *g);
+/* Charges the bytes, and returns how long the caller must pause. */
+int64_t read_quotas_charge(struct read_quotas *q, struct quota_payer *payer, const struct caller *c,
+                           size_t bytes, int64_t now_ms);
+
+#endif
