@@ -1,4 +1,4 @@
-// The C++ library has the shortest decimals (Ryu), C has them by trying only.
+// Uses C++ because std::to_chars prints the shortest exact decimal (Ryu); C has no equivalent.
 #include <charconv>
 #include <cstddef>
 

@@ -26,7 +26,7 @@ enum { WAS = 536870001, SHOWN = 536870002 };
 struct Setting {
     const char *name;
     int number;
-    const char *values[10]; // by their numbers; null or empty: there is none
+    const char *values[10]; // indexed by number; null or empty if unused
 };
 
 // Those without a number are dropped, as protoc drops them from descriptors.
@@ -101,7 +101,7 @@ void visit(pb::Message *m, const std::function<void(pb::Message *)> &each)
                 visit(values->MutableRepeatedMessage(m, f, i), each);
 }
 
-// nullptr: the element has none.
+// Returns nullptr if the element has no options.
 pb::Message *options_of(pb::Message *element)
 {
     const pb::FieldDescriptor *f = element->GetDescriptor()->FindFieldByName("options");
@@ -114,7 +114,7 @@ pb::UnknownFieldSet *unknown_of(pb::Message *m)
     return m->GetReflection()->MutableUnknownFields(m);
 }
 
-// 0: there is none.
+// Returns 0 if the field is absent.
 uint64_t number_in(const pb::UnknownFieldSet &set, int number)
 {
     uint64_t found = 0;
@@ -171,7 +171,7 @@ void read_features(const pb::UninterpretedOption &option, pb::UnknownFieldSet *o
     }
     const std::string &text = option.aggregate_value();
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
-    Silent silent; // the file's tokenizer has accepted it
+    Silent silent; // the file's tokenizer has already accepted this text
     pb::io::Tokenizer tokens(&input, &silent);
     std::string name;
     for (int depth = 0; tokens.Next();) {
@@ -285,7 +285,7 @@ void drop_feature_extensions(pb::RepeatedPtrField<pb::FieldDescriptorProto> *lis
     }
 }
 
-// What the parser is to see in place of token i. start: the first token of its statement.
+// Returns the text that replaces token i for the parser. Its statement begins at token `start`.
 std::string replacement(const std::vector<Token> &all, size_t start, size_t i, int number)
 {
     const Token &t = all[i];
@@ -329,7 +329,7 @@ void define_shown(const pb::DescriptorPool *pool)
         const_cast<pb::DescriptorPool *>(pool)->BuildFile(file);
 }
 
-// A line of DebugString as an edition writes it.
+// Converts a line of DebugString to the syntax of editions.
 std::string edition_line(std::string line)
 {
     static const char mark[] = "(.shown_.";

@@ -1,5 +1,5 @@
-// The interface to libprotobuf. What its parser cannot bear (it recurses, and compares some
-// lists with themselves) is refused before it gets to it.
+// The interface to libprotobuf. Its parser recurses and takes quadratic time for some lists, so
+// input that is too deep or too large is rejected before it is parsed.
 extern "C" {
 #include "protobuf/text.h"
 #include "base/codec.h"
@@ -40,7 +40,7 @@ namespace pb = google::protobuf;
 namespace
 {
 
-// libprotobuf tells standard error of warnings that nobody asked for. Before main: no thread runs.
+// Stops libprotobuf from printing warnings to standard error. This runs before any thread starts.
 // NOLINTNEXTLINE(cert-err58-cpp): it only exchanges a pointer
 const auto former_log_handler = pb::SetLogHandler(nullptr);
 
@@ -48,7 +48,7 @@ const char own_name[] = "schema.proto";
 
 using Places = pb::compiler::SourceLocationTable;
 
-// Texts by the names that they are imported by; the schema itself has own_name.
+// File texts, keyed by import name. The schema itself is stored under own_name.
 using Files = std::map<std::string, struct slice>;
 
 struct Refused {
@@ -57,7 +57,7 @@ struct Refused {
 class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::ErrorCollector
 {
   public:
-    // alone: without what the text imports.
+    // If alone is set, imports are not loaded.
     Reader(const Files &files, bool alone, struct proto_text_error *error)
         : files_(files), error_(error), pool_(own_files()), alone_(alone)
     {
@@ -73,8 +73,8 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     // Has it read something that release 0.2.0 rejects?
     bool is_newer() const { return newer_; }
 
-    // Counts what libprotobuf would do for a file beyond what is linear in its text, and refuses
-    // too much of it. False: the file has another fault, which reading it will tell if it is used.
+    // Counts the superlinear work that libprotobuf would do for a file, and rejects the file if it
+    // is excessive. Returns false for any other error, which is reported if the file is used.
     bool weigh(const std::string &name, size_t *steps)
     {
         pb::FileDescriptorProto proto;
@@ -93,7 +93,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         return true;
     }
 
-    // The first error is the one that people can do something about.
+    // Keeps only the first error, because later ones usually follow from it.
     void AddError(int line, int column, const std::string &message) override
     {
         note(line, column, message, false);
@@ -110,7 +110,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     }
 
   private:
-    // Protobuf's own files are there when their code is linked in, so each is named.
+    // Protobuf's built-in files are available only if their code is linked, so each is referenced.
     static const pb::DescriptorPool *own_files()
     {
         (void)pb::Any::descriptor();
@@ -153,7 +153,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         refuse(e.message, false, e.line, e.column);
     }
 
-    // Of file_, from its text or from base64, which has no places.
+    // Loads file_ from source text or from a base64 descriptor, which has no source positions.
     std::unique_ptr<Places> load(struct slice text, pb::FileDescriptorProto *proto, int *edition)
     {
         std::unique_ptr<Places> places;
@@ -206,7 +206,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
                   proto_standard_file(slice_of(name.data(), name.size())).p != nullptr;
         if (alone_ || pool_.FindFileByName(name))
             return;
-        // A standard file goes before one that was brought, as Protobuf's own do.
+        // Like the built-in files, a standard file takes precedence over a supplied one.
         struct slice text = proto_standard_file(slice_of(name.data(), name.size()));
         if (!text.p && files_.count(name) == 0)
             refuse("imports \"" + name + "\", which is not among the references", false, line,
@@ -255,7 +255,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
                true);
     }
 
-    // With the tokenizer of the parser itself, so both see the same brackets.
+    // Uses the parser's own tokenizer, so that both see the same brackets.
     void check_tokens(struct slice text)
     {
         pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
@@ -280,20 +280,20 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
             throw Refused();
     }
 
-    // Each message, field, symbol and option is a part: libprotobuf looks at some lists again for
-    // each item that they have.
+    // Limits the number of messages, fields, symbols and options, because libprotobuf scans some
+    // lists once for each of their items.
     void check_parts(const pb::Message &m, int depth)
     {
         std::vector<const pb::FieldDescriptor *> fields;
         const pb::Reflection *values = m.GetReflection();
-        if (depth > PROTO_SCHEMA_DEPTH_MAX + 8) // what stands in the innermost message
+        if (depth > PROTO_SCHEMA_DEPTH_MAX + 8) // allows for fields and their options
             refuse("nests deeper than " + std::to_string(PROTO_SCHEMA_DEPTH_MAX), true);
         if (++parts_ > PROTO_PARTS_MAX)
             refuse_parts();
         if (auto *option = dynamic_cast<const pb::UninterpretedOption *>(&m))
             check_tokens(
                 slice_of(option->aggregate_value().data(),
-                         option->aggregate_value().size())); // a descriptor brings it as text
+                         option->aggregate_value().size())); // a descriptor stores it as text
         values->ListFields(m, &fields);
         for (const pb::FieldDescriptor *f : fields) {
             if (f->cpp_type() != pb::FieldDescriptor::CPPTYPE_MESSAGE)
@@ -324,7 +324,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     bool newer_ = false;
 };
 
-// Each file behind those that it imports.
+// Lists each file after the files that it imports.
 void add_files(const pb::FileDescriptor *file, std::set<const pb::FileDescriptor *> *seen,
                pb::FileDescriptorSet *out)
 {
@@ -340,8 +340,8 @@ void add_files(const pb::FileDescriptor *file, std::set<const pb::FileDescriptor
 
 // ---- the normal form ----
 
-// Types that are imported may stand by a part of their name, as seen from the package, or by all of
-// it. What both have in common is left: from shop.v1, shop.v2.Money and v2.Money are v2.Money.
+// An imported type can be named in full or relative to the package. The normal form keeps the
+// part that both share: in shop.v1, both shop.v2.Money and v2.Money become v2.Money.
 const char imported[] = ".imported_.";
 
 void normal_name(const std::string &package, std::string *name)
@@ -357,7 +357,7 @@ void normal_name(const std::string &package, std::string *name)
     *name = imported + name->substr(from);
 }
 
-// As libprotobuf makes it where json_name is not given.
+// Returns libprotobuf's default for json_name.
 std::string json_name(const std::string &name)
 {
     std::string made;
@@ -379,13 +379,13 @@ void normal_field(const pb::FileDescriptor *file, const std::set<std::string> &k
             continue;
         normal_name(file->package(), name);
         if (name == &f->type_name())
-            f->clear_type(); // a message or an enum: the text does not say
+            f->clear_type(); // source text does not distinguish messages from enums
     }
     if (f->json_name() == json_name(f->name()))
         f->clear_json_name();
 }
 
-// Takes out what does not show in every form of the same schema.
+// Removes details that differ between equivalent forms of a schema.
 void normalize(const pb::FileDescriptor *file, const std::set<std::string> &known, pb::Message *m)
 {
     std::vector<const pb::FieldDescriptor *> fields;
@@ -459,7 +459,7 @@ void write(const pb::FileDescriptor *file, enum proto_text_form form, struct byt
         bytes_add_slice(out, made);
 }
 
-// A text may bring files that it imports: each behind a line "//// file NAME".
+// A text can embed the files that it imports, each after a line "//// file NAME".
 Files split(const struct proto_text *t, std::vector<std::string> *brought)
 {
     static const char mark[] = "\n//// file ";
@@ -487,7 +487,7 @@ Files split(const struct proto_text *t, std::vector<std::string> *brought)
     }
 }
 
-// Files that import one another are read within one another.
+// The number of files is limited too, because imports are read recursively.
 void refuse_size(struct proto_text_error *error)
 {
     error->limit = true;

@@ -6,7 +6,7 @@
 
 namespace pb = google::protobuf;
 
-// The ranges that have a number from `first` to `last`. Those of an enum include their end.
+// Counts the ranges that overlap `first` to `last`. An enum's ranges include their end (`closed`).
 template <typename Ranges>
 static size_t overlaps(const Ranges &ranges, int first, int last, bool closed)
 {
@@ -16,8 +16,8 @@ static size_t overlaps(const Ranges &ranges, int first, int last, bool closed)
     return n;
 }
 
-// libprotobuf writes an error for each number in a range and for each pair of ranges that overlap,
-// and goes on. Counts no further than `most`.
+// Counts the errors that libprotobuf would report, up to `most`: one for each number that lies in
+// a range, and one for each pair of overlapping ranges.
 template <typename Parts, typename Ranges, typename Others>
 static size_t conflicts(const Parts &parts, const Ranges &ranges, const Others &others, bool closed,
                         size_t most)
@@ -28,13 +28,13 @@ static size_t conflicts(const Parts &parts, const Ranges &ranges, const Others &
     for (int i = 0; i < ranges.size() && n <= most; i++) {
         int first = ranges[i].start(),
             last = std::max(first, ranges[i].end() - (!closed && ranges[i].end() > 0));
-        n += std::max<size_t>(overlaps(ranges, first, last, closed), 1) - 1; // but for itself
+        n += std::max<size_t>(overlaps(ranges, first, last, closed), 1) - 1; // excluding itself
         n += closed ? 0 : overlaps(others, first, last, closed);
     }
     return n;
 }
 
-// Each part gets its full name, and so does each error.
+// libprotobuf builds the full name of each element, and repeats it in each error.
 size_t proto_weight(const pb::Message &m, size_t scope_bytes)
 {
     enum { ERROR_STEPS = 200, CONFLICTS_MAX = PROTO_COMPILE_STEPS / ERROR_STEPS };
