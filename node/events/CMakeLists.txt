@@ -7,6 +7,15 @@ writ_room(NAME events PURE
     item.c
     read_query.c
     scan.c
+    send_cloudevents.c
+    send_convert.c
+    send_envelope.c
+    send_headers.c
+    send_prepare.c
+    send_proxy.c
+    send_queue.c
+    send_record.c
+    send_response.c
     signer.c
     ticket.c
     value.c

@@ -1,0 +1,1 @@
+writ_fuzzer(NAME events_send SOURCES fuzz_send.c USES events avro)
