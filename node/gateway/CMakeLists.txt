@@ -20,6 +20,9 @@ writ_room(NAME gateway
     read_tickets.c
     read_topic.c
     routes.c
+    send.c
+    send_lanes.c
+    send_routes.c
     subscription.c
     upstream.c
   USES events admin auditstore runtime net threads quota timer wire api http address catalogue access base

@@ -29,6 +29,7 @@ struct gateway_config {
     const struct runtime_tls *tls; /* for other nodes' replica listeners; NULL: plaintext */
     bool lease_checked;
     int64_t login_lifetime_ms;
+    int64_t idempotency_window_ms;
     struct gateway_listener listener[GATEWAY_LISTENERS_MAX];
     size_t listeners_n;
     uint32_t max_connections, max_streams_per_principal;

@@ -23,6 +23,11 @@ int64_t gateway_now_ms(const struct gateway *g)
     return (int64_t)uv_now(&g->loop);
 }
 
+int64_t gateway_idempotency_window_ms(const struct gateway *g)
+{
+    return g->config.idempotency_window_ms;
+}
+
 uint64_t gateway_seed(const struct gateway *g)
 {
     return g->seed;

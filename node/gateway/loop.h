@@ -15,6 +15,7 @@ const struct view *gateway_view(const struct gateway *g);
 int32_t gateway_node_id(const struct gateway *g);
 int64_t gateway_now_ms(const struct gateway *g); /* monotonic; thread_time_ms is the time of day */
 uint64_t gateway_seed(const struct gateway *g);  /* random, for hash tables */
+int64_t gateway_idempotency_window_ms(const struct gateway *g);
 
 /* Whether the current view permits the caller this operation, as the broker would decide it. */
 bool gateway_allows(const struct gateway *g, const struct caller *c, struct access_need need,

@@ -221,8 +221,12 @@ only_partition(const struct wire_produce_response *r)
 }
 
 /* A broker may return these errors after it has appended the batch. */
-static bool leaves_doubt(int16_t error)
+static bool leaves_doubt(const struct wire_produce_response_partition *response)
 {
+    int16_t error = response->error_code;
+    if (error == WIRE_E_NOT_ENOUGH_REPLICAS) /* the lease may have lapsed while the batch waited */
+        return slice_starts(response->error_message,
+                            slice_str(verdict_code_name(VERDICT_CATALOGUE_STALE)));
     return error == WIRE_E_REQUEST_TIMED_OUT || error == WIRE_E_NOT_LEADER_OR_FOLLOWER ||
            error == WIRE_E_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
            error == WIRE_E_KAFKA_STORAGE_ERROR || error == WIRE_E_UNKNOWN_SERVER_ERROR;
@@ -234,7 +238,7 @@ static bool should_resend(void *arg, const void *response)
     const struct wire_produce_response *r = response;
     int16_t error = only_partition(r)->error_code;
     note_throttle(b, r->throttle_time_ms);
-    b->in_doubt = b->in_doubt || leaves_doubt(error);
+    b->in_doubt = b->in_doubt || leaves_doubt(only_partition(r));
     return call_error_is_temporary(error);
 }
 
@@ -284,6 +288,7 @@ static void send_batch(struct batch *b)
     topic.partition_data = &partition;
     topic.partition_data_n = 1;
     request.acks = -1;
+    request.lists_outcomes = true;
     request.timeout_ms = (int32_t)time_left_ms(b);
     request.topic_data = &topic;
     request.topic_data_n = 1;

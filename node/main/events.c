@@ -90,6 +90,7 @@ int events_open(struct node *n, struct err *err)
                                     .tls = c->cluster_tls ? &tls : NULL,
                                     .lease_checked = n->linked,
                                     .login_lifetime_ms = c->login_lifetime_ms,
+                                    .idempotency_window_ms = c->idempotency_window_ms,
                                     .listeners_n = e->n,
                                     .max_connections = e->max_connections,
                                     .max_streams_per_principal = (uint32_t)c->events_max_streams,

@@ -70,3 +70,8 @@ add_executable(jwt_tokens jwt_tokens.c)
 writ_link(jwt_tokens USES jwt)
 add_test(NAME jwt_tokens COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jwt_tokens.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(jwt_tokens PROPERTIES TIMEOUT 300 LABELS "ci")
+
+# Records sent by the CloudEvents SDKs and a REST Proxy client. Needs PyPI and npm: .ci/soak.
+add_test(NAME events_send_clients
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/events_send_clients.sh $<TARGET_FILE:writ>)
+set_tests_properties(events_send_clients PROPERTIES TIMEOUT 600 LABELS soak)
