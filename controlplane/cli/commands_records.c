@@ -71,6 +71,21 @@ static const struct cli_option read_options[] = {
      "show decimals, dates, times and UUIDs as such (default on a terminal, except with -o)"},
     END_OF_OPTIONS,
 };
+static const struct cli_option send_options[] = {
+    {"file", 'f', "FILE", "read the values from this file (default: standard input)"},
+    {"whole", 0, NULL, "the whole input is one value, not one value per line"},
+    {"raw", 0, NULL, "send the bytes as they are, without converting them from JSON"},
+    {"envelope", 0, NULL, "each value is a whole record, as writ read -o json prints it"},
+    {"tombstone", 0, NULL, "send a record with a null value"},
+    {"key", 'k', "KEY", "key of the records (default: none)"},
+    {"header", 'H', "NAME=VALUE", "header of the records; repeat for several, in order"},
+    {"partition", 'p', "N", "partition of the records (default: chosen by the key)"},
+    {"sign", 0, "FILE", "sign each record and its headers with this secret key file"},
+    {"kid", 0, "PRODUCER/KEY", "full name of the signing key (default: the name in the file)"},
+    {"idempotency-key", 0, "TEXT",
+     "repeating the command with the same key and input stores nothing twice"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option redrive_options[] = {
     {"dry-run", 0, NULL, "validate the records but write nothing"},
     {"group", 0, "GROUP",
@@ -106,6 +121,17 @@ static const struct cli_option compact_options[] = {
 };
 
 static const struct cli_command records[] = {
+    {"send", "TOPIC [VALUE...]", 1, CLI_ARGUMENTS_MAX, send_options, true, true, NULL,
+     "send records to a topic",
+     "Sends each VALUE, or each line of the input, as one record. If the first line is only { or "
+     "[, the whole input is one JSON value. Values are written as JSON and converted to the "
+     "contract's format.\n\n"
+     "  writ send shop.orders '{\"id\": \"o-1\", \"total\": 12}' --key o-1\n"
+     "  writ send shop.orders --file orders.ndjson\n"
+     "  writ send shop.orders --sign shop.key < order.json\n"
+     "  writ read shop.orders --from start -o json | writ send shop.copy --envelope\n\n"
+     "Valid records are stored even if others are rejected. The exit code is 1 if any record was "
+     "rejected or quarantined. -o json prints the outcome of each record on a line of its own.\n"},
     {"read", "TOPIC", 1, 1, read_options, true, true, NULL, "print the records of a topic",
      "Prints the last 10 records and their signers, or with --from all records from that position "
      "on. Values are shown as JSON in every format.\n\n"

@@ -13,6 +13,7 @@
 #include "read/cut.h"
 #include "read/plan.h"
 #include "read/read.h"
+#include "read/send.h"
 #include "read/sizes.h"
 #include "recover/recover.h"
 
@@ -181,6 +182,7 @@ int main(int argc, char **argv)
                                             {"registry import", registry_import_run},
                                             {"redrive", redrive_run},
                                             {"read", run_read},
+                                            {"send", send_run},
                                             {"recover", recover_run},
                                             {"topic cut", cut_run},
                                             {"get", sizes_get_run},

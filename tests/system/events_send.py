@@ -1,0 +1,333 @@
+"""Sending records over HTTP. What is stored is read back with kafka-python, and values are decoded here."""
+import concurrent.futures
+import gzip
+import json
+import subprocess
+import sys
+import urllib.parse
+
+import kafka
+from events_node import EventsCluster, EventsNode, connect, request
+from kafka.partitioner.default import murmur2
+
+import node
+
+NDJSON, ENVELOPE, BYTES = "application/x-ndjson", "application/vnd.writ.records+json", "application/octet-stream"
+ORDER = {"format": "json", "schema": {"type": "object", "required": ["n"], "properties": {"n": {"minimum": 0}}}}
+MONEY = {"type": "bytes", "logicalType": "decimal", "precision": 20, "scale": 2}
+PAYMENT = {"format": "avro", "schema": {"type": "record", "name": "Payment", "fields": [
+    {"name": "id", "type": "long"}, {"name": "amount", "type": MONEY}]}}
+PAID, PAID_AVRO = '{"id": 9223372036854775807, "amount": 12.34}', b"\xfe" + b"\xff" * 8 + b"\x01\x04\x04\xd2"
+TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+
+
+def apply(n, *documents):
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": list(documents)})
+    assert status == 200, body
+
+
+def grant_writing(n, keys):
+    apply(n, {"kind": "Team", "name": "shop", "contact": "shop@example.com"},
+          {"kind": "Producer", "name": "app", "team": "shop", "topics": ["shop.*"], "keys": keys,
+           "principals": ["ada", "bob"]})
+
+
+def send(n, topic, body, media_type="application/json", query="", headers=None, **more):
+    fields = {"Content-Type": media_type, **(headers or {})}
+    return n.events("POST", f"/v1/topics/{topic}/records{query}", body, fields, **more)
+
+
+def outcomes(reply):
+    return [r.get("code", r.get("offset")) for r in reply.json["records"]]
+
+
+def stored(n, topic):
+    consumer = kafka.KafkaConsumer(bootstrap_servers=n.kafka, fetch_max_wait_ms=10, api_version=(2, 1, 0))
+    partitions = [kafka.TopicPartition(topic, p) for p in range(len(n.leaders(topic)))]
+    consumer.assign(partitions)
+    consumer.seek_to_beginning()
+    ends, found = consumer.end_offsets(partitions), []
+
+    def has_all():
+        found.extend(r for batch in consumer.poll(50).values() for r in batch)
+        return all(consumer.position(p) >= ends[p] for p in partitions)
+    node.wait(has_all)
+    consumer.close()
+    return sorted(found, key=lambda r: (r.partition, r.offset))
+
+
+def values(n, topic):
+    return [r.value for r in stored(n, topic)]
+
+
+def ledger(n, topic, count):
+    """The entries, once there are so many."""
+    def entries():
+        return n.http("GET", f"/v1/rejections?topic={topic}&limit=1000")[1]["items"]
+    node.wait(lambda: sum(e["count"] for e in entries()) >= count)
+    assert sum(e["count"] for e in entries()) == count, entries()
+    return entries()
+
+
+def writ(n, *words, stdin="", login=None):
+    return subprocess.run([node.BINARY, *words, *(login or ["--data", n.data])], input=stdin, text=True,
+                          capture_output=True, timeout=120, check=False)
+
+
+def check_json(n):
+    n.make_topic("shop.json", value=ORDER, headers={"required": ["Tenant"]})
+    exact = b' {"n": 1.10, "big": 18446744073709551617}\n'
+    fields = {"traceparent": TRACE, "X-Correlation-Id": "c-1", "tenant": "t", "Cookie": "secret"}
+    reply = send(n, "shop.json", exact, "application/json; charset=utf-8", "?key=a%20b&header=x:y:z", fields)
+    assert (reply.status, reply.json) == (200, {"records": [{"partition": 0, "offset": 0}]}), reply
+    record = stored(n, "shop.json")[0]
+    assert (record.key, record.value) == (b"a b", exact)
+    assert dict(record.headers) == {"traceparent": TRACE.encode(), "x-correlation-id": b"c-1", "Tenant": b"t", "x": b"y:z"}
+    reply = send(n, "shop.json", {"n": -1}, headers=fields)
+    assert reply.problem == (422, "payload.invalid") and reply.json["path"] == "/n", reply
+    assert reply.headers["Content-Type"] == "application/problem+json"
+    assert ledger(n, "shop.json", 1)[0]["correlation_id"] == "c-1"
+    assert send(n, "shop.json", "{", headers=fields).problem == (422, "payload.malformed")
+    assert send(n, "shop.json", {"n": 1}).problem == (422, "header.missing")
+
+
+def check_many(n):
+    """More rejections than the broker lists at once, in more records than a batch has."""
+    n.make_topic("shop.many", value=ORDER)
+    numbers = [-i if i % 7 == 3 else i for i in range(1500)]
+    good = [i for i in numbers if i >= 0]
+    lines = "".join(f'{{"n":{i}}}\n' for i in numbers).encode()
+    reply = send(n, "shop.many", gzip.compress(lines), NDJSON, headers={"Content-Encoding": "gzip"})
+    assert reply.status == 422 and reply.json["stored"] == len(good)
+    assert outcomes(reply) == [good.index(i) if i >= 0 else "payload.invalid" for i in numbers]
+    assert [json.loads(v)["n"] for v in values(n, "shop.many")] == good
+    ledger(n, "shop.many", len(numbers) - len(good))
+
+
+def check_formats(n):
+    n.make_topic("shop.avro", value={**PAYMENT, "framing": "confluent"}, key={"format": "avro", "schema": '"string"'})
+    lines = f'{PAID}\n{{"id": 1, "amount": 0.001}}\n{{"id": 1}}\nnot json'
+    reply = send(n, "shop.avro", lines, NDJSON, "?key=12")
+    assert outcomes(reply) == [0, "payload.invalid", "payload.invalid", "payload.malformed"], reply
+    assert reply.json["path"] == "/amount"
+    ledger(n, "shop.avro", 3)
+    schema_id = n.http("GET", "/subjects/shop.avro-value/versions/latest")[1]["id"]
+    record, = stored(n, "shop.avro")
+    assert (record.key, record.value) == (b"\x0412", b"\0" + schema_id.to_bytes(4, "big") + PAID_AVRO), record
+    proto = 'syntax = "proto3"; message M { uint64 id = 1; }'
+    n.make_topic("shop.proto", value={"format": "protobuf", "schema": proto, "framing": "header"})
+    assert outcomes(send(n, "shop.proto", '{"id": 18446744073709551615}\n{}', NDJSON)) == [0, 1]
+    assert values(n, "shop.proto") == [b"\x08" + b"\xff" * 9 + b"\x01", b""]
+    n.make_topic("shop.pack", value={**ORDER, "format": "msgpack"})
+    assert outcomes(send(n, "shop.pack", '{"n": 18446744073709551615}\n{"n": -1}', NDJSON)) == [0, "payload.invalid"]
+    assert values(n, "shop.pack") == [b"\x81\xa1n\xcf" + b"\xff" * 8]
+
+
+def check_envelope(n):
+    n.make_topic("shop.keys", partitions=5, retention={"cleanup": "compact"})
+    keys = ["", "a", "ab", "abc", "abcd", "order-17", "ключ", "a longer key than the others"]
+    reply = send(n, "shop.keys", {"records": [{"key": k, "value": k} for k in keys]}, ENVELOPE)
+    assert [r["partition"] for r in reply.json["records"]] == [(murmur2(k.encode()) & 0x7fffffff) % 5 for k in keys]
+    assert send(n, "shop.keys", b"", query="?key=a&tombstone=true").status == 200
+    assert [r.value for r in stored(n, "shop.keys") if r.key == b"a"] == [b"a", None]
+    assert send(n, "shop.keys", b"v", BYTES).problem == (422, "key.required")
+    n.produce("plain", ["first"])
+    records = [{"key_base64": "/w==", "value_base64": "", "time": "2026-01-31T09:30:00Z", "partition": 0,
+                "headers": [{"name": "a", "value": None}, {"name": "a", "value_base64": "/g=="}]},
+               {"value": [1]}, {"value": None}, {"valeu": 1}]
+    assert outcomes(send(n, "plain", records, query="?envelope=true")) == [1, 2, 3, "record.invalid"]
+    assert send(n, "plain", "{").problem == (422, "payload.malformed")
+    first = stored(n, "plain")[1]
+    assert (first.key, first.value, first.timestamp) == (b"\xff", b"", 1769851800000), first
+    assert first.headers == [("a", None), ("a", b"\xfe")]
+    for topic in ("plain", "shop.avro", "shop.proto"):
+        before = [(r.key, r.value, r.headers, r.timestamp) for r in stored(n, topic)]
+        done = writ(n, "send", topic, "--envelope", stdin=writ(n, "read", topic, "-o", "json").stdout)
+        assert done.returncode == 0, done.stderr
+        for raw in ("false", "true"):
+            page = n.events("GET", f"/v1/topics/{topic}/records?from=earliest&limit={len(before)}&raw={raw}")
+            assert send(n, topic, page.body, ENVELOPE).status == 200, page
+        assert [(r.key, r.value, r.headers, r.timestamp) for r in stored(n, topic)] == before * 4
+
+
+def check_modes(n):
+    lines, key = '{"n": 1}\n{"n": -1}\n{"n": 2}', {"Idempotency-Key": "k"}
+    n.make_topic("shop.shadow", value=ORDER, mode="shadow")
+    n.make_topic("shop.held", value=ORDER, mode="quarantine")
+    shadow, held = (send(n, topic, lines, NDJSON, headers=key) for topic in ("shop.shadow", "shop.held"))
+    assert shadow.status == 200 and shadow.json["records"][1]["violation"]["path"] == "/n", shadow
+    assert held.status == 202 and outcomes(held) == [0, "payload.invalid", 2], held
+    assert held.json["records"][1]["quarantined"]
+    assert send(n, "shop.shadow", lines, NDJSON, headers=key).body == shadow.body
+    assert send(n, "shop.held", lines, NDJSON, headers=key).body == held.body
+    assert values(n, "shop.held.quarantine") == [b'{"n": -1}']
+    n.make_topic("shop.lenient", value=PAYMENT, mode="shadow")
+    assert send(n, "shop.lenient", {"id": "x"}).problem == (422, "payload.invalid")
+
+
+def check_once(n):
+    n.make_topic("shop.once", once={"header": "id"})
+    reply = send(n, "shop.once", [{"value": i, "headers": {"id": i}} for i in "abacb"], ENVELOPE)
+    assert outcomes(reply) == [0, 1, 0, 2, 1], reply
+    assert [r.get("duplicate", False) for r in reply.json["records"]] == [False, False, True, False, True]
+    assert outcomes(send(n, "shop.once", "1\n2", NDJSON, headers={"id": "x"})) == [3, 4]
+    assert outcomes(send(n, "shop.once", "3", headers={"Idempotency-Key": "k"})) == [5]
+    n.make_topic("shop.wide", partitions=2, once={"header": "id", "replay": "topic"})
+    replies = [send(n, "shop.wide", "1", query=f"?partition={p}", headers={"id": "a"}) for p in (0, 1)]
+    assert replies[1].json == {"records": [{"partition": None, "offset": None, "duplicate": True}]}, replies
+
+
+def check_limits(n):
+    gzipped = {"Content-Encoding": "gzip"}
+    assert send(n, "plain", gzip.compress(bytes(20 << 20)), BYTES, headers=gzipped).problem == (413, "body.too-large")
+    assert send(n, "plain", b"no gzip", BYTES, headers=gzipped).problem == (400, "body.malformed")
+    assert send(n, "plain", "1", headers={"Content-Encoding": "br"}).problem == (415, "encoding.unsupported")
+    assert send(n, "plain", "a=1", "application/x-www-form-urlencoded").problem == (415, "media-type.unsupported")
+    assert send(n, "plain", "1\n" * 10001, NDJSON).problem == (413, "records.too-many")
+    assert send(n, "plain", "[" * 2000, ENVELOPE).problem == (413, "body.too-complex")
+    assert send(n, "plain", "1", query="?partition=9").problem == (404, "partition.unknown")
+    assert send(n, "absent", "1").problem == (404, "topic.unknown")
+    assert send(n, "shop.held.quarantine", "1").problem == (403, "topic.read-only")
+    for topic in ("plain", "shop.many"):
+        reply = send(n, topic, f'{{"n":1}}\n{{"n":1,"x":"{"x" * (2 << 20)}"}}\n{{"n":2}}', NDJSON)
+        first, large, last = outcomes(reply)
+        assert (large, last) == ("record.too-large", first + 1), reply
+
+
+def check_cloudevents(n):
+    n.make_topic("shop.ce", value=PAYMENT)
+    event = {"specversion": "1.0", "id": "e 1", "source": "/shop", "type": "paid", "partitionkey": "k"}
+    fields = {"ce-" + name: urllib.parse.quote(value) for name, value in event.items()}
+    whole = json.dumps(event)[:-1] + f', "data": {PAID}}}'
+    assert send(n, "shop.ce", PAID, headers=fields).status == 200
+    assert send(n, "shop.ce", whole, "application/cloudevents+json").status == 200
+    reply = send(n, "shop.ce", f'[{whole}, {{"specversion": "1.0"}}]', "application/cloudevents-batch+json")
+    assert outcomes(reply) == [2, "cloudevent.invalid"], reply
+    headers = {"content-type": b"application/avro", **{"ce_" + name: value.encode() for name, value in event.items()}}
+    assert [(r.key, r.value, dict(r.headers)) for r in stored(n, "shop.ce")] == [(b"k", PAID_AVRO, headers)] * 3
+
+
+def check_rest_proxy(n):
+    def v2(path, kind, body):
+        return n.events("POST", "/topics/" + path, body, {"Content-Type": f"application/vnd.kafka.{kind}.v2+json"})
+    n.make_topic("shop.proxy", value=ORDER)
+    reply = v2("shop.proxy", "json", {"records": [{"key": "k", "value": {"n": 1}}, {"value": {}}]})
+    assert reply.status == 200 and [o["error_code"] for o in reply.json["offsets"]] == [None, 1], reply
+    assert v2("shop.proxy", "json", {"records": [{"value": {}}]}).status == 422
+    assert v2("shop.proxy/partitions/0", "binary", {"records": [{"value": "eyJuIjoyfQ=="}]}).json["offsets"][0]["offset"] == 1
+    assert v2("absent", "json", {"records": []}).json["error_code"] == 40401
+    schema_id = n.http("POST", "/subjects/plain-value/versions", {"schema": '"long"'})[1]["id"]
+    assert v2("plain", "avro", {"value_schema_id": schema_id, "records": [{"value": 1}]}).json["value_schema_id"] == schema_id
+    assert values(n, "plain")[-1] == b"\0" + schema_id.to_bytes(4, "big") + b"\x02"
+    cluster = n.events("POST", "/v3/clusters/x/topics/shop.proxy/records", "{}").json["message"].split()[-1]
+    body = json.dumps({"key": {"type": "STRING", "data": "}"}, "value": {"type": "JSON", "data": {"n": 3}},
+                       "headers": [{"name": "h", "value": "/w=="}]}) + '{"value": {"data": {}}}'
+    reply = n.events("POST", f"/kafka/v3/clusters/{cluster}/topics/shop.proxy/records", body)
+    good, bad = (json.loads(line) for line in reply.body.splitlines())
+    assert (good["error_code"], good["offset"], good["value"]["size"], bad["error_code"]) == (200, 2, 8, 400), reply
+    assert [(r.key, r.headers) for r in stored(n, "shop.proxy")] == [(b'"k"', []), (None, []), (b"}", [("h", b"\xff")])]
+
+
+def check_signing_and_the_command(n):
+    key = f"{n.base}/app.key"
+    made = subprocess.run([node.BINARY, "key", "new", "--kid", "app/k", "--out", key, "-o", "json"], check=True, capture_output=True)
+    grant_writing(n, [{"id": "k", "public_key": json.loads(made.stdout)["public_key"]}])
+    n.make_topic("shop.signed", value=ORDER, signing={"required": True})
+    value = '{"n":  1}'
+    signed = subprocess.run([node.BINARY, "sign", "--key", key, "-t", "shop.signed", "-H", "Tenant=t", "--sign-header", "Tenant"],
+                            input=value, text=True, check=True, capture_output=True).stdout.strip().split("=", 1)[1]
+    fields = {"x-jws-signature": signed, "tenant": "t"}
+    assert send(n, "shop.signed", '{"n": 1}', BYTES, headers=fields).problem == (422, "signature.invalid")
+    assert outcomes(send(n, "shop.signed", value, BYTES, headers=fields)) == [0]
+    assert send(n, "shop.signed", value, headers=fields).json["records"] == [{"partition": 0, "offset": 0, "duplicate": True}]
+    for framing in ("confluent", "header"):
+        topic = "shop.signed-" + framing
+        n.make_topic(topic, value={**PAYMENT, "framing": framing}, signing={"required": True},
+                     key={"format": "avro", "schema": '"string"', "framing": framing})
+        done = writ(n, "send", topic, PAID, "--sign", key, "-k", "12", "-H", "a=b")
+        assert done.stdout == "stored in partition 0 at offset 0\n", done
+        assert values(n, topic)[0].endswith(PAID_AVRO)
+    n.make_topic("shop.cli", value=ORDER)
+    done = writ(n, "send", "shop.cli", stdin='{"n": 1}\n\n{"n": -1}\nbroken\n{"n": 2}')
+    assert (done.returncode, done.stdout) == (1, "2 stored, 2 failed\n"), done
+    assert "line 3 was not stored: payload.invalid at /n" in done.stderr and "line 4" in done.stderr, done
+    for _ in range(2):
+        done = writ(n, "send", "shop.cli", "--idempotency-key", "k", "-o", "json", stdin='{\n  "n": 3\n}\n')
+        assert json.loads(done.stdout) == {"partition": 0, "offset": 2}, done
+    assert writ(n, "send", "absent", "1").returncode == 1
+
+
+def check_sharing(n):
+    """All requests arrive while the node is stopped, so they must not need a batch each."""
+    n.make_topic("shop.shared")
+    connections = [connect(n.url()) for _ in range(40)]
+    for c in connections:
+        assert request(c, "POST", "/v1/topics/shop.shared/records", "0").status == 200
+    before = n.metric("writ_events_send_batches_total")
+    n.call("stop", "1")
+    for c in connections:
+        c.request("POST", "/v1/topics/shop.shared/records", "1", {"Content-Type": "application/json"})
+    n.call("cont", "1")
+    assert sorted(json.load(c.getresponse())["records"][0]["offset"] for c in connections) == list(range(40, 80))
+    assert n.metric("writ_events_send_batches_total") - before < 10
+
+
+def check_callers(n):
+    tokens = {name: writ(n, "token", "add", name, "--role", "producer", "--prefix", "shop.").stdout.strip() for name in ("ada", "bob")}
+    n.make_topic("shop.callers", partitions=8)
+    key = {"Idempotency-Key": "same"}
+    for name in ("ada", "bob", "ada"):
+        reply = send(n, "shop.callers", f'"{name}"', headers=key, token=tokens[name], admin=True)
+        assert reply.status == 200, reply
+    assert sorted(values(n, "shop.callers")) == [b'"ada"', b'"bob"']
+    for partition in range(8):
+        reply = send(n, "shop.callers", "2", query=f"?partition={partition}", headers=key, token=tokens["ada"])
+        assert reply.problem == (422, "idempotency.key-reused"), reply
+    assert send(n, "plain", "1", token=tokens["ada"]).problem == (403, "access.denied")
+    assert [(e["code"], e["principal"]) for e in ledger(n, "plain", 1)] == [("access.denied", "ada")]
+    with open(f"{n.base}/ada", "w", encoding="ascii") as f:
+        f.write(tokens["ada"])
+    login = ["--server", n.url(admin=True), "--token-file", f.name]
+    done = writ(n, "send", "shop.signed-header", PAID, "--sign", f"{n.base}/app.key", login=login)
+    assert done.returncode == 0, done
+    apply(n, {"kind": "Quota", "name": "bob", "principal": "bob", "produce": "1KiB"})
+    assert send(n, "shop.callers", bytes(100000), BYTES, token=tokens["bob"]).status == 200
+    reply = send(n, "shop.callers", "1", token=tokens["bob"])
+    assert reply.problem == (429, "rate.exceeded") and int(reply.headers["Retry-After"]) > 1, reply
+    assert send(n, "shop.callers", "1", token=tokens["ada"]).status == 200
+
+
+def test_one_node():
+    with EventsNode("--governance", "optional") as n:
+        for check in (check_json, check_many, check_formats, check_envelope, check_modes, check_once, check_limits,
+                      check_cloudevents, check_rest_proxy, check_signing_and_the_command, check_sharing, check_callers):
+            check(n)
+
+
+def test_idempotency_in_a_cluster():
+    with EventsCluster("--governance", "optional") as c:
+        c.make_topic("shop.orders", partitions=3, value=ORDER)
+        records = [{"value": {"n": i - 1}, "time": 1000, **({"key": str(i)} if i % 2 else {})} for i in range(30)]
+
+        def attempt(at, body=None):
+            return send(c, "shop.orders", body or records, ENVELOPE, headers={"Idempotency-Key": "k"}, at=at)
+
+        def repeats(at):
+            reply = attempt(at)
+            assert reply.status == 503 or (reply.body == first.body and reply.headers["Idempotent-Replayed"]), reply
+            return reply.status != 503
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            first, *others = pool.map(attempt, [1, 2, 3, 1, 2, 3])
+        assert first.json["stored"] == 29 and all(r.body == first.body for r in others), (first, others)
+        leader = c.leaders("shop.orders")[0]
+        c.call("kill", str(leader))
+        node.wait(lambda: repeats(leader % 3 + 1), 120)
+        c.call("kill", *(str(i) for i in (1, 2, 3) if i != leader))
+        c.call("start", "all", "--wait")
+        node.wait(lambda: attempt(leader, records[:-1]).problem[0] != 503, 120)
+        assert outcomes(attempt(leader, records[:-1]))[1:] == ["idempotency.key-reused"] * 28
+        node.wait(lambda: repeats(leader), 120)
+        assert len(stored(c, "shop.orders")) == 29
+
+
+node.main(sys.modules[__name__])
