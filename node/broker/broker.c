@@ -5,6 +5,7 @@
 #include "broker/groups.h"
 #include "broker/isr.h"
 #include "broker/login.h"
+#include "broker/once_ask.h"
 #include "broker/once_memory.h"
 #include "broker/permissions.h"
 #include "broker/quarantine.h"
@@ -22,6 +23,13 @@
 #include <stdio.h>
 
 #include "base/log.h"
+
+static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
+    [PEER_CALL_QUARANTINE] = quarantine_serve,
+    [PEER_CALL_ONCE] = once_ask_answer,
+    [PEER_CALL_TXN_POSTS] = transactions_serve,
+    [PEER_CALL_COPY] = repair_peer_serve,
+};
 
 /* ---- life ---- */
 
@@ -43,6 +51,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->config.log_dir = slice_str(b->log_dir);
     b->free_bytes = b->total_bytes = -1;
     b->disk = disk;
+    b->peers.handlers = peer_handlers;
     b->now_ms = b->time_ms = b->early_ms = b->late_ms = now_ms;
     b->group_time.now_ms = now_ms;
     b->rng = config->seed;
@@ -90,6 +99,8 @@ void broker_free(struct broker *b)
 {
     if (!b)
         return;
+    while (deadlines_pop(&b->timers, INT64_MAX))
+        ;                     /* their owners are freed below, in any order */
     topics_forget_batches(b); /* which stand in the rows' arenas */
     conn_free_all(b);
     groups_free_all(b);
@@ -109,11 +120,8 @@ void broker_free(struct broker *b)
     access_seen_free(b->seen);
     idmap_free(&b->rows);
     idmap_free(&b->judging);
-    idmap_free(&b->away);
-    idmap_free(&b->once.asking);
-    while (b->own_answers_n > 0)
-        buf_unref(b->own_answer[--b->own_answers_n]);
-    mem_free(b->own_answer);
+    peer_calls_free(&b->peers);
+    deadlines_free(&b->timers);
     idmap_free(&b->reads);
     deadlines_free(&b->deadlines);
     deadlines_free(&b->rests);
@@ -164,6 +172,7 @@ static void broker_tick(struct broker *b)
             (struct request_row *)((char *)d - offsetof(struct request_row, deadline));
         row->handler->expire(b, row);
     }
+    broker_timers_fire(b);
     quotas_tick(b);
     login_tick(b);
     rights_tick(b);
@@ -195,24 +204,20 @@ static void broker_second(struct broker *b)
 
 /* ---- the times of what earlier releases have stored: store_times_next ---- */
 
-static const uint64_t times_read_id = UINT64_MAX; /* no other read has it: they count from 1 */
+static void broker_times_read(struct broker *b, struct broker_read *read, int status)
+{
+    (void)read;
+    (void)status; /* an error shows again when it is looked at */
+    store_times_look(b->store, b->now_ms, &b->ops);
+}
 
 static void broker_look_at_times(struct broker *b)
 {
     struct plog_range range;
     if (!store_times_next(b->store, b->now_ms, &range))
         return;
-    struct effect *e = broker_effect(b, EFFECT_READ);
-    e->read_id = times_read_id;
-    e->range = range;
-}
-
-static void broker_read_done(struct broker *b, uint64_t id, int status)
-{
-    if (id == times_read_id) /* an error shows again when it is looked at */
-        store_times_look(b->store, b->now_ms, &b->ops);
-    else if (!repair_peer_read_done(b, id) && !groups_read_done(b, id, status))
-        fetch_read_done(b, id, status);
+    b->times_read.done = broker_times_read;
+    broker_read_begin(b, &b->times_read, &range);
 }
 
 void broker_idle(struct broker *b)
@@ -225,12 +230,14 @@ void broker_spared(const struct broker *b, struct store_spared *out)
     store_spared(b->store, out);
 }
 
-static void broker_worked(struct broker *b, struct work *work)
+static void broker_peer_response(struct broker *b, int32_t node, struct buf *frame)
 {
-    if (!work->disk)
-        login_worked(b, work);
-    else if (!repair_worked(b, work) && !scrub_worked(b, work))
-        cleaner_worked(b, work);
+    if (!peer_is_response(buf_bytes(frame))) {
+        fetcher_response(b, node, frame);
+        return;
+    }
+    peer_calls_response(b, node, buf_bytes(frame));
+    buf_unref(frame);
 }
 
 static void broker_route(struct broker *b, const struct event *ev)
@@ -258,7 +265,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_judged(b, ev->job);
         break;
     case EVENT_WORKED:
-        broker_worked(b, ev->work);
+        ev->work->done(b, ev->work);
         break;
     case EVENT_VIEW:
         topics_switch_view(b, ev->view);
@@ -280,15 +287,11 @@ static void broker_route(struct broker *b, const struct event *ev)
         produce_room(b);
         break;
     case EVENT_PEER_RESPONSE:
-        if (!repair_response(b, ev->frame) && !produce_told(b, ev->node, ev->frame) &&
-            !quarantine_response(b, ev->frame))
-            fetcher_response(b, ev->node, ev->frame);
+        broker_peer_response(b, ev->node, ev->frame);
         break;
     case EVENT_PEER_CLOSED:
         fetcher_closed(b, ev->node);
-        quarantine_closed(b, ev->node);
-        produce_untold(b, ev->node);
-        repair_closed(b, ev->node);
+        peer_calls_closed(b, ev->node);
         break;
     case EVENT_GROUP_DELETE:
         groups_delete(b, ev->id, ev->group);
@@ -347,7 +350,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
         do {
             fetch_look_again(b);
             waiters_tell(b);
-        } while (quarantine_take_own(b) || b->dirty);
+        } while (peer_calls_step(b) || b->dirty);
     } while (transactions_step(b));
     isr_flush(b);
     once_memory_step(b);
@@ -370,6 +373,8 @@ int64_t broker_deadline_ms(const struct broker *b)
     int64_t logins = login_deadline_ms(b);
     int64_t least = rows < store ? rows : store;
     least = rests < least ? rests : least;
+    int64_t timers = deadlines_next_ms(&b->timers);
+    least = timers < least ? timers : least;
     int64_t times = store_times_deadline_ms(b->store);
     least = times < least ? times : least;
     least = groups < least ? groups : least;

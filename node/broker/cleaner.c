@@ -125,7 +125,8 @@ static void work_free(struct work *w)
 static void step(struct broker *b, struct cleaner_work *w)
 {
     b->cleaner->left_bytes = clean_round_left_bytes(w->round);
-    w->work = (struct work){.run = work_run, .free = work_free, .disk = b->disk};
+    w->work =
+        (struct work){.run = work_run, .done = cleaner_worked, .free = work_free, .disk = b->disk};
     broker_effect(b, EFFECT_WORK)->work = &w->work;
 }
 

@@ -36,7 +36,6 @@ static struct request_row *row_new(struct broker *b)
 
 static void row_free(struct broker *b, struct request_row *row)
 {
-    ASSERT(!row->dirty);
     idmap_remove(&b->rows, row->id);
     deadlines_remove(&b->deadlines, &row->deadline);
     for (size_t i = 0; i < row->send_n; i++)
@@ -182,24 +181,21 @@ void row_answer(struct broker *b, struct request_row *row, const void *response)
     row_answer_parts(b, row, part, 1, part->bytes.n);
 }
 
-void row_answer_aside(struct broker *b, struct request_row *row, const void *response)
+/* The response to a peer call does not wait for those to earlier requests. */
+static void conn_send_aside(struct broker *b, uint64_t id, struct buf *frame)
 {
-    const struct conn *c = row->conn_id ? idmap_get(&b->conns, row->conn_id) : NULL;
-    struct buf *answer = row_encode(b, row, response);
-    if (!row->conn_id) {
-        MEM_ROOM(b->own_answer, b->own_answers_n, b->own_answers_cap, 8);
-        b->own_answer[b->own_answers_n++] = buf_from(answer->data + 4, answer->n - 4);
-    } else if (c && !c->closing) {
-        struct effect *e = broker_effect(b, EFFECT_SEND);
-        e->conn = c->id;
-        e->parts_n = 1;
-        e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
-        e->part->buf = buf_ref(answer);
-        e->part->bytes = buf_bytes(answer);
-        b->metrics.bytes_out += answer->n;
+    const struct conn *c = idmap_get(&b->conns, id);
+    if (!c || c->closing) {
+        buf_unref(frame);
+        return;
     }
-    buf_unref(answer);
-    row_free(b, row);
+    struct effect *e = broker_effect(b, EFFECT_SEND);
+    e->conn = c->id;
+    e->parts_n = 1;
+    e->part = arena_zalloc(&b->fx->arena, 1, sizeof *e->part);
+    e->part->buf = frame;
+    e->part->bytes = buf_bytes(frame);
+    b->metrics.bytes_out += frame->n;
 }
 
 /* ---- connections ---- */
@@ -329,7 +325,6 @@ void conn_free_all(struct broker *b)
     size_t it = 0;
     struct request_row *row;
     while ((row = idmap_next(&b->rows, &it))) { /* orphans: acks=0, or the connection went first */
-        row->dirty = false;
         row_free(b, row);
         it = 0;
     }
@@ -389,8 +384,7 @@ static bool conn_serves(const struct conn *c, const struct wire_request_header *
     if (!peer_is_node(c->node))
         return h->api_version <= api->last;
     return h->api_version <= api->codec_last &&
-           (h->api_key == WIRE_FETCH || h->api_key == WIRE_PRODUCE ||
-            h->api_key == WIRE_WRITE_TXN_MARKERS || h->api_key == WIRE_API_VERSIONS ||
+           (h->api_key == WIRE_FETCH || h->api_key == WIRE_API_VERSIONS ||
             h->api_key == WIRE_OFFSET_FOR_LEADER_EPOCH);
 }
 
@@ -473,6 +467,11 @@ void conn_request(struct broker *b, uint64_t id, struct buf *frame)
         return;
     }
     b->metrics.bytes_in += frame->n + 4;
+    if (peer_is_node(c->node) && peer_is_call(buf_bytes(frame))) {
+        if (!peer_receive(b, id, frame, conn_send_aside))
+            conn_close(b, c, "a call from another node cannot be read");
+        return;
+    }
     struct request_row *row = row_new(b);
     row->conn_id = id;
     row->frame = frame;
@@ -484,20 +483,6 @@ void conn_request(struct broker *b, uint64_t id, struct buf *frame)
     } else {
         conn_enter(b, c, row, known);
     }
-}
-
-void row_begin_own(struct broker *b, struct buf *frame)
-{
-    struct request_row *row = row_new(b);
-    row->frame = frame;
-    row->no_answer = true;
-    int code = wire_decode_request_header(buf_bytes(frame), &row->header, &row->body, NULL);
-    ASSERT(code == 0);
-    row->handler = b->config.handlers[row->header.api_key];
-    code = wire_decode_request(row->header.api_key, row->header.api_version, row->body, &row->arena,
-                               &row->request, NULL);
-    ASSERT(code == 0);
-    row_begin(b, row);
 }
 
 int16_t conn_check_replica(const struct request_row *row, int32_t replica_id)

@@ -46,6 +46,12 @@ static inline struct slice conn_principal(const struct conn *c)
     return c ? caller_principal(&c->caller) : SLICE_LIT("anonymous");
 }
 
+/* Is it a Kafka client, as opposed to another node or one of Writ's own commands? */
+static inline bool conn_is_application(const struct conn *c)
+{
+    return c->node == PEER_CLIENT && !c->by_api;
+}
+
 enum row_state {
     ROW_QUEUED, /* not begun; waits to be first in the list (Fetch) */
     ROW_ACTIVE, /* begun, response not ready */
@@ -53,8 +59,8 @@ enum row_state {
 };
 
 struct request_row {
-    uint64_t id;              /* never reused */
-    uint64_t conn_id;         /* 0: a request from this node itself */
+    uint64_t id; /* never reused */
+    uint64_t conn_id;
     struct conn *conn;        /* NULL: the connection is gone, or no response is wanted */
     struct request_row *next; /* in the connection's list, or in the free list */
     const struct handler *handler;
@@ -71,9 +77,7 @@ struct request_row {
     uint32_t catalogue_waits;      /* its pending requests to the catalogue */
     bool no_answer;                /* not in the connection's list; see handler.unanswered */
     struct request_row *wait_next; /* in the queue for producer IDs */
-    bool dirty;                    /* in the broker's list of fetches to recheck */
-    struct request_row *dirty_next;
-    struct send_part *send; /* the response, in the arena */
+    struct send_part *send;        /* the response, in the arena */
     size_t send_n;
     uint64_t send_bytes;
 };
@@ -124,10 +128,6 @@ void row_answer(struct broker *b, struct request_row *row, const void *response)
 /* The same, already encoded: parts in the row's arena, with the length prefix. */
 void row_answer_parts(struct broker *b, struct request_row *row, struct send_part *part, size_t n,
                       uint64_t size_bytes);
-/* Responds to an unqueued request, from another node or from this one, and frees the row. */
-void row_answer_aside(struct broker *b, struct request_row *row, const void *response);
-/* Starts a request from this node to itself. Takes ownership of the frame (no length prefix). */
-void row_begin_own(struct broker *b, struct buf *frame);
 /* Frees a row without responding (acks=0, or its connection is gone). */
 void row_drop(struct broker *b, struct request_row *row);
 void row_set_deadline(struct broker *b, struct request_row *row, int64_t wait_ms);

@@ -171,6 +171,21 @@ static void load_range(struct broker *b, struct coordinator *c)
         coordinator_fail(b, c, l.err.msg);
 }
 
+static void load_read_done(struct broker *b, struct broker_read *read, int status)
+{
+    struct coordinator *c = OWNER_OF(read, struct coordinator, read);
+    struct err err = {0};
+    if (status < 0)
+        plog_suspect(c->partition->log, c->range.first_offset, c->range.next_offset);
+    if (status < 0)
+        coordinator_fail(b, c, "a segment cannot be read");
+    else if (plog_verify(b->store, c->partition->log, &c->range, &err))
+        coordinator_fail(b, c, err.msg);
+    else
+        load_range(b, c);
+    coordinator_mark(b, c);
+}
+
 static void load_more(struct broker *b, struct coordinator *c, int64_t until)
 {
     struct err err = {0};
@@ -183,26 +198,8 @@ static void load_more(struct broker *b, struct coordinator *c, int64_t until)
         load_range(b, c);
         return;
     }
-    c->read_id = ++b->next_read_id;
-    struct effect *e = broker_effect(b, EFFECT_READ);
-    e->read_id = c->read_id;
-    e->read_first = true;
-    e->range = c->range;
-}
-
-void coordinator_read_done(struct broker *b, struct coordinator *c, int status)
-{
-    struct err err = {0};
-    c->read_id = 0;
-    if (status < 0)
-        plog_suspect(c->partition->log, c->range.first_offset, c->range.next_offset);
-    if (status < 0)
-        coordinator_fail(b, c, "a segment cannot be read");
-    else if (plog_verify(b->store, c->partition->log, &c->range, &err))
-        coordinator_fail(b, c, err.msg);
-    else
-        load_range(b, c);
-    coordinator_mark(b, c);
+    c->read.done = load_read_done;
+    broker_read_begin(b, &c->read, &c->range)->read_first = true;
 }
 
 /* Topics that were deleted while this partition had no coordinator. Only topics that the view
@@ -255,11 +252,11 @@ void coordinator_load(struct broker *b, struct coordinator *c)
 {
     const struct partition *p = c->partition;
     int64_t stable = plog_stable_offset(p->log), until = stable < c->end ? stable : c->end;
-    if (c->read_id)
+    if (c->read.id)
         return;
     if (c->at < until)
         load_more(b, c, until);
-    if (c->state != COORDINATOR_LOADS || c->read_id)
+    if (c->state != COORDINATOR_LOADS || c->read.id)
         return;
     if (c->at >= c->end && p->high_watermark >= c->end)
         coordinator_loaded(b, c);
@@ -318,7 +315,7 @@ void coordinator_drop_shard(struct broker *b, struct coordinator *c)
     txn_shard_drop(b, c);
     group_shard_free(c->shard);
     c->shard = NULL;
-    c->read_id = 0;
+    broker_read_cancel(b, &c->read);
     c->waits_room = false;
     buf_unref(c->held);
     c->held = NULL;

@@ -40,6 +40,17 @@ void effects_free(struct effects *fx)
     *fx = (struct effects){0};
 }
 
+struct buf *broker_frame(struct broker *b, struct slice tail)
+{
+    wire_end_frame(&b->out, 0, tail.n);
+    struct buf *frame = buf_new(b->out.n + tail.n);
+    memcpy(frame->data, b->out.p, b->out.n);
+    if (tail.n)
+        memcpy(frame->data + b->out.n, tail.p, tail.n);
+    frame->n = b->out.n + tail.n;
+    return frame;
+}
+
 struct buf *broker_request(struct broker *b, const struct wire_request_header *h, const void *body)
 {
     bytes_clear(&b->out);

@@ -2,7 +2,12 @@
 #ifndef BROKER_FETCH_SESSION_H
 #define BROKER_FETCH_SESSION_H
 
+#include "broker/conn.h"
 #include "broker/fetch_wait.h"
+
+/* The first Fetch versions with a top-level error, topic IDs, replica_state and leader
+ * addresses. */
+enum { FETCH_TOP_ERROR = 7, FETCH_BY_ID = 13, FETCH_REPLICA_STATE = 15, FETCH_WITH_LEADERS = 16 };
 
 void fetch_session_end(struct broker *b, struct conn *c); /* if it has one */
 /* Merges the request into its connection's session, or starts a session. Afterwards row->request

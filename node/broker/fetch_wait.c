@@ -1,5 +1,5 @@
 /* Fetches that wait for records in their partitions, or for a range to be read into memory.
- * Their rows are marked, and rechecked once before the step ends. */
+ * They are marked, and rechecked once before the step ends. */
 #include "broker/fetch_wait.h"
 #include "broker/start.h"
 
@@ -40,13 +40,13 @@ void fetch_unlink_all(struct fetch_work *work)
         fetch_unlink(&work->part[i]);
 }
 
-void fetch_mark(struct broker *b, struct request_row *row)
+void fetch_mark(struct broker *b, struct fetch_work *work)
 {
-    if (row->dirty)
+    if (work->dirty)
         return;
-    row->dirty = true;
-    row->dirty_next = b->dirty;
-    b->dirty = row;
+    work->dirty = true;
+    work->dirty_next = b->dirty;
+    b->dirty = work;
 }
 
 /* ---- partition events ---- */
@@ -55,13 +55,12 @@ void fetch_mark(struct broker *b, struct request_row *row)
  * follower. */
 static void fetch_shorten(struct broker *b, const struct fetch_part *part)
 {
-    struct request_row *row = part->row;
-    struct fetch_work *work = row->work;
+    struct fetch_work *work = part->work;
     if (part->has_readers) {
         work->expired = true;
-        fetch_mark(b, row);
-    } else if (row->deadline.at_ms > b->now_ms + BROKER_TELL_WATERMARK_MS) {
-        row_set_deadline(b, row, BROKER_TELL_WATERMARK_MS);
+        fetch_mark(b, work);
+    } else if (work->timer.due.at_ms > b->now_ms + BROKER_TELL_WATERMARK_MS) {
+        broker_timer_set(b, &work->timer, BROKER_TELL_WATERMARK_MS);
     }
 }
 
@@ -70,8 +69,7 @@ void fetch_moved(struct broker *b, struct partition *p, bool visible)
 {
     uint64_t size = plog_size_bytes(p->log);
     for (struct fetch_part *part = p->waiters; part; part = part->next) {
-        struct fetch_work *work = part->row->work;
-        const struct wire_fetch_request *req = part->row->request;
+        struct fetch_work *work = part->work;
         if (visible && work->follower >= 0)
             fetch_shorten(b, part);
         if (visible != (work->follower < 0))
@@ -79,25 +77,25 @@ void fetch_moved(struct broker *b, struct partition *p, bool visible)
         bool look = size < part->seen_bytes;
         work->known_bytes += look ? 0 : size - part->seen_bytes;
         part->seen_bytes = look ? part->seen_bytes : size;
-        if (look || work->known_bytes >= (uint64_t)req->min_bytes)
-            fetch_mark(b, part->row);
+        if (look || work->known_bytes >= (uint64_t)work->min_bytes)
+            fetch_mark(b, part->work);
     }
 }
 
 void fetch_start_moved(struct broker *b, struct partition *p)
 {
     for (struct fetch_part *part = p->waiters; part; part = part->next) {
-        struct fetch_work *work = part->row->work;
+        struct fetch_work *work = part->work;
         if (work->follower < 0 || part->start >= p->start_wish)
             continue; /* a consumer, or already at that start */
         work->expired = true;
-        fetch_mark(b, part->row);
+        fetch_mark(b, part->work);
     }
 }
 
 bool fetch_role_serves(const struct fetch_part *part)
 {
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     enum partition_role role = part->partition->role;
     return role == ROLE_LEADER || (role == ROLE_FOLLOWER && work->has_rack);
 }
@@ -107,31 +105,7 @@ void fetch_role_moved(struct broker *b, struct partition *p)
     for (struct fetch_part *part = p->waiters; part; part = part->next) {
         part->error = fetch_role_serves(part) ? partition_check_epoch(p, part->epoch)
                                               : WIRE_E_NOT_LEADER_OR_FOLLOWER;
-        fetch_mark(b, part->row);
-    }
-}
-
-/* The partition is being removed, so all fetches of it get the error. */
-void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
-{
-    while (p->waiters) {
-        struct fetch_part *part = p->waiters;
-        fetch_unlink(part);
-        part->partition = NULL;
-        part->error = error;
-        fetch_mark(b, part->row);
-    }
-    size_t at = 0;
-    struct fetch_part *part;
-    while ((part = idmap_next(&b->reads, &at))) {
-        struct fetch_work *work = part->row->work;
-        for (uint32_t i = 0; i < work->parts_n; i++) {
-            if (work->part[i].partition != p)
-                continue;
-            work->part[i].partition = NULL;
-            work->part[i].error = error;
-            work->part[i].range.size_bytes = 0;
-        }
+        fetch_mark(b, part->work);
     }
 }
 
@@ -141,7 +115,7 @@ void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
  * of an error, because some clients pass every error on to the application. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part)
 {
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     const struct partition *p = part->partition;
     const struct plog_damage *d = plog_damage_from(p->log, part->from);
     bool pending = d && d->first <= part->from
@@ -156,29 +130,15 @@ void fetch_unreadable(const struct broker *b, struct fetch_part *part)
 void fetch_repaired(struct broker *b, struct partition *p)
 {
     for (struct fetch_part *part = p->waiters; part; part = part->next)
-        fetch_mark(b, part->row);
+        fetch_mark(b, part->work);
 }
 
 /* ---- cold ranges ---- */
 
-void fetch_ask_read(struct broker *b, struct fetch_part *part)
+static void part_read_done(struct broker *b, struct broker_read *read, int status)
 {
-    part->read_id = ++b->next_read_id;
-    idmap_put(&b->reads, part->read_id, part);
-    struct effect *e = broker_effect(b, EFFECT_READ);
-    e->read_id = part->read_id;
-    e->read_first = part->row->work && ((const struct fetch_work *)part->row->work)->follower >= 0;
-    e->range = part->range;
-}
-
-void fetch_read_done(struct broker *b, uint64_t id, int status)
-{
-    struct fetch_part *part = idmap_remove(&b->reads, id);
-    if (!part)
-        return; /* the connection has gone */
-    struct request_row *row = part->row;
-    struct fetch_work *work = row->work;
-    part->read_id = 0;
+    struct fetch_part *part = OWNER_OF(read, struct fetch_part, read);
+    struct fetch_work *work = part->work;
     if (status < 0 && part->partition &&
         !plog_range_is_replaced(part->partition->log, &part->range)) {
         log_event(LOG_ERROR, "broker", "reading a segment failed",
@@ -188,34 +148,65 @@ void fetch_read_done(struct broker *b, uint64_t id, int status)
         fetch_unreadable(b, part);
     }
     if (--work->reads == 0)
-        row->handler->resume(b, row);
+        work->resume(b, work);
 }
 
-/* ---- rows ---- */
-
-void fetch_leave(struct broker *b, struct request_row *row)
+void fetch_ask_read(struct broker *b, struct fetch_part *part)
 {
-    struct fetch_work *work = row->work;
+    part->read.done = part_read_done;
+    broker_read_begin(b, &part->read, &part->range)->read_first = part->work->follower >= 0;
+}
+
+/* ---- reads ---- */
+
+/* The partition is being removed, so all fetches of it get the error. */
+void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
+{
+    while (p->waiters) {
+        struct fetch_part *part = p->waiters;
+        fetch_unlink(part);
+        part->partition = NULL;
+        part->error = error;
+        fetch_mark(b, part->work);
+    }
+    size_t at = 0;
+    struct broker_read *read;
+    while ((read = idmap_next(&b->reads, &at))) {
+        if (read->done != part_read_done)
+            continue;
+        struct fetch_work *work = OWNER_OF(read, struct fetch_part, read)->work;
+        for (uint32_t i = 0; i < work->parts_n; i++) {
+            if (work->part[i].partition != p)
+                continue;
+            work->part[i].partition = NULL;
+            work->part[i].error = error;
+            work->part[i].range.size_bytes = 0;
+        }
+    }
+}
+
+void fetch_leave(struct broker *b, struct fetch_work *work)
+{
     fetch_unlink_all(work);
+    broker_timer_stop(b, &work->timer);
     for (uint32_t i = 0; i < work->parts_n; i++)
-        if (work->part[i].read_id)
-            idmap_remove(&b->reads, work->part[i].read_id);
-    if (!row->dirty)
+        broker_read_cancel(b, &work->part[i].read);
+    if (!work->dirty)
         return;
-    struct request_row **at = &b->dirty;
-    while (*at != row)
+    struct fetch_work **at = &b->dirty;
+    while (*at != work)
         at = &(*at)->dirty_next;
-    *at = row->dirty_next;
-    row->dirty = false;
+    *at = work->dirty_next;
+    work->dirty = false;
 }
 
 void fetch_look_again(struct broker *b)
 {
     while (b->dirty) {
-        struct request_row *row = b->dirty;
-        b->dirty = row->dirty_next;
-        row->dirty = false;
-        row->handler->resume(b, row);
+        struct fetch_work *work = b->dirty;
+        b->dirty = work->dirty_next;
+        work->dirty = false;
+        work->resume(b, work);
     }
 }
 

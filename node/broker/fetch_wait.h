@@ -1,21 +1,19 @@
-/* The state of fetches and what they wait for (fetch_wait.c). When a row can continue, its
- * handler's resume is called. */
+/* A read of one or more partitions that may wait for records, or for a range to be read into
+ * memory. It knows nothing of the request or the connection that it serves. Its owner fills in a
+ * fetch_work and its parts, and finds their ranges (fetch_read.h). If there is too little, it
+ * calls fetch_link for each part and starts the timer. `resume` is called when it is worth looking
+ * again. The owner calls fetch_leave before it frees a read that may still be waiting. */
 #ifndef BROKER_FETCH_WAIT_H
 #define BROKER_FETCH_WAIT_H
 
-#include "broker/conn.h"
 #include "broker/partition.h"
 #include "log/gaps.h"
 
 struct fetch_session;
 struct session_part;
 
-/* The first Fetch versions with a top-level error, topic IDs, replica_state and leader
- * addresses. */
-enum { FETCH_TOP_ERROR = 7, FETCH_BY_ID = 13, FETCH_REPLICA_STATE = 15, FETCH_WITH_LEADERS = 16 };
-
 struct fetch_part {
-    struct request_row *row;
+    struct fetch_work *work;
     struct session_part *session_part; /* when the work has a session */
     struct partition *partition;       /* NULL: the part has failed with `error` */
     struct fetch_part *prev, *next;    /* in the partition's list of waiters */
@@ -39,15 +37,23 @@ struct fetch_part {
     int16_t error;
     struct plog_range range;
     bool is_sifted;            /* the range has been searched for gaps */
-    struct plog_sifted sifted; /* pieces of range to send (none: all); in the row's arena */
+    struct plog_sifted sifted; /* pieces of range to send (none: all); in the work's arena */
     uint32_t pieces_cap;
-    struct wire_fetch_response_aborted_transaction *aborted; /* within range; in the row's arena */
+    struct wire_fetch_response_aborted_transaction *aborted; /* within range; in the work's arena */
     int32_t aborted_n;
-    uint64_t read_id;   /* EFFECT_READ under way; 0: none */
+    struct broker_read read;
     int32_t read_epoch; /* leader epoch when the read was requested */
 };
 
 struct fetch_work {
+    void (*resume)(struct broker *b, struct fetch_work *work);
+    void *owner;
+    struct arena *arena;       /* borrowed */
+    struct broker_timer timer; /* must run while parts are linked; the owner sets `fire` */
+    int32_t min_bytes;         /* appends resume it only when so many may be available */
+    bool skips_delay;          /* sees records of a retry topic that are not yet due */
+    bool dirty;                /* on the list of reads to resume before the step ends */
+    struct fetch_work *dirty_next;
     struct fetch_part *part;
     uint32_t parts_n;
     uint64_t known_bytes; /* found at the last check, plus later appends */
@@ -64,17 +70,16 @@ struct fetch_work {
     struct fetch_session *session; /* the connection's, if the response is incremental */
 };
 
-void fetch_mark(struct broker *b, struct request_row *row); /* recheck it before the step ends */
+void fetch_mark(struct broker *b, struct fetch_work *work); /* recheck it before the step ends */
 void fetch_link(struct fetch_part *part);                   /* add to its partition's waiters */
 void fetch_unlink_all(struct fetch_work *work);             /* remove all parts from the waiters */
-/* Reads part->range into memory. Completion decrements work->reads, and resumes the row at 0. */
+/* Reads part->range into memory. Completion decrements work->reads, and resumes the work at 0. */
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
-void fetch_read_done(struct broker *b, uint64_t id, int status);
 /* The log cannot be read at part->from: the part gets no records, and perhaps an error. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part);
 /* Does this node's role for the partition allow it to serve this reader? */
 bool fetch_role_serves(const struct fetch_part *part);
-void fetch_leave(struct broker *b, struct request_row *row); /* cancels all its waits */
+void fetch_leave(struct broker *b, struct fetch_work *work); /* cancels all its waits */
 
 /* ---- partition events (waiters.c) ---- */
 
@@ -87,6 +92,6 @@ void fetch_role_moved(struct broker *b, struct partition *p);
 void fetch_repaired(struct broker *b, struct partition *p); /* some damage may be repaired */
 void fetch_fail_all(struct broker *b, struct partition *p, int16_t error);
 void fetch_print_metrics(const struct broker *b, struct bytes *out); /* of sessions and racks */
-void fetch_look_again(struct broker *b); /* resumes marked rows before each step ends */
+void fetch_look_again(struct broker *b); /* resumes marked reads before each step ends */
 
 #endif

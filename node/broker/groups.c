@@ -125,16 +125,6 @@ void groups_free_all(struct broker *b)
 
 /* ---- events ---- */
 
-bool groups_read_done(struct broker *b, uint64_t id, int status)
-{
-    struct coordinator *c = b->coordinators;
-    while (c && c->read_id != id)
-        c = c->next;
-    if (c)
-        coordinator_read_done(b, c, status);
-    return c != NULL;
-}
-
 void groups_moved(struct broker *b, struct partition *p)
 {
     coordinator_mark(b, p->coordinator);

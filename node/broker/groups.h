@@ -26,8 +26,8 @@ struct coordinator {
     bool dirty; /* looked at before the step ends */
     /* While it loads: */
     int64_t began_ms, again_ms;
-    int64_t at, end;  /* next offset to be read; the log end when this node was elected */
-    uint64_t read_id; /* EFFECT_READ under way; 0: none */
+    int64_t at, end; /* next offset to be read; the log end when this node was elected */
+    struct broker_read read;
     struct plog_range range;
     /* A batch that was taken from the shard and waits for room in the store. */
     struct buf *held;
@@ -44,7 +44,6 @@ void coordinator_end(struct broker *b, struct coordinator *c);   /* who waits is
 void coordinator_drop_shard(struct broker *b, struct coordinator *c);
 void coordinator_mark(struct broker *b, struct coordinator *c); /* it has something to do */
 void coordinator_load(struct broker *b, struct coordinator *c); /* one bounded step */
-void coordinator_read_done(struct broker *b, struct coordinator *c, int status);
 void coordinator_serve(struct broker *b,
                        struct coordinator *c); /* what was committed, what is new */
 /* False: the batch that it holds waits for room, or never fits. */
@@ -60,7 +59,6 @@ void groups_lead(struct broker *b, struct partition *p);   /* of the internal to
 void groups_resign(struct broker *b, struct partition *p); /* who waits is answered 16 */
 void groups_moved(struct broker *b, struct partition *p);  /* offsets or the ISR have moved */
 void groups_room(struct broker *b);                        /* the store may have room again */
-bool groups_read_done(struct broker *b, uint64_t id, int status); /* false: not a coordinator's */
 void groups_topic_gone(struct broker *b, struct slice topic);
 void groups_topic_back(struct broker *b, struct slice topic);
 void groups_view_moved(struct broker *b);

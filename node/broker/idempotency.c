@@ -21,7 +21,7 @@ static void part_collect_keys(struct produce_part *part)
         if (!id.present)
             continue;
         if (!part->keyed)
-            part->keyed = arena_alloc(&part->row->arena,
+            part->keyed = arena_alloc(part->append->arena,
                                       (size_t)part->batch.records_count * sizeof *part->keyed);
         struct keyed_record *k = &part->keyed[part->keyed_n++];
         k->index = record.index;

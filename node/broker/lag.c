@@ -106,7 +106,7 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
         return false;
     out->known = true;
     out->start = plog_start_offset(p->log);
-    out->end = ladder_bound(b, p, NULL, p->high_watermark);
+    out->end = ladder_bound(b, p, false, p->high_watermark);
     out->first = offset > out->start ? offset : out->start;
     if (unread_is_known_empty(p, out->first, out->end))
         out->end = out->first;

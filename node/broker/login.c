@@ -238,7 +238,8 @@ static void check_begin(struct broker *b, const struct login *l)
 {
     struct slice secret = l->sasl.secret;
     struct check *k = mem_zalloc(1, sizeof *k + secret.n);
-    k->work = (struct work){.id = l->row->id, .run = check_run, .free = check_free};
+    k->work =
+        (struct work){.id = l->row->id, .run = check_run, .done = login_worked, .free = check_free};
     if (l->sasl.mechanism == SASL_PLAIN)
         k->keys = l->sasl.keys;
     k->tokens = b->config.tokens;

@@ -29,7 +29,7 @@ struct firsts {
 
 static bool part_is_shadow(const struct produce_part *part)
 {
-    return part->partition->topic->view->contract->mode == MODE_SHADOW && !part->redrives;
+    return part->partition->topic->view->contract->mode == MODE_SHADOW && !part_is_redrive(part);
 }
 
 static size_t ids_count(const struct admit_job *job)

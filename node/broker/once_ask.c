@@ -11,24 +11,25 @@
 
 #include <stdlib.h>
 
-enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 46, FOUND_BYTES = 12, PRODUCE_VERSION = 10 };
+enum { ID = TXN_ONCE_ID_BYTES, QUESTION_HEAD = 46, FOUND_BYTES = 12 };
 
 /* When responses differ, the highest value wins. */
 enum answer { ANSWER_TOLD, ANSWER_NOT_NOW, ANSWER_OPEN };
 
 struct once_question {
-    uint64_t version;  /* of the contract that produced the IDs */
-    uint8_t *text;     /* the encoded request */
-    size_t ids_n;      /* IDs in text */
-    int64_t *found;    /* offset of each ID */
-    uint64_t state;    /* topic_state when the request was sent */
-    uint64_t id;       /* set while responses are outstanding */
-    int32_t *node;     /* nodes that have yet to respond */
-    int32_t nodes_n;   /* entries in node */
-    int32_t nodes_cap; /* capacity of node */
+    uint64_t version; /* of the contract that produced the IDs */
+    uint8_t *text;    /* the encoded request */
+    size_t ids_n;     /* IDs in text */
+    int64_t *found;   /* offset of each ID */
+    uint64_t state;   /* topic_state when the request was sent */
+    int32_t *node;    /* the other nodes that lead partitions */
+    int32_t nodes_n, nodes_cap;
+    struct peer_call *call; /* one for each node */
+    int32_t calls_cap, calls_pending;
+    struct broker_timer pause;
+    struct produce_part *part;
     enum answer answer;
     bool stands; /* claims the IDs from the request until the append */
-    bool waits;
     int64_t until_ms, pause_ms;
 };
 
@@ -136,14 +137,11 @@ static void node_answer(struct broker *b, struct slice question, struct bytes *o
     out->p[0] = (uint8_t)answer;
 }
 
-void once_ask_answer(struct broker *b, struct request_row *row)
+void once_ask_answer(struct broker *b, struct peer_incoming *in)
 {
-    const struct wire_produce_request *req = row->request;
-    struct wire_produce_response resp = wire_produce_response_default;
     struct bytes answer = {0};
-    node_answer(b, req->once_question, &answer);
-    resp.once_answer = bytes_slice(&answer);
-    row_answer_aside(b, row, &resp);
+    node_answer(b, in->payload, &answer);
+    peer_reply(b, in, 0, bytes_slice(&answer));
     bytes_free(&answer);
 }
 
@@ -156,7 +154,7 @@ size_t once_ask_most(const struct broker *b)
 
 static struct once_question *question_new(struct broker *b, struct produce_part *part)
 {
-    struct arena *a = &part->row->arena;
+    struct arena *a = part->append->arena;
     const struct admit_job *job = part->job;
     const struct partition *p = part->partition;
     struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
@@ -168,6 +166,7 @@ static struct once_question *question_new(struct broker *b, struct produce_part 
     q->node = arena_alloc(a, (size_t)q->nodes_cap * sizeof *q->node);
     q->until_ms = part->question ? part->question->until_ms : b->now_ms + BROKER_ONCE_ASK_MS;
     q->pause_ms = 1;
+    q->part = part;
     memcpy(q->text, p->topic->id.bytes, sizeof p->topic->id.bytes);
     be32_put(q->text + 24, (uint32_t)p->index);
     be64_put(q->text + 28, (uint64_t)asker.producer_id);
@@ -216,17 +215,64 @@ static void question_take(struct once_question *q, struct slice text)
     q->answer = answer > q->answer ? answer : q->answer;
 }
 
-static void question_send(struct broker *b, const struct once_question *q,
-                          const struct view_node *to)
+bool once_ask_waits(const struct produce_part *part)
 {
-    struct wire_produce_request req = wire_produce_request_default;
-    struct wire_request_header h = {.api_key = WIRE_PRODUCE,
-                                    .api_version = PRODUCE_VERSION,
-                                    .correlation_id = -(int32_t)q->id,
-                                    .client_id = SLICE_LIT("writ-once")};
-    req.acks = -1;
-    req.once_question = question_text(q);
-    broker_peer_send(b, to, broker_request(b, &h, &req));
+    const struct once_question *q = part->question;
+    return q && (q->calls_pending > 0 || broker_timer_is_set(&q->pause));
+}
+
+void once_ask_leave(struct broker *b, struct produce_part *part)
+{
+    struct once_question *q = part->question;
+    if (!q)
+        return;
+    for (int32_t i = 0; q->calls_pending > 0 && i < q->nodes_n; i++)
+        peer_call_cancel(b, &q->call[i]);
+    q->calls_pending = 0;
+    broker_timer_stop(b, &q->pause);
+}
+
+/* The queue calls once_ask again, which finds out how the wait has ended. */
+static void question_resume(struct broker *b, struct once_question *q)
+{
+    once_ask_leave(b, q->part);
+    q->part->state = PART_JUDGED;
+    partition_note(b, q->part->partition, CHANGED_HEAD);
+}
+
+static void question_paused(struct broker *b, struct broker_timer *timer)
+{
+    question_resume(b, OWNER_OF(timer, struct once_question, pause));
+}
+
+static void question_answered(struct broker *b, struct peer_call *call, int16_t error,
+                              struct slice response)
+{
+    struct once_question *q = call->arg;
+    question_take(q, error ? SLICE_NULL : response);
+    if (error || q->calls_pending == 1)
+        question_resume(b, q);
+    else
+        q->calls_pending--;
+}
+
+static void question_send(struct broker *b, struct once_question *q)
+{
+    const struct append *a = q->part->append;
+    if (q->nodes_n > q->calls_cap) {
+        q->calls_cap = q->nodes_n;
+        q->call = arena_alloc(a->arena, (size_t)q->calls_cap * sizeof *q->call);
+    }
+    q->calls_pending = q->nodes_n;
+    for (int32_t i = 0; i < q->nodes_n; i++) {
+        q->call[i] = (struct peer_call){.done = question_answered, .arg = q};
+        peer_call(b, &q->call[i],
+                  &(struct peer_request){.kind = PEER_CALL_ONCE,
+                                         .node = q->node[i],
+                                         .principal = a->principal,
+                                         .timeout_ms = (int32_t)(q->until_ms - b->now_ms),
+                                         .payload = question_text(q)});
+    }
 }
 
 /* Lists the other nodes that lead partitions of the topic. Returns false if one cannot be
@@ -239,8 +285,7 @@ static bool question_find_nodes(const struct broker *b, struct once_question *q,
         int32_t leader = t->partition[i].leader;
         if (leader == b->config.node_id || view_ids_have(q->node, q->nodes_n, leader))
             continue;
-        const struct view_node *to = leader >= 0 ? view_node_by_id(b->view, leader) : NULL;
-        if (!to || to->replica_port <= 0)
+        if (!peer_is_reachable(b, leader))
             return false;
         q->node[q->nodes_n++] = leader;
     }
@@ -263,19 +308,13 @@ static void question_ask(struct broker *b, struct produce_part *part)
     node_answer(b, question_text(q), &own);
     question_take(q, bytes_slice(&own));
     bytes_free(&own);
-    if (q->answer != ANSWER_TOLD || q->nodes_n == 0)
-        return;
-    q->id = b->next_away_id = b->next_away_id % INT32_MAX + 1;
-    idmap_put(&b->once.asking, q->id, part);
-    for (int32_t i = 0; i < q->nodes_n; i++)
-        question_send(b, q, view_node_by_id(b->view, q->node[i]));
+    if (q->answer == ANSWER_TOLD)
+        question_send(b, q);
 }
 
-static enum once_asked question_wait(struct broker *b, struct produce_part *part, int64_t wait_ms)
+static enum once_asked question_wait(struct produce_part *part)
 {
-    part->question->waits = true;
-    part->state = PART_QUARANTINING;
-    produce_set_time(b, part, wait_ms);
+    part->state = PART_ASKING;
     return ONCE_ASKED_WAITS;
 }
 
@@ -287,8 +326,8 @@ enum once_asked once_ask(struct broker *b, struct produce_part *part)
     bool holds = q->stands && q->state == topic_state(part->partition->topic->view);
     if (q->answer == ANSWER_TOLD && !holds && b->now_ms < q->until_ms) {
         question_ask(b, part);
-        if (q->id)
-            return question_wait(b, part, q->until_ms - b->now_ms);
+        if (q->calls_pending > 0)
+            return question_wait(part);
         holds = true;
     }
     if (q->answer == ANSWER_TOLD && holds)
@@ -300,63 +339,13 @@ enum once_asked once_ask(struct broker *b, struct produce_part *part)
         return ONCE_ASKED_IN_VAIN;
     q->answer = ANSWER_TOLD; /* stands is false, so the query is repeated after the pause */
     q->pause_ms = q->pause_ms < BROKER_ONCE_PAUSE_MOST_MS ? 2 * q->pause_ms : q->pause_ms;
-    return question_wait(b, part, q->pause_ms);
+    q->pause.fire = question_paused;
+    broker_timer_set(b, &q->pause, q->pause_ms);
+    return question_wait(part);
 }
 
 int64_t once_ask_found(const struct produce_part *part, const uint8_t *id)
 {
     const struct once_question *q = part->question;
     return q->found[(size_t)(question_has(q, id) - q->text - QUESTION_HEAD) / ID];
-}
-
-bool once_ask_waits(const struct produce_part *part)
-{
-    return part->question && part->question->waits;
-}
-
-void once_ask_leave(struct broker *b, struct produce_part *part)
-{
-    struct once_question *q = part->question;
-    if (!q)
-        return;
-    if (q->id && q->nodes_n > 0)
-        question_take(q, SLICE_NULL);
-    idmap_remove(&b->once.asking, q->id);
-    q->id = 0;
-    q->waits = false;
-}
-
-bool once_ask_response(struct broker *b, int32_t node, struct slice frame,
-                       struct produce_part **done)
-{
-    int32_t correlation_id = frame.n >= 4 ? (int32_t)be32_get(frame.p) : 0;
-    struct produce_part *part =
-        correlation_id < 0 ? idmap_get(&b->once.asking, (uint64_t) - (int64_t)correlation_id)
-                           : NULL;
-    struct slice body;
-    void *resp;
-    if (!part)
-        return false;
-    struct once_question *q = part->question;
-    arena_reset(&b->replica_arena);
-    bool read =
-        !wire_decode_response_header(frame, WIRE_PRODUCE, PRODUCE_VERSION, &correlation_id, &body,
-                                     NULL) &&
-        !wire_decode_response(WIRE_PRODUCE, PRODUCE_VERSION, body, &b->replica_arena, &resp, NULL);
-    question_take(q, read ? ((const struct wire_produce_response *)resp)->once_answer : SLICE_NULL);
-    for (int32_t i = 0; i < q->nodes_n; i++)
-        if (q->node[i] == node)
-            q->node[i] = q->node[--q->nodes_n];
-    *done = q->nodes_n == 0 ? part : NULL;
-    return true;
-}
-
-struct produce_part *once_ask_closed(struct broker *b, int32_t node)
-{
-    size_t at = 0;
-    struct produce_part *part;
-    while ((part = idmap_next(&b->once.asking, &at)))
-        if (view_ids_have(part->question->node, part->question->nodes_n, node))
-            return part;
-    return NULL;
 }

@@ -11,7 +11,7 @@
 
 enum once_asked {
     ONCE_ASKED_ALL,    /* all responses are in and valid: see once_ask_found */
-    ONCE_ASKED_WAITS,  /* the part is PART_QUARANTINING until produce_asked */
+    ONCE_ASKED_WAITS,  /* the part is PART_ASKING until CHANGED_HEAD */
     ONCE_ASKED_OPEN,   /* an ID is in another producer's open transaction */
     ONCE_ASKED_IN_VAIN /* timed out */
 };
@@ -22,21 +22,13 @@ enum once_asked once_ask(struct broker *b, struct produce_part *part);
 int64_t once_ask_found(const struct produce_part *part, const uint8_t *id);
 size_t once_ask_most(const struct broker *b); /* maximum IDs per batch */
 
-/* Is the part waiting for responses, or pausing between two queries? */
-bool once_ask_waits(const struct produce_part *part);
-/* Ends the part's wait, after a timeout or when it has its responses. */
+/* Ends the part's wait, if any, and cancels its calls. */
 void once_ask_leave(struct broker *b, struct produce_part *part);
-/* Handles a node's response; the frame is borrowed. Returns false if it belongs to another
- * request. Otherwise *done is the part that now has all its responses, or NULL. */
-bool once_ask_response(struct broker *b, int32_t node, struct slice frame,
-                       struct produce_part **done);
-/* Call when the connection to a node has closed. Returns a part that was waiting for that node,
- * or NULL if there is none. */
-struct produce_part *once_ask_closed(struct broker *b, int32_t node);
+/* Is a call or a pause pending? */
+bool once_ask_waits(const struct produce_part *part);
 
 /* ---- responding side ---- */
 
-/* Responds to another node's Produce request that carries `once_question`. */
-void once_ask_answer(struct broker *b, struct request_row *row);
+peer_handler once_ask_answer;
 
 #endif

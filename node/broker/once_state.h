@@ -2,7 +2,6 @@
 #ifndef BROKER_ONCE_STATE_H
 #define BROKER_ONCE_STATE_H
 
-#include "broker/idmap.h"
 #include "txn/once.h"
 
 enum {
@@ -26,7 +25,6 @@ struct once_state {
     struct once_memory *behind_first, *behind_last;
     int64_t read_at_ms, hurried_ms, expire_at_ms, complain_at_ms;
     bool any_stuck;
-    struct idmap asking; /* correlation id -> struct produce_part */
     uint64_t full, undecided, questions;
 };
 

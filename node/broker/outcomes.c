@@ -4,8 +4,8 @@
 
 bool outcomes_are_wanted(const struct produce_part *part)
 {
-    const struct wire_produce_request *req = part->row->request;
-    return req->lists_outcomes && !part->redrives && part->batch.records_count > 0 &&
+    const struct append *a = part->append;
+    return a->lists_outcomes && !part_is_redrive(part) && part->batch.records_count > 0 &&
            part->batch.records_count <= WIRE_OUTCOME_RECORDS_MAX &&
            wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
 }
@@ -17,7 +17,7 @@ static struct wire_produce_outcome *outcome_add(struct produce_part *part, int32
     if (!outcomes_are_wanted(part) || part->outcomes_n == part->batch.records_count)
         return NULL;
     if (!part->outcome)
-        part->outcome = arena_alloc(&part->row->arena,
+        part->outcome = arena_alloc(part->append->arena,
                                     (size_t)part->batch.records_count * sizeof *part->outcome);
     struct wire_produce_outcome *o = &part->outcome[part->outcomes_n++];
     *o = wire_produce_outcome_default;
@@ -30,7 +30,7 @@ static struct wire_produce_outcome *outcome_add(struct produce_part *part, int32
 static void outcome_describe(struct produce_part *part, struct wire_produce_outcome *o,
                              const struct verdict *v)
 {
-    struct arena *a = &part->row->arena;
+    struct arena *a = part->append->arena;
     if (!o)
         return;
     o->code = slice_str(verdict_code_name(v->code));
@@ -97,20 +97,20 @@ static void verdict_of_outcome(const struct wire_produce_outcome *o, struct verd
 
 size_t outcomes_unconverted(const struct produce_part *part, struct admit_refusal **out)
 {
-    const struct wire_produce_request *req = part->row->request;
-    size_t most = (size_t)req->unconverted_n, n = 0;
+    const struct append *a = part->append;
+    size_t most = (size_t)a->unconverted_n, n = 0;
     struct wire_record_iter it;
     struct wire_record record;
-    if (req->unconverted_n <= 0 || !outcomes_are_wanted(part))
+    if (a->unconverted_n <= 0 || !outcomes_are_wanted(part))
         return 0;
     if (most > (size_t)part->batch.records_count)
         most = (size_t)part->batch.records_count;
-    *out = arena_zalloc(&part->row->arena, most, sizeof **out);
+    *out = arena_zalloc(part->append->arena, most, sizeof **out);
     wire_record_iter_init(&it, part->batch.records, &part->batch, true);
     for (; n < most && wire_record_next(&it, &record, NULL) == 1; n++) {
         struct admit_refusal *r = &(*out)[n];
         r->batch_index = record.index;
-        verdict_of_outcome(&req->unconverted[n], &r->verdict);
+        verdict_of_outcome(&a->unconverted[n], &r->verdict);
         admit_describe(r, &record);
     }
     return n;

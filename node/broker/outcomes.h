@@ -17,8 +17,8 @@ void outcomes_list_copy(struct produce_part *part, int32_t index, enum wire_outc
 /* Are all listed first copies below the high watermark? If not, they could still be lost, and the
  * list is discarded. */
 bool outcomes_are_durable(struct produce_part *part);
-/* Describes the records that the request declares as `unconverted`. The result is in the arena of
- * the request. */
+/* Describes the records that the append declares as `unconverted`. The result is in the arena of
+ * the append. */
 size_t outcomes_unconverted(const struct produce_part *part, struct admit_refusal **out);
 
 #endif

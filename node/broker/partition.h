@@ -33,7 +33,7 @@ enum partition_change {
     CHANGED_WISH = 1 << 3,      /* followers must raise their log start */
     CHANGED_ROLE = 1 << 4,      /* the leader epoch */
     CHANGED_ISR = 1 << 5,
-    CHANGED_PERMIT = 1 << 6, /* which transactions may write (txn_gate.h) */
+    CHANGED_HEAD = 1 << 6, /* the batch at the head of the admission queue may proceed */
 };
 
 enum partition_role {

@@ -21,6 +21,8 @@
 
 #include <stdio.h>
 
+enum { ADMIT_ZSTD_VERSION = 7 }; /* see admit_begin */
+
 /* ---- the head of the admission queue ---- */
 
 static bool part_needs_judging(const struct broker *b, const struct produce_part *part)
@@ -40,7 +42,7 @@ static bool part_is_rest(const struct produce_part *part)
 static struct slice part_bytes(const struct produce_part *part, struct buf **buf)
 {
     const struct admit_job *job = part->job;
-    *buf = job && job->kept ? job->kept : part_is_rest(part) ? job->buf : part->row->frame;
+    *buf = job && job->kept ? job->kept : part_is_rest(part) ? job->buf : part->append->buf;
     return job && job->kept     ? buf_bytes(job->kept)
            : part_is_rest(part) ? job->batch
                                 : part->batch.bytes;
@@ -306,7 +308,7 @@ static bool part_store(struct broker *b, struct produce_part *part)
 static int16_t part_sequence(struct broker *b, struct produce_part *part, struct txn_stored *stored,
                              const char **message)
 {
-    if (!part->redrives) {
+    if (!part_is_redrive(part)) {
         int16_t error = sequence_check(b, part->partition, &part->batch, stored, message);
         if (error < 0)
             stored->base_offset = once_offset_again(b, part, stored->base_offset);
@@ -322,7 +324,7 @@ static int16_t part_gate(struct broker *b, struct produce_part *part)
 {
     const struct wire_batch *batch = &part->batch;
     if (part->gate.id.p)
-        return gate_check(b, part->partition, part->row, &part->gate);
+        return gate_check(b, part->partition, &part->gate);
     if (batch->producer_id < 0 || !part->partition->outcomes)
         return 0;
     struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
@@ -351,20 +353,20 @@ static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_
 /* Its transaction is the one that may write when it arrives, however long it waits then. */
 static int16_t part_enter_transaction(struct broker *b, struct produce_part *part, struct err *why)
 {
-    const struct wire_produce_request *req = part->row->request;
     if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
         return 0;
-    if (!req->transactional_id.p || part->acks == 0) {
+    if (!part->append->transactional_id.p || part->acks == 0) {
         err_set(why, ERR_INVALID,
                 "a transactional batch needs a transactional id and acks other than 0");
         return WIRE_E_INVALID_TXN_STATE;
     }
     part->acks = -1; /* or it could be lost, and the rest commit */
-    part->gate = (struct txn_gate){.id = req->transactional_id,
+    part->gate = (struct txn_gate){.id = part->append->transactional_id,
                                    .producer_id = part->batch.producer_id,
                                    .epoch = part->batch.producer_epoch,
-                                   .number = -1};
-    gate_check(b, part->partition, part->row, &part->gate);
+                                   .number = -1,
+                                   .answered = gate_wake_part};
+    gate_check(b, part->partition, &part->gate);
     return 0;
 }
 
@@ -374,9 +376,11 @@ static int16_t part_enter_transaction(struct broker *b, struct produce_part *par
 static bool part_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
-    if (part->restores || part->quarantined) {
+    enum append_origin origin = part->append->origin;
+    if (!append_is_validated(origin)) {
         once_memory_bypassed(p);
-        bool decided = part->restores ? restore_decide(b, part) : quarantine_decide(b, part);
+        bool decided =
+            origin == APPEND_RESTORE ? restore_decide(b, part) : quarantine_decide(b, part);
         if (!decided)
             partition_wait_room(b, p);
         return decided;
@@ -393,7 +397,7 @@ static bool part_decide(struct broker *b, struct produce_part *part)
         sequence < 0 || gate ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
     if (keys == IDEMPOTENCY_WAIT)
         return false;
-    if (part->redrives == 2 && !job->error) { /* only a question */
+    if (origin == APPEND_REDRIVE_DRY_RUN && !job->error) {
         produce_answer(b, part, 0);
     } else if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
@@ -435,7 +439,7 @@ static void produce_kick(struct broker *b, struct partition *p)
 {
     while (p->admission.first && p->admission.first->state == PART_JUDGED) {
         struct produce_part *part = p->admission.first;
-        if (!part->restores && !part->quarantined && part_needs_judging(b, part)) {
+        if (append_is_validated(part->append->origin) && part_needs_judging(b, part)) {
             produce_judge(b, part); /* keeps its place */
             return;
         }
@@ -511,8 +515,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     enum verdict_code code;
     /* A contract limits records; only a topic without one limits batches. */
     int64_t max = t->contract ? b->config.max_request_bytes : t->max_message_bytes;
-    int16_t malformed =
-        admit_begin(records, part->row->header.api_version, max, &part->batch, &why);
+    int16_t version = part->append->forbids_zstd ? ADMIT_ZSTD_VERSION - 1 : ADMIT_ZSTD_VERSION;
+    int16_t malformed = admit_begin(records, version, max, &part->batch, &why);
     if (!malformed)
         malformed = part_enter_transaction(b, part, &why);
     /* A retry of what is stored is answered from memory, before anything is asked that may have
@@ -520,7 +524,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
      * back hears again which of them are still refused, so they are judged first. With `once`
      * the offset to tell may be that of a first copy, which its ids find. */
     struct txn_stored stored;
-    if (!malformed && !part->redrives && !p->once && !outcomes_are_wanted(part) &&
+    if (!malformed && !part_is_redrive(part) && !p->once && !outcomes_are_wanted(part) &&
         sequence_is_stored(b, p, &part->batch, &stored)) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
@@ -543,7 +547,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         return;
     }
     error = malformed;
-    bool plain = !t->governed && !view_is_ladder(t) && !part->redrives &&
+    bool plain = !t->governed && !view_is_ladder(t) && !part_is_redrive(part) &&
                  t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, t, b->late_ms, &why);
@@ -566,62 +570,19 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         produce_judge(b, part);
 }
 
-void produce_restore(struct broker *b, struct produce_part *part, struct slice records)
+void produce_enqueue(struct broker *b, struct produce_part *part, struct slice records)
 {
     struct partition *p = part->partition;
-    part->restores = true;
     part->batch.bytes = records;
     part->state = PART_JUDGED;
     queue_push(&p->admission, part);
     produce_kick(b, p);
-}
-
-void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records)
-{
-    struct partition *p = part->partition;
-    part->quarantined = true;
-    part->batch.bytes = records;
-    part->state = PART_JUDGED;
-    queue_push(&p->admission, part);
-    produce_kick(b, p);
-}
-
-/* All have answered, or one will not, or its time has passed: once_ask sees which. */
-static void produce_asked(struct broker *b, struct produce_part *part)
-{
-    once_ask_leave(b, part);
-    part->state = PART_JUDGED;
-    produce_kick(b, part->partition);
-}
-
-bool produce_told(struct broker *b, int32_t node, struct buf *frame)
-{
-    struct produce_part *done;
-    if (!once_ask_response(b, node, buf_bytes(frame), &done))
-        return false;
-    buf_unref(frame);
-    if (done)
-        produce_asked(b, done);
-    return true;
-}
-
-void produce_untold(struct broker *b, int32_t node)
-{
-    struct produce_part *part;
-    while ((part = once_ask_closed(b, node)))
-        produce_asked(b, part);
 }
 
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error)
 {
     struct partition *p = part->partition;
     ASSERT(part->state == PART_QUARANTINING && p->admission.first == part);
-    if (once_ask_waits(part)) {
-        produce_asked(b, part);
-        return;
-    }
-    idmap_remove(&b->away, part->away_id);
-    part->away_id = 0;
     part->state = PART_JUDGED;
     if (error) {
         queue_pop(&p->admission);
@@ -638,8 +599,9 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
     while (p->admission.first) {
         struct produce_part *part = queue_pop(&p->admission);
         idmap_remove(&b->judging, part->job_id); /* the pool's job comes back to nobody */
-        idmap_remove(&b->away, part->away_id);
-        part->job_id = part->away_id = 0;
+        part->job_id = 0;
+        if (part->away)
+            peer_call_cancel(b, part->away);
         once_ask_leave(b, part);
         produce_answer(b, part, error);
     }

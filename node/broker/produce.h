@@ -2,45 +2,46 @@
 #ifndef BROKER_PRODUCE_H
 #define BROKER_PRODUCE_H
 
-#include "broker/conn.h"
+#include "broker/append.h"
 #include "broker/partition.h"
 #include "broker/txn_gate.h"
 
-/* One partition's part of a Produce request, from arrival to response. */
+/* One partition's part of an append, from arrival to result. */
 enum part_state {
     PART_ARRIVED,
     PART_WAIT_POOL, /* needs validation, but the pool is full */
     PART_JUDGING,
     PART_JUDGED,       /* waits for earlier parts of its partition */
-    PART_QUARANTINING, /* waits for the quarantine, or for an ID query to other partitions; keeps
-                          its place */
+    PART_QUARANTINING, /* waits for the quarantine, and keeps its place */
+    PART_ASKING,       /* waits for an ID query to other partitions, and keeps its place */
     PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
 };
 
+struct record_error {
+    int32_t batch_index;
+    struct slice message;
+};
+
 struct produce_part {
-    struct request_row *row;
+    struct append *append;
     struct partition *partition; /* NULL once it has a response */
     struct produce_part *next;   /* in the partition's queue */
     struct produce_part *pool_next;
     enum part_state state;
-    struct wire_batch batch; /* slices in the row's frame */
+    struct wire_batch batch; /* slices in the append's buf */
     int16_t acks;
     struct admit_job *job;   /* set while the part owns the job */
     uint64_t job_id;         /* set while the pool has the job; otherwise 0 */
     uint64_t judged_version; /* of the view used for validation; 0: not validated */
     bool judged_governed;
-    uint64_t away_id;  /* set while rejected records are in transit; otherwise 0 */
-    int32_t away_node; /* their destination */
-    uint64_t away_set; /* admit_job's set of records already quarantined; 0: none */
-    int16_t redrives;  /* 1: redrive from the topic's quarantine; 2: dry run */
-    int64_t until_ms;  /* deadline of its wait for other nodes */
-    bool quarantined;  /* batch.bytes were rejected by another topic (quarantine.c) */
-    bool restores;     /* batch.bytes are one or more batches of a backup (restore.c) */
-    bool other_time;   /* clock uncertain, and the first of the two times failed */
-    struct once_question *question; /* to other partitions; in the row's arena */
+    struct peer_call *away;         /* to the quarantine; in the append's arena, or NULL */
+    uint64_t away_set;              /* admit_job's set of records already quarantined; 0: none */
+    int64_t until_ms;               /* deadline of its wait for other replicas */
+    bool other_time;                /* clock uncertain, and the first of the two times failed */
+    struct once_question *question; /* to other partitions; in the append's arena */
     int64_t first_offset;           /* first copy's offset if all records are repeats; else -1 */
-    struct keyed_record *keyed;     /* records with an idempotency key; in the row's arena */
+    struct keyed_record *keyed;     /* records with an idempotency key; in the append's arena */
     int32_t keyed_n;
     struct txn_gate gate;
     /* The response. */
@@ -50,26 +51,27 @@ struct produce_part {
     int64_t append_time_ms; /* -1: the producer's timestamps were kept */
     int64_t
         needed_offset; /* respond when the high watermark (acks=1: the stable offset) reaches it */
-    const char *error_message;                               /* in the row's arena, or NULL */
-    struct wire_produce_response_record_error *record_error; /* in the row's arena */
+    const char *error_message;         /* in the append's arena, or NULL */
+    struct record_error *record_error; /* in the append's arena */
     int32_t record_errors_n;
     int32_t repeats;                      /* in a redrive: records left out by `once` */
-    struct wire_produce_outcome *outcome; /* outcomes.h; in the row's arena */
+    struct wire_produce_outcome *outcome; /* outcomes.h; in the append's arena */
     int32_t outcomes_n;
 };
+
+static inline bool part_is_redrive(const struct produce_part *part)
+{
+    return append_is_redrive(part->append->origin);
+}
 
 /* ---- produce.c: batches from arrival to the head of the queue ---- */
 
 void produce_admit(struct broker *b, struct produce_part *part, struct slice records);
-/* Like produce_admit, for batches of a backup. restore.c handles them at the head of the queue. */
-void produce_restore(struct broker *b, struct produce_part *part, struct slice records);
-/* Like produce_admit, for records that another topic has rejected. */
-void produce_quarantine(struct broker *b, struct produce_part *part, struct slice records);
+/* Like produce_admit, for a restore or a quarantine, whose batches are checked only at the head of
+ * the queue. */
+void produce_enqueue(struct broker *b, struct produce_part *part, struct slice records);
 /* The part's rejected records are now in the quarantine or, on error, cannot be stored for now. */
 void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error);
-/* Handles a node's response if it is to an ID query (once_ask.h), and then takes the frame. */
-bool produce_told(struct broker *b, int32_t node, struct buf *frame);
-void produce_untold(struct broker *b, int32_t node); /* the node's connection has closed */
 /* Appends a batch held in buf, counts it, and sets the part's offsets. */
 void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
                    const struct wire_batch *batch);
@@ -93,18 +95,14 @@ void produce_leave_pool(struct broker *b, const struct partition *p);
 
 /* ---- produce_ack.c: appended batches, until they are acknowledged ---- */
 
-/* Sets the timeout of the part's wait for other nodes. Each part of a request has its own. */
-void produce_set_time(struct broker *b, struct produce_part *part, int64_t wait_ms);
 /* Responds when needed_offset is reached. */
 void produce_wait(struct broker *b, struct produce_part *part);
 void produce_acknowledge(struct broker *b, struct partition *p); /* parts whose offset is reached */
-/* Fails a part with REQUEST_TIMED_OUT when it has waited too long for other nodes. */
-void produce_expired(struct broker *b, struct produce_part *part);
 
 /* ---- produce_response.c: outcomes, in the response and in the ledger ---- */
 
 /* Sets the outcome of a part that is no longer in any queue. If error is 0, base_offset is set.
- * The request continues if this was its last unfinished part. */
+ * The append completes if this was its last unfinished part. */
 void produce_answer(struct broker *b, struct produce_part *part, int16_t error);
 void produce_log_limit(const struct produce_part *part, const char *limit, const char *why);
 void produce_refuse(struct broker *b, struct produce_part *part, int16_t error,

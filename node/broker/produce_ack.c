@@ -26,46 +26,8 @@ static void part_acknowledge(struct broker *b, struct produce_part *part)
                    "could be acknowledged; send it again");
 }
 
-void produce_set_time(struct broker *b, struct produce_part *part, int64_t wait_ms)
-{
-    const struct deadline *first = &part->row->deadline;
-    part->until_ms = b->now_ms + wait_ms;
-    if (first->place == 0 || first->at_ms > part->until_ms)
-        row_set_deadline(b, part->row, wait_ms);
-}
-
-void produce_wait(struct broker *b, struct produce_part *part)
-{
-    struct partition *p = part->partition;
-    const struct wire_produce_request *req = part->row->request;
-    if (part_reached(part) >= part->needed_offset || part->acks == 0) {
-        part_acknowledge(b, part);
-        return;
-    }
-    /* Other nodes may never respond. The local disk always does, or the process exits. */
-    part->until_ms = INT64_MAX;
-    if (part->acks == -1 && p->replicated)
-        produce_set_time(b, part, req->timeout_ms > 0 ? req->timeout_ms : 0);
-    admit_job_free(part->job); /* its view and buffer reference are no longer needed */
-    part->job = NULL;
-    part->state = PART_APPENDED;
-    queue_insert(part->acks == -1 ? &p->ack : &p->ack_local, part);
-}
-
-static void queue_acknowledge(struct broker *b, struct produce_queue *q)
-{
-    while (q->first && q->first->needed_offset <= part_reached(q->first))
-        part_acknowledge(b, queue_pop(q));
-}
-
-void produce_acknowledge(struct broker *b, struct partition *p)
-{
-    queue_acknowledge(b, &p->ack_local);
-    queue_acknowledge(b, &p->ack);
-}
-
 /* The stored batch remains, and a retry finds it (KIP-98). */
-void produce_expired(struct broker *b, struct produce_part *part)
+static void part_expire(struct broker *b, struct produce_part *part)
 {
     struct produce_queue *q = &part->partition->ack;
     struct produce_part *before = NULL, *at = q->first;
@@ -82,4 +44,64 @@ void produce_expired(struct broker *b, struct produce_part *part)
     part->next = NULL;
     produce_refuse(b, part, WIRE_E_REQUEST_TIMED_OUT,
                    "not replicated to enough in-sync replicas within the request's timeout");
+}
+
+/* Each part has its own timeout, which starts when it is appended. Before that it waits only for
+ * this node, or for a peer call, which has a deadline of its own. */
+static void append_expire(struct broker *b, struct broker_timer *timer)
+{
+    struct append *a = OWNER_OF(timer, struct append, timer);
+    int64_t next_ms = INT64_MAX;
+    a->holds++; /* the append must outlive the loop */
+    for (struct produce_part *part = a->part; part != a->part + a->parts_n; part++) {
+        if (part->state != PART_APPENDED)
+            continue;
+        if (part->until_ms <= b->now_ms)
+            part_expire(b, part);
+        else if (part->until_ms < next_ms)
+            next_ms = part->until_ms;
+    }
+    if (next_ms < INT64_MAX)
+        broker_timer_set(b, timer, next_ms - b->now_ms);
+    append_release(b, a);
+}
+
+static void part_set_timeout(struct broker *b, struct produce_part *part)
+{
+    struct append *a = part->append;
+    int64_t wait_ms = a->timeout_ms > 0 ? a->timeout_ms : 0;
+    part->until_ms = b->now_ms + wait_ms;
+    if (broker_timer_is_set(&a->timer))
+        return; /* for an earlier part */
+    a->timer.fire = append_expire;
+    broker_timer_set(b, &a->timer, wait_ms);
+}
+
+void produce_wait(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    if (part_reached(part) >= part->needed_offset || part->acks == 0) {
+        part_acknowledge(b, part);
+        return;
+    }
+    /* Other nodes may never respond. The local disk always does, or the process exits. */
+    part->until_ms = INT64_MAX;
+    if (part->acks == -1 && p->replicated)
+        part_set_timeout(b, part);
+    admit_job_free(part->job); /* its view and buffer reference are no longer needed */
+    part->job = NULL;
+    part->state = PART_APPENDED;
+    queue_insert(part->acks == -1 ? &p->ack : &p->ack_local, part);
+}
+
+static void queue_acknowledge(struct broker *b, struct produce_queue *q)
+{
+    while (q->first && q->first->needed_offset <= part_reached(q->first))
+        part_acknowledge(b, queue_pop(q));
+}
+
+void produce_acknowledge(struct broker *b, struct partition *p)
+{
+    queue_acknowledge(b, &p->ack_local);
+    queue_acknowledge(b, &p->ack);
 }

@@ -33,17 +33,27 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         b->metrics.produce_error[error]++;
     if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
         sequence_rejected_in_transaction(b, p, &part->batch);
+    if (part->gate.question)
+        gate_leave(b, &part->gate);
     if (part->gate.id.p && !part->gate.joins && dooms(part))
         gate_doom(b, p, part);
-    if (--part->row->left == 0)
-        part->row->handler->resume(b, part->row);
+    append_release(b, part->append);
+}
+
+void append_fail(struct broker *b, struct produce_part *part, int16_t error, const char *message)
+{
+    part->error = error;
+    part->error_message = message;
+    part->state = PART_ANSWERED;
+    if (error >= 0 && error < METRIC_ERRORS)
+        b->metrics.produce_error[error]++;
+    append_release(b, part->append);
 }
 
 void produce_log_limit(const struct produce_part *part, const char *limit, const char *why)
 {
     log_limit("broker", limit, why, LOG_S("topic", part->partition->topic->name),
-              LOG_I("partition", part->partition->index),
-              LOG_S("client", part->row->header.client_id));
+              LOG_I("partition", part->partition->index), LOG_S("client", part->append->client_id));
 }
 
 void produce_refuse(struct broker *b, struct produce_part *part, int16_t error, const char *message)
@@ -54,7 +64,7 @@ void produce_refuse(struct broker *b, struct produce_part *part, int16_t error, 
     else if (message && strstr(message, WIRE_TOO_MANY_HEADERS))
         produce_log_limit(part, "headers of a record", message);
     if (message && message[0])
-        part->error_message = arena_strdup(&part->row->arena, slice_str(message));
+        part->error_message = arena_strdup(part->append->arena, slice_str(message));
     produce_answer(b, part, error);
 }
 
@@ -62,14 +72,13 @@ static struct rejection part_rejection(struct broker *b, const struct produce_pa
                                        const struct view_topic *t, int32_t partition)
 {
     struct arena *a = &b->fx->arena;
-    const struct conn *c = idmap_get(&b->conns, part->row->conn_id);
     return (struct rejection){
         .time_ms = b->time_ms,
         .topic = arena_copy(a, t->name),
         .partition = partition,
         .batch_index = -1,
-        .principal = arena_copy(a, conn_principal(c)),
-        .client_id = arena_copy(a, part->row->header.client_id),
+        .principal = arena_copy(a, part->append->principal),
+        .client_id = arena_copy(a, part->append->client_id),
         .contract_version = t->version,
         .count = 1,
     };
@@ -163,7 +172,7 @@ void produce_count_records(struct broker *b, const struct produce_part *part, in
 /* Adds one record error per kind of violation. Its batch_index holds the number of records. */
 void produce_tell_returned(struct produce_part *part)
 {
-    struct arena *a = &part->row->arena;
+    struct arena *a = part->append->arena;
     const struct admit_job *job = part->job;
     uint32_t more[VERDICT_CODE_COUNT];
     memcpy(more, job->spared_code, sizeof more);
@@ -173,20 +182,18 @@ void produce_tell_returned(struct produce_part *part)
     part->record_error =
         arena_alloc(a, (job->spared_n + VERDICT_CODE_COUNT) * sizeof *part->record_error);
     for (size_t i = 0; i < job->spared_n + VERDICT_CODE_COUNT; i++) {
-        struct wire_produce_response_record_error *o = &part->record_error[part->record_errors_n];
+        struct record_error *o = &part->record_error[part->record_errors_n];
         const struct admit_spared *s = i < job->spared_n ? &job->spared[i] : NULL;
         enum verdict_code code = s ? s->first.verdict.code : (enum verdict_code)(i - job->spared_n);
         uint32_t n = s ? s->count : more[code];
         more[code] -= n;
         if (n == 0)
             continue;
-        *o = wire_produce_response_record_error_default;
         o->batch_index = (int32_t)n;
-        o->batch_index_error_message =
-            slice_str(s ? arena_printf(a, "%s%s%s: %s", verdict_code_name(code),
-                                       s->first.verdict.path[0] ? " at " : "",
-                                       s->first.verdict.path, s->first.verdict.detail)
-                        : verdict_code_name(code));
+        o->message = slice_str(s ? arena_printf(a, "%s%s%s: %s", verdict_code_name(code),
+                                                s->first.verdict.path[0] ? " at " : "",
+                                                s->first.verdict.path, s->first.verdict.detail)
+                                 : verdict_code_name(code));
         part->record_errors_n++;
     }
 }
@@ -236,14 +243,12 @@ static bool is_streams(struct slice client_id)
  * of their own, so that they get the response's. */
 static void name_neighbours(struct produce_part *part, int32_t records_n)
 {
-    struct arena *a = &part->row->arena;
-    struct wire_produce_response_record_error *all =
-        arena_alloc(a, (size_t)records_n * sizeof *all);
-    const struct wire_produce_response_record_error *first = &part->record_error[0];
+    struct arena *a = part->append->arena;
+    struct record_error *all = arena_alloc(a, (size_t)records_n * sizeof *all);
+    const struct record_error *first = &part->record_error[0];
     for (int32_t i = 0; i < records_n; i++) {
-        all[i] = wire_produce_response_record_error_default;
         all[i].batch_index = i;
-        all[i].batch_index_error_message = SLICE_NULL;
+        all[i].message = SLICE_NULL;
     }
     for (int32_t i = 0; i < part->record_errors_n; i++) {
         if (part->record_error[i].batch_index >= records_n)
@@ -252,7 +257,7 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
     }
     part->error_message = arena_printf(
         a, "not stored, because another of the %d records in its batch is invalid: %.*s", records_n,
-        SLICE_FMT(first->batch_index_error_message));
+        SLICE_FMT(first->message));
     part->record_error = all;
     part->record_errors_n = records_n;
 }
@@ -261,7 +266,7 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n)
 {
-    struct arena *a = &part->row->arena;
+    struct arena *a = part->append->arena;
     const struct view_topic *t = part->partition->topic->view;
     int32_t records_n = part->batch.records_count;
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
@@ -273,21 +278,20 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     for (size_t i = 0; i < n; i++) {
         char text[768];
         verdict_text(&refusal[i].verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
-        part->record_error[i] = wire_produce_response_record_error_default;
         part->record_error[i].batch_index = refusal[i].batch_index;
-        part->record_error[i].batch_index_error_message = arena_copy(a, slice_str(text));
+        part->record_error[i].message = arena_copy(a, slice_str(text));
         if (t->governed || view_is_ladder(t)) /* else Kafka's rule for compacted topics */
             part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
     }
-    struct slice first = part->record_error[0].batch_index_error_message;
+    struct slice first = part->record_error[0].message;
     if (n == 1)
         part->error_message = arena_strdup(a, first);
     else
         part->error_message =
             arena_printf(a, "%zu records refused; the first: %.*s", n, SLICE_FMT(first));
-    if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->row->header.client_id))
+    if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->append->client_id))
         name_neighbours(part, records_n);
-    if (neighbours && is_streams(part->row->header.client_id)) {
+    if (neighbours && is_streams(part->append->client_id)) {
         /* Without a list, Java gives all records the response's error and message. That error must
          * not be the one that handlers skip. */
         part->error_message = arena_printf(
@@ -302,13 +306,15 @@ void produce_explain_unknown(struct broker *b, struct produce_part *part, struct
                              int32_t partition)
 {
     const struct view_topic *t = view_topic_by_name(b->view, topic);
-    if (!t || !t->deleted || view_name_ungoverned(b->view, topic))
+    if (!t || !t->deleted || view_name_ungoverned(b->view, topic)) {
+        append_fail(b, part, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, NULL);
         return;
+    }
     struct rejection j = part_rejection(b, part, t, partition);
     j.code = VERDICT_TOPIC_DELETED;
     j.detail = slice_str(verdict_cause(j.code));
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
-    part->error = WIRE_E_POLICY_VIOLATION;
-    part->error_message = arena_printf(&part->row->arena, "%s: topic %.*s was deleted",
-                                       verdict_code_name(j.code), SLICE_FMT(topic));
+    append_fail(b, part, WIRE_E_POLICY_VIOLATION,
+                arena_printf(part->append->arena, "%s: topic %.*s was deleted",
+                             verdict_code_name(j.code), SLICE_FMT(topic)));
 }

@@ -20,19 +20,18 @@ static void part_send_to_pool(struct broker *b, struct produce_part *part)
 void produce_judge(struct broker *b, struct produce_part *part)
 {
     const struct partition *p = part->partition;
-    const struct conn *c = idmap_get(&b->conns, part->row->conn_id);
     if (!part->job) {
         part->job = admit_job_new();
-        part->job->buf = buf_ref(part->row->frame);
+        part->job->buf = buf_ref(part->append->buf);
         part->job->batch = part->batch.bytes;
-        part->job->conn_id = part->row->conn_id;
+        part->job->conn_id = part->append->payer;
         snprintf(part->job->principal_text, sizeof part->job->principal_text, "%.*s",
-                 SLICE_FMT(conn_principal(c)));
+                 SLICE_FMT(part->append->principal));
         part->job->principal = slice_str(part->job->principal_text);
         snprintf(part->job->client_text, sizeof part->job->client_text, "%.*s",
-                 SLICE_FMT(part->row->header.client_id));
+                 SLICE_FMT(part->append->client_id));
         part->job->partition = p->index;
-        part->job->redrives = part->redrives != 0;
+        part->job->redrives = part_is_redrive(part);
         part->job->lists_violations = outcomes_are_wanted(part);
         part->job->away_max_bytes = quarantine_max_bytes(b);
     } else {

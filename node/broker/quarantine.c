@@ -1,16 +1,16 @@
 /* Quarantine mode. The leader of a topic's partition sends rejected records to the leader of the
- * matching quarantine partition, which may be this node, in a Produce that clients may not send.
- * That request bypasses the connection's request queue: nodes also fetch over the connection,
- * and the records may be waiting for one of those Fetch requests. */
+ * matching quarantine partition, which may be this node, in a peer call. */
 #include "broker/quarantine.h"
 #include "broker/sequence.h"
 
-#include "base/codec.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>
 
-enum { PRODUCE_VERSION = 10, REQUEST_HEAD_BYTES = 1024 /* includes the topic's name */ };
+enum {
+    HEAD_BYTES = 1024,         /* left free in the journal */
+    REQUEST_HEAD_BYTES = 2048, /* includes the topic, the principal and the transactional ID */
+};
 
 /* ---- on the topic's leader ---- */
 
@@ -36,36 +36,17 @@ bool quarantine_exists(const struct broker *b, const struct topic_row *t)
 
 size_t quarantine_max_bytes(const struct broker *b)
 {
-    size_t room = (size_t)store_room_max(b->store), request = (size_t)b->config.max_request_bytes;
-    size_t most = room < request ? room : request;
-    return most > REQUEST_HEAD_BYTES ? most - REQUEST_HEAD_BYTES : 0;
+    int64_t room = (int64_t)store_room_max(b->store) - HEAD_BYTES;
+    int64_t request = b->config.max_request_bytes - REQUEST_HEAD_BYTES;
+    int64_t most = room < request ? room : request;
+    return most > 0 ? (size_t)most : 0;
 }
 
-/* Builds the request, including its length prefix. */
-static struct buf *quarantine_request(struct broker *b, const struct produce_part *part,
-                                      struct slice topic, int32_t partition, int32_t correlation_id)
+static void quarantine_answered(struct broker *b, struct peer_call *call, int16_t error,
+                                struct slice response)
 {
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request req = wire_produce_request_default;
-    struct wire_request_header h = {.api_key = WIRE_PRODUCE,
-                                    .api_version = PRODUCE_VERSION,
-                                    .correlation_id = correlation_id,
-                                    .client_id = SLICE_LIT("writ-quarantine")};
-    p.index = partition;
-    p.records = buf_bytes(part->job->away);
-    t.name = topic;
-    t.partition_data = &p;
-    t.partition_data_n = 1;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    req.acks = part->acks == 1 ? 1 : -1;
-    req.timeout_ms = BROKER_QUARANTINE_WAIT_MS;
-    req.from_partition = part->partition->index;
-    req.from_epoch = part->partition->leader_epoch;
-    req.transactional_id = part->gate.id;
-    req.from_transaction = part->gate.id.p ? part->gate.number : -1;
-    return broker_request(b, &h, &req);
+    (void)response;
+    produce_quarantined(b, call->arg, error);
 }
 
 const char *quarantine_send(struct broker *b, struct produce_part *part)
@@ -75,85 +56,78 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
         return "the topic has no quarantine yet; try again";
     int32_t index = part->partition->index % q->view->partitions_n;
     int32_t leader = q->view->partition[index].leader;
-    const struct view_node *to = view_node_by_id(b->view, leader);
-    bool own = leader == b->config.node_id;
-    if (!own && (!to || to->replica_port <= 0))
+    if (!peer_is_reachable(b, leader))
         return "the quarantine's partition has no leader; try again";
-    b->next_away_id = b->next_away_id % INT32_MAX + 1; /* old IDs are answered before a wrap */
-    part->away_id = b->next_away_id;
-    part->away_node = leader;
+    struct wire_peer_quarantine message = {.topic = q->name,
+                                           .partition = index,
+                                           .acks = part->acks == 1 ? 1 : -1,
+                                           .from_partition = part->partition->index,
+                                           .from_epoch = part->partition->leader_epoch,
+                                           .transactional_id = part->gate.id,
+                                           .transaction = part->gate.id.p ? part->gate.number : -1,
+                                           .records = buf_bytes(part->job->away)};
+    struct bytes payload = {0};
+    int code = wire_encode_data(WIRE_DATA_peer_quarantine, 0, &message, &payload);
+    ASSERT(code == 0);
+    if (!part->away)
+        part->away = arena_alloc(part->append->arena, sizeof *part->away);
+    *part->away = (struct peer_call){.done = quarantine_answered, .arg = part};
     part->state = PART_QUARANTINING;
-    idmap_put(&b->away, part->away_id, part);
-    produce_set_time(b, part, BROKER_QUARANTINE_WAIT_MS);
-    struct buf *request = quarantine_request(b, part, q->name, index, -(int32_t)part->away_id);
-    if (own) {
-        row_begin_own(b, buf_from(request->data + 4, request->n - 4));
-        buf_unref(request);
-    } else {
-        broker_peer_send(b, to, request);
-    }
+    peer_call(b, part->away,
+              &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
+                                     .node = leader,
+                                     .principal = part->append->principal,
+                                     .timeout_ms = BROKER_QUARANTINE_WAIT_MS,
+                                     .payload = bytes_slice(&payload)});
+    bytes_free(&payload);
     return NULL;
-}
-
-static int16_t quarantine_answer(struct slice frame, struct arena *a)
-{
-    struct slice body;
-    int32_t correlation_id;
-    void *resp;
-    if (wire_decode_response_header(frame, WIRE_PRODUCE, PRODUCE_VERSION, &correlation_id, &body,
-                                    NULL) ||
-        wire_decode_response(WIRE_PRODUCE, PRODUCE_VERSION, body, a, &resp, NULL))
-        return WIRE_E_UNKNOWN_SERVER_ERROR;
-    const struct wire_produce_response *r = resp;
-    if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
-        return WIRE_E_UNKNOWN_SERVER_ERROR;
-    return r->responses[0].partition_responses[0].error_code;
-}
-
-bool quarantine_response(struct broker *b, struct buf *frame)
-{
-    int32_t correlation_id = frame->n >= 4 ? (int32_t)be32_get(frame->data) : 0;
-    if (correlation_id >= 0)
-        return false;
-    struct produce_part *part = idmap_remove(&b->away, (uint64_t) - (int64_t)correlation_id);
-    if (part) { /* otherwise the part no longer waits */
-        arena_reset(&b->replica_arena);
-        produce_quarantined(b, part, quarantine_answer(buf_bytes(frame), &b->replica_arena));
-    }
-    buf_unref(frame);
-    return true;
-}
-
-void quarantine_closed(struct broker *b, int32_t node)
-{
-    size_t at = 0;
-    struct produce_part *part;
-    while ((part = idmap_next(&b->away, &at))) {
-        if (part->away_node != node)
-            continue;
-        idmap_remove(&b->away, part->away_id);
-        produce_quarantined(b, part, WIRE_E_NETWORK_EXCEPTION);
-        at = 0; /* the map changed */
-    }
-}
-
-bool quarantine_take_own(struct broker *b)
-{
-    bool any = b->own_answers_n > 0;
-    while (b->own_answers_n > 0) {
-        struct buf *frame = b->own_answer[--b->own_answers_n];
-        bool known = quarantine_response(b, frame);
-        ASSERT(known);
-    }
-    return any;
 }
 
 /* ---- on the quarantine's leader ---- */
 
-bool quarantine_by(const struct broker *b, const struct request_row *row)
+struct quarantine_write {
+    struct append append;
+    struct peer_incoming *in;
+};
+
+static void quarantine_written(struct broker *b, struct append *a)
 {
-    const struct conn *c = row->conn_id ? idmap_get(&b->conns, row->conn_id) : NULL;
-    return !row->conn_id || (c && peer_is_node(c->node));
+    peer_reply(b, OWNER_OF(a, struct quarantine_write, append)->in, a->part->error, SLICE_NULL);
+}
+
+void quarantine_serve(struct broker *b, struct peer_incoming *in)
+{
+    void *decoded;
+    if (wire_decode_data(WIRE_DATA_peer_quarantine, 0, in->payload, &in->arena, &decoded, NULL)) {
+        peer_reply(b, in, WIRE_E_INVALID_REQUEST, SLICE_NULL);
+        return;
+    }
+    const struct wire_peer_quarantine *q = decoded;
+    struct quarantine_write *w = arena_alloc(&in->arena, sizeof *w);
+    w->in = in;
+    w->append = (struct append){.origin = APPEND_QUARANTINE,
+                                .buf = in->buf,
+                                .arena = &in->arena,
+                                .principal = in->principal,
+                                .client_id = SLICE_LIT("writ-quarantine"),
+                                .transactional_id = q->transactional_id,
+                                .acks = q->acks == 1 ? 1 : -1,
+                                .timeout_ms = in->timeout_ms,
+                                .source = {q->from_partition, q->from_epoch, q->transaction},
+                                .done = quarantine_written};
+    append_begin(&w->append, 1);
+    int16_t error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    struct topic_row *t = topic_by_name(b, q->topic);
+    bool restoring =
+        t && b->view->restore == RESTORE_BESIDE && view_topic_is_restoring(b->view, t->view);
+    struct partition *p = restoring ? NULL : partition_find(b, t, q->partition, &error);
+    if (p) {
+        append_add(b, w->append.part, p, q->records);
+    } else {
+        sequence_unled(b);
+        append_fail(b, w->append.part, error, NULL);
+    }
+    append_release(b, &w->append);
 }
 
 /* Is the sender still the leader of the topic's partition? A failed leader's request may arrive
@@ -161,37 +135,38 @@ bool quarantine_by(const struct broker *b, const struct request_row *row)
  * duplicate. */
 static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
 {
-    const struct wire_produce_request *req = part->row->request;
+    const struct append_source *source = &part->append->source;
     char room[LADDER_NAME_SIZE];
     struct ladder_name l;
     struct slice name;
-    if (req->from_epoch < 0)
+    if (source->leader_epoch < 0)
         return true;
     if (view_ladder_name(part->partition->topic->view, &l))
         name = ladder_name_of(&l, 1, room);
     else if (!quarantine_name(part->partition->topic->name, &name))
         return false;
     const struct topic_row *t = topic_by_name(b, name);
-    int32_t i = req->from_partition;
+    int32_t i = source->partition;
     return t && i >= 0 && i < t->view->partitions_n &&
-           t->view->partition[i].leader_epoch == req->from_epoch;
+           t->view->partition[i].leader_epoch == source->leader_epoch;
 }
 
 /* Rejected records belong to the transaction that sent them. */
 static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
 {
-    const struct wire_produce_request *req = part->row->request;
+    const struct append *a = part->append;
     if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
         return 0;
-    if (!req->transactional_id.p || req->from_transaction < 0)
+    if (!a->transactional_id.p || a->source.transaction < 0)
         return WIRE_E_INVALID_TXN_STATE;
     if (!part->gate.id.p)
-        part->gate = (struct txn_gate){.id = req->transactional_id,
+        part->gate = (struct txn_gate){.id = a->transactional_id,
                                        .producer_id = part->batch.producer_id,
                                        .epoch = part->batch.producer_epoch,
                                        .joins = true,
-                                       .number = req->from_transaction};
-    return gate_check(b, part->partition, part->row, &part->gate);
+                                       .number = a->source.transaction,
+                                       .answered = gate_wake_part};
+    return gate_check(b, part->partition, &part->gate);
 }
 
 /* A producer's retry after a lost response arrives here with the same sequence number. Gaps in
@@ -221,7 +196,7 @@ bool quarantine_decide(struct broker *b, struct produce_part *part)
     } else if (gate) {
         produce_refuse(b, part, gate, NULL);
     } else {
-        produce_store(b, part, part->row->frame, &part->batch);
+        produce_store(b, part, part->append->buf, &part->batch);
         produce_wait(b, part);
     }
     return true;

@@ -14,18 +14,10 @@ size_t quarantine_max_bytes(const struct broker *b); /* largest batch that can b
 /* Sends the rejected records in part->job; produce_quarantined receives the result. Returns NULL
  * if they were sent, or else the reason why not. */
 const char *quarantine_send(struct broker *b, struct produce_part *part);
-/* Handles a response from another node or this one, and takes the frame. Returns false if it
- * belongs to another request. */
-bool quarantine_response(struct broker *b, struct buf *frame);
-/* Fails the requests sent to a node whose connection has closed. */
-void quarantine_closed(struct broker *b, int32_t node);
-/* Handles the responses that this node sent to itself. Returns false if there were none. */
-bool quarantine_take_own(struct broker *b);
 
 /* ---- on the quarantine's leader ---- */
 
-/* May this request write to a quarantine? Only nodes may, and they write to no other topic. */
-bool quarantine_by(const struct broker *b, const struct request_row *row);
+peer_handler quarantine_serve;
 /* Handles the batch at the head of the queue. Returns false if it must wait for space. */
 bool quarantine_decide(struct broker *b, struct produce_part *part);
 

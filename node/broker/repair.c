@@ -7,7 +7,6 @@
 #include "broker/repair_state.h"
 #include "broker/role.h"
 
-#include "base/codec.h"
 #include "base/log.h"
 #include "log/clean.h"
 
@@ -76,8 +75,8 @@ static void work_free(struct work *work)
 
 static void work_push(struct broker *b, struct repair_work *w)
 {
-    w->work = (struct work){.id = w->survey ? WORK_SURVEY : WORK_REPAIR,
-                            .run = work_run,
+    w->work = (struct work){.run = work_run,
+                            .done = repair_worked,
                             .free = work_free,
                             .disk = b->disk,
                             .overwrites = w->repair && repair_overwrites(w->repair)};
@@ -257,13 +256,11 @@ static void job_worked(struct broker *b, struct repair_work *w)
         job_free(b->repairs);
 }
 
-bool repair_worked(struct broker *b, struct work *work)
+void repair_worked(struct broker *b, struct work *work)
 {
-    if (work->id != WORK_SURVEY && work->id != WORK_REPAIR)
-        return false;
-    (work->id == WORK_SURVEY ? survey_worked : job_worked)(b, (struct repair_work *)work);
+    struct repair_work *w = (struct repair_work *)work;
+    (w->survey ? survey_worked : job_worked)(b, w);
     wake_at(b->repairs, b->now_ms);
-    return true;
 }
 
 /* ---- running a job ---- */
@@ -301,15 +298,14 @@ static void job_continue(struct broker *b)
         return;
     struct partition *p = repair_partition(b, &job->topic, job->index);
     if (!p) {
+        peer_call_cancel(b, &job->call);
         job_free(r);
         return;
     }
-    if (job->asked_id && b->now_ms >= job->asked_until_ms)
-        gather_take(b, job, p, NULL);
     gather_continue(b, job, p);
-    if (job->asked_id)
-        wake_at(r, job->asked_until_ms);
-    else if (repair_added_bytes(job->repair))
+    if (peer_call_is_pending(&job->call))
+        return;
+    if (repair_added_bytes(job->repair))
         job_place(b, job, p);
     else
         job_end(b, p, false, false);
@@ -332,6 +328,17 @@ static void recheck(struct partition *p)
     if (d && d->marks.state != DAMAGE_FOUND &&
         (d->end - d->position <= BROKER_REPAIR_MEMORY_BYTES || !state->attempts))
         plog_suspect(p->log, d->first, d->next);
+}
+
+static void job_answered(struct broker *b, struct peer_call *call, int16_t error,
+                         struct slice payload)
+{
+    struct repair_job *job = OWNER_OF(call, struct repair_job, call);
+    struct partition *p = repair_partition(b, &job->topic, job->index);
+    struct copy_response response;
+    if (p)
+        gather_take(b, job, p, repair_peer_decode(error, payload, &response) ? &response : NULL);
+    wake_at(b->repairs, b->now_ms);
 }
 
 static void job_begin(struct broker *b, struct partition *p)
@@ -370,32 +377,10 @@ static void job_begin(struct broker *b, struct partition *p)
                                         : state->adopt_until < end ? state->adopt_until
                                                                    : end,
                                .adopts = adopts,
+                               .call = {.done = job_answered},
                                .source = -1,
                                .lacking = -1};
     state->why = "another replica is not ready to provide them";
-}
-
-bool repair_response(struct broker *b, struct buf *frame)
-{
-    struct repair_job *job = b->repairs->job;
-    if (!job || !job->asked_id || frame->n < 4 || (int32_t)be32_get(frame->data) != job->asked_id)
-        return false;
-    struct partition *p = repair_partition(b, &job->topic, job->index);
-    struct copy_response response = repair_peer_decode(b, buf_bytes(frame));
-    if (p)
-        gather_take(b, job, p, &response);
-    buf_unref(frame);
-    wake_at(b->repairs, b->now_ms);
-    return true;
-}
-
-void repair_closed(struct broker *b, int32_t node)
-{
-    struct repair_job *job = b->repairs->job;
-    if (job && job->asked_id && job->asked_node == node) {
-        job->asked_until_ms = b->now_ms;
-        wake_at(b->repairs, b->now_ms);
-    }
 }
 
 /* ---- scheduling ---- */

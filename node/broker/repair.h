@@ -15,8 +15,6 @@ bool repair_blocks(const struct partition *p, int64_t offset);
 void repair_step_all(struct broker *b);
 void repair_notice(struct broker *b); /* call after a step, whose reads may have failed */
 int64_t repair_deadline_ms(const struct broker *b);
-bool repair_worked(struct broker *b, struct work *work);   /* false: not repair work */
-bool repair_response(struct broker *b, struct buf *frame); /* true: the frame is taken */
-void repair_closed(struct broker *b, int32_t node);
+void repair_worked(struct broker *b, struct work *work);
 
 #endif

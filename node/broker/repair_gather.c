@@ -211,7 +211,6 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     /* An earlier release cannot report whether it is intact, but is still the better choice. */
     bool may_lead =
         r && (r->intact || outcome == COPY_UNSUPPORTED) && view_ids_have(v->isr, v->isr_n, node);
-    job->asked_id = 0;
     if (may_lead && (outcome == COPY_BATCHES || outcome == COPY_UNSUPPORTED))
         damage_hand_over(b, p, node);
     if (may_lead && outcome == COPY_BATCHES)
@@ -297,13 +296,12 @@ static void ask_next(struct broker *b, struct repair_job *job, struct partition 
                              .until = job->until,
                              .cleaned = plog_cleaned_offset(p->log),
                              .purged = job->plan.purged};
-    job->asked_id = repair_peer_ask(b, to, &q);
-    job->asked_until_ms = b->now_ms + BROKER_REPAIR_ANSWER_MS;
+    repair_peer_ask(b, &job->call, node, &q);
 }
 
 void gather_continue(struct broker *b, struct repair_job *job, struct partition *p)
 {
-    while (!job->asked_id && !job->gathered) {
+    while (!peer_call_is_pending(&job->call) && !job->gathered) {
         bool all_tried = job->tried >= (uint32_t)p->view->replicas_n;
         bool deleted = job->until <= plog_start_offset(p->log);
         if (repair_added_bytes(job->repair) >= BROKER_REPAIR_MEMORY_BYTES ||

@@ -5,53 +5,42 @@
 #include "base/codec.h"
 #include "log/clean.h"
 
-enum { PRODUCE_VERSION = 10, REQUEST_BYTES = 52, RESPONSE_HEAD_BYTES = 26 };
-
-static const uint64_t read_mark = UINT64_C(1) << 62; /* ORed with the row's ID to form a read ID */
+enum { REQUEST_BYTES = 52, RESPONSE_HEAD_BYTES = 26 };
 
 /* ---- the requesting replica ---- */
 
-int32_t repair_peer_ask(struct broker *b, const struct view_node *to, const struct copy_request *q)
+void repair_peer_ask(struct broker *b, struct peer_call *call, int32_t node,
+                     const struct copy_request *q)
 {
     uint8_t bytes[REQUEST_BYTES];
-    struct wire_produce_request req = wire_produce_request_default;
-    b->next_away_id = b->next_away_id % INT32_MAX + 1;
-    struct wire_request_header h = {.api_key = WIRE_PRODUCE,
-                                    .api_version = PRODUCE_VERSION,
-                                    .correlation_id = -(int32_t)b->next_away_id,
-                                    .client_id = SLICE_LIT("writ-repair")};
     memcpy(bytes, q->topic.bytes, 16);
     be32_put(bytes + 16, (uint32_t)q->partition);
     be64_put(bytes + 20, (uint64_t)q->offset);
     be64_put(bytes + 28, (uint64_t)q->until);
     be64_put(bytes + 36, (uint64_t)q->cleaned);
     be64_put(bytes + 44, (uint64_t)q->purged);
-    req.acks = 1;
-    req.copy_request = slice_of(bytes, sizeof bytes);
-    broker_peer_send(b, to, broker_request(b, &h, &req));
-    return h.correlation_id;
+    peer_call(b, call,
+              &(struct peer_request){.kind = PEER_CALL_COPY,
+                                     .node = node,
+                                     .timeout_ms = BROKER_REPAIR_ANSWER_MS,
+                                     .payload = slice_of(bytes, sizeof bytes)});
 }
 
-struct copy_response repair_peer_decode(struct broker *b, struct slice frame)
+bool repair_peer_decode(int16_t error, struct slice in, struct copy_response *out)
 {
-    struct slice body;
-    int32_t correlation_id;
-    void *resp;
-    arena_reset(&b->replica_arena);
-    if (wire_decode_response_header(frame, WIRE_PRODUCE, PRODUCE_VERSION, &correlation_id, &body,
-                                    NULL) ||
-        wire_decode_response(WIRE_PRODUCE, PRODUCE_VERSION, body, &b->replica_arena, &resp, NULL))
-        return (struct copy_response){.outcome = COPY_LATER};
-    struct slice in = ((const struct wire_produce_response *)resp)->copy_response;
-    if (in.n < RESPONSE_HEAD_BYTES || in.p[0] > COPY_LATER)
-        return (struct copy_response){.outcome = COPY_UNSUPPORTED};
-    return (struct copy_response){
+    if (error || in.n < RESPONSE_HEAD_BYTES || in.p[0] > COPY_LATER) {
+        bool garbled = error == WIRE_E_CORRUPT_MESSAGE;
+        *out = (struct copy_response){.outcome = garbled ? COPY_LATER : COPY_UNSUPPORTED};
+        return !error || garbled || error == WIRE_E_UNSUPPORTED_VERSION;
+    }
+    *out = (struct copy_response){
         .outcome = (enum copy_outcome)in.p[0],
         .intact = in.p[1],
         .next = (int64_t)be64_get(in.p + 2),
         .cleaned = (int64_t)be64_get(in.p + 10),
         .purged = (int64_t)be64_get(in.p + 18),
         .batches = slice_of(in.p + RESPONSE_HEAD_BYTES, in.n - RESPONSE_HEAD_BYTES)};
+    return true;
 }
 
 /* ---- the responding replica ---- */
@@ -62,9 +51,8 @@ struct copying {
     struct bytes out;
 };
 
-static struct copying copying_of(const struct broker *b, const struct request_row *row)
+static struct copying copying_of(const struct broker *b, struct slice in)
 {
-    struct slice in = ((const struct wire_produce_request *)row->request)->copy_request;
     struct copying c = {0};
     if (in.n < REQUEST_BYTES || !b->view)
         return c;
@@ -121,10 +109,9 @@ static enum copy_outcome outcome_at(const struct copying *c, int64_t *next)
     return plog_is_suspect(log, c->q.offset) ? COPY_LATER : COPY_BATCHES;
 }
 
-static void respond(struct broker *b, struct request_row *row)
+static void respond(struct broker *b, struct peer_incoming *in)
 {
-    struct wire_produce_response resp = wire_produce_response_default;
-    struct copying c = copying_of(b, row);
+    struct copying c = copying_of(b, in->payload);
     int64_t next = 0;
     enum copy_outcome outcome = outcome_at(&c, &next);
     bytes_add_be16(&c.out, 0);
@@ -140,35 +127,35 @@ static void respond(struct broker *b, struct request_row *row)
     }
     c.out.p[0] = (uint8_t)outcome;
     c.out.p[1] = c.p && !c.p->incomplete && !plog_has_damage(c.p->log);
-    resp.copy_response = bytes_slice(&c.out);
-    row_answer_aside(b, row, &resp);
+    peer_reply(b, in, 0, bytes_slice(&c.out));
     bytes_free(&c.out);
 }
 
-void repair_peer_serve(struct broker *b, struct request_row *row)
+/* A request that waits for its range to be read into memory. */
+struct copy_read {
+    struct broker_read read;
+    struct peer_incoming *in;
+};
+
+static void copy_read_done(struct broker *b, struct broker_read *read, int status)
 {
-    struct copying c = copying_of(b, row);
+    (void)status; /* the scan meets the same error */
+    respond(b, OWNER_OF(read, struct copy_read, read)->in);
+}
+
+void repair_peer_serve(struct broker *b, struct peer_incoming *in)
+{
+    struct copying c = copying_of(b, in->payload);
     struct plog_range range;
     int64_t next;
     if (outcome_at(&c, &next) != COPY_BATCHES ||
         plog_read(b->store, c.p->log, c.q.offset, BROKER_REPAIR_COPY_BYTES, INT64_MAX, &range,
                   NULL) ||
         range.verified) {
-        respond(b, row);
+        respond(b, in);
         return;
     }
-    struct effect *e = broker_effect(b, EFFECT_READ);
-    e->read_id = read_mark | row->id;
-    e->read_first = true;
-    e->range = range;
-}
-
-bool repair_peer_read_done(struct broker *b, uint64_t id)
-{
-    if (!(id & read_mark))
-        return false;
-    struct request_row *row = row_by_id(b, id & ~read_mark);
-    if (row)
-        respond(b, row);
-    return true;
+    struct copy_read *wait = arena_alloc(&in->arena, sizeof *wait);
+    *wait = (struct copy_read){.read = {.done = copy_read_done}, .in = in};
+    broker_read_begin(b, &wait->read, &range)->read_first = true;
 }

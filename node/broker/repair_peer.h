@@ -1,10 +1,9 @@
 /* One replica asks another for its copy of some offsets. Any replica responds, whatever its role.
- * The request is a Produce without topics, so a node of an earlier release responds with nothing.
  */
 #ifndef BROKER_REPAIR_PEER_H
 #define BROKER_REPAIR_PEER_H
 
-#include "broker/conn.h"
+#include "broker/state.h"
 
 struct copy_request {
     struct topic_id topic;
@@ -29,12 +28,12 @@ struct copy_response {
     struct slice batches;
 };
 
-/* Sends the request, and returns its correlation ID. */
-int32_t repair_peer_ask(struct broker *b, const struct view_node *to, const struct copy_request *q);
-/* The result borrows from the frame. */
-struct copy_response repair_peer_decode(struct broker *b, struct slice frame);
+void repair_peer_ask(struct broker *b, struct peer_call *call, int32_t node,
+                     const struct copy_request *q);
+/* Decodes the call's result, borrowing from the payload. Returns false if the node did not
+ * respond. */
+bool repair_peer_decode(int16_t error, struct slice payload, struct copy_response *out);
 
-void repair_peer_serve(struct broker *b, struct request_row *row);
-bool repair_peer_read_done(struct broker *b, uint64_t id); /* false: not a repair read */
+peer_handler repair_peer_serve;
 
 #endif

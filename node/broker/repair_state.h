@@ -6,8 +6,6 @@
 #include "broker/repair_peer.h"
 #include "log/repair.h"
 
-enum damage_work { WORK_SURVEY = 1, WORK_REPAIR, WORK_SCRUB }; /* work.id; compaction's is 0 */
-
 /* Ascending ranges of offsets, for a message. Only the first few are kept. */
 enum { OFFSET_LIST_MAX = 8, OFFSET_LIST_TEXT = 400 };
 struct offset_list {
@@ -42,8 +40,8 @@ struct repair_job {
     bool gap_busy;                   /* a replica responded that it is not ready */
     int32_t silent[REPLICA_SET_MAX]; /* nodes that are not asked again in this attempt */
     int32_t silent_n;
-    int32_t asked_node, asked_id; /* asked_id 0: no request is under way */
-    int64_t asked_until_ms;
+    int32_t asked_node;
+    struct peer_call call;   /* to asked_node */
     int32_t source, lacking; /* node IDs or -1; `lacking` is in sync without the offsets */
 
     struct repair_gap *gap; /* owned */

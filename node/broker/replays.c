@@ -140,7 +140,7 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
         struct txn_replay_key key = replay_key(p, s);
         int64_t seen = -1;
         /* One that comes back is late, and may lie in the quarantine twice. */
-        int64_t from_ms = part->redrives ? b->early_ms : s->iat_ms;
+        int64_t from_ms = part_is_redrive(part) ? b->early_ms : s->iat_ms;
         int64_t expires_ms = from_ms + p->replay_window_ms;
         partition_signed(part->partition, expires_ms);
         enum txn_replay_answer answer = txn_replay_insert(b->replay, &key, base + (int64_t)i,
@@ -268,7 +268,7 @@ enum replay_result replays_check(struct broker *b, struct produce_part *part)
         return REPLAY_NONE;
     if (b->early_ms < part->partition->replay_blind_until_ms)
         return REPLAY_FULL;
-    int64_t *offset = arena_alloc(&part->row->arena, job->signatures_n * sizeof *offset);
+    int64_t *offset = arena_alloc(part->append->arena, job->signatures_n * sizeof *offset);
     struct replay_found f = replay_insert_all(b, part, offset);
     if (!f.full && f.seen == 0 && f.too_old == 0)
         return REPLAY_NONE;

@@ -421,9 +421,11 @@ static void check_partition(const struct broker *b, const struct partition *p)
         ASSERT(part->partition == p);
         ASSERT(part->state == PART_JUDGING || part->state == PART_JUDGED ||
                part->state == PART_WAIT_POOL ||
-               (part->state == PART_QUARANTINING && part == p->admission.first));
+               ((part->state == PART_QUARANTINING || part->state == PART_ASKING) &&
+                part == p->admission.first));
         ASSERT((part->state == PART_QUARANTINING) ==
-               (idmap_get(&b->away, part->away_id) == part || once_ask_waits(part)));
+               (part->away && peer_call_is_pending(part->away)));
+        ASSERT((part->state == PART_ASKING) == once_ask_waits(part));
         ASSERT((part->state == PART_JUDGING) == (idmap_get(&b->judging, part->job_id) == part));
     }
     for (const struct produce_part *part = p->ack.first; part; part = part->next) {
@@ -439,7 +441,7 @@ static void check_partition(const struct broker *b, const struct partition *p)
     for (const struct fetch_part *part = p->waiters; part; part = part->next) {
         ASSERT(part->waiting && part->partition == p);
         ASSERT(!part->next || part->next->prev == part);
-        ASSERT(part->row->deadline.place != 0); /* nobody waits for ever */
+        ASSERT(broker_timer_is_set(&part->work->timer)); /* nobody waits for ever */
     }
 }
 
@@ -460,6 +462,7 @@ void broker_check_invariants(const struct broker *b)
     ASSERT(b->judging.n <= BROKER_JUDGING_MAX);
     ASSERT(!b->pool_first || b->judging.n == BROKER_JUDGING_MAX);
     ASSERT(!b->dirty && !b->changed && b->ops.n == 0);
+    peer_calls_check_invariants(b);
     groups_check_invariants(b);
     txn_replay_check_invariants(b->replay);
     store_check_invariants(b->store);

@@ -1,8 +1,8 @@
-/* Restores a backup. While the catalogue shows a restore in progress (view.h), an operator's
- * Produce writes batches as they were stored, with their original offsets and timestamps. They
- * were validated when first produced and are not validated again, since their signatures would
- * have expired. The replay memory is still filled, so that a record from the last few minutes is
- * not accepted twice.
+/* Restores a backup. While the catalogue shows a restore in progress (view.h), an append of
+ * origin APPEND_RESTORE writes batches as they were stored, with their original offsets and
+ * timestamps. They were validated when first produced and are not validated again, since their
+ * signatures would have expired. The replay memory is still filled, so that a record from the last
+ * few minutes is not accepted twice.
  *
  * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
  * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
@@ -19,29 +19,6 @@
 #include "base/log.h"
 
 #include <stdio.h>
-
-bool restore_by(const struct broker *b, const struct request_row *row)
-{
-    return b->view->restore != RESTORE_NONE && row->conn && row->conn->administers;
-}
-
-bool restore_hides(const struct broker *b, const struct request_row *row,
-                   const struct view_topic *t)
-{
-    /* A Produce with acks=0 has only the connection's ID. The node's own requests have none. */
-    return view_topic_is_restoring(b->view, t) && row->conn_id != 0 &&
-           (!row->conn || (row->conn->node == PEER_CLIENT && !row->conn->administers));
-}
-
-struct partition *restore_find_partition(const struct broker *b, const struct request_row *row,
-                                         struct topic_row *t, int32_t index, int16_t *error)
-{
-    struct partition *p = partition_find(b, t, index, error);
-    if (!p || b->view->restore != RESTORE_BESIDE || !restore_hides(b, row, t->view))
-        return p;
-    *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-    return NULL;
-}
 
 /* Are these complete batches without gaps? *end is the offset after the last one. */
 static bool check_run(struct slice records, int64_t *first, int64_t *end, struct err *why)
@@ -108,7 +85,7 @@ static void append_run(struct broker *b, struct produce_part *part)
         int code = wire_batch_parse(left, &batch, NULL);
         ASSERT(code == 0); /* check_run has parsed it */
         struct store_batch in = {
-            .buf = part->row->frame,
+            .buf = part->append->buf,
             .bytes = batch.bytes,
             .records_n = wire_batch_offsets(&batch),
             .max_timestamp_ms = batch.max_timestamp,

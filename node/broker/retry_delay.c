@@ -40,10 +40,9 @@ static int64_t first_waiting(const struct broker *b, struct partition *p)
     return offset;
 }
 
-int64_t ladder_bound(const struct broker *b, struct partition *p, const struct conn *c,
-                     int64_t bound)
+int64_t ladder_bound(const struct broker *b, struct partition *p, bool skips_delay, int64_t bound)
 {
-    if (!view_is_rung(p->topic->view) || (c && (c->by_api || c->node != PEER_CLIENT)))
+    if (!view_is_rung(p->topic->view) || skips_delay)
         return bound;
     int64_t waiting = first_waiting(b, p);
     return waiting < bound ? waiting : bound;

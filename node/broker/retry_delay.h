@@ -4,13 +4,11 @@
 #ifndef BROKER_RETRY_DELAY_H
 #define BROKER_RETRY_DELAY_H
 
-#include "broker/conn.h"
 #include "broker/partition.h"
 
 /* Returns `bound`, or the first offset below it that is not yet due. Operators, who inspect and
- * back up records, see all of them. */
-int64_t ladder_bound(const struct broker *b, struct partition *p, const struct conn *c,
-                     int64_t bound);
+ * back up records, see all of them (`skips_delay`). */
+int64_t ladder_bound(const struct broker *b, struct partition *p, bool skips_delay, int64_t bound);
 /* Call after ladder_bound. Returns the milliseconds until that record is due, or INT64_MAX if
  * none is waiting. */
 int64_t ladder_due_in_ms(const struct broker *b, const struct partition *p);

@@ -104,19 +104,17 @@ void scrub_step(struct broker *b)
         return;
     struct scrub_work *w = MEM_NEW(struct scrub_work);
     *w = (struct scrub_work){
-        .work = {.id = WORK_SCRUB, .run = work_run, .free = work_free, .disk = b->disk},
+        .work = {.run = work_run, .done = scrub_worked, .free = work_free, .disk = b->disk},
         .kind = kind,
         .piece = piece};
     s->busy = true;
     broker_effect(b, EFFECT_WORK)->work = &w->work;
 }
 
-bool scrub_worked(struct broker *b, struct work *work)
+void scrub_worked(struct broker *b, struct work *work)
 {
     struct scrubber *s = b->scrubber;
     struct scrub_work *w = (struct scrub_work *)work;
-    if (work->id != WORK_SCRUB)
-        return false;
     uint64_t bytes = store_scrub_stepped(b->store, s->pass[w->kind], w->piece);
     s->read_bytes += bytes;
     s->busy = false;
@@ -126,7 +124,6 @@ bool scrub_worked(struct broker *b, struct work *work)
                      (int64_t)((double)bytes * 1e6 / (double)b->config.scrub_bytes);
     }
     work_free(work);
-    return true;
 }
 
 int64_t scrub_deadline_ms(const struct broker *b)

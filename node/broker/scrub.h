@@ -28,7 +28,7 @@ struct scrubber *scrubber_new(const struct broker_config *config, int64_t now_ms
 void scrubber_free(struct scrubber *s);
 void scrub_request(struct broker *b, const struct topic_id *topic); /* NULL: all */
 void scrub_step(struct broker *b);
-bool scrub_worked(struct broker *b, struct work *work); /* false: not scrub work */
+void scrub_worked(struct broker *b, struct work *work);
 int64_t scrub_deadline_ms(const struct broker *b);
 
 #endif

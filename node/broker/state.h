@@ -20,6 +20,8 @@
 #include "broker/limits.h"
 #include "broker/metrics.h"
 #include "broker/once_state.h"
+#include "broker/peer_call.h"
+#include "broker/pending.h"
 #include "group/group.h"
 #include "quota/quota.h"
 #include "replica/follower.h"
@@ -39,6 +41,7 @@ struct broker;
 struct catalogue_wait;
 struct cleaner;
 struct coordinator;
+struct fetch_work;
 struct fetcher;
 struct isr_wish;
 struct logins;
@@ -91,9 +94,16 @@ struct broker {
     struct disk_ops ops;       /* scratch */
     struct bytes out;          /* scratch: the response being encoded */
     struct partition *changed; /* partition_note; empty between steps, as is: */
-    struct request_row *dirty; /* fetches to look at again */
+    struct fetch_work *dirty;  /* reads to look at again */
     int64_t second_at_ms;      /* what is done once a second */
     bool second_wakes;
+
+    /* Pending work. */
+    struct deadlines timers; /* of struct broker_timer */
+    struct idmap reads;      /* read id -> struct broker_read */
+    uint64_t next_read_id;
+    struct broker_read times_read; /* for store_times_next */
+    struct peer_calls peers;
 
     /* This node among others. */
     uint64_t broker_epoch;                    /* 0: nobody else could tell */
@@ -122,8 +132,6 @@ struct broker {
     struct idmap catalogue;            /* request id -> struct catalogue_wait */
     struct catalogue_wait *view_waits; /* answered, waiting for the view */
     uint64_t next_catalogue_id;
-    struct idmap reads; /* read id -> struct fetch_part */
-    uint64_t next_read_id;
     size_t sessions_n, sessions_bytes; /* fetch sessions of consumers */
 
     /* Topics and partitions. */
@@ -139,10 +147,6 @@ struct broker {
     struct idmap judging;                        /* job id -> struct produce_part */
     struct produce_part *pool_first, *pool_last; /* wait for room in the pool */
     uint64_t next_job_id;
-    struct idmap away;       /* id -> struct produce_part: refused records on their way */
-    uint64_t next_away_id;   /* 31 bits */
-    struct buf **own_answer; /* owned: of this node to itself, until the step looks at them */
-    size_t own_answers_n, own_answers_cap;
     struct admit_scratch *scratch; /* broker_scratch */
     struct txn_replay *replay;     /* owned; one for all partitions */
     uint64_t next_replay_id;
@@ -183,6 +187,8 @@ struct broker {
 };
 
 struct effect *broker_effect(struct broker *b, enum effect_kind kind); /* appended, zeroed */
+/* Completes the frame begun in b->out with `tail`, and sets its length prefix. */
+struct buf *broker_frame(struct broker *b, struct slice tail);
 /* A request of this node's own, with its length. */
 struct buf *broker_request(struct broker *b, const struct wire_request_header *h, const void *body);
 /* Such a one, which is taken, to the replica port of another node. */

@@ -3,8 +3,6 @@
 #include "broker/txn_markers.h"
 #include "broker/txn_shard.h"
 
-enum { POST_VERSION = 1 /* of WriteTxnMarkers */ };
-
 int16_t transactions_find(struct broker *b, struct slice id, struct coordinator **out)
 {
     int16_t error = groups_find(b, id, false, out);
@@ -35,7 +33,7 @@ static void coordinator_hear(struct broker *b, struct coordinator *c,
     coordinator_mark(b, c);
 }
 
-void transactions_hear(struct broker *b, const struct wire_txn_post *post)
+static void transactions_hear(struct broker *b, const struct wire_txn_post *post)
 {
     struct coordinator *c;
     if (post->kind == TXN_PERMIT) {
@@ -55,6 +53,17 @@ void transactions_hear(struct broker *b, const struct wire_txn_post *post)
     }
 }
 
+void transactions_serve(struct broker *b, struct peer_incoming *in)
+{
+    void *decoded;
+    int code =
+        wire_decode_data(WIRE_DATA_peer_txn_posts, 0, in->payload, &in->arena, &decoded, NULL);
+    const struct wire_peer_txn_posts *all = code ? &wire_peer_txn_posts_default : decoded;
+    for (int32_t i = 0; i < all->posts_n; i++)
+        transactions_hear(b, &all->posts[i]);
+    peer_reply(b, in, code ? WIRE_E_INVALID_REQUEST : 0, SLICE_NULL);
+}
+
 /* ---- outgoing messages ---- */
 
 /* Returns the destination node according to this node's view, or -1 if there is none. */
@@ -72,15 +81,13 @@ static int32_t post_node(const struct broker *b, const struct wire_txn_post *pos
 
 static void posts_send(struct broker *b, int32_t node, struct wire_txn_post *post, size_t n)
 {
-    const struct view_node *to = view_node_by_id(b->view, node);
-    struct wire_write_txn_markers_request req = wire_write_txn_markers_request_default;
-    struct wire_request_header h = {
-        .api_key = WIRE_WRITE_TXN_MARKERS, .api_version = POST_VERSION, .client_id = SLICE_LIT("")};
-    if (!to || to->replica_port <= 0)
-        return;
-    req.posts = post;
-    req.posts_n = (int32_t)n;
-    broker_peer_send(b, to, broker_request(b, &h, &req));
+    struct wire_peer_txn_posts all = {.posts = post, .posts_n = (int32_t)n};
+    struct bytes *payload = &b->txn->payload;
+    bytes_clear(payload);
+    int code = wire_encode_data(WIRE_DATA_peer_txn_posts, 0, &all, payload);
+    ASSERT(code == 0);
+    peer_send(b, &(struct peer_request){
+                     .kind = PEER_CALL_TXN_POSTS, .node = node, .payload = bytes_slice(payload)});
 }
 
 /* Sends one frame to each node, preserving message order. Overwrites node[]. */
@@ -177,6 +184,7 @@ void transactions_free(struct broker *b)
     markers_free_all(b);
     txn_out_free(&t->out);
     txn_out_free(&t->taken);
+    bytes_free(&t->payload);
     mem_free(t);
 }
 

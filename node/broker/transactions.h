@@ -9,7 +9,7 @@
 /* Finds the serving coordinator of this transactional ID. Returns Kafka's error, as groups_find
  * does. */
 int16_t transactions_find(struct broker *b, struct slice id, struct coordinator **out);
-void transactions_hear(struct broker *b, const struct wire_txn_post *post);
+peer_handler transactions_serve;
 void transactions_tick(struct broker *b);
 bool transactions_step(struct broker *b); /* false: there was nothing to do */
 int64_t transactions_deadline_ms(const struct broker *b);

@@ -5,32 +5,29 @@
 #include "base/log.h"
 
 /* A request to a coordinator, resent until it gets a response or times out. */
-struct question {
+struct gate_question {
     struct deadline due;
     struct wire_txn_post post;
-    uint64_t row_id;           /* the row that owns gate and part */
-    struct txn_gate *gate;     /* borrowed */
-    struct produce_part *part; /* borrowed; only for TXN_DOOM */
+    struct txn_gate *gate; /* borrowed */
     int64_t until_ms;
 };
 
-static void question_again(struct broker *b, struct question *q, int64_t wait_ms)
+static void question_again(struct broker *b, struct gate_question *q, int64_t wait_ms)
 {
     deadlines_remove(&b->txn->questions_due, &q->due);
     deadlines_add(&b->txn->questions_due, &q->due, b->now_ms + wait_ms);
 }
 
-static void question_say(struct broker *b, struct question *q)
+static void question_say(struct broker *b, struct gate_question *q)
 {
     txn_out_post(&b->txn->out, &q->post);
     question_again(b, q, BROKER_TXN_ASK_AGAIN_MS);
 }
 
-static struct question *question_new(struct broker *b, const struct partition *p,
-                                     const struct request_row *row, struct txn_gate *g,
-                                     enum txn_post_kind kind)
+static void question_new(struct broker *b, const struct partition *p, struct txn_gate *g,
+                         enum txn_post_kind kind)
 {
-    struct question *q = MEM_NEW(struct question);
+    struct gate_question *q = MEM_NEW(struct gate_question);
     q->post = wire_txn_post_default;
     q->post.kind = (int8_t)kind;
     q->post.transactional_id = g->id;
@@ -40,46 +37,36 @@ static struct question *question_new(struct broker *b, const struct partition *p
     q->post.producer_epoch = g->epoch;
     q->post.number = g->number;
     q->post.question = (int64_t)++b->txn->next_question;
-    q->row_id = row->id;
     q->gate = g;
+    g->question = q;
     q->until_ms = b->now_ms + BROKER_TXN_ASK_MS;
     idmap_put(&b->txn->questions, b->txn->next_question, q);
     b->txn->asked++;
     question_say(b, q);
-    return q;
 }
 
-static void doom_end(struct produce_part *part, int16_t error)
+void gate_leave(struct broker *b, struct txn_gate *g)
 {
-    if (error != WIRE_E_COORDINATOR_NOT_AVAILABLE)
-        return; /* with any other result, the transaction cannot commit */
-    part->error = WIRE_E_NOT_ENOUGH_REPLICAS;
-    part->error_message = "the transaction's coordinator does not respond; try again";
-    part->record_errors_n = 0;
-}
-
-static void question_end(struct broker *b, struct question *q, int16_t error)
-{
-    struct request_row *row = row_by_id(b, q->row_id);
-    struct partition *p = txn_led(b, &q->post);
-    struct question was = *q;
+    struct gate_question *q = g->question;
+    if (!q)
+        return;
     idmap_remove(&b->txn->questions, (uint64_t)q->post.question);
     deadlines_remove(&b->txn->questions_due, &q->due);
     mem_free(q);
-    if (!row || row->state != ROW_ACTIVE)
-        return;
-    if (was.part) {
-        doom_end(was.part, error);
-        if (--row->left == 0)
-            row->handler->resume(b, row);
-        return;
-    }
-    was.gate->asking = false;
-    was.gate->error = error;
-    if (row->header.api_key != WIRE_PRODUCE)
-        row->handler->resume(b, row);
-    else if (p)
-        partition_note(b, p, CHANGED_PERMIT);
+    g->question = NULL;
+}
+
+static void question_end(struct broker *b, struct gate_question *q, int16_t error)
+{
+    struct txn_gate *g = q->gate;
+    gate_leave(b, g);
+    g->error = error;
+    g->answered(b, g);
+}
+
+void gate_wake_part(struct broker *b, struct txn_gate *g)
+{
+    partition_note(b, OWNER_OF(g, struct produce_part, gate)->partition, CHANGED_HEAD);
 }
 
 /* Returns TXN_WAIT if the partition's own state is not enough to decide. */
@@ -103,22 +90,33 @@ static int16_t gate_look(const struct broker *b, const struct partition *p, stru
     return g->number >= 0 && last.number >= g->number ? WIRE_E_INVALID_TXN_STATE : TXN_WAIT;
 }
 
-int16_t gate_check(struct broker *b, struct partition *p, struct request_row *row,
-                   struct txn_gate *g)
+int16_t gate_check(struct broker *b, struct partition *p, struct txn_gate *g)
 {
     int16_t found = gate_look(b, p, g);
     if (found != TXN_WAIT || g->error)
         return found != TXN_WAIT ? found : g->error;
-    if (!g->asking)
-        question_new(b, p, row, g, g->joins ? TXN_JOIN : TXN_ASK);
-    g->asking = true;
+    if (!g->question)
+        question_new(b, p, g, g->joins ? TXN_JOIN : TXN_ASK);
     return TXN_WAIT;
+}
+
+static void doom_answered(struct broker *b, struct txn_gate *g)
+{
+    struct produce_part *part = OWNER_OF(g, struct produce_part, gate);
+    /* With any other result, the transaction cannot commit. */
+    if (g->error == WIRE_E_COORDINATOR_NOT_AVAILABLE) {
+        part->error = WIRE_E_NOT_ENOUGH_REPLICAS;
+        part->error_message = "the transaction's coordinator does not respond; try again";
+        part->record_errors_n = 0;
+    }
+    append_release(b, part->append);
 }
 
 void gate_doom(struct broker *b, struct partition *p, struct produce_part *part)
 {
-    part->row->left++;
-    question_new(b, p, part->row, &part->gate, TXN_DOOM)->part = part;
+    part->append->holds++;
+    part->gate.answered = doom_answered;
+    question_new(b, p, &part->gate, TXN_DOOM);
 }
 
 static bool passes_soon(int16_t error)
@@ -130,7 +128,7 @@ static bool passes_soon(int16_t error)
 void gate_hear(struct broker *b, const struct wire_txn_post *post)
 {
     struct partition *p = txn_led(b, post);
-    struct question *q =
+    struct gate_question *q =
         post->question ? idmap_get(&b->txn->questions, (uint64_t)post->question) : NULL;
     int16_t error = post->error_code;
     if (p && !error && post->leader_epoch == p->leader_epoch) {
@@ -139,16 +137,13 @@ void gate_hear(struct broker *b, const struct wire_txn_post *post)
                                     hash_bytes(post->transactional_id, b->config.seed)};
         txn_outcomes_permit(partition_outcomes(b, p), post->producer_id, &permit, b->now_ms);
         if (p->admission.first)
-            partition_note(b, p, CHANGED_PERMIT);
+            partition_note(b, p, CHANGED_HEAD);
     }
     if (!q)
         return;
-    if (!row_by_id(b, q->row_id)) {
-        question_end(b, q, 0);
-        return;
-    }
     /* A permit is not usable yet if the coordinator's view or a marker is lagging. */
-    if (passes_soon(error) || (!error && !q->part && p && gate_look(b, p, q->gate) == TXN_WAIT))
+    if (passes_soon(error) ||
+        (!error && q->post.kind != TXN_DOOM && p && gate_look(b, p, q->gate) == TXN_WAIT))
         question_again(b, q, BROKER_TXN_ASK_SOON_MS);
     else
         question_end(b, q, error);
@@ -158,8 +153,8 @@ void gate_tick(struct broker *b)
 {
     struct deadline *d;
     while ((d = deadlines_pop(&b->txn->questions_due, b->now_ms))) {
-        struct question *q = (struct question *)d;
-        if (b->now_ms >= q->until_ms || !row_by_id(b, q->row_id))
+        struct gate_question *q = (struct gate_question *)d;
+        if (b->now_ms >= q->until_ms)
             question_end(b, q, WIRE_E_COORDINATOR_NOT_AVAILABLE);
         else
             question_say(b, q);
@@ -169,7 +164,7 @@ void gate_tick(struct broker *b)
 void gate_free_all(struct broker *b)
 {
     size_t at = 0;
-    struct question *q;
+    struct gate_question *q;
     while ((q = idmap_next(&b->txn->questions, &at)))
         mem_free(q);
     idmap_free(&b->txn->questions);

@@ -4,29 +4,31 @@
 #ifndef BROKER_TXN_GATE_H
 #define BROKER_TXN_GATE_H
 
-#include "broker/conn.h"
 #include "broker/txn_state.h"
 
+struct gate_question;
 struct produce_part;
 
-/* State for one batch or offset commit, in its row's arena. */
+/* State for one batch or offset commit, in its owner's memory. */
 struct txn_gate {
     struct slice id; /* transactional ID; NULL: not in a transaction */
     int64_t producer_id;
     int16_t epoch;
-    bool joins;     /* a quarantine, which adds itself to the transaction */
-    int64_t number; /* the transaction's number, fixed once known; -1: unknown */
-    bool asking;
-    int16_t error; /* the coordinator's response */
+    bool joins;                     /* a quarantine, which adds itself to the transaction */
+    int64_t number;                 /* the transaction's number, fixed once known; -1: unknown */
+    struct gate_question *question; /* pending; NULL: none */
+    int16_t error;                  /* the coordinator's response */
+    void (*answered)(struct broker *b, struct txn_gate *g);
 };
 
-/* Returns 0 if the write may be stored now. On TXN_WAIT, call again when the partition reports
- * CHANGED_PERMIT or, for requests other than Produce, when the row is resumed. On
- * COORDINATOR_NOT_AVAILABLE, the client must retry. Any other error is the reason for a
- * rejection. */
-int16_t gate_check(struct broker *b, struct partition *p, struct request_row *row,
-                   struct txn_gate *g);
-/* Call when the part is permanently rejected. Its row waits until the transaction can no longer
+/* Returns 0 if the write may be stored now. On TXN_WAIT, call again after `answered`, or when the
+ * partition reports CHANGED_HEAD. On COORDINATOR_NOT_AVAILABLE, the client must retry. Any other
+ * error is the reason for a rejection. */
+int16_t gate_check(struct broker *b, struct partition *p, struct txn_gate *g);
+void gate_leave(struct broker *b, struct txn_gate *g); /* call before the gate is freed */
+/* The `answered` function for the gate of a produce_part. */
+void gate_wake_part(struct broker *b, struct txn_gate *g);
+/* Call when the part is permanently rejected. Its append waits until the transaction can no longer
  * commit. */
 void gate_doom(struct broker *b, struct partition *p, struct produce_part *part);
 void gate_hear(struct broker *b, const struct wire_txn_post *post); /* TXN_PERMIT */

@@ -36,7 +36,7 @@ bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
         if (p->coordinator)
             p->coordinator->since_rewrite_bytes += batch.n;
         if (p->admission.first)
-            partition_note(b, p, CHANGED_PERMIT);
+            partition_note(b, p, CHANGED_HEAD);
     }
     m->index = SLICE_NULL;
     bytes_free(&index);

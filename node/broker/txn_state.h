@@ -11,6 +11,7 @@ struct marker_wait;
 struct transactions {
     struct txn_out out;   /* sent before the step ends */
     struct txn_out taken; /* the messages being sent */
+    struct bytes payload; /* scratch: those for one node, encoded */
     struct idmap questions;
     struct deadlines questions_due;
     uint64_t next_question;

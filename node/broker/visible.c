@@ -3,8 +3,9 @@
 #include "broker/retry_delay.h"
 #include "broker/stable.h"
 
-int64_t visible_offset(const struct broker *b, const struct conn *c, struct partition *p,
+int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
                        bool committed)
 {
-    return ladder_bound(b, p, c, committed ? partition_stable_offset(p) : p->high_watermark);
+    return ladder_bound(b, p, skips_delay,
+                        committed ? partition_stable_offset(p) : p->high_watermark);
 }

@@ -2,14 +2,13 @@
 #ifndef BROKER_VISIBLE_H
 #define BROKER_VISIBLE_H
 
-#include "broker/conn.h"
 #include "broker/partition.h"
 
 /* Fetch and ListOffsets show consumers only the records below this offset. `committed` means
  * isolation.level=read_committed. When the offset rises, CHANGED_WATERMARK or CHANGED_START must
  * be noted, which wakes waiting fetches. In a retry topic it also rises with time, so fetches
  * wait no longer than ladder_due_in_ms. */
-int64_t visible_offset(const struct broker *b, const struct conn *c, struct partition *p,
+int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
                        bool committed);
 
 #endif

@@ -37,7 +37,7 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
         deletes_moved(b, p);
     if ((p->once || p->keys) && change & CHANGED_LOG)
         once_memory_moved(b, p);
-    if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_PERMIT))
+    if (p->lead && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_HEAD))
         produce_moved(b, p);
     if (p->lead && p->outcomes && change & CHANGED_WATERMARK)
         b->txn->markers_moved = true;

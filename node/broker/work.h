@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct broker;
 struct disk;
 
 /* Embedded as the first member of the requester's struct. Pure: `run` touches only that struct. */
@@ -17,7 +18,8 @@ struct work {
     bool overwrites;   /* writes into the middle of a file; else only appends */
     struct work *next; /* for the shell's use */
     void (*run)(struct work *w);
-    void (*free)(struct work *w); /* called when the result is no longer wanted */
+    void (*done)(struct broker *b, struct work *w); /* in a step; takes ownership of the work */
+    void (*free)(struct work *w);                   /* called when the result is no longer wanted */
 };
 
 #endif

@@ -3,8 +3,9 @@
 
 #include "access/rules.h"
 #include "broker/groups.h"
+#include "broker/old_forms.h"
 #include "broker/permissions.h"
-#include "broker/restore.h"
+#include "kafka/restoring.h"
 #include "policy/quarantine.h"
 
 /* The permissions that each request type declares, terminated by a zero entry. */
@@ -36,10 +37,9 @@ static inline struct conn *conn_of(const struct broker *b, const struct request_
     return row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
 }
 
-/* Does the request come from this node or from another node? */
-static inline bool is_of_node(const struct request_row *row, const struct conn *c)
+static inline bool is_of_node(const struct conn *c)
 {
-    return row->conn_id == 0 || (c && peer_is_node(c->node));
+    return c && peer_is_node(c->node);
 }
 
 /* A backup only fetches and describes. Full read permission would also let it join groups,
@@ -58,7 +58,7 @@ static inline bool may_by_name(const struct broker *b, const struct request_row 
                                struct access_need need, struct slice name)
 {
     struct conn *c = conn_of(b, row);
-    if (is_of_node(row, c))
+    if (is_of_node(c))
         return true;
     if (is_step_of_backup(c, row, need)) {
         need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
@@ -88,7 +88,7 @@ static bool is_denied(const struct broker *b, const struct request_row *row,
                       struct access_need need, struct slice name)
 {
     const struct conn *c = conn_of(b, row);
-    if (!b->view->access || is_of_node(row, c) || is_step_of_backup(c, row, need))
+    if (!b->view->access || is_of_node(c) || is_step_of_backup(c, row, need))
         return false;
     struct access_question q = rights_question(b, c, need, name);
     q.host = c ? access_host(c->peer) : SLICE_NULL;
@@ -152,11 +152,11 @@ static bool is_step_of_restore(int16_t api_key)
 static struct slice redriven_topic(const struct broker *b, const struct request_row *row,
                                    struct slice name)
 {
-    const struct wire_produce_request *produce = row->request;
     const struct view_topic *t = view_topic_by_name(b->view, name);
     struct ladder_name l = {.topic = name};
     bool ladder = t && view_ladder_name(t, &l);
-    if (row->header.api_key == WIRE_PRODUCE && produce->redrives)
+    if (row->header.api_key == WIRE_PRODUCE &&
+        append_is_redrive(old_form_origin(row->request, false)))
         return ladder ? l.topic : name;
     if (row->header.api_key != WIRE_DELETE_RECORDS || !t)
         return SLICE_NULL;

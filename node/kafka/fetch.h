@@ -3,7 +3,13 @@
 #ifndef KAFKA_FETCH_H
 #define KAFKA_FETCH_H
 
-#include "broker/fetch_wait.h"
+#include "broker/fetch_read.h"
+#include "broker/fetch_session.h"
+
+static inline struct request_row *fetch_row(const struct fetch_part *part)
+{
+    return part->work->owner;
+}
 
 /* ---- fetch_response.c ---- */
 
@@ -18,19 +24,6 @@ void fetch_find_aborted(struct request_row *row);
 void fetch_answer(struct broker *b, struct request_row *row);
 /* Rejects the whole request with one error. */
 void fetch_refuse(struct broker *b, struct request_row *row, int16_t error);
-
-/* ---- fetch_gaps.c: offsets without a record ---- */
-
-/* Advances part->from past offsets known to have no record, but not beyond `limit`. */
-void fetch_pass_known_gap(struct fetch_part *part, int64_t limit);
-/* Selects what to send from part->range, once that is verified. Returns true if there is nothing
- * to send, in which case part->from has moved past the range. */
-bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit);
-/* Does the part's response end with an empty batch that takes the consumer over a gap? */
-bool fetch_has_filler(const struct fetch_part *part);
-void fetch_put_filler(const struct fetch_part *part, struct bytes *out);
-/* Size of the part's records in the response, including the filler batch. */
-uint64_t fetch_size_bytes(const struct fetch_part *part);
 
 /* ---- fetch_replica.c ---- */
 

@@ -58,17 +58,17 @@ static bool does_not_go(const struct broker *b, const struct conn *c)
 /* Returns -1 to serve from this node. Only the leader decides that an offset is out of range. */
 static int32_t nearest_follower(const struct broker *b, const struct fetch_part *part)
 {
-    const struct wire_fetch_request *req = part->row->request;
+    const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct partition *p = part->partition;
     if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || start_told(p) < 0 ||
         part->offset < p->start_wish || part->offset > p->high_watermark ||
-        does_not_go(b, part->row->conn) ||
+        does_not_go(b, fetch_row(part)->conn) ||
         stands_in(view_node_by_id(b->view, b->config.node_id), req->rack_id))
         return -1;
     for (int32_t i = 0; i < p->view->replicas_n; i++) {
         const struct view_node *n = view_node_by_id(b->view, p->view->replicas[i]);
         if (stands_in(n, req->rack_id) && !n->fenced && !n->draining &&
-            keeps_up(b, p, n->id, part->offset) && nodes_reached(b, part->row->conn, n))
+            keeps_up(b, p, n->id, part->offset) && nodes_reached(b, fetch_row(part)->conn, n))
             return n->id;
     }
     return -1;
@@ -90,7 +90,7 @@ static bool follower_serves(const struct broker *b, const struct partition *p, i
 void fetch_begin_following(struct broker *b, struct fetch_part *part, const struct topic_row *t,
                            int32_t index)
 {
-    const struct wire_fetch_request *req = part->row->request;
+    const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct view_partition *v = &t->view->partition[index];
     struct partition *p = t->partition[index];
     if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || v->leader < 0 ||

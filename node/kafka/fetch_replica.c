@@ -39,8 +39,8 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
                        const struct wire_fetch_request_partition *in)
 {
     struct partition *p = part->partition;
-    const struct fetch_work *work = part->row->work;
-    const struct wire_fetch_request *req = part->row->request;
+    const struct fetch_work *work = part->work;
+    const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct view_node *n = view_node_by_id(b->view, work->follower);
     part->start = in->log_start_offset;
     if (!n || n->broker_epoch != work->broker_epoch)

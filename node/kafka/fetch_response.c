@@ -89,18 +89,18 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (!part->partition)
         return;
     const struct partition *p = part->partition;
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     o->high_watermark = o->last_stable_offset = p->high_watermark;
     if (work->follower < 0) {
-        o->high_watermark = visible_offset(b, part->row->conn, part->partition, false);
-        o->last_stable_offset = visible_offset(b, part->row->conn, part->partition, true);
+        o->high_watermark = visible_offset(b, work->skips_delay, part->partition, false);
+        o->last_stable_offset = visible_offset(b, work->skips_delay, part->partition, true);
     }
     o->log_start_offset = p->lead || !work->has_rack ? start_told(p) : p->start_held;
     if (work->follower >= 0 && p->lead) {
         o->held_start_offset = o->log_start_offset;
         o->log_start_offset = p->start_wish;
     }
-    const struct conn *c = part->row->conn;
+    const struct conn *c = fetch_row(part)->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
         o->purged_offset = plog_purged_offset(p->log);
     uint64_t size_bytes = fetch_size_bytes(part);

@@ -2,9 +2,9 @@
  * replicas have it, because a start offset that was told to a client never goes back, also when
  * another replica leads (KIP-107). */
 #include "broker/deletes.h"
-#include "broker/restore.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
+#include "kafka/restoring.h"
 #include "policy/quarantine.h"
 
 static void delete_records_answer(struct broker *b, struct request_row *row)

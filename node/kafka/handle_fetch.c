@@ -11,119 +11,10 @@
 #include "broker/lease.h"
 #include "broker/login.h"
 #include "broker/quotas.h"
-#include "broker/repair.h"
-#include "broker/restore.h"
 #include "broker/retry_delay.h"
-#include "broker/start.h"
-#include "broker/visible.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
-
-#include "base/log.h"
-#include "log/clean.h"
-
-/* ---- finding ranges ---- */
-
-/* Returns the offset up to which this requester may read. */
-static int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
-{
-    const struct fetch_work *work = part->row->work;
-    struct partition *p = part->partition;
-    return work->follower >= 0 ? plog_written_offset(p->log)
-                               : visible_offset(b, part->row->conn, p, work->committed);
-}
-
-/* Finds the range that starts at part->from. */
-static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
-{
-    struct partition *p = part->partition;
-    const struct fetch_work *work = part->row->work;
-    struct err err = {0};
-    if (repair_blocks(p, part->from)) {
-        fetch_unreadable(b, part);
-        return;
-    }
-    uint64_t max = part->room;
-    if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
-        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift still enforces part->room */
-    int code = work->follower >= 0
-                   ? plog_read_written(b->store, p->log, part->from, max, &part->range, &err)
-                   : plog_read(b->store, p->log, part->from, max, limit, &part->range, &err);
-    if (code == ERR_INVALID) {
-        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
-    } else if (code) {
-        log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", p->topic->name),
-                  LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
-        fetch_unreadable(b, part);
-    }
-    if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
-        part->range.size_bytes = 0;
-    if (work->searches >= BROKER_FETCH_SEARCHES && part->from > part->offset)
-        part->range.verified = false; /* resume the search after the reader thread's turn */
-    part->is_sifted = false;
-    part->sifted.pieces_n = 0;
-}
-
-/* Sets the error or the available range for one partition. `room` is the number of bytes that
- * may still be sent. `first` means that nothing has been found yet, so the first batch is taken
- * regardless of its size. */
-static void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool first)
-{
-    struct partition *p = part->partition;
-    const struct fetch_work *work = part->row->work;
-    int64_t limit = fetch_limit(b, part);
-    uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
-    part->range = (struct plog_range){0};
-    part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
-    part->room = max < room ? max : room;
-    part->is_first = first;
-    /* The offset is below a log start that may not be reported to consumers yet, so wait. */
-    if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0) {
-        part->from = part->offset;
-        return;
-    }
-    if (part->offset < plog_start_offset(p->log) || part->offset > plog_end_offset(p->log)) {
-        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
-        return;
-    }
-    do {
-        fetch_pass_known_gap(part, limit);
-        /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a
-         * new leader's high watermark lags. */
-        if (part->from >= limit)
-            return;
-        fetch_find(b, part, limit);
-    } while (fetch_sift(b, part, limit));
-}
-
-static void fetch_verify(struct broker *b, struct fetch_part *part)
-{
-    struct partition *p = part->partition;
-    struct err err = {0};
-    if (p && plog_range_is_replaced(p->log, &part->range))
-        part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
-    if (!p || part->error || part->range.size_bytes == 0 ||
-        store_range_is_verified(b->store, &part->range))
-        return;
-    if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
-        /* The log may have been truncated since the read, so the data is no longer valid. */
-        part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-        part->range.size_bytes = 0;
-        return;
-    }
-    if (plog_verify(b->store, p->log, &part->range, &err) == 0) {
-        part->range.verified = true;
-        return;
-    }
-    if (part->offset < plog_start_offset(p->log)) {
-        part->range.size_bytes = 0; /* removed by retention; the client will retry */
-        return;
-    }
-    b->metrics.corrupt_ranges++;
-    log_event(LOG_ERROR, "broker", "damaged records are not served", LOG_S("topic", p->topic->name),
-              LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
-    fetch_unreadable(b, part);
-}
+#include "kafka/restoring.h"
 
 /* ---- permissions ---- */
 
@@ -168,7 +59,7 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
 
 static bool fetch_is_served(const struct broker *b, struct fetch_part *part)
 {
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     bool parted = fetch_has_parted(part);
     return !(work->has_rack && fetch_send_on(b, part)) && !parted;
 }
@@ -198,29 +89,6 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         used += fetch_size_bytes(part);
     }
     return found;
-}
-
-/* Returns true if reads were requested. The fetch resumes when they complete. */
-static bool fetch_read_first(struct broker *b, struct fetch_work *work)
-{
-    uint64_t budget = BROKER_VERIFY_AT_ONCE_BYTES;
-    for (uint32_t i = 0; i < work->parts_n; i++) {
-        struct fetch_part *part = &work->part[i];
-        if (part->range.size_bytes == 0)
-            continue;
-        part->read_epoch =
-            part->partition->leader_epoch; /* its verification may expire meanwhile */
-        if (part->range.size_bytes <= budget) {
-            budget -= part->range.verified ? 0 : part->range.size_bytes;
-            plog_verify_cached(b->store, part->partition->log, &part->range);
-        }
-        if (part->range.verified)
-            continue;
-        fetch_ask_read(b, part);
-        work->reads++;
-    }
-    work->reading = work->reads > 0;
-    return work->reading;
 }
 
 /* Are consumers at the requesting follower waiting for a high watermark that it has not been
@@ -283,7 +151,7 @@ static void fetch_linger(struct broker *b, struct request_row *row)
     for (uint32_t i = 0; i < work->parts_n && work->expired && left_ms > 0; i++) {
         if (fetch_has_filler(&work->part[i])) {
             work->expired = false;
-            row_set_deadline(b, row, left_ms);
+            broker_timer_set(b, &work->timer, left_ms);
         }
     }
 }
@@ -304,7 +172,7 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     if (enough || wrong || idle || work->expired || req->max_wait_ms <= 0 || fetch_is_owed(work)) {
         fetch_find_aborted(row);
         fetch_unlink_all(work);
-        deadlines_remove(&b->deadlines, &row->deadline);
+        broker_timer_stop(b, &work->timer);
         if (!fetch_read_first(b, work))
             fetch_answer(b, row);
         return;
@@ -312,15 +180,15 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     work->known_bytes = found;
     for (uint32_t i = 0; i < work->parts_n; i++)
         fetch_link(&work->part[i]);
-    if (row->deadline.place == 0) {
+    if (!broker_timer_is_set(&work->timer)) {
         b->metrics.long_polls++;
-        row_set_deadline(b, row, fetch_wait_ms(row));
+        broker_timer_set(b, &work->timer, fetch_wait_ms(row));
     }
     for (uint32_t i = 0; i < work->parts_n && work->follower < 0; i++) {
         const struct partition *p = work->part[i].partition;
         int64_t due_ms = p ? ladder_due_in_ms(b, p) : INT64_MAX;
-        if (due_ms < row->deadline.at_ms - b->now_ms)
-            row_set_deadline(b, row, due_ms);
+        if (due_ms < work->timer.due.at_ms - b->now_ms)
+            broker_timer_set(b, &work->timer, due_ms);
     }
 }
 
@@ -329,16 +197,16 @@ static void fetch_decide(struct broker *b, struct request_row *row)
 static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct topic_row *t,
                              const struct wire_fetch_request_partition *in)
 {
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     part->offset = part->from = in->fetch_offset;
     part->max_bytes = in->partition_max_bytes;
     part->epoch = in->current_leader_epoch;
     part->last_epoch = in->last_fetched_epoch;
     part->has_readers = in->has_readers && work->follower >= 0;
-    part->partition = restore_find_partition(b, part->row, t, in->partition, &part->error);
+    part->partition = restore_find_partition(b, fetch_row(part), t, in->partition, &part->error);
     if (part->partition)
         part->error = partition_check_epoch(part->partition, part->epoch);
-    else if (!t && part->row->header.api_version >= FETCH_BY_ID)
+    else if (!t && fetch_row(part)->header.api_version >= FETCH_BY_ID)
         part->error = WIRE_E_UNKNOWN_TOPIC_ID;
     else if (work->has_rack && part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER)
         fetch_begin_following(b, part, t, in->partition);
@@ -357,7 +225,8 @@ static bool fetch_unanswered(const struct conn *c, const struct request_row *row
 static void fetch_tell(struct broker *b, struct request_row *row, const struct conn *c)
 {
     const struct wire_fetch_request *req = row->request;
-    struct fetch_work work = {.broker_epoch = (uint64_t)req->replica_state.replica_epoch};
+    struct fetch_work work = {.owner = row,
+                              .broker_epoch = (uint64_t)req->replica_state.replica_epoch};
     if (fetch_who(row, c->node, &work.follower))
         return;
     fetch_session_tell(c->session, req);
@@ -366,7 +235,7 @@ static void fetch_tell(struct broker *b, struct request_row *row, const struct c
         const struct wire_fetch_request_topic *in = &req->topics[i];
         struct topic_row *t = fetch_topic(b, row, in);
         for (int32_t j = 0; j < in->partitions_n; j++) {
-            struct fetch_part part = {.row = row};
+            struct fetch_part part = {.work = &work};
             fetch_begin_part(b, &part, t, &in->partitions[j]);
         }
     }
@@ -384,7 +253,7 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
         struct topic_row *t = fetch_topic(b, row, in);
         int16_t refused = fetch_refused(b, row, t ? t->name : in->topic);
         for (int32_t j = 0; j < in->partitions_n; j++, part++) {
-            part->row = row;
+            part->work = work;
             part->error = refused;
             if (work->session)
                 part->session_part = sp = fetch_session_next(work->session, sp);
@@ -394,49 +263,9 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
     }
 }
 
-static void fetch_begin(struct broker *b, struct request_row *row)
+static void fetch_resume(struct broker *b, struct fetch_work *work)
 {
-    int32_t follower;
-    if (row->no_answer) {
-        fetch_tell(b, row, idmap_get(&b->conns, row->conn_id));
-        row_drop(b, row);
-        return;
-    }
-    int16_t refused = fetch_who(row, row->conn ? row->conn->node : PEER_CLIENT, &follower);
-    if (refused) {
-        fetch_refuse(b, row, refused);
-        return;
-    }
-    refused = fetch_session_begin(b, row, follower);
-    if (refused) {
-        struct wire_fetch_response resp = wire_fetch_response_default;
-        resp.error_code = refused;
-        row_answer(b, row, &resp);
-        return;
-    }
-    const struct wire_fetch_request *req = row->request; /* now the full request */
-    struct fetch_work *work = arena_zalloc(&row->arena, 1, sizeof *work);
-    for (int32_t i = 0; i < req->topics_n; i++)
-        work->parts_n += (uint32_t)req->topics[i].partitions_n;
-    work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
-    work->follower = follower;
-    work->committed = follower < 0 && req->isolation_level != 0;
-    work->hides_gaps = row->conn->node == PEER_CLIENT && !row->conn->by_api;
-    work->has_rack = follower < 0 && req->rack_id.n > 0;
-    work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
-    work->view_version = b->view->version;
-    work->session = row->conn->session;
-    row->work = work;
-    fetch_begin_parts(b, row);
-    if (follower < 0)
-        fetch_decide(b, row);
-    else /* first respond to requests that waited for its progress */
-        fetch_mark(b, row);
-}
-
-static void fetch_resume(struct broker *b, struct request_row *row)
-{
-    const struct fetch_work *work = row->work;
+    struct request_row *row = work->owner;
     fetch_ask_again(b, row);
     if (!work->reading || work->reads > 0 || !fetch_serve(b, row))
         fetch_decide(b, row);
@@ -465,29 +294,76 @@ static void fetch_hurry(struct broker *b, struct request_row *row)
     if (!peer_is_node(row->conn->node))
         return;
     work->expired = true;
-    if (!row->dirty) /* otherwise it is processed before the step ends */
+    if (!work->dirty) /* otherwise it is processed before the step ends */
         fetch_decide(b, row);
 }
 
-static void fetch_expire(struct broker *b, struct request_row *row)
+static void fetch_expire(struct broker *b, struct broker_timer *timer)
 {
     enum { EARLY_MS = 3000, AGAIN_MS = 50 };
-    struct fetch_work *work = row->work;
+    struct fetch_work *work = OWNER_OF(timer, struct fetch_work, timer);
+    struct request_row *row = work->owner;
     if (work->follower < 0 && !work->known_bytes && b->now_ms - row->received_ms < EARLY_MS &&
         fetch_is_early(b, work)) {
-        row_set_deadline(b, row, AGAIN_MS);
+        broker_timer_set(b, &work->timer, AGAIN_MS);
         return;
     }
     work->expired = true;
-    if (row->dirty) /* it is processed before the step ends */
+    if (work->dirty) /* it is processed before the step ends */
         return;
     fetch_ask_again(b, row);
     fetch_decide(b, row);
 }
 
+static void fetch_begin(struct broker *b, struct request_row *row)
+{
+    int32_t follower;
+    if (row->no_answer) {
+        fetch_tell(b, row, idmap_get(&b->conns, row->conn_id));
+        row_drop(b, row);
+        return;
+    }
+    int16_t refused = fetch_who(row, row->conn ? row->conn->node : PEER_CLIENT, &follower);
+    if (refused) {
+        fetch_refuse(b, row, refused);
+        return;
+    }
+    refused = fetch_session_begin(b, row, follower);
+    if (refused) {
+        struct wire_fetch_response resp = wire_fetch_response_default;
+        resp.error_code = refused;
+        row_answer(b, row, &resp);
+        return;
+    }
+    const struct wire_fetch_request *req = row->request; /* now the full request */
+    struct fetch_work *work = arena_zalloc(&row->arena, 1, sizeof *work);
+    for (int32_t i = 0; i < req->topics_n; i++)
+        work->parts_n += (uint32_t)req->topics[i].partitions_n;
+    work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
+    work->resume = fetch_resume;
+    work->timer.fire = fetch_expire;
+    work->owner = row;
+    work->arena = &row->arena;
+    work->min_bytes = req->min_bytes;
+    work->follower = follower;
+    work->committed = follower < 0 && req->isolation_level != 0;
+    work->hides_gaps = conn_is_application(row->conn);
+    work->skips_delay = !conn_is_application(row->conn);
+    work->has_rack = follower < 0 && req->rack_id.n > 0;
+    work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
+    work->view_version = b->view->version;
+    work->session = row->conn->session;
+    row->work = work;
+    fetch_begin_parts(b, row);
+    if (follower < 0)
+        fetch_decide(b, row);
+    else /* first respond to requests that waited for its progress */
+        fetch_mark(b, work);
+}
+
 static bool fetch_abandon(struct broker *b, struct request_row *row)
 {
-    fetch_leave(b, row);
+    fetch_leave(b, row->work);
     return true;
 }
 
@@ -495,8 +371,6 @@ const struct handler handler_fetch = {
     .when_head = true,
     .begin = fetch_begin,
     .unanswered = fetch_unanswered,
-    .resume = fetch_resume,
     .hurry = fetch_hurry,
-    .expire = fetch_expire,
     .abandon = fetch_abandon,
 };

@@ -1,9 +1,9 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
-#include "broker/restore.h"
 #include "broker/start.h"
 #include "broker/visible.h"
 #include "kafka/handlers.h"
+#include "kafka/restoring.h"
 
 #include "base/log.h"
 
@@ -24,7 +24,8 @@ static int16_t list_not_known(int16_t version)
 static int64_t list_end(const struct broker *b, const struct request_row *row, struct partition *p)
 {
     const struct wire_list_offsets_request *req = row->request;
-    return visible_offset(b, row->conn, p, req->isolation_level != 0);
+    return visible_offset(b, row->conn && !conn_is_application(row->conn), p,
+                          req->isolation_level != 0);
 }
 
 /* Hides offsets beyond the visible end. A new leader does not yet know the previous high

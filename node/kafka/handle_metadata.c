@@ -2,9 +2,9 @@
  */
 #include "broker/catalogue_wait.h"
 #include "broker/nodes.h"
-#include "broker/restore.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
+#include "kafka/restoring.h"
 #include "kafka/unknown_topics.h"
 
 #include "base/log.h"

@@ -1,9 +1,9 @@
 /* OffsetCommit (8): answered when the offsets stand on all in-sync replicas. A partition that does
  * not exist is refused alone (3). */
 #include "broker/groups.h"
-#include "broker/restore.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
+#include "kafka/restoring.h"
 #include "wire/client_ids.h"
 
 enum { RESET_OFFSETS_AUDITED = 100 };

@@ -1,20 +1,20 @@
-/* Produce (0): creates one part per partition and gathers the results into one response. */
+/* Produce (0): a client's write. Checks its permissions, hands its batches to an append
+ * (broker/append.h), and gathers the results into one response. */
 #include "broker/nodes.h"
-#include "broker/once_ask.h"
-#include "broker/quarantine.h"
+#include "broker/old_forms.h"
+#include "broker/produce.h"
 #include "broker/quotas.h"
-#include "broker/repair_peer.h"
-#include "broker/restore.h"
 #include "broker/sequence.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
+#include "kafka/restoring.h"
 #include "kafka/transaction.h"
 
-enum { PRODUCE_BY_ID = 13 };
+enum { PRODUCE_ZSTD = 7, PRODUCE_BY_ID = 13 };
 
 struct produce_work {
-    struct produce_part *part; /* in the order of the request */
-    uint32_t parts_n;
+    struct append append; /* its parts are in the order of the request */
+    struct request_row *row;
 };
 
 static void tell_leader(const struct view_partition *p, const struct node_address *node, size_t n,
@@ -55,10 +55,10 @@ static void produce_tell_leaders(const struct broker *b, struct request_row *row
     }
 }
 
-static bool produce_any_error(const struct produce_work *work)
+static bool produce_any_error(const struct append *a)
 {
-    for (uint32_t i = 0; i < work->parts_n; i++)
-        if (work->part[i].error)
+    for (uint32_t i = 0; i < a->parts_n; i++)
+        if (a->part[i].error)
             return true;
     return false;
 }
@@ -72,14 +72,24 @@ static int16_t produce_error(const struct broker *b, const struct request_row *r
     return gone ? WIRE_E_UNKNOWN_TOPIC_ID : error;
 }
 
-static void produce_finish(struct broker *b, struct request_row *row)
+static void produce_tell_records(struct arena *arena, const struct produce_part *part,
+                                 struct wire_produce_response_partition *o)
 {
+    o->record_errors_n = part->record_errors_n;
+    o->record_errors = arena_alloc(arena, (size_t)o->record_errors_n * sizeof *o->record_errors);
+    for (int32_t i = 0; i < o->record_errors_n; i++)
+        o->record_errors[i] = (struct wire_produce_response_record_error){
+            part->record_error[i].batch_index, part->record_error[i].message};
+}
+
+static void produce_finish(struct broker *b, struct append *a)
+{
+    struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
     const struct wire_produce_request *req = row->request;
-    const struct produce_work *work = row->work;
     if (req->acks == 0) {
         /* There is no response, so signal an error by closing the connection, as Kafka does. */
         struct conn *c = idmap_get(&b->conns, row->conn_id);
-        if (c && produce_any_error(work))
+        if (c && produce_any_error(a))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
         row_drop(b, row);
         return;
@@ -88,7 +98,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
     *resp = wire_produce_response_default;
     resp->responses = arena_alloc(&row->arena, (size_t)req->topic_data_n * sizeof *resp->responses);
     resp->responses_n = req->topic_data_n;
-    const struct produce_part *part = work->part;
+    const struct produce_part *part = a->part;
     bool moved = false;
     for (int32_t i = 0; i < req->topic_data_n; i++) {
         const struct wire_produce_request_topic *in = &req->topic_data[i];
@@ -107,8 +117,8 @@ static void produce_finish(struct broker *b, struct request_row *row)
             o->base_offset = part->base_offset;
             o->log_start_offset = part->start_offset;
             o->log_append_time_ms = part->append_time_ms;
-            o->record_errors = part->record_error;
-            o->record_errors_n = part->record_errors_n;
+            if (part->record_errors_n)
+                produce_tell_records(&row->arena, part, o);
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
@@ -118,10 +128,7 @@ static void produce_finish(struct broker *b, struct request_row *row)
     }
     if (moved)
         produce_tell_leaders(b, row, resp);
-    if (row->no_answer)
-        row_answer_aside(b, row, resp);
-    else
-        row_answer(b, row, resp);
+    row_answer(b, row, resp);
 }
 
 /* Returns an error that applies to the whole request, or 0. */
@@ -138,22 +145,8 @@ static int16_t produce_request_error(struct broker *b, const struct request_row 
 static bool produce_unanswered(const struct conn *c, const struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
-    return req->acks == 0 || peer_is_node(c->node);
-}
-
-/* Clients may not write to topics that the cluster writes itself, and nodes write to no others. */
-static void produce_check_writer(struct produce_part *part, const struct view_topic *t,
-                                 bool restores, bool quarantines)
-{
-    if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: a redrive writes here too */
-        return;
-    if (!t->internal && (view_is_quarantine(t) ? restores || quarantines : !quarantines))
-        return;
-    part->error = WIRE_E_INVALID_TOPIC_EXCEPTION;
-    part->error_message = view_is_quarantine(t)
-                              ? "a quarantine accepts only records that its topic rejected"
-                              : "the topic is internal";
-    part->partition = NULL;
+    (void)c;
+    return req->acks == 0;
 }
 
 /* Resolves topic IDs to names, including those of deleted topics, so that their producers can be
@@ -172,100 +165,83 @@ static void produce_name_topics(const struct broker *b, struct request_row *row)
     }
 }
 
+static struct append *produce_new_append(struct broker *b, struct request_row *row,
+                                         const struct conn *c)
+{
+    const struct wire_produce_request *req = row->request;
+    struct produce_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
+    bool by_api = row->conn && row->conn->by_api;
+    work->row = row;
+    work->append = (struct append){
+        .origin = by_api ? old_form_origin(req, restore_by(b, row)) : APPEND_CLIENT,
+        .buf = row->frame,
+        .arena = &row->arena,
+        .principal = arena_copy(&row->arena, conn_principal(c)), /* outlives the connection */
+        .client_id = row->header.client_id,
+        .transactional_id = req->transactional_id,
+        .payer = row->conn_id,
+        .acks = req->acks,
+        .forbids_zstd = row->header.api_version < PRODUCE_ZSTD,
+        .timeout_ms = req->timeout_ms,
+        .lists_outcomes = req->lists_outcomes,
+        .unconverted = req->unconverted,
+        .unconverted_n = req->unconverted_n,
+        .done = produce_finish,
+    };
+    uint32_t parts_n = 0;
+    for (int32_t i = 0; i < req->topic_data_n; i++)
+        parts_n += (uint32_t)req->topic_data[i].partition_data_n;
+    append_begin(&work->append, parts_n);
+    return &work->append;
+}
+
+/* Returns an error that applies to all partitions of the topic, or 0. */
+static int16_t produce_topic_error(struct broker *b, const struct request_row *row,
+                                   enum append_origin origin, struct slice name, int16_t refused)
+{
+    if (!refused && (name.n || row->header.api_version < PRODUCE_BY_ID))
+        refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
+    bool redrives = append_is_redrive(origin) && !refused;
+    if (redrives && !access_may_redrive(b, row, name))
+        refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+    if (refused == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
+        denied_tell(b, row, redrives ? ACCESS_ALTER : ACCESS_WRITE, ACCESS_TOPIC, name);
+    return refused;
+}
+
 static void produce_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
-    if (req->once_question.p && quarantine_by(b, row)) {
-        once_ask_answer(b, row);
-        return;
-    }
-    if (req->copy_request.p && quarantine_by(b, row)) {
-        repair_peer_serve(b, row);
-        return;
-    }
-    struct produce_work *work = arena_alloc(&row->arena, sizeof *work);
-    work->parts_n = 0;
-    for (int32_t i = 0; i < req->topic_data_n; i++)
-        work->parts_n += (uint32_t)req->topic_data[i].partition_data_n;
-    work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
-    row->work = work;
-    row->left = work->parts_n + 1; /* one for this function */
     struct conn *c = idmap_get(&b->conns, row->conn_id);
+    struct append *a = produce_new_append(b, row, c);
     quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
     if (c) /* throttle now: more may be in the socket, and acks=0 has no response */
         quotas_rest(b, c, WIRE_PRODUCE);
     int16_t whole = produce_request_error(b, row);
-    bool restores = restore_by(b, row), quarantines = quarantine_by(b, row);
-    bool by_id = row->header.api_version >= PRODUCE_BY_ID;
-    if (by_id)
+    if (row->header.api_version >= PRODUCE_BY_ID)
         produce_name_topics(b, row);
-    struct produce_part *part = work->part;
+    struct produce_part *part = a->part;
     for (int32_t i = 0; i < req->topic_data_n; i++) {
         const struct wire_produce_request_topic *in = &req->topic_data[i];
-        int16_t refused = whole;
-        if (!whole && (in->name.n || !by_id))
-            refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, in->name);
-        bool redrives = req->redrives && !refused && row->conn && row->conn->by_api;
-        if (redrives && !access_may_redrive(b, row, in->name))
-            refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
-        if (refused == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
-            denied_tell(b, row, redrives ? ACCESS_ALTER : ACCESS_WRITE, ACCESS_TOPIC, in->name);
+        int16_t refused = produce_topic_error(b, row, a->origin, in->name, whole);
         struct topic_row *t = refused ? NULL : topic_by_name(b, in->name);
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
-            part->row = row;
-            part->acks = req->acks;
-            part->redrives = redrives ? req->redrives : 0;
-            part->base_offset = part->start_offset = part->append_time_ms = -1;
-            part->error = refused;
-            if (!refused)
-                part->partition =
-                    restore_find_partition(b, row, t, in->partition_data[j].index, &part->error);
-            if (part->partition)
-                produce_check_writer(part, t->view, restores, quarantines);
-            if (part->partition) {
-                (quarantines ? produce_quarantine
-                 : restores  ? produce_restore
-                             : produce_admit)(b, part, in->partition_data[j].records);
+            int32_t index = in->partition_data[j].index;
+            int16_t error = refused;
+            struct partition *p = refused ? NULL : restore_find_partition(b, row, t, index, &error);
+            if (p) {
+                append_add(b, part, p, in->partition_data[j].records);
                 continue;
             }
             if (!refused)
                 sequence_unled(b);
             if (!refused && !t)
-                produce_explain_unknown(b, part, in->name, in->partition_data[j].index);
-            if (part->error < METRIC_ERRORS)
-                b->metrics.produce_error[part->error]++;
-            part->state = PART_ANSWERED;
-            row->left--;
+                produce_explain_unknown(b, part, in->name, index);
+            else
+                append_fail(b, part, error, NULL);
         }
     }
-    if (--row->left == 0)
-        produce_finish(b, row);
-}
-
-/* With acks=all, times out appended batches that have waited for replicas for the client's
- * timeout. A batch that is not yet appended waits only for this node, and its timeout starts
- * when it is appended. */
-static void produce_expire(struct broker *b, struct request_row *row)
-{
-    struct produce_work *work = row->work;
-    struct produce_part *next = NULL;
-    row->left++; /* the row must outlive the loop */
-    for (uint32_t i = 0; i < work->parts_n; i++) {
-        struct produce_part *part = &work->part[i];
-        bool stored = part->state == PART_APPENDED && part->acks == -1;
-        if (!stored && part->state != PART_QUARANTINING)
-            continue;
-        if (part->until_ms > b->now_ms)
-            next = next && next->until_ms <= part->until_ms ? next : part;
-        else if (stored)
-            produce_expired(b, part);
-        else
-            produce_quarantined(b, part, WIRE_E_REQUEST_TIMED_OUT);
-    }
-    if (--row->left == 0)
-        produce_finish(b, row);
-    else if (next && next->until_ms < INT64_MAX)
-        produce_set_time(b, next, next->until_ms - b->now_ms);
+    append_release(b, a);
 }
 
 /* The connection is gone, but batches in progress continue, and appended ones are kept. */
@@ -279,7 +255,5 @@ static bool produce_abandon(struct broker *b, struct request_row *row)
 const struct handler handler_produce = {
     .begin = produce_begin,
     .unanswered = produce_unanswered,
-    .resume = produce_finish,
-    .expire = produce_expire,
     .abandon = produce_abandon,
 };

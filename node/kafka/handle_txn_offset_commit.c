@@ -6,6 +6,7 @@
 struct commit_work {
     struct group_commit commit;
     struct txn_gate gate;
+    struct request_row *row;
 };
 
 /* `error` applies to all items that have no error of their own. */
@@ -60,7 +61,7 @@ static void commit_resume(struct broker *b, struct request_row *row)
     struct coordinator *c;
     int16_t error = groups_find(b, work->commit.group_id, true, &c);
     if (!error)
-        error = gate_check(b, c->partition, row, &work->gate);
+        error = gate_check(b, c->partition, &work->gate);
     if (error == TXN_WAIT)
         return;
     if (error) {
@@ -73,6 +74,17 @@ static void commit_resume(struct broker *b, struct request_row *row)
     groups_called(b, c);
 }
 
+static void commit_permitted(struct broker *b, struct txn_gate *gate)
+{
+    commit_resume(b, OWNER_OF(gate, struct commit_work, gate)->row);
+}
+
+static bool commit_abandon(struct broker *b, struct request_row *row)
+{
+    gate_leave(b, &((struct commit_work *)row->work)->gate);
+    return true;
+}
+
 static void commit_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_txn_offset_commit_request *req = row->request;
@@ -83,7 +95,9 @@ static void commit_begin(struct broker *b, struct request_row *row)
     work->gate = (struct txn_gate){.id = req->transactional_id,
                                    .producer_id = req->producer_id,
                                    .epoch = req->producer_epoch,
-                                   .number = -1};
+                                   .number = -1,
+                                   .answered = commit_permitted};
+    work->row = row;
     work->commit = (struct group_commit){.group_id = req->group_id,
                                          .member_id = req->member_id,
                                          .group_instance_id = req->group_instance_id,
@@ -104,6 +118,6 @@ static void commit_reply(struct broker *b, struct request_row *row, const struct
 
 const struct handler handler_txn_offset_commit = {
     .begin = commit_begin,
-    .resume = commit_resume,
+    .abandon = commit_abandon,
     .group_reply = commit_reply,
 };

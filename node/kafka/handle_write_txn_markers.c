@@ -1,4 +1,4 @@
-/* WriteTxnMarkers (27). From a node, it carries transaction messages and gets no response. From
+/* WriteTxnMarkers (27). From
  * an operator (kafka-transactions abort), it asks the coordinator to abort the whole
  * transaction, so that no part of it commits elsewhere. The marker is written to this partition
  * alone only if no coordinator has acted after a while. A marker without topics (writ
@@ -202,12 +202,6 @@ static void marker_begin(struct broker *b, struct request_row *row, const asked_
 static void markers_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_write_txn_markers_request *req = row->request;
-    if (row->no_answer) {
-        for (int32_t i = 0; i < req->posts_n; i++)
-            transactions_hear(b, &req->posts[i]);
-        row_drop(b, row);
-        return;
-    }
     struct abort_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
     int16_t refused = audit_cluster_refused(b, row);
     size_t n = 0;
@@ -226,14 +220,7 @@ static void markers_begin(struct broker *b, struct request_row *row)
     abort_look(b, row);
 }
 
-static bool markers_unanswered(const struct conn *c, const struct request_row *row)
-{
-    (void)row;
-    return peer_is_node(c->node);
-}
-
 const struct handler handler_write_txn_markers = {
     .begin = markers_begin,
-    .unanswered = markers_unanswered,
     .expire = abort_look,
 };

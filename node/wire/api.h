@@ -12,6 +12,10 @@ enum wire_api_key {
     WIRE_API_KEYS /* one more than the last */
 };
 
+/* Writ's own request between nodes (broker/peer_call.h). It is far above Kafka's keys, and is
+ * neither advertised nor served to clients. */
+enum { WIRE_PEER_CALL = 10000 };
+
 struct wire_api {
     int16_t key;
     const char *name;     /* "Produce" */

@@ -11,13 +11,13 @@ bool cluster_plant_is_of_ladder(unsigned number)
 }
 
 /* As if the delay were a timer of the node that took the record. */
-WRAPPED(int64_t, ladder_bound, const struct broker *b, struct partition *p, const struct conn *c,
+WRAPPED(int64_t, ladder_bound, const struct broker *b, struct partition *p, bool skips_delay,
         int64_t bound)
 {
     if (cluster_planted(PLANT_DELAY_OF_ONE_LEADER) && p->lead && p->leader_epoch > 0 &&
         view_is_rung(p->topic->view) && p->waiting.epoch != p->leader_epoch)
         return bound;
-    return __real_ladder_bound(b, p, c, bound);
+    return __real_ladder_bound(b, p, skips_delay, bound);
 }
 
 WRAPPED(void, produce_wait, struct broker *b, struct produce_part *part)

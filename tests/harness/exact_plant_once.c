@@ -32,7 +32,7 @@ WRAPPED(enum once_asked, once_ask, struct broker *b, struct produce_part *part)
                                                                              : asked;
 }
 
-WRAPPED(void, once_ask_answer, struct broker *b, struct request_row *row)
+WRAPPED(void, once_ask_answer, struct broker *b, struct peer_incoming *in)
 {
     enum { MOST = 8 };
     const struct topic_row *t = topic_by_name(b, SLICE_LIT("x.wide"));
@@ -44,7 +44,7 @@ WRAPPED(void, once_ask_answer, struct broker *b, struct request_row *row)
             t->partition[i]->admission.first = NULL;
         }
     }
-    __real_once_ask_answer(b, row);
+    __real_once_ask_answer(b, in);
     for (int32_t i = 0; i < n && i < MOST; i++)
         if (first[i])
             t->partition[i]->admission.first = first[i];

@@ -10,11 +10,10 @@
 
 /* ---- partitions ---- */
 
-WRAPPED(int16_t, gate_check, struct broker *b, struct partition *p, struct request_row *row,
-        struct txn_gate *g)
+WRAPPED(int16_t, gate_check, struct broker *b, struct partition *p, struct txn_gate *g)
 {
-    int16_t found = __real_gate_check(b, p, row, g);
-    bool late = row->header.api_key == WIRE_PRODUCE && found == WIRE_E_INVALID_TXN_STATE;
+    int16_t found = __real_gate_check(b, p, g);
+    bool late = !p->coordinator && found == WIRE_E_INVALID_TXN_STATE;
     return exact_planted(PLANT_LATE_PRODUCE_TAKEN) && late ? 0 : found;
 }
 

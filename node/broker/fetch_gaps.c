@@ -3,13 +3,13 @@
  * A consumer therefore gets the batches that have records, wherever the next one is. A gap at the
  * end of a response becomes one empty batch, the filler, so that the consumer's position reaches
  * the end of the log. The filler does not end a wait. */
-#include "kafka/fetch.h"
+#include "broker/fetch_read.h"
 
 #include "base/log.h"
 
 void fetch_pass_known_gap(struct fetch_part *part, int64_t limit)
 {
-    const struct fetch_work *work = part->row->work;
+    const struct fetch_work *work = part->work;
     const struct partition *p = part->partition;
     if (!work->hides_gaps)
         return;
@@ -27,7 +27,7 @@ static void keep_pieces(struct fetch_part *part, const struct plog_sifted *found
     struct plog_piece *piece = part->sifted.piece;
     if (found->pieces_n > part->pieces_cap) {
         part->pieces_cap = 2 * found->pieces_n;
-        piece = arena_alloc(&part->row->arena, part->pieces_cap * sizeof *piece);
+        piece = arena_alloc(part->work->arena, part->pieces_cap * sizeof *piece);
     }
     memcpy(piece, found->piece, found->pieces_n * sizeof *piece);
     part->sifted = *found;
@@ -54,7 +54,7 @@ static void sift_failed(struct broker *b, struct fetch_part *part, const struct 
 
 bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit)
 {
-    struct fetch_work *work = part->row->work;
+    struct fetch_work *work = part->work;
     if (!work->hides_gaps || part->range.size_bytes == 0 || !part->range.verified ||
         part->is_sifted)
         return false;

@@ -1,0 +1,129 @@
+/* Calls from one broker to another (docs/internals/broker-calls.md). A call can be lost, delayed
+ * or, when its sender retries, repeated, so every handler must tolerate all three. Calls share
+ * the connection on which the sender fetches, but do not wait behind its Fetch requests. */
+#ifndef BROKER_PEER_CALL_H
+#define BROKER_PEER_CALL_H
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "broker/idmap.h"
+#include "broker/pending.h"
+
+/* These numbers are sent between nodes. */
+enum peer_call_kind {
+    PEER_CALL_NONE = 0,
+    PEER_CALL_QUARANTINE = 1, /* store rejected records (quarantine.h) */
+    PEER_CALL_ONCE = 2,       /* are these IDs stored? (once_ask.h) */
+    PEER_CALL_TXN_POSTS = 3,  /* one-way: permits, markers and their results (txn/post.h) */
+    PEER_CALL_COPY = 4,       /* send a copy of damaged offsets (repair_peer.h) */
+    PEER_CALL_KINDS,
+};
+
+enum {
+    PEER_CALL_VERSION = 0,
+    PEER_CALL_PRINCIPAL_MAX = 256,
+    PEER_CALLS_SERVED_MAX = 65536, /* received and not yet replied to */
+};
+
+/* ---- the caller: peer_call.c ---- */
+
+struct peer_request {
+    enum peer_call_kind kind;
+    int32_t node;           /* may be this node */
+    struct slice principal; /* on whose behalf; empty: the node's own */
+    int32_t timeout_ms;
+    struct slice payload; /* copied */
+};
+
+/* Lives in the caller's memory. Zero-initialize it and set `done`. */
+struct peer_call {
+    /* Called exactly once unless the call is cancelled, and never from within peer_call. The
+     * response is borrowed. The error is 0, the handler's, or one of these:
+     *   REQUEST_TIMED_OUT, NETWORK_EXCEPTION   the call may or may not have been served
+     *   BROKER_NOT_AVAILABLE                   the view has no address for the node
+     *   UNSUPPORTED_VERSION                    the cluster level or the node lacks this kind
+     *   CORRUPT_MESSAGE                        the response cannot be decoded */
+    void (*done)(struct broker *b, struct peer_call *call, int16_t error, struct slice response);
+    void *arg;
+    int32_t id; /* 0: not pending */
+    int32_t node;
+    enum peer_call_kind kind;
+    bool old_form; /* sent as 0.2.0 sends it (old_forms.h) */
+    struct broker_timer timer;
+};
+
+void peer_call(struct broker *b, struct peer_call *call, const struct peer_request *request);
+void peer_call_cancel(struct broker *b, struct peer_call *call); /* it need not be pending */
+/* Sends a call that has no response and no deadline. */
+void peer_send(struct broker *b, const struct peer_request *request);
+bool peer_is_reachable(const struct broker *b, int32_t node); /* this node, or has an address */
+
+static inline bool peer_call_is_pending(const struct peer_call *call)
+{
+    return call->id != 0;
+}
+
+/* Calls have negative correlation IDs, and a follower's Fetch requests have positive ones. */
+bool peer_is_response(struct slice frame);
+void peer_calls_response(struct broker *b, int32_t node, struct slice frame);
+void peer_calls_closed(struct broker *b, int32_t node);
+/* Completes the calls whose results came from this node. Returns false if there were none. */
+bool peer_calls_step(struct broker *b);
+void peer_calls_check_invariants(const struct broker *b);
+
+/* ---- the receiver: peer_serve.c ---- */
+
+/* Sends a frame, which it takes, on a connection if that is still open. */
+typedef void peer_responder(struct broker *b, uint64_t conn, struct buf *frame);
+
+/* A received call. It is valid until peer_reply. */
+struct peer_incoming {
+    enum peer_call_kind kind;
+    struct slice principal;
+    int32_t timeout_ms;   /* how long the caller waits */
+    struct slice payload; /* in buf */
+    struct buf *buf;
+    struct arena arena; /* for the handler's state */
+
+    /* How to respond; not for handlers. */
+    uint64_t id, conn;
+    peer_responder *respond; /* NULL: the caller is this node */
+    int32_t correlation_id;  /* 0: one-way */
+    const struct old_request *old_form;
+};
+
+/* Serves one kind of call. It must call peer_reply, now or later, also for a one-way call. */
+typedef void peer_handler(struct broker *b, struct peer_incoming *in);
+
+/* Copies the response and frees `in`. */
+void peer_reply(struct broker *b, struct peer_incoming *in, int16_t error, struct slice response);
+/* Is this request from another node a call, in the current or in an old form? */
+bool peer_is_call(struct slice frame);
+/* Serves such a request and takes the frame. Returns false if it cannot be decoded. */
+bool peer_receive(struct broker *b, uint64_t conn, struct buf *frame, peer_responder *respond);
+void peer_receive_local(struct broker *b, const struct peer_request *request,
+                        int32_t correlation_id);
+
+/* ---- state ---- */
+
+/* A result that waits for peer_calls_step. */
+struct peer_result {
+    int32_t id;
+    int16_t error;
+    struct buf *response; /* owned; may be NULL */
+};
+
+struct peer_calls {
+    peer_handler *const *handlers; /* by kind */
+    struct idmap pending;          /* id -> struct peer_call, borrowed */
+    int32_t last_id;
+    struct idmap served; /* id -> struct peer_incoming, owned */
+    uint64_t last_served_id;
+    struct peer_result *result; /* owned */
+    size_t results_n, results_cap;
+};
+
+void peer_result_add(struct peer_calls *calls, struct peer_result result);
+void peer_calls_free(struct peer_calls *calls); /* completes nothing */
+
+#endif

@@ -1,0 +1,24 @@
+#include "kafka/restoring.h"
+
+bool restore_by(const struct broker *b, const struct request_row *row)
+{
+    return b->view->restore != RESTORE_NONE && row->conn && row->conn->administers;
+}
+
+bool restore_hides(const struct broker *b, const struct request_row *row,
+                   const struct view_topic *t)
+{
+    /* A Produce with acks=0 has only the connection's ID. */
+    return view_topic_is_restoring(b->view, t) &&
+           (!row->conn || (row->conn->node == PEER_CLIENT && !row->conn->administers));
+}
+
+struct partition *restore_find_partition(const struct broker *b, const struct request_row *row,
+                                         struct topic_row *t, int32_t index, int16_t *error)
+{
+    struct partition *p = partition_find(b, t, index, error);
+    if (!p || b->view->restore != RESTORE_BESIDE || !restore_hides(b, row, t->view))
+        return p;
+    *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    return NULL;
+}

@@ -1,0 +1,19 @@
+/* What requests see of a cluster or a topic that is being restored from a backup. */
+#ifndef KAFKA_RESTORING_H
+#define KAFKA_RESTORING_H
+
+#include "broker/conn.h"
+#include "broker/partition.h"
+
+/* Does the request come from an operator who restores a backup? */
+bool restore_by(const struct broker *b, const struct request_row *row);
+/* Is this a client's request for a topic that is still being restored? To clients such a topic
+ * has no leader, so they can neither see a partial topic nor write at the offsets of its
+ * records. */
+bool restore_hides(const struct broker *b, const struct request_row *row,
+                   const struct view_topic *t);
+/* Like partition_find, but excludes partitions hidden by restore_hides. */
+struct partition *restore_find_partition(const struct broker *b, const struct request_row *row,
+                                         struct topic_row *t, int32_t index, int16_t *error);
+
+#endif
