@@ -33,6 +33,7 @@ enum {
     /* Refused records wait so long for the leader of their quarantine; then the batch comes again.
      */
     BROKER_QUARANTINE_WAIT_MS = 5000,
+    BROKER_QUARANTINE_SENDER_MS = 600000, /* longer than any connection delays a call */
     /* Before a login that the listener needs: how long a client may take, how much it may send. */
     BROKER_LOGIN_MS = 10000,
     BROKER_LOGIN_FRAME_MAX = 64 << 10,

@@ -162,6 +162,7 @@ static bool quarantine_decode(const struct wire_produce_request *produce, struct
         return false;
     struct wire_peer_quarantine q = {.topic = topic->name,
                                      .partition = topic->partition_data->index,
+                                     .leader_epoch = -1,
                                      .acks = produce->acks,
                                      .from_partition = produce->from_partition,
                                      .from_epoch = produce->from_epoch,

@@ -71,6 +71,13 @@ struct partition_gap {
     int32_t epoch;
 };
 
+/* In a quarantine: the last call that brought records (quarantine.c). */
+struct partition_sender {
+    int32_t partition, leader_epoch; /* of the partition that rejected them */
+    int32_t correlation_id;
+    int64_t until_ms; /* it is forgotten then */
+};
+
 struct partition {
     struct topic_row *topic;
     int32_t index;
@@ -130,6 +137,7 @@ struct partition {
     struct produce_queue ack_local; /* acks=1: appended batches and their duplicates */
     struct partition_waiting waiting;
     struct partition_gap gap;
+    struct partition_sender sender;
     struct fetch_part *waiters;
     struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
     struct coordinator *coordinator; /* group coordinator, on a leader of the internal topic */

@@ -85,12 +85,21 @@ struct peer_incoming {
     struct buf *buf;
     struct arena arena; /* for the handler's state */
 
+    int32_t correlation_id; /* 0: one-way; see peer_call_is_later */
+
     /* How to respond; not for handlers. */
     uint64_t id, conn;
     peer_responder *respond; /* NULL: the caller is this node */
-    int32_t correlation_id;  /* 0: one-way */
     const struct old_request *old_form;
 };
+
+/* Did the caller make the call with this correlation ID after the one with `earlier`? Both must
+ * come from one process, and be fewer than 2^30 calls apart. */
+static inline bool peer_call_is_later(int32_t correlation_id, int32_t earlier)
+{
+    uint32_t distance = ((uint32_t)earlier - (uint32_t)correlation_id) & INT32_MAX;
+    return distance > 0 && distance < INT32_MAX / 2;
+}
 
 /* Serves one kind of call. It must call peer_reply, now or later, also for a one-way call. */
 typedef void peer_handler(struct broker *b, struct peer_incoming *in);

@@ -60,6 +60,7 @@ const char *quarantine_send(struct broker *b, struct produce_part *part)
         return "the quarantine's partition has no leader; try again";
     struct wire_peer_quarantine message = {.topic = q->name,
                                            .partition = index,
+                                           .leader_epoch = q->view->partition[index].leader_epoch,
                                            .acks = part->acks == 1 ? 1 : -1,
                                            .from_partition = part->partition->index,
                                            .from_epoch = part->partition->leader_epoch,
@@ -95,6 +96,28 @@ static void quarantine_written(struct broker *b, struct append *a)
     peer_reply(b, OWNER_OF(a, struct quarantine_write, append)->in, a->part->error, SLICE_NULL);
 }
 
+/* A call that its sender has given up may still arrive, for example on an earlier connection. By
+ * then the producer's retry may be stored, and too many batches after it for the sequence numbers
+ * to reveal the duplicate. A partition makes one call at a time, so a call is stale if a later
+ * one has arrived, here or at another leader of the quarantine. */
+static bool quarantine_is_stale(const struct broker *b, struct partition *p,
+                                const struct wire_peer_quarantine *q, int32_t correlation_id)
+{
+    const struct partition_sender *last = &p->sender;
+    if (q->leader_epoch >= 0 && q->leader_epoch < p->leader_epoch)
+        return true;
+    if (correlation_id >= 0 || q->from_epoch < 0) /* it cannot be ordered */
+        return false;
+    if (b->now_ms < last->until_ms && last->partition == q->from_partition &&
+        (q->from_epoch < last->leader_epoch ||
+         (q->from_epoch == last->leader_epoch &&
+          !peer_call_is_later(correlation_id, last->correlation_id))))
+        return true;
+    p->sender = (struct partition_sender){q->from_partition, q->from_epoch, correlation_id,
+                                          b->now_ms + BROKER_QUARANTINE_SENDER_MS};
+    return false;
+}
+
 void quarantine_serve(struct broker *b, struct peer_incoming *in)
 {
     void *decoded;
@@ -121,7 +144,9 @@ void quarantine_serve(struct broker *b, struct peer_incoming *in)
     bool restoring =
         t && b->view->restore == RESTORE_BESIDE && view_topic_is_restoring(b->view, t->view);
     struct partition *p = restoring ? NULL : partition_find(b, t, q->partition, &error);
-    if (p) {
+    if (p && quarantine_is_stale(b, p, q, in->correlation_id)) {
+        append_fail(b, w->append.part, WIRE_E_FENCED_LEADER_EPOCH, NULL);
+    } else if (p) {
         append_add(b, w->append.part, p, q->records);
     } else {
         sequence_unled(b);
