@@ -48,6 +48,12 @@ foreach(name IN ITEMS plog_read plog_verify damage_tell repair_add scrub_step ga
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Faults of peer calls, likewise.
+target_sources(cluster_sim PRIVATE cluster_calls.c)
+foreach(name IN ITEMS controller_below_level peer_calls_response produce_quarantined old_form_encode_request)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # writ_simulator_mode(NAME QUICK [ARGUMENT...]): the first QUICK seeds run in tests/run and the others
 # up to 50 in the gate. .ci/soak reads simulator-modes.txt and plays new seeds of each mode.
 function(writ_simulator_mode name quick)
@@ -71,6 +77,10 @@ writ_simulator_mode(cluster_sim_damage_compact 1 --damage --compact)
 add_test(NAME cluster_sim_damage_exact COMMAND cluster_sim --damage --exact --count 6 --quiet)
 set_tests_properties(cluster_sim_damage_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
 file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--damage --exact\n")
+add_test(NAME cluster_sim_calls COMMAND cluster_sim --calls --count 8 --quiet)
+add_test(NAME cluster_sim_calls_exact COMMAND cluster_sim --calls --exact --count 8 --quiet)
+set_tests_properties(cluster_sim_calls cluster_sim_calls_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--calls\n--calls --exact\n--calls --damage\n")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

@@ -1,6 +1,6 @@
 /* The world of the simulated cluster: time, order, nodes, effects, faults. */
 #include "base/random.h"
-#include "harness/cluster_impl.h"
+#include "harness/cluster_calls.h"
 #include "harness/damage.h"
 #include "harness/exact.h"
 #include "harness/exact_plant.h"
@@ -631,6 +631,7 @@ static void cluster_until(struct cluster *c, int64_t until_us)
 static void cluster_open(struct cluster *c, const struct cluster_options *o)
 {
     c->options = *o;
+    calls_open(c);
     c->rng = o->seed;
     c->result->hash = 0xCBF29CE484222325u;
     c->now_us = c->began_us = 1700000000000000; /* a day in November 2023 */

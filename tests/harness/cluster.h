@@ -32,6 +32,7 @@ struct cluster_options {
     unsigned drift_ppm; /* clocks run fast or slow by up to this */
     bool compact;       /* other clients: of a compacted topic */
     bool damage;        /* stored bytes change, too */
+    bool calls;         /* peer calls are lost, delayed and repeated, too */
     bool ladder;        /* a group hands records back, too */
     bool schemas;       /* applications register schemas, too */
     bool exact;         /* other clients: of ids that are stored once, and of transactions */
@@ -45,8 +46,9 @@ struct cluster_result {
     uint64_t hash;
     uint64_t acked, read, elections, controllers, crashes, power_cuts, cuts, stalls, wipes, revokes,
         jumps;
-    uint64_t truncations, commits, starts; /* starts: log starts heard that were higher ones */
-    uint64_t assignments, late_commits;    /* of members of groups: told; refused */
+    uint64_t truncations, commits, starts;  /* starts: log starts heard that were higher ones */
+    uint64_t calls, old_calls, call_faults; /* between nodes */
+    uint64_t assignments, late_commits;     /* of members of groups: told; refused */
     uint64_t ids, epochs, refused_probes, deletes; /* of producers */
     uint64_t compactions, recopies;                /* cleaned offsets that rose; that fell */
     uint64_t wounds;                               /* times that stored bytes changed */

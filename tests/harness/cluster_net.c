@@ -1,11 +1,9 @@
 /* Connections of the simulated cluster: in order and whole, as TCP; a cut link holds bytes up until
  * it is mended or somebody gives up. */
-#include "harness/cluster_impl.h"
+#include "harness/cluster_calls.h"
 #include "harness/damage.h"
 
 enum { GIVES_UP_US = 3000000, HELD_US = 5000 };
-
-enum { TO_SERVER, TO_CLIENT };
 
 struct sim_conn *net_find(struct cluster *c, uint64_t id)
 {
@@ -51,7 +49,7 @@ struct sim_conn *net_open(struct cluster *c, int server, int client_node)
     return k;
 }
 
-static void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame)
+void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame)
 {
     struct piece *p = MEM_NEW(struct piece);
     int64_t at = c->now_us + cluster_between(c, 30, 600);
@@ -99,7 +97,9 @@ void net_send(struct cluster *c, struct sim_node *n, const struct effect *e)
 {
     struct buf *frame = net_assemble(c, n, e);
     struct sim_conn *k = net_find(c, e->conn);
-    if (k && k->server_open)
+    if (k && k->server_open && k->client >= 0)
+        calls_carry(c, k, TO_CLIENT, frame);
+    else if (k && k->server_open)
         net_put(c, k, TO_CLIENT, frame);
     else
         buf_unref(frame);
@@ -112,7 +112,7 @@ void net_peer_send(struct cluster *c, struct sim_node *n, const struct effect *e
     struct sim_conn *k = net_peer(c, n->at, n->life, to);
     if (!k)
         k = net_open(c, to, n->at);
-    net_put(c, k, TO_SERVER, net_assemble(c, n, e));
+    calls_carry(c, k, TO_SERVER, net_assemble(c, n, e));
 }
 
 /* One end closes: the other hears of it when the bytes before it have come. */
@@ -311,6 +311,7 @@ void net_pump(struct cluster *c, uint64_t conn)
     struct sim_conn *k = net_find(c, conn);
     if (!k)
         return;
+    calls_release(c, k);
     if (!net_passes(c, k, TO_SERVER)) {
         if (!net_has_due(c, k))
             return;
@@ -337,6 +338,7 @@ void net_pump(struct cluster *c, uint64_t conn)
 
 void net_free(struct cluster *c)
 {
+    calls_close(c);
     for (size_t i = 0; i < c->conns_n; i++) {
         net_drop(c->conn[i], TO_SERVER);
         net_drop(c->conn[i], TO_CLIENT);

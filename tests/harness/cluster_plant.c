@@ -2,6 +2,7 @@
  * the real ones (--wrap), so nothing of this is in what is shipped; without a plant they only hand
  * on. */
 #include "harness/cluster_plant.h"
+#include "harness/cluster_calls.h"
 #include "harness/cluster_impl.h"
 #include "harness/damage.h"
 #include "harness/exact_plant.h"
@@ -78,6 +79,7 @@ const struct cluster_plant cluster_plants[] = {
     EXACT_PLANTS,
     TABLE_PLANTS,
     DAMAGE_PLANTS,
+    CALLS_PLANTS,
     {0},
 };
 

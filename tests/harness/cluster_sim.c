@@ -1,7 +1,7 @@
 /* Plays histories of the simulated cluster.
  *
  *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
- *               [--exact] [--compact] [--ladder] [--schemas] [--damage]
+ *               [--exact] [--compact] [--ladder] [--schemas] [--damage] [--calls]
  *
  * A history that breaks a rule or crashes is named with the command that plays it again; exit
  * status 1. With --plant one of the bugs of `--plants` is planted, and the exit status is 0 only
@@ -21,7 +21,7 @@ enum outcome { HOLDS, VIOLATED, CRASHED };
 struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
-    bool ladder, compact, damage;
+    bool ladder, compact, damage, calls;
     bool schemas, trace, twice, plants, quiet;
     bool exact;
 };
@@ -31,7 +31,7 @@ static int usage(const char *what)
     fprintf(stderr,
             "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] "
             "[--nodes N] [--schemas] [--exact] [--compact] [--ladder] [--trace] [--twice] "
-            "[--damage] [--plants] [--quiet]\n",
+            "[--damage] [--calls] [--plants] [--quiet]\n",
             what);
     return 2;
 }
@@ -50,10 +50,10 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
         struct {
             const char *name;
             bool *to;
-        } flags[] = {
-            {"--trace", &a->trace},   {"--schemas", &a->schemas}, {"--twice", &a->twice},
-            {"--exact", &a->exact},   {"--compact", &a->compact}, {"--ladder", &a->ladder},
-            {"--plants", &a->plants}, {"--quiet", &a->quiet},     {"--damage", &a->damage}};
+        } flags[] = {{"--trace", &a->trace},   {"--schemas", &a->schemas}, {"--twice", &a->twice},
+                     {"--exact", &a->exact},   {"--compact", &a->compact}, {"--ladder", &a->ladder},
+                     {"--plants", &a->plants}, {"--quiet", &a->quiet},     {"--damage", &a->damage},
+                     {"--calls", &a->calls}};
         bool known = false;
         for (size_t k = 0; k < sizeof flags / sizeof flags[0]; k++)
             if (!strcmp(argv[i], flags[k].name))
@@ -89,6 +89,7 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
     o.exact = a->exact;
     o.compact = a->compact;
     o.damage = a->damage;
+    o.calls = a->calls;
     o.ladder = a->ladder || cluster_plant_is_of_ladder(a->plant);
     if (o.ladder) /* delays are as exact as clocks agree */
         o.clock_ms = o.drift_ppm = 0;
@@ -122,6 +123,10 @@ static void tell(const struct cluster_result *r, uint64_t seed)
            r->assignments, r->late_commits, r->retried, r->end_ms, r->hash);
     if (r->wounds)
         printf("  bytes changed %" PRIu64 " times\n", r->wounds);
+    if (r->call_faults)
+        printf("  peer calls %" PRIu64 " (%" PRIu64
+               " in old forms); lost, delayed or repeated %" PRIu64 "\n",
+               r->calls, r->old_calls, r->call_faults);
     if (r->compactions)
         printf("  compactions %" PRIu64 ", replicas copied anew %" PRIu64 "\n", r->compactions,
                r->recopies);
@@ -171,8 +176,8 @@ static void tell_again(const struct arguments *a, uint64_t seed)
            seed);
     if (a->nodes)
         printf(" --nodes %u", a->nodes);
-    printf("%s%s%s%s%s --trace\n", a->damage ? " --damage" : "", a->exact ? " --exact" : "",
-           a->compact ? " --compact" : "", a->ladder ? " --ladder" : "",
+    printf("%s%s%s%s%s%s --trace\n", a->calls ? " --calls" : "", a->damage ? " --damage" : "",
+           a->exact ? " --exact" : "", a->compact ? " --compact" : "", a->ladder ? " --ladder" : "",
            a->schemas ? " --schemas" : "");
 }
 
