@@ -37,7 +37,8 @@ static bool looks_older(const struct view *v, const struct request *r)
            r->registration.node.broker_epoch < known->served_epoch;
 }
 
-static bool older; /* the one that is decided now */
+/* The last decision on such a request. A large decision may be in progress beside it. */
+static const struct decision *older;
 
 WRAPPED(struct decision *, decision_begin, struct catalogue *c, const struct request *r,
         size_t part_bytes, struct result *out)
@@ -51,15 +52,18 @@ WRAPPED(struct decision *, decision_begin, struct catalogue *c, const struct req
             view_subject_by_name(v, r->subject->context, r->subject->subject);
         r->subject->judged = s ? s->rev : 0;
     }
-    older = looks_older(v, r);
+    bool is_older = looks_older(v, r);
     view_unref(v);
-    return __real_decision_begin(c, r, in_parts ? 1u + r->random[41] : part_bytes, out);
+    struct decision *d =
+        __real_decision_begin(c, r, in_parts ? 1u + r->random[41] : part_bytes, out);
+    older = is_older ? d : NULL;
+    return d;
 }
 
 WRAPPED(bool, decision_entry, struct decision *d, struct bytes *entry)
 {
     bool more = __real_decision_entry(d, entry);
-    ASSERT(!older || !entry->n);
+    ASSERT(d != older || !entry->n);
     return more;
 }
 
