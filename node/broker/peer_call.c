@@ -1,12 +1,13 @@
 /* The calling side of peer calls.
  * Request: a Kafka request header (version 1) whose client ID is the principal, then the kind (2
  * bytes), the timeout in milliseconds (4) and the payload.
- * Response: the correlation ID (4), the error (2) and the payload. */
+ * Response: the correlation ID (4), the error (2), the payload's length (4) and the payload. It is
+ * thus never shorter than the least frame that a connection accepts. */
 #include "broker/old_forms.h"
 
 #include "base/codec.h"
 
-enum { RESPONSE_HEAD_BYTES = 6 };
+enum { RESPONSE_HEAD_BYTES = 10 };
 
 bool peer_is_reachable(const struct broker *b, int32_t node)
 {
@@ -114,7 +115,8 @@ void peer_calls_response(struct broker *b, int32_t node, struct slice frame)
     int16_t error = WIRE_E_CORRUPT_MESSAGE;
     if (call->old_form) {
         error = old_form_decode_response(call->kind, frame, &response);
-    } else if (frame.n >= RESPONSE_HEAD_BYTES) {
+    } else if (frame.n >= RESPONSE_HEAD_BYTES &&
+               be32_get(frame.p + 6) == frame.n - RESPONSE_HEAD_BYTES) {
         error = (int16_t)be16_get(frame.p + 4);
         response = slice_of(frame.p + RESPONSE_HEAD_BYTES, frame.n - RESPONSE_HEAD_BYTES);
     }

@@ -43,6 +43,7 @@ static struct buf *response_encode(struct broker *b, const struct peer_incoming 
     bytes_add_be32(&b->out, 0);
     bytes_add_be32(&b->out, (uint32_t)in->correlation_id);
     bytes_add_be16(&b->out, (uint16_t)error);
+    bytes_add_be32(&b->out, (uint32_t)response.n);
     return broker_frame(b, response);
 }
 

@@ -6,6 +6,7 @@
 #include "placement/controller.h"
 
 enum {
+    FRAME_LEAST_BYTES = 8, /* a real connection is closed on a shorter one */
     LOST_PERCENT = 2,
     DELAYED_PERCENT = 8,
     REPEATED_PERCENT = 8,
@@ -88,6 +89,7 @@ void calls_carry(struct cluster *c, struct sim_conn *k, enum net_direction direc
 {
     bool is_call = direction == TO_SERVER ? peer_is_call(buf_bytes(frame))
                                           : peer_is_response(buf_bytes(frame));
+    ASSERT(frame->n >= FRAME_LEAST_BYTES);
     if (is_call && direction == TO_SERVER)
         count_request(c, buf_bytes(frame));
     bool faulty = is_call && c->options.calls && c->now_us < c->faults_end_us;
