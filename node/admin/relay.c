@@ -26,7 +26,8 @@ enum {
     FORWARD_MAX_MS = 240000, /* for all of them: thousands of documents on a busy machine */
 };
 
-#define CANNOT "this node cannot handle the request"
+/* Part of the protocol: release 0.1.0 sends exactly this text for a compressed request. */
+#define CANNOT "this node cannot answer the call"
 
 struct gather {
     struct flight *flight;

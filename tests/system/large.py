@@ -118,6 +118,24 @@ def test_the_controller_dies_in_the_middle() -> None:
         assert notes(c) == {"last"}
 
 
+def incompressible() -> list[dict[str, Any]]:
+    """More than an entry has room for, however it is compressed."""
+    large = documents(MANY, "large")
+    for d in large[2:]:
+        d["value"] = {"format": "json", "schema": {"type": "object", "title": os.urandom(2600).hex()}}
+    return large
+
+
+def test_a_controller_of_the_first_release() -> None:
+    """A node that forwards a large change recognizes that the controller cannot read it."""
+    with Upgraded(3) as c:
+        newer = next(n["id"] for n in c.status["nodes"] if n["id"] != c.status["controller"])
+        c.restart(newer)
+        node.wait(lambda: c.settled(3))
+        status, told = apply_at_last(c, incompressible(), newer)
+        assert status == 409 and told["code"] == "nodes.older", (status, told)
+
+
 def test_a_node_of_the_first_release() -> None:
     """What it cannot take is refused, and names it; it goes on, and so does what fits."""
     with Upgraded(3) as c:
@@ -127,9 +145,7 @@ def test_a_node_of_the_first_release() -> None:
                 c.restart(n["id"])
         node.wait(lambda: c.settled(3))
         newer = older % 3 + 1  # whoever is the controller now, also the older one
-        large = documents(MANY, "large")
-        for d in large[2:]:  # more than an entry has room for, however it is compressed
-            d["value"] = {"format": "json", "schema": {"type": "object", "title": os.urandom(2600).hex()}}
+        large = incompressible()
         status, told = apply_at_last(c, large, newer)
         assert (status, told["code"]) == (409, "nodes.older"), (status, told)
         assert f"node {older}" in told["detail"], told
