@@ -9,10 +9,12 @@
   length     files of at most 700 lines, functions of at most 75
   documents  what is generated is up to date
   papers     every page that is named somewhere exists
+  paths      every source path that a page names exists
 
 layer.py --update SOURCE BUILD: writes the generated documents anew.
 layer.py --self-test: makes each check fire on a small tree made for it.
 """
+import fnmatch
 import os
 import re
 import subprocess
@@ -243,6 +245,31 @@ def check_papers(root):
                         yield f"{os.path.relpath(path, root)}:{number}: there is no {name}"
 
 
+def check_paths(root):
+    """A source file, or a path below a top-level directory, that a page names in code font exists.
+    It may be shortened from the left, as in log/store.h, and may contain *. A program may be named by its
+    source file without the extension. Placeholders in capitals and Go's version tags are skipped."""
+    paths = os.listdir(root)
+    for top in SOURCE_DIRECTORIES:
+        for here, folders, files in os.walk(os.path.join(root, top)):
+            folders[:] = [f for f in folders if f not in ("build", "node_modules", "target")]
+            paths += [os.path.relpath(os.path.join(here, name), root) for name in folders + files]
+    known = {path.split("/", n)[-1] for path in paths for n in range(path.count("/") + 1)}
+    for page in sorted(path for path in paths if path.endswith(".md") and path != "CHANGELOG.md"):
+        with open(os.path.join(root, page), encoding="utf-8") as f:
+            for number, line in enumerate(f, 1):
+                for name in re.findall(r"`([\w.*/-]+)[` ]", line):
+                    is_source = name.endswith((".c", ".cc", ".h", ".def")) and not name.startswith(".")
+                    if not is_source and not ("/" in name and name.split("/")[0] in SOURCE_DIRECTORIES):
+                        continue
+                    name = name.rstrip("/")
+                    if name in known or re.search(r"(?<![A-Za-z])[A-Z]{4,}\b|/v[\dX]\.", name):
+                        continue
+                    if f"{name}.c" not in known and not fnmatch.filter(known, name):
+                        yield f"{page}:{number}: there is no {name}"
+
+
+SOURCE_DIRECTORIES = (".ci", "controlplane", "deploy", "docs", "governance", "node", "tests")
 PAPERS_IN = (".c", ".h", ".py", ".sh", ".md", ".txt", ".cmake", ".def")
 GENERATED = re.compile(r"(<!-- generated[^>]*-->\n)(.*?)(<!-- end of generated -->)", re.S)
 
@@ -263,7 +290,8 @@ def update(root, build):
 def run(root, build):
     checks = [("includes", check_includes(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(build)), ("length", check_length(root)),
-              ("documents", check_documents(root, build)), ("papers", check_papers(root))]
+              ("documents", check_documents(root, build)), ("papers", check_papers(root)),
+              ("paths", check_paths(root))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -311,13 +339,14 @@ def self_test():
         walls.CYCLES = {"wire": 9}
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
+        put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
         put(t, "build/generated-documents.txt", "doc.md echo new\n")
         build = f"{t}/build"
         wanted = {
             "includes": (list(check_includes(t)), 2), "calls": (list(check_calls(build)), 1),
             "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
             "cycles": (list(check_cycles(build)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
-            "papers": (list(check_papers(t)), 1),
+            "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
         }
     failed = 0
     for name, (found, n) in wanted.items():
