@@ -33,7 +33,8 @@ bool send_queue_next(struct send_queue *q, size_t max_bytes, struct bytes *out,
 void send_queue_response(struct send_queue *q,
                          const struct wire_produce_response_partition *response, bool in_doubt,
                          struct send_request **done);
-/* Fails the batch in flight and all records behind it, so that none overtakes a failed one. */
+/* Fails the batch in flight and all records behind it, so that none overtakes a failed one. A
+ * response that arrives for that batch afterwards completes no record of it. */
 void send_queue_fail(struct send_queue *q, const struct send_problem *problem, bool in_doubt,
                      struct send_request **done);
 

@@ -7,7 +7,13 @@
 #include "gateway/send_lanes.h"
 #include "threads/thread.h"
 
-enum { COMPILED_SLOTS = 1024, RECENT_KEYS = 16384, DENIED_TIMEOUT_MS = 2000, PRODUCE_BY_NAME = 12 };
+enum {
+    STOP_WAIT_MS = 1000,
+    COMPILED_SLOTS = 1024,
+    RECENT_KEYS = 16384,
+    DENIED_TIMEOUT_MS = 2000,
+    PRODUCE_BY_NAME = 12
+};
 
 struct recent_key {
     uint8_t idempotency[WIRE_IDEMPOTENCY_BYTES];
@@ -17,6 +23,7 @@ struct recent_key {
 struct sender {
     struct gateway *gateway;
     struct send_lanes lanes;
+    struct gateway_timer stop_timer;
     size_t used_bytes;
     struct map used_by_principal;                   /* size_t, owned */
     struct operation *ordered_first, *ordered_last; /* not in their lanes yet */
@@ -158,6 +165,7 @@ static void *sender_open(struct gateway *g)
 static void sender_close(void *state)
 {
     struct sender *s = state;
+    gateway_timer_stop(s->gateway, &s->stop_timer);
     map_free(&s->lanes.by_key);
     bytes_free(&s->lanes.key);
     map_free(&s->used_by_principal);
@@ -166,6 +174,22 @@ static void sender_close(void *state)
 }
 
 static const struct gateway_service service = {.open = sender_open, .close = sender_close};
+
+static void on_stop_timer(void *arg)
+{
+    struct sender *s = arg;
+    send_lanes_fail(&s->lanes, &(struct send_problem){
+                                   .status = 503,
+                                   .code = SLICE_LIT("stopping"),
+                                   .detail = SLICE_LIT("the node is stopping; try another one")});
+}
+
+void send_stopping(struct gateway *g)
+{
+    struct sender *s = gateway_service(g, &service);
+    if (!gateway_timer_is_running(&s->stop_timer))
+        gateway_timer_start(g, &s->stop_timer, STOP_WAIT_MS, on_stop_timer, s);
+}
 
 /* ---- Preparation ---- */
 

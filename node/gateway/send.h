@@ -26,6 +26,10 @@ typedef void send_finished(void *arg, struct send_result *result);
 void send_start(struct gateway *g, const struct caller *caller, struct slice topic,
                 const struct send_input *in, send_finished *finished, void *arg);
 
+/* Call when the node is stopping. Requests that are still waiting a little later fail, so that
+ * their clients learn what is stored before the connections are closed. */
+void send_stopping(struct gateway *g);
+
 typedef void send_done(void *arg, int status, struct slice json);
 
 /* The same for records in the envelope form. It copies its arguments, and the records of successive

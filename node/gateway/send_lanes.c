@@ -180,3 +180,13 @@ void send_lanes_add(struct send_lanes *lanes, const struct caller *caller,
         send_queue_add(&(*lane)->queue, r);
     }
 }
+
+void send_lanes_fail(struct send_lanes *lanes, const struct send_problem *problem)
+{
+    struct send_request *done = NULL;
+    for (struct map_iter it = {0}; map_next(&lanes->by_key, &it);) {
+        struct lane *lane = it.value; /* its timer or its call is pending, and will free it */
+        send_queue_fail(&lane->queue, problem, !lane->reports, &done);
+    }
+    announce(lanes, done);
+}

@@ -17,5 +17,7 @@ struct send_lanes {
 /* Queues the open records of a prepared request. */
 void send_lanes_add(struct send_lanes *lanes, const struct caller *caller,
                     const struct view_topic *topic, struct send_request *request);
+/* Fails all queued records without waiting for the batches in flight, which are then in doubt. */
+void send_lanes_fail(struct send_lanes *lanes, const struct send_problem *problem);
 
 #endif

@@ -13,6 +13,13 @@ static void on_finished(void *arg, struct send_result *result)
                      &result->response.body);
 }
 
+/* The records are stored even if the client has gone. */
+static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
+{
+    if (why == EXCHANGE_STOPPING)
+        send_stopping(x->gateway);
+}
+
 static struct wire_record_header *pairs_of(struct exchange *x, const struct http_field *field,
                                            size_t n)
 {
@@ -36,6 +43,7 @@ static void serve(struct exchange *x, enum send_dialect dialect, struct slice to
                             .fields_n = x->fields_n,
                             .query = query,
                             .query_n = x->query_n + (partition.p != NULL)};
+    x->on_interrupt = on_interrupt;
     send_start(x->gateway, &x->caller, topic, &in, on_finished, x);
 }
 

@@ -2,6 +2,7 @@
 import concurrent.futures
 import gzip
 import json
+import os
 import subprocess
 import sys
 import urllib.parse
@@ -9,6 +10,7 @@ import urllib.parse
 import kafka
 from events_node import EventsCluster, EventsNode, connect, request
 from kafka.partitioner.default import murmur2
+from key_files import company
 
 import node
 
@@ -183,6 +185,7 @@ def check_limits(n):
     assert send(n, "plain", b"no gzip", BYTES, headers=gzipped).problem == (400, "body.malformed")
     assert send(n, "plain", "1", headers={"Content-Encoding": "br"}).problem == (415, "encoding.unsupported")
     assert send(n, "plain", "a=1", "application/x-www-form-urlencoded").problem == (415, "media-type.unsupported")
+    assert send(n, "plain", None, "").problem == (415, "media-type.unsupported")
     assert send(n, "plain", "1\n" * 10001, NDJSON).problem == (413, "records.too-many")
     assert send(n, "plain", "[" * 2000, ENVELOPE).problem == (413, "body.too-complex")
     assert send(n, "plain", "1", query="?partition=9").problem == (404, "partition.unknown")
@@ -226,6 +229,10 @@ def check_rest_proxy(n):
     good, bad = (json.loads(line) for line in reply.body.splitlines())
     assert (good["error_code"], good["offset"], good["value"]["size"], bad["error_code"]) == (200, 2, 8, 400), reply
     assert [(r.key, r.headers) for r in stored(n, "shop.proxy")] == [(b'"k"', []), (None, []), (b"}", [("h", b"\xff")])]
+    body = f'{{"key": {{"type": "AVRO", "data": "k"}}, "value": {{"schema_version": 1, "data": {PAID}}}}}'
+    assert n.events("POST", f"/v3/clusters/{cluster}/topics/shop.avro/records", body).json["error_code"] == 200
+    assert v2("shop.avro", "avro", f'{{"records": [{{"key": "k", "value": {PAID}}}]}}').status == 200
+    assert [(r.key, r.value[5:]) for r in stored(n, "shop.avro")[-2:]] == [(b"\x02k", PAID_AVRO)] * 2
 
 
 def check_signing_and_the_command(n):
@@ -302,6 +309,22 @@ def test_one_node():
         for check in (check_json, check_many, check_formats, check_envelope, check_modes, check_once, check_limits,
                       check_cloudevents, check_rest_proxy, check_signing_and_the_command, check_sharing, check_callers):
             check(n)
+
+
+def test_the_command_with_a_context_and_tls():
+    with company():
+        here = os.getcwd()
+        settings = ("admin-tls=optional", f"tls-certificate={here}/node.chain", f"tls-key={here}/node.key")
+        with EventsNode(*(word for one in settings for word in ("--set", one))) as n:
+            n.make_topic("shop.t", writers=["ada"], value=ORDER)
+            token = writ(n, "token", "add", "ada", "--role", "producer", "--prefix", "shop.").stdout.strip()
+            os.mkdir("writ")
+            with open("writ/context.json", "w", encoding="utf-8") as f:
+                json.dump({"server": n.url(admin=True).replace("http:", "https:"), "token": token, "ca": f"{here}/root.crt"}, f)
+            done = subprocess.run([node.BINARY, "send", "shop.t"], input='{"n": 1}\n' * 2500, env={"XDG_CONFIG_HOME": here},
+                                  text=True, capture_output=True, timeout=120, check=False)
+            assert (done.returncode, done.stdout) == (0, "2500 stored\n"), done
+            assert len(stored(n, "shop.t")) == 2500
 
 
 def test_idempotency_in_a_cluster():

@@ -125,6 +125,26 @@ static void a_failure_half_way_says_what_is_stored(void **state)
     send_queue_free(&q);
 }
 
+static void a_late_response_does_not_touch_abandoned_records(void **state)
+{
+    (void)state;
+    struct send_queue q = {0};
+    struct send_request *done = NULL;
+    struct sent a, b;
+    enqueue(&q, &a, "1", NULL);
+    expect_batch(&q, "1");
+    send_queue_fail(&q, &(struct send_problem){.status = 503}, true, &done);
+    assert_ptr_equal(done, &a.request);
+    expect_response(&a, 503, "\"in_doubt\":true");
+    enqueue(&q, &b, "2", NULL);
+    respond(&q, 0, 0, NULL);
+    assert_int_equal(b.request.open_n, 1);
+    expect_batch(&q, "2");
+    respond(&q, 0, INT64_MAX, NULL);
+    expect_response(&b, 200, "\"offset\":9223372036854775807}");
+    send_queue_free(&q);
+}
+
 static void a_duplicate_within_a_batch_waits_for_its_first_copy(void **state)
 {
     (void)state;
@@ -194,6 +214,7 @@ int main(void)
         cmocka_unit_test(a_failure_half_way_says_what_is_stored),
         cmocka_unit_test(a_duplicate_within_a_batch_waits_for_its_first_copy),
         cmocka_unit_test(requests_with_one_idempotency_key_never_share_a_batch),
+        cmocka_unit_test(a_late_response_does_not_touch_abandoned_records),
         cmocka_unit_test(invalid_records_fail_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
