@@ -10,6 +10,7 @@ enum {
     READ_LIMIT_DEFAULT = 100, /* records of a page */
     READ_LIMIT_MAX = 10000,
     READ_PAGE_BYTES = 4 << 20,    /* a page ends with the record that passes this */
+    READ_PAGES_BYTES = 64 << 20,  /* of all pages in memory; beyond it they are short */
     READ_BUDGET_DEFAULT = 100000, /* records that are examined for a page */
     READ_BUDGET_MAX = 1000000,
     READ_PAGE_MS = 5000, /* a page that takes longer is returned as far as it got */

@@ -1,13 +1,38 @@
 /* GET /v1/topics/{topic}/records: a page of records, or a stream if the client accepts one. */
+#include "base/mem.h"
 #include "gateway/read_sse.h"
 
+enum { PIECE_BYTES = 64 << 10 }; /* a larger page is sent in pieces, as the client reads it */
+
 struct page {
+    size_t *all_bytes; /* of the bodies of all pages */
+    size_t counted_bytes, sent_bytes;
     struct exchange *exchange;
     struct subscription *subscription;
     struct bytes body, gaps;
     struct slice first_cursor; /* of a page that goes backward */
     size_t items_n;
 };
+
+static void *open_counter(struct gateway *g)
+{
+    (void)g;
+    return MEM_NEW(size_t);
+}
+
+static const struct gateway_service page_memory = {.open = open_counter, .close = mem_free};
+
+static void count_body(struct page *p)
+{
+    *p->all_bytes += p->body.n - p->counted_bytes;
+    p->counted_bytes = p->body.n;
+}
+
+static void free_body(struct page *p)
+{
+    bytes_free(&p->body);
+    count_body(p);
+}
 
 static void on_started(void *arg)
 {
@@ -24,6 +49,7 @@ static void add_record(void *arg, struct slice json)
     if (p->items_n++ > 0)
         bytes_add_u8(&p->body, ',');
     bytes_add_slice(&p->body, json);
+    count_body(p);
 }
 
 static void add_gap(void *arg, const char *name, struct slice json)
@@ -34,10 +60,11 @@ static void add_gap(void *arg, const char *name, struct slice json)
     bytes_add_slice(&p->gaps, json);
 }
 
+/* Pages become short while clients that do not read hold too much memory. */
 static bool is_writable(void *arg)
 {
-    (void)arg;
-    return true;
+    const struct page *p = arg;
+    return p->body.n < PIECE_BYTES / 2 || *p->all_bytes < READ_PAGES_BYTES;
 }
 
 static void finish_body(struct page *p)
@@ -57,21 +84,57 @@ static void finish_body(struct page *p)
     bytes_add_u8(&p->body, '\n');
 }
 
+static void send_pieces(struct exchange *x)
+{
+    struct page *p = x->state;
+    while (p->sent_bytes < p->body.n && exchange_is_writable(x)) {
+        size_t left = p->body.n - p->sent_bytes, n = left < PIECE_BYTES ? left : PIECE_BYTES;
+        exchange_write(x, slice_of(p->body.p + p->sent_bytes, n));
+        p->sent_bytes += n;
+    }
+    if (p->sent_bytes < p->body.n && !x->disconnected)
+        return;
+    free_body(p);
+    exchange_end(x);
+}
+
+static void stop_sending(struct exchange *x, enum exchange_interrupt why)
+{
+    (void)why;
+    free_body(x->state);
+    exchange_cut(x);
+}
+
+static void respond(struct page *p)
+{
+    struct exchange *x = p->exchange;
+    struct page sending = *p; /* *p is freed with the exchange */
+    exchange_add_field(x, "Cache-Control", "no-store");
+    if (p->body.n <= PIECE_BYTES) {
+        exchange_respond(x, 200, "application/json", &sending.body);
+        free_body(&sending);
+    } else if (exchange_begin(x, 200, "application/json", (int64_t)p->body.n)) {
+        x->on_writable = send_pieces;
+        x->on_interrupt = stop_sending;
+        send_pieces(x);
+    } else {
+        free_body(&sending);
+    }
+}
+
 static void on_ended(void *arg, const struct read_problem *problem)
 {
     struct page *p = arg;
     if (problem == NULL)
         finish_body(p);
-    struct bytes body = p->body;
     subscription_close(p->subscription);
     bytes_free(&p->gaps);
-    if (problem != NULL) {
-        bytes_free(&body);
-        read_problem_respond(p->exchange, problem);
+    if (problem == NULL) {
+        respond(p);
         return;
     }
-    exchange_add_field(p->exchange, "Cache-Control", "no-store");
-    exchange_respond(p->exchange, 200, "application/json", &body);
+    free_body(p);
+    read_problem_respond(p->exchange, problem);
 }
 
 static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
@@ -106,6 +169,7 @@ static void get_records(struct exchange *x)
     }
     struct page *p = arena_zalloc(&x->arena, 1, sizeof *p);
     p->exchange = x;
+    p->all_bytes = gateway_service(x->gateway, &page_memory);
     p->subscription = subscription_open(x, ticket, &sink, p, &problem);
     if (p->subscription == NULL) {
         read_problem_respond(x, &problem);

@@ -274,7 +274,8 @@ static bool is_complete(struct subscription *s)
     int64_t spent_ms = now_of(s) - s->opened_ms;
     return s->delivered >= (q->limit ? q->limit : READ_LIMIT_DEFAULT) ||
            s->scanned >= (q->budget ? q->budget : READ_BUDGET_DEFAULT) ||
-           s->delivered_bytes >= READ_PAGE_BYTES || (s->delivered > 0 && quota_pause(s) > 0) ||
+           s->delivered_bytes >= READ_PAGE_BYTES || !s->sink->is_writable(s->arg) ||
+           (s->delivered > 0 && quota_pause(s) > 0) ||
            (s->delivered > 0 && spent_ms >= READ_PAGE_MS) ||
            (s->scanned > 0 && s->scan.failed_n == 0 && spent_ms >= READ_PAGE_MS &&
             spent_ms >= q->wait_ms);

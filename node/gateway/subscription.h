@@ -18,7 +18,8 @@ struct subscription_sink {
     /* "gap": records cannot be delivered. "progress": the cursor has moved without a record; a
      * stream also begins with one. */
     void (*event)(void *arg, const char *name, struct slice json);
-    /* After it has returned false, nothing is delivered until subscription_resume. */
+    /* After it has returned false, nothing is delivered until subscription_resume. A page ends
+     * instead. */
     bool (*is_writable)(void *arg);
     /* problem is NULL at the end of a page, or after `limit` records. It may come without
      * `started`. The sink must close the subscription. */
