@@ -5,7 +5,7 @@ import os
 import subprocess
 import sys
 
-from events_node import EventsNode, bearer
+from events_node import EventsNode, bearer, connect
 from events_reader import STREAM, Stream, all_pages, apply, page, path_of, values, writ
 from kafka import KafkaProducer
 
@@ -62,6 +62,30 @@ def check_formats(n: EventsNode, key_file: str) -> None:
     assert (item["signed_by"], item["signature"], base64.b64decode(item["value_base64"])) == ("web/k1", "valid", value.encode())
 
 
+def check_sent_again(n: EventsNode) -> None:
+    """A page is a valid envelope, and stores the same records."""
+    def content(items: list[dict]) -> list[dict]:
+        return [{name: x for name, x in item.items() if name != "offset"} for item in items]
+
+    for topic, query in ("pack", {}), ("proto", {}), ("raw", {}), ("framed", {"partition": 0, "from": 1}), ("raw", {"raw": "true"}):
+        read = n.events("GET", path_of(topic, **query))
+        reply = n.events("POST", f"/v1/topics/{topic}/records?envelope=true", read.body)
+        assert reply.status == 200, reply
+        again = page(n, topic, **query, cursor=read.json["next"])["items"]
+        assert content(again) == content(read.json["items"]), (topic, reply, again)
+    signed = n.events("POST", "/v1/topics/json/records?envelope=true", n.events("GET", path_of("json", raw="true")).body)
+    assert signed.json["records"][0]["duplicate"], signed  # the signature holds, and is known
+
+
+def check_compacted(n: EventsNode) -> None:
+    apply(n, "{kind: Topic, name: table, team: shop, retention: {cleanup: compact}, compaction: {max_lag: 1s},"
+             " key: {required: true}, value: {format: bytes}}")
+    n.produce("table", ["first|0", *(f"k{i % 2}|{i}" for i in range(1, 1000))], "-K|", "-X", "batch.num.messages=7")
+    wait(lambda: values(n, "table") == ["0", "998", "999"])
+    assert [x["offset"] for x in all_pages(n, "table", order="newest", limit=1)] == [999, 998, 0]
+    assert "gaps" not in page(n, "table")
+
+
 def check_paging(n: EventsNode) -> None:
     start = page(n, "json", from_="latest")
     assert start["items"] == [] and not start["more"]
@@ -115,9 +139,11 @@ def test_pages() -> None:
         key_file = os.path.join(n.base, "key")
         apply(n, FORMATS % writ(n, "key", "new", "--kid", "web/k1", "--out", key_file).split("public_key:")[1].split()[0])
         check_formats(n, key_file)
+        check_sent_again(n)
         check_paging(n)
         check_groups(n)
         check_bad_requests(n)
+        check_compacted(n)
 
 
 def check_cut_anywhere(n: EventsNode) -> None:
@@ -150,6 +176,23 @@ def check_sharing(n: EventsNode) -> None:
     n.produce("busy", lines, "-z", "lz4")
     assert [streams[0].value() for _ in lines] == lines
     assert [slow.value() for _ in lines] == lines
+
+
+def check_unread_pages(n: EventsNode) -> None:
+    """Clients that do not read their pages cannot fill the node's memory."""
+    held = []
+    while len(held) < 200:
+        connection = connect(n.url())
+        connection.request("GET", path_of("busy", limit=1000))
+        held.append((connection, connection.getresponse()))
+        if int(held[-1][1].headers["Content-Length"]) < 100000:
+            break
+    assert 16 <= len(held) < 200 and held[-1][1].read().count(b'"more":true') == 1
+    assert len(json.loads(held[0][1].read())["items"]) > 5
+    for connection, response in held:
+        response.close()
+        connection.close()
+    wait(lambda: len(values(n, "busy", limit=1000)) > 5)
 
 
 def check_changes(n: EventsNode) -> None:
@@ -186,6 +229,7 @@ def test_streams() -> None:
         apply(n, ANYONE)
         check_cut_anywhere(n)
         check_sharing(n)
+        check_unread_pages(n)
         check_changes(n)
 
 
