@@ -1,6 +1,7 @@
 # Each function test_CASE of a file FILE.py here is the test system_FILE.CASE. Nothing is listed: a new
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
+    "^events_read[.](pages|streams)"
     "^revocation[.]readers" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"
     "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
